@@ -22,6 +22,7 @@ public final class Workspace: Sendable {
 
   /// - Parameters:
   ///   - home: the directory of databases; nil for that of the command, `$WEIR_HOME` or `~/.local/share/weir`.
+  ///     Time-series databases are kept only in a directory that is named here; with nil they end with the workspace.
   ///   - isReadOnly: whether scripts may change no database. Then another process may use the same directory.
   ///   - moduleDirectories: where `use` looks for modules, in this order.
   ///   - configuration: lines `name=value`, as in a file for the command's option `--config`.

@@ -9,14 +9,14 @@ package struct ExitCode: RawRepresentable, Equatable, Sendable {
   package static let scriptError = ExitCode(rawValue: 1)
   /// The command line was not understood.
   package static let usage = ExitCode(rawValue: 2)
-  /// A file could not be read or the output not be written.
+  /// The script could not be read or the output not be written.
   package static let inputOutput = ExitCode(rawValue: 3)
   /// Stopped by Ctrl-C: 128 and the number of the signal, as shells count.
   package static let interrupted = ExitCode(rawValue: 130)
 
   /// The codes that the command gives by itself, and what they mean in help and manual.
   static let documented: [(code: ExitCode, meaning: String)] = [
-    (success, "success"), (scriptError, "script error"), (usage, "usage"), (inputOutput, "input or output"),
-    (interrupted, "interrupted"),
+    (success, "success"), (scriptError, "script error"), (usage, "usage"),
+    (inputOutput, "script not readable or output not writable"), (interrupted, "interrupted"),
   ]
 }

@@ -55,7 +55,9 @@ package struct CommandOption: Sendable {
     ),
     CommandOption(
       kind: .home, names: ["--home"], operand: .directory,
-      summary: "keep databases in DIR, otherwise in $WEIR_HOME, or weir in $XDG_DATA_HOME or ~/.local/share"),
+      summary:
+        "keep databases in DIR, otherwise in $WEIR_HOME; without both, time-series databases end with the process, and the others are in weir in $XDG_DATA_HOME or ~/.local/share"
+    ),
     CommandOption(
       kind: .readOnly, names: ["--read-only"], operand: .none,
       summary:

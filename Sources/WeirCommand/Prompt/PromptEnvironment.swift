@@ -16,8 +16,9 @@ package enum PromptEnvironment: String, CaseIterable, Sendable {
       "shows results at the prompt that are taller than the screen; less where it is not set, nothing where it is empty"
     case .noColor: "no colours, when it is set and not empty"
     case .threads: "how many threads a statement may use; the number of cores where it is not set"
-    case .databases: "where databases are kept, unless --home says so"
-    case .data: "databases are kept in weir in it; in ~/.local/share/weir where neither it nor WEIR_HOME is set"
+    case .databases: "where databases are kept, time-series ones too, unless --home names a directory"
+    case .data:
+      "without --home and WEIR_HOME, databases are kept in weir in it, or in ~/.local/share/weir; time-series databases then end with the process"
     case .configuration: "where the init file is looked for; ~/.config where it is not set"
     case .home: "where the history is kept"
     }
