@@ -49,14 +49,7 @@ package struct Configuration: Sendable {
   package private(set) var warnings: [String] = []
 
   /// The names that Weir reads.
-  private static let knownNames = [
-    "clusterName", "enableNullSafeJoin", "haReadConsistency", "lateRowsMax", "localSite", "logFile", "logLevel",
-    "maxMemSize", "maxPersistenceQueueDepth", "mvccTableCheckpointInterval", "mvccTableHADir", "mvccTableRaftGroups",
-    "newValuePartitionPolicy", "persistenceDir", "persistenceOffsetDir", "persistenceWorkerNum", "raftElectionTick",
-    "raftHeartbeatTick", "raftLeaseReads", "raftMessageBytes", "streamingHALogDir", "streamingHAMode",
-    "streamingRaftGroup", "streamingRaftGroupAliases", "streamingRaftGroups", "streamingRaftLearners",
-    "timeSeriesJournalSize",
-  ]
+  private static let knownNames = SettingDeclaration.all.map(\.name)
 
   package init() {}
 
