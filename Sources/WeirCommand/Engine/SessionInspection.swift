@@ -1,3 +1,4 @@
+import Weir
 import WeirRuntime
 import WeirTables
 
@@ -29,8 +30,9 @@ struct SessionInspection: Inspection {
     let example = declaration.example.map { "\($0.script)\n\($0.result)" }
     let parameters = declaration.signature.drop { $0 != "(" }
     return ([declaration.name] + declaration.aliases).map {
-      FunctionEntry(
-        name: $0, signature: $0 + parameters, summary: declaration.summary, example: example, isBuiltIn: true,
+      let summary = declaration.summary + (LanguageCatalog.ownNames.contains($0) ? " Only Weir has it." : "")
+      return FunctionEntry(
+        name: $0, signature: $0 + parameters, summary: summary, example: example, isBuiltIn: true,
         foreignNames: foreign[$0] ?? [])
     }
   }

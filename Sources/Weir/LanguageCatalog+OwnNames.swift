@@ -1,0 +1,16 @@
+extension LanguageCatalog {
+  /// The functions and aliases that DolphinDB does not document. `.help` and `docs/functions.md` mark them.
+  package static let ownNames = Set(
+    """
+    addRaftMember advanceSimTime checkSimInvariants checkpointStreamingRaft clogNode closeHaSession crashDataNode
+    createSimCluster cutLink dropMessages dropSimCluster getRaftLog getRaftStatus getSimHash getSimNodes getSimTime
+    getSimTrace haAppend healNetwork holdMessages openHaSession partitionNetwork pauseDataNode plotSimTrace
+    promoteRaftLearner raftReadBarrier releaseMessages removeRaftMember restoreLink resumeDataNode runOnNode
+    runScriptOnNode runSimUntil setDiskFault setLinkFault setNodeClock startNemesis stepSim stopNemesis submitOnNode
+    transferStreamingLeader unclogNode useSimCluster
+
+    flushStreaming lateRows seriesTable setStreamingMode streamNotices verifyStream
+
+    cumimax cumimin explainAccess getMvccStat isDict isMatrix isPair isSet isTuple saveChart scriptDirectory
+    """.split(whereSeparator: \.isWhitespace).map(String.init))
+}
