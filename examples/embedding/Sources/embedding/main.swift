@@ -9,12 +9,13 @@ session["trades"] = try Value(columns: [
   "qty": Value([100, 200, 300, 100, 200] as [Int32]),
 ])
 
-// A function of the program, called from a script.
+// A function of the program, called from a script. A query passes whole columns.
 try session.register("fee(amount, [rate])") { arguments in
   let rate = arguments[1].number ?? 0.001
-  return Value((arguments[0].number ?? 0) * rate)
+  if let amounts = arguments[0].column(of: Double.self) { return try Value(amounts.map { $0.map { $0 * rate } }) }
+  return arguments[0].number.map { Value($0 * rate) } ?? .null
 }
-let fees = try session.evaluate("each(fee{, 0.002}, exec price * qty from trades)")
+let fees = try session.evaluate("exec fee(price * qty, 0.002) from trades")
 print("fees: \(fees?.description ?? "")")
 
 // Columns of a result, read where they lie.
@@ -30,3 +31,10 @@ do {
 } catch let error as WeirError {
   print("\(error.place?.line ?? 0):\(error.place?.column ?? 0) \(error.message)")
 }
+
+// Sessions of one workspace share tables.
+let workspace = try Workspace(moduleDirectories: ["modules"])
+let (writer, reader) = (Session(in: workspace), Session(in: workspace))
+try writer.evaluate("share table(1 2 3 as id) as orders")
+let count = try reader.evaluate("exec count(*) from orders", timeLimit: .seconds(10))
+print("orders: \(count?.integer ?? 0)")
