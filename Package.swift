@@ -74,6 +74,8 @@ let package = Package(
     .testTarget(
       name: "WeirGeneratedTests",
       dependencies: ["WeirCommand", "Weir", "WeirTables", "WeirBuiltins", "WeirRuntime", "WeirHost"]),
+    .testTarget(
+      name: "WeirDocsTests", dependencies: ["WeirCommand", "Weir", "WeirBuiltins", "WeirRuntime", "WeirHost"]),
     .testTarget(name: "WeirTests", dependencies: ["Weir", "WeirHost"]),
     .testTarget(name: "WeirTidyTests", dependencies: ["WeirHost"]),
   ]

@@ -1,0 +1,99 @@
+import Glibc
+import Testing
+import Weir
+import WeirHost
+import WeirRuntime
+
+/// Keeps the README and `docs/` true. `WEIR_REWRITE=1` writes today's outputs, generated texts and pictures.
+@Suite(.serialized) struct DocsTests {
+  private static let isRewriting = getenv("WEIR_REWRITE") != nil
+
+  @Test(arguments: try Page.chosen()) func showsWhatWeirDoes(page: Page) throws {
+    let written = try PagePart.parse(page.lines())
+    let shell = try ScratchShell()
+    let actual = try PageRun(written, in: shell).parts
+    if Self.isRewriting {
+      let text = actual.flatMap(\.lines).map { $0 + "\n" }.joined()
+      if actual != written { try Repository.disk.replace(page.path, with: Array(text.utf8)) }
+    } else {
+      for (old, new) in zip(written, actual) where old != new {
+        let changes = new.lines.difference(from: old.lines).map { change in
+          switch change {
+          case .remove(_, let line, _): "- " + line
+          case .insert(_, let line, _): "+ " + line
+          }
+        }
+        Issue.record("\(page.name) is stale (WEIR_REWRITE=1 updates it):\n\(changes.joined(separator: "\n"))")
+      }
+    }
+    for link in written.flatMap(\.links) where link.hasSuffix(".svg") { try comparePicture(link, of: page, shell) }
+  }
+
+  /// An example of the page must have written a file with the name and the bytes of the picture.
+  private func comparePicture(_ link: String, of page: Page, _ shell: ScratchShell) throws {
+    let name = String(try #require(link.split(separator: "/").last))
+    let drawn = try Repository.disk.contents(of: FilePath.join(shell.directory, name))
+    let path = FilePath.join(FilePath.parent(of: page.path), link)
+    if Self.isRewriting { try Repository.disk.replace(path, with: drawn) }
+    let isCurrent = try Repository.disk.contents(of: path) == drawn
+    #expect(isCurrent, "\(link) of \(page.name) is stale (WEIR_REWRITE=1 updates it)")
+  }
+
+  @Test(arguments: try Page.all()) func linksLeadSomewhere(page: Page) throws {
+    for link in try PagePart.parse(page.lines()).flatMap(\.links) where !link.hasPrefix("http") {
+      let words = link.split(separator: "#", omittingEmptySubsequences: false).map(String.init)
+      let path = words[0].isEmpty ? page.path : FilePath.join(FilePath.parent(of: page.path), words[0])
+      try #require(try Repository.disk.exists(path), "\(page.name): there is no \(link)")
+      guard words.count > 1 else { continue }
+      let anchors = try Repository.text(of: path).lines.filter { $0.hasPrefix("#") }.map { heading in
+        heading.lowercased().filter { $0.isLetter || $0.isNumber || $0 == " " || $0 == "-" }.dropFirst()
+          .replacing(" ", with: "-")
+      }
+      #expect(anchors.contains(words[1][...]), "\(page.name): there is no heading for \(link)")
+    }
+  }
+
+  @Test func theReadmeIsShortAndListsEveryPage() throws {
+    let pages = try Page.all()
+    #expect(try Repository.disk.contents(of: pages[0].path).count <= 6_000)
+    let links = try PagePart.parse(pages[0].lines()).flatMap(\.links)
+    #expect(pages.dropFirst().map(\.name).filter { !links.contains($0) } == [])
+  }
+
+  @Test func ownFunctionsExist() {
+    let declared = LanguageCatalog.declarations.flatMap { [$0.name] + $0.aliases }
+    #expect(LanguageCatalog.ownNames.subtracting(declared) == [])
+  }
+
+  /// Finds `configuration.values["NAME"]` and `configuration.number("NAME", default: N)` in the sources.
+  @Test func settingsThatAreReadAreDeclared() throws {
+    let defaults = Dictionary(uniqueKeysWithValues: SettingDeclaration.all.map { ($0.name, $0.defaultValue) })
+    let lines = try Repository.swiftFiles(under: Repository.root + "/Sources").flatMap { path in
+      let text = try Repository.text(of: path)
+      // Searching all sources as Swift strings would take a minute in a debug build.
+      return text.withCString { strstr($0, "onfiguration.") != nil } ? text.lines : []
+    }
+    let calls = lines.flatMap { $0.parts(between: "onfiguration.number(\"", and: ")") }
+    let lookups = lines.flatMap { $0.parts(between: "onfiguration.values[\"", and: "]") }
+    #expect(!calls.isEmpty && !lookups.isEmpty)
+    for arguments in calls + lookups {
+      let name = String(arguments.prefix { $0 != "\"" })
+      let declared = try #require(defaults[name], "`\(name)` is missing in SettingDeclaration")
+      let literal = (arguments + ",").parts(between: "default: ", and: ",").first?.filter { $0 != "_" }
+      if let literal, Int(literal) != nil { #expect(declared == literal, "the default of `\(name)`") }
+    }
+  }
+
+  @Test func aWrongOutputIsReplaced() throws {
+    let page = "```dos\nx = 2\n```\n\n```dos\nx + 1\n```\n\n```text\n4\n```\n```console\n$ weir -c '1 + 1'\n4\n```\n"
+    let lines = try PageRun(PagePart.parse(page.lines), in: ScratchShell()).parts.flatMap(\.lines)
+    #expect(lines.filter { Int($0) != nil } == ["3", "2"])
+  }
+
+  @Test(arguments: [
+    "```dos\n1 + 1\n```", "```dos\nx = unknown\n```", "```console\n$ weir -c 'exit(1)'\n```", "```sh\nweir a.dos\n```",
+    "```text\n2\n```", "```swift\nlet unknown = 1\n```", "```dos\nx = 1",
+  ]) func anUncheckedOrFailingBlockIsRefused(page: String) {
+    #expect(throws: PageError.self) { try PageRun(PagePart.parse(page.lines), in: ScratchShell()) }
+  }
+}
