@@ -70,7 +70,8 @@ struct ErrorTests {
 
   /// Values that the text of a literal decides.
   @Test(arguments: [
-    ("2147483647", "int(Optional(2147483647))"), ("2147483648", "int(nil)"), ("-128c", "char(nil)"),
+    ("2147483647", "int(Optional(2147483647))"), ("2147483648", "long(Optional(2147483648))"),
+    ("-128c", "char(nil)"),
     ("9999999999999999999l", "long(Optional(9223372036854775807))"),
     ("1h", "short(Optional(1))"), ("1b", "bool(Optional(true))"), ("1E6", "double(Optional(1000000.0))"),
     ("3.141P", "decimal(Optional(\"3.141\"))"), ("00F", "double(nil)"),

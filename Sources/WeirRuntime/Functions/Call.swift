@@ -102,11 +102,7 @@ extension Call {
   package func int(_ index: Int) throws -> Int {
     try require(index)
     let value = try typed(index, "an integer") { try $0.asInt64() }
-    guard !value.isNull else {
-      let reason =
-        arguments[index].elementType == .int ? ": an INT beyond 2147483647 is null, a LONG ends with `l`" : ""
-      throw invalid(index, "must not be null\(reason)")
-    }
+    guard !value.isNull else { throw invalid(index, "must not be null") }
     return Int(value)
   }
 

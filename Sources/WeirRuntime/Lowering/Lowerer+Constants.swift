@@ -20,7 +20,13 @@ extension Lowerer {
     switch constant {
     case .null: return .void
     case .bool(let value): return .bool(value)
-    case .number(let literal): return try cell(literal.value)
+    case .number(let literal):
+      guard !literal.isBeyondLong else {
+        throw KernelError(
+          .range, "this integer is beyond LONG, which ends at \(Int64.max)",
+          hint: "a DOUBLE has a decimal point; `decimal128(\"DIGITS\", 0)` keeps 38 digits")
+      }
+      return try cell(literal.value)
     case .string(let literal):
       if literal.isCharacter, let byte = literal.text.utf8.first { return .char(Int8(bitPattern: byte)) }
       return .string(literal.text)

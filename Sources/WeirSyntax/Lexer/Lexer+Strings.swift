@@ -67,11 +67,11 @@ extension Lexer {
     append(.word, from: start)
   }
 
-  /// Letters, digits, `_`, and a `.` between them (`` `600000.SH ``) unless what follows it is called (`` `a.upper()
-  /// ``).
+  /// Letters, digits, `_`, and a `.` before them (`` `600000.SH ``, `` `.SH ``) unless what follows it is called
+  /// (`` `a.upper() ``).
   private mutating func scanWordCharacters() {
     while isNamePart(byte()) { position += 1 }
-    while byte() == UInt8(ascii: "."), isNamePart(byte(1)), position > 0, isNamePart(bytes[position - 1]) {
+    while byte() == UInt8(ascii: "."), isNamePart(byte(1)) {
       var length = 1
       while isNamePart(byte(length)) { length += 1 }
       if byte(length) == UInt8(ascii: "(") || byte(length) == UInt8(ascii: "!") { return }

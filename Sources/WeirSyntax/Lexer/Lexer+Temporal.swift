@@ -4,7 +4,7 @@ extension Lexer {
   /// grammar: temporal
   func temporalLength() -> Int? {
     if let date = dateLength() {
-      return date + timePartLength(after: date)
+      return byte(date - 1) == UInt8(ascii: "d") ? date : date + timePartLength(after: date)
     }
     if let month = monthLength() { return month }
     return timeLength(at: 0)
@@ -17,12 +17,18 @@ extension Lexer {
 
   private func ends(at distance: Int) -> Bool { !isNamePart(byte(distance)) }
 
-  /// `2012.06.13`
+  /// The length of a literal with digits up to `distance` and perhaps one of `letters`; nil if a name goes on.
+  private func length(endingAt distance: Int, letters: String) -> Int? {
+    if ends(at: distance) { return distance }
+    return letters.utf8.contains(byte(distance)) && ends(at: distance + 1) ? distance + 1 : nil
+  }
+
+  /// `2012.06.13`, `2012.06.13d`
   private func dateLength() -> Int? {
     guard hasDigits(4, at: 0), byte(4) == UInt8(ascii: "."), hasDigits(2, at: 5), byte(7) == UInt8(ascii: "."),
       hasDigits(2, at: 8)
     else { return nil }
-    return ends(at: 10) || byte(10) == UInt8(ascii: "T") ? 10 : nil
+    return byte(10) == UInt8(ascii: "T") ? 10 : length(endingAt: 10, letters: "d")
   }
 
   /// `2012.06M`
@@ -44,10 +50,10 @@ extension Lexer {
       return hasDigits(2, at: date + 1) && ends(at: date + 3) ? 3 : 0
     }
     guard byte(date) == UInt8(ascii: " "), let time = timeLength(at: date + 1) else { return 0 }
-    return bytes[position + date + time] == UInt8(ascii: "m") ? 0 : 1 + time
+    return "mtn".utf8.contains(bytes[position + date + time]) ? 0 : 1 + time
   }
 
-  /// `13:30m`, `13:30:10`, `13:30:10s`, `13:30:10.008`, `13:30:10.008007006`
+  /// `13:30m`, `13:30:10`, `13:30:10s`, `13:30:10.008`, `13:30:10.008007006`, each perhaps with the letter of a type
   private func timeLength(at distance: Int) -> Int? {
     guard hasDigits(2, at: distance), byte(distance + 2) == UInt8(ascii: ":"), hasDigits(2, at: distance + 3) else {
       return nil
@@ -57,11 +63,10 @@ extension Lexer {
       return nil
     }
     guard byte(distance + 8) == UInt8(ascii: "."), isDigit(byte(distance + 9)) else {
-      if byte(distance + 8) == UInt8(ascii: "s"), ends(at: distance + 9) { return 9 }
-      return ends(at: distance + 8) ? 8 : nil
+      return length(endingAt: distance + 8, letters: "stnDTN").map { $0 - distance }
     }
-    var length = 9
-    while isDigit(byte(distance + length)) { length += 1 }
-    return ends(at: distance + length) ? length : nil
+    var end = distance + 9
+    while isDigit(byte(end)) { end += 1 }
+    return length(endingAt: end, letters: "tnDTN").map { $0 - distance }
   }
 }

@@ -58,9 +58,7 @@ package enum NumberLiteralParser {
   /// The constant a number token stands for.
   static func decode(_ text: String, isNegative: Bool) -> Constant {
     if radix(text[...]) != nil {
-      let whole = Int64(written: isNegative ? "-" + text : text)
-      let value = whole.flatMap { Int32(exactly: $0) }.map { NumberValue.int(notMinimum($0)) } ?? .long(whole)
-      return .number(NumberLiteral(text: text, isNegative: isNegative, value: value))
+      return whole(text, isNegative: isNegative)
     }
     guard let last = text.utf8.last, isLetter(last) else { return plain(text, isNegative: isNegative) }
     if text.utf8.count == 3, text.hasPrefix("00"), let null = typedNull(last, text: text) { return null }
@@ -69,13 +67,18 @@ package enum NumberLiteralParser {
       NumberLiteral(text: text, isNegative: isNegative, value: value(body, suffix: last, isNegative: isNegative)))
   }
 
-  /// Without a suffix: an INT (null when out of range) or a DOUBLE.
+  /// Without a suffix: an integer or a DOUBLE.
   private static func plain(_ text: String, isNegative: Bool) -> Constant {
-    let signed = isNegative ? "-" + text : text
-    if text.utf8.allSatisfy(isDigit) {
-      return .number(NumberLiteral(text: text, isNegative: isNegative, value: .int(notMinimum(Int32(signed)))))
-    }
-    return .number(NumberLiteral(text: text, isNegative: isNegative, value: .double(Double(signed))))
+    if text.utf8.allSatisfy(isDigit) { return whole(text, isNegative: isNegative) }
+    let value = Double(isNegative ? "-" + text : text)
+    return .number(NumberLiteral(text: text, isNegative: isNegative, value: .double(value)))
+  }
+
+  /// An INT if it fits, else a LONG. Beyond LONG it has no value; a time-series statement may still read its digits.
+  private static func whole(_ text: String, isNegative: Bool) -> Constant {
+    let whole = Int64(written: isNegative ? "-" + text : text)
+    let value = notMinimum(whole.flatMap { Int32(exactly: $0) }).map { NumberValue.int($0) } ?? .long(notMinimum(whole))
+    return .number(NumberLiteral(text: text, isNegative: isNegative, value: value))
   }
 
   private static func value(_ body: String, suffix: UInt8, isNegative: Bool) -> NumberValue {
@@ -145,6 +148,9 @@ extension NumberLiteral {
     guard let unit = text.utf8.last, unit == UInt8(ascii: "h") || unit == UInt8(ascii: "b") else { return nil }
     return NumberLiteralParser.decodeDuration(text, isNegative: isNegative)
   }
+
+  /// Whether this is an integer without a suffix that does not fit into 64 bits.
+  package var isBeyondLong: Bool { value == .long(nil) && !text.hasSuffix("l") && bigint == nil }
 
   /// The number as a BIGINT of a time-series statement; nil when it is not whole, has a suffix, or does not fit.
   package var bigint: Int64? { Int64(written: isNegative ? "-" + text : text) }

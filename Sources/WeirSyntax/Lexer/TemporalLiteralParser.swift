@@ -5,7 +5,30 @@ struct TemporalLiteralParser {
 
   /// Nil for what is no date or time: a 13th month, a 25th hour.
   static func decode(_ text: String) -> TemporalLiteral? {
-    TemporalLiteralParser(bytes: Array(text.utf8), text: text).literal()
+    guard let letter = text.utf8.last, "dtnDTN".utf8.contains(letter) else {
+      return TemporalLiteralParser(bytes: Array(text.utf8), text: text).literal()
+    }
+    let parser = TemporalLiteralParser(bytes: Array(text.utf8.dropLast()), text: text)
+    return parser.literal().flatMap { parser.widened($0, to: Unicode.Scalar(letter)) }
+  }
+
+  /// Converts a literal to the type of its letter; nil when that type cannot hold it.
+  private func widened(_ literal: TemporalLiteral, to letter: Unicode.Scalar) -> TemporalLiteral? {
+    func scaled(_ kind: TemporalLiteral.Kind, by factor: Int64) -> TemporalLiteral? {
+      guard let product = literal.value?.multipliedReportingOverflow(by: factor), !product.overflow else { return nil }
+      return made(kind, product.partialValue)
+    }
+    switch (literal.kind, letter) {
+    case (.date, "d"), (.time, "t"), (.nanotime, "n"), (.datetime, "D"), (.timestamp, "T"), (.nanotimestamp, "N"):
+      return literal
+    case (.second, "t"): return scaled(.time, by: 1_000)
+    case (.second, "n"): return scaled(.nanotime, by: 1_000_000_000)
+    case (.time, "n"): return scaled(.nanotime, by: 1_000_000)
+    case (.datetime, "T"): return scaled(.timestamp, by: 1_000)
+    case (.datetime, "N"): return scaled(.nanotimestamp, by: 1_000_000_000)
+    case (.timestamp, "N"): return scaled(.nanotimestamp, by: 1_000_000)
+    default: return nil
+    }
   }
 
   private func literal() -> TemporalLiteral? {

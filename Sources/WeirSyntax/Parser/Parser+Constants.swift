@@ -37,7 +37,8 @@ extension Parser {
     if endsLine(token) || !startsConstant() || isBareAlias() { return false }
     switch token.kind {
     case .word, .closedWord: return true
-    case .doubleQuoted, .singleQuoted: return token.hasBlankBefore || tokens[index - 1].kind == token.kind
+    case .doubleQuoted, .singleQuoted:
+      return token.hasBlankBefore || tokens[index - 1].kind == token.kind || tokens[index - 1].kind == .word
     default: return token.hasBlankBefore
     }
   }
@@ -51,7 +52,10 @@ extension Parser {
     case .temporal: return try decodeTemporal(token)
     case .duration: return try decodeDuration(token, isNegative: isNegative)
     case .doubleQuoted: return .string(StringLiteral(content(token), style: .double))
-    case .singleQuoted: return .string(StringLiteral(content(token), style: .single))
+    case .singleQuoted:
+      // Attached to a word, as in `` `1`2'3' ``, one letter is a string and no CHAR.
+      let isAttached = !token.hasBlankBefore && index > 1 && tokens[index - 2].kind == .word
+      return .string(StringLiteral(content(token), style: isAttached ? .double : .single))
     case .word: return .string(StringLiteral(content(token), style: .word))
     case .closedWord: return .string(StringLiteral(content(token), style: .closedWord))
     default:
