@@ -68,7 +68,7 @@ extension Parser {
 
   /// A word behind an operand is an infix function when an operand follows it.
   private func isInfixWord(after left: Expression) -> Bool {
-    guard isName(current), let length = infixWordLength(at: 0) else { return false }
+    guard isName(current), !startsJoinedStatement(), let length = infixWordLength(at: 0) else { return false }
     let next = peek(length)
     guard startsOperand(length) || isFunctionAtLineEnd(behind: left, length) else { return false }
     if next.kind == .leftParenthesis || next.kind == .leftBracket || next.kind == .leftBrace, isAdjacent(next) {

@@ -222,7 +222,31 @@ extension Parser {
     if let error = foreignClause() { throw error }
     if isAt(.comma) { throw strayComma(at: index) }
     if isReserved(current), ![.else, .select, .exec].contains(current.keyword) { return }
+    if startsJoinedStatement() { return }
     throw SyntaxError("\(describe(current)) does not belong to this statement", at: span(current), hint: endHint)
+  }
+
+  /// Whether the next statement begins on the line of this one: `t = table(1 2 as id)share t as s`. Programs that join
+  /// the pieces of a script write this.
+  func startsJoinedStatement() -> Bool {
+    guard current.keyword != .none, mode.newlinesEnd, !mode.isQuery, current.flags.contains(.lowerCase) else {
+      return false
+    }
+    switch current.keyword {
+    case .share:
+      // Without `as` it is the function `share` between its arguments.
+      var distance = 1
+      while !endsLine(peek(distance)), peek(distance).keyword != .as { distance += 1 }
+      return startsShare() && !endsLine(peek(distance))
+    case .insert: return isNext(.into)
+    case .delete: return isNext(.from)
+    case .update: return isNextTable() && isNext(.set, 2)
+    case .create, .drop, .alter: return isNext(.table) || isNext(.database)
+    case .undef, .assert, .go:
+      guard index > 0, [.rightParenthesis, .rightBracket].contains(tokens[index - 1].kind) else { return false }
+      return current.keyword == .go ? endsLine(peek(1)) : startsOperand(1)
+    default: return false
+    }
   }
 
   private var endHint: String? {
