@@ -17,6 +17,12 @@ enum LiteralOperators {
       return try FlatOperators.apply(operation, left, try right.mapped { try $0.read(as: other) })
     }
     guard isText(left.type), isText(right.type) else {
+      let (texts, other) = left.type.isLiteral ? (left, right) : (right, left)
+      if operation == .equal || operation == .notEqual, other.type.isNumeric || other.type.isDecimal,
+        let result = try compare(operation, texts: texts, numbers: other, count)
+      {
+        return result
+      }
       throw FlatOperators.unsupported(operation, left.type, right.type)
     }
     let left = try left.mapped(asText)
@@ -29,6 +35,22 @@ enum LiteralOperators {
       return try compare(operation.mirrored, symbols, left.vector)
     }
     return try compare(operation, left, right, count)
+  }
+
+  /// A string differs from a number, unless both are null.
+  /// - Returns: nil when a string spells the number it is compared with: "600000" and 600000 are meant to be equal.
+  private static func compare(
+    _ operation: BinaryOperation, texts: FlatOperand, numbers: FlatOperand, _ count: Int
+  ) throws -> Vector? {
+    let result = try FixedVector(.bool, count: count)
+    let doubles = try numbers.vector.cast(to: .double)
+    for row in 0..<count {
+      try Interruption.check(atRow: row)
+      let (text, number) = (texts.vector.text(at: texts.index(row)), doubles.cell(at: numbers.index(row)).rawDouble)
+      if Double(text) == number { return nil }
+      result.pointer(Int8.self)[row] = (text.isEmpty && number.isNull) == (operation == .equal) ? 1 : 0
+    }
+    return result
   }
 
   /// A type whose values have a text that is read in a comparison.
