@@ -12,7 +12,7 @@ extension StandardCatalog {
     Builtin(
       "rand(X, [count])",
       summary:
-        "Random numbers in 0 to `X` of its type, elements of a vector `X`, or UUIDs for `uuid()`: one, `count` of them, or a matrix for a pair.",
+        "Random numbers in 0 to `X` of its type, elements of a vector `X`, or values like `uuid()`, `ipaddr()` and `int128()`: one, `count` of them, or a matrix for a pair.",
       example: Example("size(rand(10, 20))", gives: "20")
     ) { call in try rand(call) },
     Builtin(
@@ -84,7 +84,9 @@ extension StandardCatalog {
       }
     }
     let type = call[0].elementType
-    if call[0].isScalar, type == .uuid { return try shaped(call, 1) { try uuids(call.session, count: $0) } }
+    if call[0].isScalar, [.uuid, .ipAddress, .int128].contains(type) {
+      return try shaped(call, 1) { try wideValues(call.session, type, count: $0) }
+    }
     guard call[0].isScalar, type.isNumeric, type != .bool else {
       throw call.expected(0, "a positive number or a vector")
     }
@@ -99,11 +101,11 @@ extension StandardCatalog {
     return try shaped(call, 1) { try integers(session, type, below: UInt64(bound), count: $0) }
   }
 
-  private static func uuids(_ session: SessionContext, count: Int) throws -> Vector {
-    let result = try Vector.empty(.uuid, capacity: count)
+  private static func wideValues(_ session: SessionContext, _ type: ElementType, count: Int) throws -> Vector {
+    let result = try Vector.empty(type, capacity: count)
     for row in 0..<count {
       try Interruption.check(atRow: row)
-      try result.append(.wide(Wide(low: session.random.next(), high: session.random.next()), .uuid))
+      try result.append(.wide(Wide(low: session.random.next(), high: session.random.next()), type))
     }
     return result
   }

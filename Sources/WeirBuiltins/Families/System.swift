@@ -115,10 +115,9 @@ extension StandardCatalog {
         }
       default:
         guard session.globals.isDefined(name) else {
-          let isShared = session.shared.value(name) != nil
+          guard session.shared.value(name) != nil else { continue }
           throw KernelError(
-            .name, "there is no variable `\(name)`",
-            hint: isShared ? "it is a shared object: `undef(\"\(name)\", SHARED)`" : nil)
+            .name, "there is no variable `\(name)`", hint: "it is a shared object: `undef(\"\(name)\", SHARED)`")
         }
         if session.globals.constants.contains(name) { throw KernelError.constant(name) }
         session.globals.remove(name)

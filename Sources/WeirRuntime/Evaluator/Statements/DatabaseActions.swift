@@ -120,12 +120,13 @@ final class CreateDatabaseTableAction: CatalogAction {
 }
 
 extension TableDefinition {
-  /// The functions of `sortKeyMappingFunction` as they print.
+  /// The functions of `sortKeyMappingFunction` as they print; an empty string for a column without one.
   /// - Throws: `.type` for anything else.
   package static func sortKeyMappings(_ functions: borrowing Cell) throws -> [String] {
     guard let functions = functions.vector else { throw notFunctions }
     return try (0..<functions.count).map { place in
       let function = functions.cell(at: place)
+      if function.isVoid || function.isMissing { return "" }
       guard function.function != nil else { throw notFunctions }
       return ConsoleDisplay.text(function)
     }

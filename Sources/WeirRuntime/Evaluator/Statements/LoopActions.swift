@@ -59,7 +59,7 @@ final class ForAction: Action {
       case .dictionary:
         let keys = try value.unsafeObject(as: DictionaryObject.self).keys
         return try runElements(keys.count, frame) { keys.cell(at: $0) }
-      case nil:
+      case nil, .string, .wide:
         let scalar = value.copy()
         return try runElements(1, frame) { _ in scalar.copy() }
       default:

@@ -44,8 +44,8 @@ final class UndefAction: Action {
         frame.locals[slot] = .missing
       } else if session.globals.isDefined(name) {
         session.globals.remove(name)
-      } else if session.functions.removeValue(forKey: name) == nil {
-        throw ScriptError(.name, "there is no variable or function `\(name)` to undefine", at: span)
+      } else {
+        session.functions.removeValue(forKey: name)
       }
     }
     return .normal
