@@ -31,20 +31,27 @@ extension Distribution {
     case .gamma(let shape, let scale): return SpecialFunctions.gammaP(shape, x / scale)
     case .chiSquare(let freedom): return SpecialFunctions.gammaP(freedom / 2, x / 2)
     case .student(let freedom):
-      let tail = SpecialFunctions.beta(freedom / (freedom + x * x), freedom / 2, 0.5) / 2
+      let (inner, outer) = Distribution.shares(freedom, x * x)
+      let tail = SpecialFunctions.beta(inner, outer, freedom / 2, 0.5) / 2
       return x > 0 ? 1 - tail : tail
     case .f(let numerator, let denominator):
-      return x <= 0
-        ? 0 : SpecialFunctions.beta(numerator * x / (numerator * x + denominator), numerator / 2, denominator / 2)
-    case .beta(let alpha, let beta): return SpecialFunctions.beta(x, alpha, beta)
+      let (first, second) = Distribution.shares(numerator * x, denominator)
+      return x <= 0 ? 0 : SpecialFunctions.beta(first, second, numerator / 2, denominator / 2)
+    case .beta(let alpha, let beta): return SpecialFunctions.beta(x, 1 - x, alpha, beta)
     case .binomial(let trials, let probability):
       let successes = x.rounded(.down)
       if successes < 0 { return 0 }
-      return successes >= trials ? 1 : SpecialFunctions.beta(1 - probability, trials - successes, successes + 1)
+      if successes >= trials { return 1 }
+      return SpecialFunctions.beta(1 - probability, probability, trials - successes, successes + 1)
     case .poisson(let mean): return x < 0 ? 0 : SpecialFunctions.gammaQ(x.rounded(.down) + 1, mean)
     case .zipf(let count, let exponent):
       return Distribution.harmonic(min(x.rounded(.down), count), exponent) / Distribution.harmonic(count, exponent)
     }
+  }
+
+  /// The fractions of their sum that two positive numbers are.
+  private static func shares(_ first: Double, _ second: Double) -> (Double, Double) {
+    (1 / (1 + second / first), 1 / (1 + first / second))
   }
 
   /// The sum of `k^-exponent` for `k` from 1 to `count`. Behind the first terms it is that of Euler and Maclaurin,
@@ -86,7 +93,7 @@ extension Distribution {
       return p == 1 ? .infinity : SpecialFunctions.solve(p, from: 0, to: .infinity, cumulative)
     case .binomial(let trials, _): return leastInteger(p, upTo: trials)
     case .zipf(let count, _): return leastInteger(p, upTo: count)
-    case .poisson: return p == 1 ? .infinity : leastInteger(p, upTo: 1e15)
+    case .poisson: return p == 1 ? .infinity : leastInteger(p, upTo: .greatestFiniteMagnitude)
     }
   }
 
@@ -123,22 +130,18 @@ extension Distribution {
       let e = exp(-abs(x - mean) / scale)
       return e / (scale * (1 + e) * (1 + e))
     case .gamma(let shape, let scale):
-      return x < 0 ? 0 : exp((shape - 1) * log(x) - x / scale - SpecialFunctions.logGamma(shape) - shape * log(scale))
+      if x == 0 { return shape < 1 ? .infinity : shape == 1 ? 1 / scale : 0 }
+      return x < 0 ? 0 : SpecialFunctions.gammaFactor(shape, x / scale) / x
     case .chiSquare(let freedom): return Distribution.gamma(shape: freedom / 2, scale: 2).density(x)
     case .student(let freedom):
-      let front =
-        SpecialFunctions.logGamma((freedom + 1) / 2) - SpecialFunctions.logGamma(freedom / 2) - 0.5
-        * log(freedom * Double.pi)
-      return exp(front - (freedom + 1) / 2 * log1p(x * x / freedom))
+      // The density is flat around 0, where this formula would divide by zero.
+      let distance = max(abs(x), 1e-12)
+      let (inner, outer) = Distribution.shares(freedom, distance * distance)
+      return SpecialFunctions.betaFactor(inner, outer, freedom / 2, 0.5) / distance
     case .f(let n, let d):
-      guard x > 0 else { return 0 }
-      let logBeta =
-        SpecialFunctions.logGamma(n / 2) + SpecialFunctions.logGamma(d / 2) - SpecialFunctions.logGamma((n + d) / 2)
-      return exp(n / 2 * log(n / d) + (n / 2 - 1) * log(x) - (n + d) / 2 * log1p(n * x / d) - logBeta)
-    case .beta(let a, let b):
-      guard x > 0, x < 1 else { return 0 }
-      let logBeta = SpecialFunctions.logGamma(a) + SpecialFunctions.logGamma(b) - SpecialFunctions.logGamma(a + b)
-      return exp((a - 1) * log(x) + (b - 1) * log1p(-x) - logBeta)
+      let (first, second) = Distribution.shares(n * x, d)
+      return x > 0 ? SpecialFunctions.betaFactor(first, second, n / 2, d / 2) / x : 0
+    case .beta(let a, let b): return x > 0 && x < 1 ? SpecialFunctions.betaFactor(x, 1 - x, a, b) / (x * (1 - x)) : 0
     case .binomial, .poisson, .zipf: return x == x.rounded() ? cumulative(x) - cumulative(x - 1) : 0
     }
   }

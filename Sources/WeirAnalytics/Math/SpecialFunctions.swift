@@ -5,11 +5,15 @@ import WeirTables
 /// The incomplete gamma and beta functions and their inverses.
 ///
 /// - Source: Abramowitz and Stegun, "Handbook of Mathematical Functions", chapters 6 and 26; Lentz's method for the
-///   continued fractions.
+///   continued fractions; Catherine Loader, "Fast and Accurate Computation of Binomial Probabilities", for large
+///   parameters.
 package enum SpecialFunctions {
   private static let epsilon = 1e-16
   private static let tiny = 1e-300
-  private static let stepsMax = 10_000
+  /// A series or fraction that has not converged after so many steps gives NaN.
+  private static let stepsMax = 100_000
+  /// From this shape on, `saddlePoint` replaces series and fractions, whose steps grow with its square root.
+  private static let largeShape = 1e6
 
   /// The logarithm of the gamma function of a positive number.
   package static func logGamma(_ x: Double) -> Double {
@@ -21,6 +25,7 @@ package enum SpecialFunctions {
   package static func gammaP(_ a: Double, _ x: Double) -> Double {
     if x <= 0 { return 0 }
     if x.isInfinite { return 1 }
+    if a >= largeShape { return saddlePoint(x - a, deviance(a, x, x - a), variance: a, skew: 1) }
     return x < a + 1 ? gammaSeries(a, x) : 1 - gammaFraction(a, x)
   }
 
@@ -28,7 +33,37 @@ package enum SpecialFunctions {
   package static func gammaQ(_ a: Double, _ x: Double) -> Double {
     if x <= 0 { return 1 }
     if x.isInfinite { return 0 }
+    if a >= largeShape { return saddlePoint(a - x, deviance(a, x, x - a), variance: a, skew: -1) }
     return x < a + 1 ? 1 - gammaSeries(a, x) : gammaFraction(a, x)
+  }
+
+  /// `x^a e^-x / Γ(a)`.
+  static func gammaFactor(_ a: Double, _ x: Double) -> Double { exp(logGammaFactor(a, x, x - a)) }
+
+  /// - Parameter excess: `x - a`, which the caller may know more exactly than `x`.
+  private static func logGammaFactor(_ a: Double, _ x: Double, _ excess: Double) -> Double {
+    guard a >= 30 else { return a * log(x) - x - logGamma(a) }
+    let stirlingError = polynomial(1 / (a * a), [-1.0 / 1680, 1.0 / 1260, -1.0 / 360, 1.0 / 12]) / a
+    return log(a / (2 * Double.pi)) / 2 - stirlingError - deviance(a, x, excess)
+  }
+
+  /// `x - a - a log(x / a)`, without cancellation where `x` is near `a`.
+  private static func deviance(_ a: Double, _ x: Double, _ excess: Double) -> Double {
+    let ratio = excess / a / (2 + excess / a)
+    guard abs(ratio) < 0.1 else { return excess - a * log(x / a) }
+    var sum = 0.0
+    for odd in stride(from: 19.0, through: 3, by: -2) { sum = (sum + 1 / odd) * ratio * ratio }
+    return ratio * (excess - a * (2 * sum))
+  }
+
+  /// The cumulative probability at `excess` above the mean of a nearly normal distribution; the error is below 1e-11.
+  /// - Source: Lugannani and Rice, "Saddle point approximation for the distribution of the sum of independent random
+  ///   variables".
+  private static func saddlePoint(_ excess: Double, _ deviance: Double, variance: Double, skew: Double) -> Double {
+    let root = Double(signOf: excess, magnitudeOf: (2 * deviance).squareRoot())
+    let deviation = variance.squareRoot()
+    let correction = abs(root) < 1e-4 ? skew / (3 * deviation) : 1 / root - deviation / excess
+    return max(erfc(-root / 2.0.squareRoot()) / 2 + exp(-deviance) / (2 * Double.pi).squareRoot() * correction, 0)
   }
 
   private static func gammaSeries(_ a: Double, _ x: Double) -> Double {
@@ -39,12 +74,13 @@ package enum SpecialFunctions {
       n += 1
       term *= x / n
       sum += term
-      if abs(term) < abs(sum) * epsilon { break }
+      if abs(term) < abs(sum) * epsilon { return sum * gammaFactor(a, x) }
     }
-    return sum * exp(-x + a * log(x) - logGamma(a))
+    return .nan
   }
 
   private static func gammaFraction(_ a: Double, _ x: Double) -> Double {
+    guard gammaFactor(a, x) > 0 else { return 0 }
     var b = x + 1 - a
     var c = 1 / tiny
     var d = 1 / b
@@ -57,39 +93,51 @@ package enum SpecialFunctions {
       d = 1 / d
       let delta = d * c
       h *= delta
-      if abs(delta - 1) < epsilon { break }
+      if abs(delta - 1) <= Double.ulpOfOne { return gammaFactor(a, x) * h }
     }
-    return exp(-x + a * log(x) - logGamma(a)) * h
+    return .nan
   }
 
   private static func nonzero(_ value: Double) -> Double { abs(value) < tiny ? tiny : value }
 
   /// I_x(a, b), the regularised incomplete beta function.
-  package static func beta(_ x: Double, _ a: Double, _ b: Double) -> Double {
+  /// - Parameter y: `1 - x`, which keeps the digits that an `x` near 1 has lost.
+  static func beta(_ x: Double, _ y: Double, _ a: Double, _ b: Double) -> Double {
     if x <= 0 { return 0 }
-    if x >= 1 { return 1 }
-    let front = exp(logGamma(a + b) - logGamma(a) - logGamma(b) + a * log(x) + b * log1p(-x))
-    return x < (a + 1) / (a + b + 2) ? front * betaFraction(x, a, b) / a : 1 - front * betaFraction(1 - x, b, a) / b
+    if y <= 0 { return 1 }
+    if min(a, b) >= largeShape {
+      let (sum, excess) = (a + b, b * x - a * y)
+      let total = deviance(a, sum * x, excess) + deviance(b, sum * y, -excess)
+      return saddlePoint(excess, total, variance: a / sum * b, skew: (b - a) / sum)
+    }
+    return (b + 1) * x < (a + 1) * y ? betaFraction(x, y, a, b) : 1 - betaFraction(y, x, b, a)
   }
 
-  private static func betaFraction(_ x: Double, _ a: Double, _ b: Double) -> Double {
-    var c = 1.0
-    var d = 1 / nonzero(1 - (a + b) * x / (a + 1))
-    var h = d
+  /// `x^a y^b / B(a, b)` for `y = 1 - x`.
+  static func betaFactor(_ x: Double, _ y: Double, _ a: Double, _ b: Double) -> Double {
+    let (sum, excess) = (a + b, b * x - a * y)
+    return exp(logGammaFactor(a, sum * x, excess) + logGammaFactor(b, sum * y, -excess) - logGammaFactor(sum, sum, 0))
+  }
+
+  /// - Source: DiDonato and Morris, "Significant digit computation of the incomplete beta function ratios", BFRAC.
+  private static func betaFraction(_ x: Double, _ y: Double, _ a: Double, _ b: Double) -> Double {
+    let factor = betaFactor(x, y, a, b)
+    guard factor != 0 else { return 0 }
+    let shift = a * y - b * x + 1
+    var h = nonzero(a / (a + 1) * shift)
+    var (c, d) = (h, 0.0)
     for i in 1...stepsMax {
       let m = Double(i)
-      let even = m * (b - m) * x / ((a + 2 * m - 1) * (a + 2 * m))
-      d = 1 / nonzero(1 + even * d)
-      c = nonzero(1 + even / c)
+      let width = a + (2 * m - 1)
+      let part = m * ((b - m) * x)
+      let numerator = (a + (m - 1)) / width * ((a + b + (m - 1)) * x / width) * part
+      let denominator = m + part / width + (a + m) / (width + 2) * (shift + m * (1 + y))
+      d = 1 / nonzero(denominator + numerator * d)
+      c = nonzero(denominator + numerator / c)
       h *= d * c
-      let odd = -(a + m) * (a + b + m) * x / ((a + 2 * m) * (a + 2 * m + 1))
-      d = 1 / nonzero(1 + odd * d)
-      c = nonzero(1 + odd / c)
-      let delta = d * c
-      h *= delta
-      if abs(delta - 1) < epsilon { break }
+      if abs(d * c - 1) <= Double.ulpOfOne { return factor / h }
     }
-    return h
+    return .nan
   }
 
   /// Solves `function(x) = target` for an ascending function by bisection in `low...high`; `high` may be infinite.
