@@ -255,6 +255,8 @@ extension ExponentialWeights {
           throw KernelError.value("`times` must strictly ascend")
         }
         if let grid {
+          try grid.require(Int(values[row]))
+          if row == 1, !times.isNull(at: 0) { try grid.require(Int(values[0])) }
           return Double(grid.index(of: Int(values[row])) - grid.index(of: Int(values[row - 1])))
             / Double(halfLife.count)
         }

@@ -179,7 +179,7 @@ enum TemporalArguments {
     case "", "d": return nil
     case "B": return .businessDay
     default:
-      guard unit.utf8.count == 4 || TradingCalendars.find(unit) != nil else {
+      guard try unit.utf8.count == 4 || TradingCalendars.find(unit) != nil else {
         throw KernelError.value(
           "the unit must be \"d\" for days, \"B\" for business days or the name of a trading calendar, got '\(unit)'")
       }
@@ -189,7 +189,7 @@ enum TemporalArguments {
 
   private static func number(_ date: borrowing Cell, _ grid: CalendarGrid) throws -> Int {
     let day = Int(date.rawInteger)
-    if case .tradingDay(let calendar) = grid { try calendar.require(day) }
+    try grid.require(day)
     return grid.index(of: day)
   }
 

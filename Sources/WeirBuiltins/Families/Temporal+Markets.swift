@@ -14,7 +14,7 @@ extension StandardCatalog {
       let last = try marketDate(call, 2) ?? calendar.extent?.upperBound ?? -1
       let result = try Vector.empty(.date)
       guard first <= last else { return .vector(result) }
-      if calendar.kind == .holidayDate {
+      if calendar.years != nil {
         try naming(call.name) {
           try calendar.require(first)
           try calendar.require(last)
@@ -29,48 +29,44 @@ extension StandardCatalog {
     Builtin(
       "addMarketHoliday(marketName, holiday, [dateType='holidayDate'])",
       summary:
-        "Makes a trading calendar of a name of four capitals: from the days on which the exchange is closed, or as 'tradingDate' from those on which it is open.",
+        "Makes a trading calendar of a name of four capitals: from the days on which the exchange is closed, or as 'tradingDate' from those on which it is open. It is kept in `marketHoliday/NAME.csv` of the home directory.",
       example: Example(
         "addMarketHoliday(\"WEIA\", 2022.01.03 2022.01.05)\nd = temporalAdd(2022.01.01, 2, \"WEIA\")\ndeleteMarketHoliday(\"WEIA\")\nd",
         gives: "2022.01.06")
     ) { call in
       let name = try call.string(0)
-      guard name.utf8.count == 4, name.utf8.allSatisfy({ (65...90).contains($0) }) else {
-        throw call.invalid(0, "must be four capitals")
-      }
-      guard TradingCalendars.find(name) == nil else {
-        throw KernelError.value("The added market '\(name)' already exists.")
-      }
+      guard TradingCalendars.isCode(name) else { throw call.invalid(0, "must be four capitals") }
       guard let kind = TradingCalendar.Kind(rawValue: try call.string(2, default: "holidayDate")) else {
         throw call.invalid(2, "must be 'holidayDate' or 'tradingDate'")
       }
-      TradingCalendars.set(TradingCalendar(name, kind, days: try marketDates(call, 1)))
+      try TradingCalendars.add(TradingCalendar(name, kind, days: try marketDates(call, 1)))
       return .missing
     },
     Builtin(
-      "updateMarketHoliday(marketName, holiday)", summary: "Other days for a trading calendar that there is.",
+      "updateMarketHoliday(marketName, holiday)",
+      summary: "Replaces the days of a trading calendar; for a built-in exchange, replaces or adds the years of these days.",
       example: Example(
         "addMarketHoliday(\"WEIB\", [2022.01.03])\nupdateMarketHoliday(\"WEIB\", 2022.01.03 2022.01.04)\nd = temporalAdd(2022.01.01, 1WEIB)\ndeleteMarketHoliday(\"WEIB\")\nd",
         gives: "2022.01.05")
     ) { call in
       let calendar = try naming(call.name) { try TradingCalendars.named(try call.string(0)) }
-      TradingCalendars.set(TradingCalendar(calendar.name, calendar.kind, days: try marketDates(call, 1)))
+      try TradingCalendars.update(calendar, days: try marketDates(call, 1))
       return .missing
     },
     Builtin(
-      "deleteMarketHoliday(marketName)", summary: "Forgets a trading calendar.",
+      "deleteMarketHoliday(marketName)", summary: "Removes a trading calendar and its file.",
       example: Example(
         "addMarketHoliday(\"WEIC\", [2022.01.03])\ndeleteMarketHoliday(\"WEIC\")\n\"WEIC\" in listAllMarkets()",
         gives: "false")
     ) { call in
-      TradingCalendars.remove(try naming(call.name) { try TradingCalendars.named(try call.string(0)) }.name)
+      try naming(call.name) { try TradingCalendars.remove(try TradingCalendars.named(try call.string(0))) }
       return .missing
     },
     Builtin(
       "listAllMarkets()", summary: "The names of the trading calendars.",
       example: Example("\"XNYS\" in listAllMarkets()", gives: "true")
     ) { _ in
-      .vector(try StringVector(TradingCalendars.names))
+      .vector(try StringVector(TradingCalendars.names()))
     },
     Builtin(
       "getTradingCalendarType(marketName)",

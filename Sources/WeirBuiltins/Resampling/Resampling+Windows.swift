@@ -76,9 +76,9 @@ extension Resampling {
   ) throws -> Windows {
     let type = labels.type
     let windows = try CalendarWindows(call, places, grid, step, from: try day(first, type))
-    let number = { (value: Int64) throws -> Int in windows.number(of: try day(value, type)) }
+    let number = { (value: Int64) throws -> Int in try windows.number(of: try day(value, type)) }
     let moments = try Vector.empty(.date)
-    for window in 0...(try number(last)) { try moments.append(.integer(Int64(windows.label(window)), .date)) }
+    for window in 0...(try number(last)) { try moments.append(.integer(Int64(try windows.label(window)), .date)) }
     return Windows(labels: try moments.cast(to: type), ends: try ends(labels, moments.count, number))
   }
 }

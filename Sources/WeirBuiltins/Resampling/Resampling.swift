@@ -41,7 +41,7 @@ enum Resampling {
         values.isNull(at: row)
           ? .null(.date)
           : .integer(
-            Int64(windows.label(windows.number(of: try day(values.cell(at: row).rawInteger, values.type)))), .date))
+            Int64(try windows.label(windows.number(of: try day(values.cell(at: row).rawInteger, values.type)))), .date))
     }
     return try result.cast(to: values.type)
   }
@@ -58,6 +58,7 @@ enum Resampling {
     var isUsual: Bool { shift == 0 && labelOffset == 0 }
 
     init(_ call: borrowing Call, _ places: Places, _ grid: CalendarGrid, _ step: Int, from first: Int) throws {
+      try grid.require(first)
       (self.grid, self.step) = (grid, step)
       let closesRight = try side(call, places.closed) ?? grid.isEnd
       let labelsRight = try side(call, places.label) ?? grid.isEnd
@@ -71,12 +72,14 @@ enum Resampling {
       shift == 0 ? grid.indexOfPeriod(around: day) : grid.index(of: day + shift)
     }
 
-    func number(of day: Int) -> Int {
+    /// - Throws: `.value` for a day outside a trading calendar, as `label` does.
+    func number(of day: Int) throws -> Int {
+      try grid.require(day)
       let distance = CalendarWindows.index(of: day, grid, shift) - start
       return grid.isEnd ? (distance + step - 1) / step : distance / step
     }
 
-    func label(_ window: Int) -> Int { grid.day(start + window * step + labelOffset) }
+    func label(_ window: Int) throws -> Int { try grid.knownDay(start + window * step + labelOffset) }
   }
 
   static func windows(
@@ -156,13 +159,14 @@ enum Resampling {
     _ grid: CalendarGrid, _ step: Int, _ first: Int, _ last: Int, endsInside: Bool
   ) throws -> Vector {
     let result = try Vector.empty(.date)
+    try grid.require(first)
+    try grid.require(last)
     var index = grid.index(of: first)
     let end = grid.index(of: last)
-    while result.count < momentsMax {
-      let day = grid.day(index)
-      // Where days end windows, the last one may lie behind the last value.
-      let isBehind = grid.isEnd ? index - step >= end : index > end
-      if endsInside ? day > last : isBehind { break }
+    // Where days end windows, the last one may lie behind the last value.
+    while result.count < momentsMax, grid.isEnd ? index - step < end : index <= end {
+      let day = try grid.knownDay(index)
+      if endsInside, day > last { break }
       try result.append(.integer(Int64(day), .date))
       index += step
     }

@@ -120,8 +120,8 @@ private struct WindowLine {
 
   func position(_ moment: Int64) -> Int64 { calendar.map { Int64($0.index(of: day(moment))) } ?? moment }
 
-  func moment(_ position: Int64) -> Int64 {
-    calendar.map { Int64($0.day(Int(position))).clampedProduct(unitsPerDay) } ?? position
+  func moment(_ position: Int64) throws -> Int64 {
+    try calendar.map { Int64(try $0.knownDay(Int(position))).clampedProduct(unitsPerDay) } ?? position
   }
 }
 
@@ -221,7 +221,7 @@ struct IntervalWindows {
   func labels(_ windows: [Int64]) throws -> Vector {
     let result = try FixedVector(.long, count: windows.count)
     for (index, window) in windows.enumerated() {
-      result.pointer(Int64.self)[index] = line.moment(
+      result.pointer(Int64.self)[index] = try line.moment(
         origin.clampedSum(window.clampedProduct(step)).clampedSum(labelsRight ? length : 0))
     }
     return line.type == .long ? result : try result.cast(to: line.type)

@@ -9,7 +9,7 @@ import WeirTables
 /// simulation.
 package final class Site: Sendable {
   package let host: Host
-  package let calendars = TradingCalendars()
+  package let calendars: TradingCalendars
   package let shared = SharedObjects()
   package let sources = SourceLibrary()
   package let jobs = JobBoard()
@@ -42,6 +42,10 @@ package final class Site: Sendable {
     let own = settings.configuration.localSite
     self.alias = own?.alias ?? alias
     self.settings = settings
+    calendars = TradingCalendars(
+      HolidayFiles(
+        on: host.disk, home: settings.directory, setting: settings.configuration.values["marketHolidayDir"],
+        isReadOnly: settings.isReadOnly))
     functionViews = FunctionViews(settings)
     log = ProcessLog(settings.configuration)
     address = (own?.host ?? "localhost", own?.port ?? 8848)

@@ -137,6 +137,18 @@ extension CalendarGrid {
 }
 
 extension CalendarGrid {
+  /// - Throws: `.value` for a day outside a trading calendar.
+  package func require(_ day: Int) throws {
+    if case .tradingDay(let calendar) = self { try calendar.require(day) }
+  }
+
+  /// The grid day with this number.
+  /// - Throws: `.value` when it lies outside a trading calendar.
+  package func knownDay(_ index: Int) throws -> Int {
+    guard case .tradingDay(let calendar) = self else { return day(index) }
+    return try calendar.knownDay(index)
+  }
+
   /// The grid day that `day` belongs to, when only every `step`th day counts, beginning with that of `origin`.
   package func day(of day: Int, origin: Int, step: Int) -> Int {
     let index = indexOfPeriod(around: day)
@@ -156,11 +168,12 @@ extension CalendarGrid {
     }
     let source = dates.pointer(Int32.self)
     let result = try FixedVector(.date, count: dates.count)
+    let first = origin ?? Int((0..<dates.count).lazy.map { source[$0] }.filter { !$0.isNull }.min() ?? 0)
     if case .tradingDay(let calendar) = self, let extent = extent(source, dates.count) {
       try calendar.require(extent.lowerBound)
       try calendar.require(extent.upperBound)
+      _ = try calendar.knownDay(calendar.index(of: extent.lowerBound))
     }
-    let first = origin ?? Int((0..<dates.count).lazy.map { source[$0] }.filter { !$0.isNull }.min() ?? 0)
     TemporalLoop.days(source, dates.count, result.pointer(Int32.self), dayOf: { $0 }) {
       Int32(truncatingIfNeeded: day(of: Int($0), origin: first, step: step))
     }

@@ -17,7 +17,8 @@ package struct SamplingRule: Sendable {
   package init(_ text: String) throws {
     let digits = text.prefix { $0.isASCII && $0.isNumber }
     let name = String(text.dropFirst(digits.count))
-    guard let step = SamplingRule.step(name), let count = digits.isEmpty ? 1 : Int(digits), count > 0, count < 1 << 31
+    guard let step = try SamplingRule.step(name), let count = digits.isEmpty ? 1 : Int(digits), count > 0,
+      count < 1 << 31
     else {
       throw KernelError.value("'\(text)' is no sampling rule such as \"M\", \"2Q\" or \"3min\"")
     }
@@ -26,9 +27,9 @@ package struct SamplingRule: Sendable {
     leansRight = ["M", "A", "Q", "BM", "BA", "BQ", "W"].contains(name)
   }
 
-  private static func step(_ name: String) -> Step? {
+  private static func step(_ name: String) throws -> Step? {
     if let nanoseconds = clocks[name] { return .clock(nanoseconds) }
-    return (grid(name) ?? TradingCalendars.find(name).map { .tradingDay($0) }).map { .calendar($0) }
+    return try (grid(name) ?? TradingCalendars.find(name).map { .tradingDay($0) }).map { .calendar($0) }
   }
 
   private static let clocks: [String: Int64] = [

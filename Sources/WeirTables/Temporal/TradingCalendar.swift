@@ -14,7 +14,7 @@ package final class TradingCalendar: Sendable {
   /// Days since 1970.01.01, ascending; `kind` tells their meaning.
   package let days: [Int]
   /// The years that the calendar covers; nil for a user-defined calendar.
-  private let years: ClosedRange<Int>?
+  package let years: ClosedRange<Int>?
 
   package init(_ name: String, _ kind: Kind, days: [Int], years: ClosedRange<Int>? = nil) {
     self.name = name
@@ -26,22 +26,58 @@ package final class TradingCalendar: Sendable {
 
   /// The first day of the first year and the last day of the last year with an entry; nil without entries.
   package var extent: ClosedRange<Int>? {
-    if let years { return firstDay(years.lowerBound)...(firstDay(years.upperBound + 1) - 1) }
+    if let years { return TradingCalendar.days(of: years) }
     guard let first = days.first, let last = days.last else { return nil }
-    return firstDay(CivilDate(daysSinceEpoch: first).year)...(firstDay(CivilDate(daysSinceEpoch: last).year + 1) - 1)
+    return TradingCalendar.days(of: CivilDate(daysSinceEpoch: first).year...CivilDate(daysSinceEpoch: last).year)
   }
 
-  private func firstDay(_ year: Int) -> Int { CivilDate(year: year, month: 1, day: 1).daysSinceEpoch }
+  static func days(of years: ClosedRange<Int>) -> ClosedRange<Int> {
+    let first = CivilDate(year: years.lowerBound, month: 1, day: 1)
+    return first.daysSinceEpoch...CivilDate(year: years.upperBound, month: 12, day: 31).daysSinceEpoch
+  }
+
+  var listedYears: Set<Int> { Set(days.map { CivilDate(daysSinceEpoch: $0).year }) }
+
+  /// A built-in calendar with the years of `own` replaced or added. Years after a gap stay unknown.
+  func extended(by own: TradingCalendar) -> TradingCalendar {
+    guard let years else { return own }
+    let listed = own.listedYears
+    var (first, last) = (years.lowerBound, years.upperBound)
+    while listed.contains(first - 1) { first -= 1 }
+    while listed.contains(last + 1) { last += 1 }
+    let isOpen = { (day: Int) in (listed.contains(CivilDate(daysSinceEpoch: day).year) ? own : self).isOpen(on: day) }
+    // A list of holidays cannot express trading on a weekend.
+    let kind = own.kind == .tradingDate ? own.kind : kind
+    let days = TradingCalendar.days(of: first...last).filter { isOpen($0) == (kind == .tradingDate) }
+    return TradingCalendar(name, kind, days: days, years: first...last)
+  }
 
   /// - Throws: `.value` for a day outside the calendar.
   package func require(_ day: Int) throws {
-    if let years, !years.contains(CivilDate(daysSinceEpoch: day).year) {
-      throw KernelError.value(
-        "the trading calendar \(name) knows the years \(years.lowerBound) to \(years.upperBound) only")
+    if let years {
+      if !years.contains(CivilDate(daysSinceEpoch: day).year) { throw outside(isAfter: day > days.first ?? 0) }
+    } else if kind == .tradingDate, day < days.first ?? .max || day > days.last ?? .min {
+      throw outside(isAfter: day > days.last ?? .min)
     }
-    guard kind == .holidayDate || days.first.map({ $0 <= day }) ?? false && days.last.map({ day <= $0 }) ?? false else {
-      throw KernelError.value("The returned date does not exist in trading calendar [\(name)].")
-    }
+  }
+
+  /// The trading day with this number.
+  /// - Throws: `.value` when it lies outside the calendar.
+  package func knownDay(_ index: Int) throws -> Int {
+    if kind == .tradingDate, !days.indices.contains(index) { throw outside(isAfter: index >= 0) }
+    let day = day(index)
+    try require(day)
+    return day
+  }
+
+  private func outside(isAfter: Bool) -> KernelError {
+    guard let years else { return .value("The returned date does not exist in trading calendar [\(name)].") }
+    let year = isAfter ? years.upperBound + 1 : years.lowerBound - 1
+    let missing = (kind == .holidayDate ? "holidays" : "trading days") + " of \(year)"
+    return KernelError(
+      .value, "the trading calendar \(name) knows the years \(years.lowerBound) to \(years.upperBound) only",
+      hint: "add the \(missing) with `updateMarketHoliday(\"\(name)\", dates)`, or list them under the header "
+        + "`\(kind.rawValue)` in \(TradingCalendars.path(of: name)) and start again")
   }
 
   /// How many of `days` are not behind `day`.
@@ -81,13 +117,7 @@ package final class TradingCalendar: Sendable {
   /// the trading day before, a move back from the one after.
   /// - Throws: `.value` when the result lies outside the calendar.
   package func moved(_ day: Int, by count: Int) throws -> Int {
-    let index = index(of: day) + (count > 0 || isOpen(on: day) ? 0 : 1) + count
-    if kind == .tradingDate, !days.indices.contains(index) {
-      throw KernelError.value("The returned date does not exist in trading calendar [\(name)].")
-    }
-    if kind == .holidayDate { try require(day) }
-    let moved = self.day(index)
-    try require(moved)
-    return moved
+    if years != nil { try require(day) }
+    return try knownDay(index(of: day) + (count > 0 || isOpen(on: day) ? 0 : 1) + count)
   }
 }

@@ -1,59 +1,144 @@
 import Synchronization
 import WeirHost
 
-/// The trading calendars of a site by name: built-in exchanges, and those that scripts define.
+/// The trading calendars of a site by name: built-in exchanges, and the users' own in `HolidayFiles`. Each is loaded at
+/// its first use.
+///
+/// A file with the name of a built-in exchange replaces the years in which it has dates; the other years stay.
 ///
 /// Operators such as `date + 2XNYS` have no access to the session, so the session stores its calendars in the task
 /// context.
 package final class TradingCalendars: Sendable {
-  /// Nil until the first use, so that other processes do not compute holidays.
-  private let calendars = Mutex<[String: TradingCalendar]?>(nil)
+  private struct Entry {
+    /// The calendar in effect; nil after its deletion.
+    var calendar: TradingCalendar?
+    /// The user's part of it.
+    var own: TradingCalendar?
+    /// Whether this process has changed it.
+    var isChanged = false
+  }
 
-  package init() {}
+  private let entries = Mutex<[String: Entry]>([:])
+  private let files: HolidayFiles?
+
+  package init(_ files: HolidayFiles? = nil) { self.files = files }
 
   package static let ofTask = TaskLocal<TradingCalendars>(isInherited: true)
   /// For kernels that run outside of any session.
   private static let standard = TradingCalendars()
-  private static let builtInByName = Dictionary(uniqueKeysWithValues: builtIn.map { ($0.name, $0) })
-
-  /// Looks at those of the calling task, or changes them.
-  private static func withKnown<Result>(_ body: (inout [String: TradingCalendar]) -> Result) -> Result {
-    (ofTask.value ?? standard).calendars.withLock { calendars in
-      var known = calendars ?? builtInByName
-      calendars = nil
-      defer { calendars = known }
-      return body(&known)
-    }
-  }
+  private static var current: TradingCalendars { ofTask.value ?? standard }
 
   /// Exchanges whose own names do not have four letters, as a DURATION needs them.
   private static let codes = ["SSE": "XSHG", "CFFEX": "CCFX", "DCE": "XDCE", "INE": "XINE"]
+  /// Second codes of exchanges. A user's calendar with such a name hides the alias.
+  private static let aliases = ["XSGE": "SHFE", "XZCE": "CZCE"]
+  private static let american = ["XNYS", "XNAS"]
+  private static let chinese = ["XSHG", "XSHE", "SZSE", "CCFX", "SHFE", "XDCE", "CZCE", "XINE"]
 
   /// The four-letter code under which a calendar is stored.
   package static func code(of name: String) -> String { codes[name] ?? name }
 
-  package static func find(_ name: String) -> TradingCalendar? { withKnown { $0[code(of: name)] } }
+  package static func isCode(_ name: String) -> Bool {
+    name.utf8.count == 4 && name.utf8.allSatisfy { (65...90).contains($0) }
+  }
+
+  /// - Throws: when the calendar's file cannot be read.
+  package static func find(_ name: String) throws -> TradingCalendar? {
+    let (site, code) = (current, code(of: name))
+    return try site.entries.withLock { entries in
+      // An alias is looked up for every row of a vector: its missing file is sought only once.
+      let entry = try site.entry(code, &entries)
+      guard entry.calendar == nil, let target = aliases[code] else { return entry.calendar }
+      entries[code] = entry
+      return try site.entry(target, &entries).calendar
+    }
+  }
 
   /// - Throws: `.name` for an unknown calendar.
   package static func named(_ name: String) throws -> TradingCalendar {
-    guard let calendar = find(name) else {
+    guard let calendar = try find(name) else {
       throw KernelError(.name, "the trading calendar '\(name)' is not known: make it with `addMarketHoliday`")
     }
     return calendar
   }
 
-  package static var names: [String] {
-    withKnown { known in (Array(known.keys) + codes.keys.filter { known[code(of: $0)] != nil }).sorted() }
+  package static func names() throws -> [String] {
+    let site = current
+    let stored = try site.files?.names().map(code).filter(isCode) ?? []
+    var names = Set(american + chinese + ExchangeHolidays.names + stored)
+    for (name, entry) in site.entries.withLock({ $0 }) {
+      if entry.calendar == nil { names.remove(name) } else { names.insert(name) }
+    }
+    for (alias, code) in Array(codes) + Array(aliases) where names.contains(code) { names.insert(alias) }
+    return names.sorted()
   }
-  package static func set(_ calendar: TradingCalendar) { withKnown { $0[calendar.name] = calendar } }
-  package static func remove(_ name: String) { withKnown { $0[name] = nil } }
 
-  private static var builtIn: [TradingCalendar] {
-    let american = AmericanHolidays.years.flatMap(AmericanHolidays.days)
-    return ["XNYS", "XNAS"].map { TradingCalendar($0, .holidayDate, days: american, years: AmericanHolidays.years) }
-      + ["XSHG", "XSHE", "SZSE", "CCFX", "SHFE", "XDCE", "CZCE", "XINE"].map {
-        TradingCalendar($0, .holidayDate, days: ChineseHolidays.days, years: ChineseHolidays.years)
+  /// Stores a new calendar. Scripts that were written before a calendar was stored or built in keep running: they may
+  /// repeat the calendar of an earlier process, and use the names of `ExchangeHolidays` and the aliases.
+  /// - Throws: `.value` when the name is taken, `.io`.
+  package static func add(_ own: TradingCalendar) throws {
+    try current.change(own.name) { entry in
+      let isRepeated = !entry.isChanged && entry.own?.kind == own.kind && entry.own?.days == own.days
+      let isFree = entry.calendar == nil || (entry.own == nil && !(american + chinese).contains(own.name))
+      guard isFree || isRepeated else {
+        throw KernelError.value("The added market '\(own.name)' already exists.")
       }
+      return own
+    }
+  }
+
+  /// Replaces the days of a calendar; for a built-in exchange only those of the years in `days`.
+  package static func update(_ calendar: TradingCalendar, days: [Int]) throws {
+    let given = TradingCalendar(calendar.name, calendar.kind, days: days)
+    try current.change(calendar.name) { entry in
+      guard let own = entry.own, calendar.years != nil else { return given }
+      let years = given.listedYears
+      let kept = own.listedYears.subtracting(years).flatMap { TradingCalendar.days(of: $0...$0) }
+        .filter { own.isOpen(on: $0) == (calendar.kind == .tradingDate) }
+      return TradingCalendar(calendar.name, calendar.kind, days: kept + days)
+    }
+  }
+
+  /// Removes a calendar and its file. A built-in exchange is back in the next process.
+  package static func remove(_ calendar: TradingCalendar) throws { try current.change(calendar.name) { _ in nil } }
+
+  /// - Parameter body: gives the user's new part of the calendar, or nil to delete the calendar.
+  private func change(_ code: String, _ body: (Entry) throws -> TradingCalendar?) throws {
+    try entries.withLock { entries in
+      let own = try body(try entry(code, &entries))
+      if let own { try files?.write(own, Self.fileNames(code)) } else { try files?.remove(Self.fileNames(code)) }
+      entries[code] = Entry(calendar: own.flatMap { Self.combined(code, $0) }, own: own, isChanged: true)
+    }
+  }
+
+  private func entry(_ code: String, _ entries: inout [String: Entry]) throws -> Entry {
+    if let known = entries[code] { return known }
+    guard Self.isCode(code) else { return Entry() }
+    let own = try files?.read(Self.fileNames(code))
+    let entry = Entry(calendar: Self.combined(code, own), own: own)
+    if entry.calendar != nil { entries[code] = entry }
+    return entry
+  }
+
+  /// The file in which users extend a calendar, for messages.
+  static func path(of code: String) -> String {
+    FilePath.join(current.files?.directory ?? "marketHoliday", code + ".csv")
+  }
+
+  private static func fileNames(_ code: String) -> [String] { [code] + codes.filter { $0.value == code }.keys }
+
+  private static func combined(_ code: String, _ own: TradingCalendar?) -> TradingCalendar? {
+    guard let own else { return aliases[code] == nil ? builtIn(code) : nil }
+    return builtIn(code)?.extended(by: own) ?? own
+  }
+
+  private static func builtIn(_ code: String) -> TradingCalendar? {
+    if american.contains(code) {
+      let days = AmericanHolidays.years.flatMap(AmericanHolidays.days)
+      return TradingCalendar(code, .holidayDate, days: days, years: AmericanHolidays.years)
+    }
+    guard chinese.contains(aliases[code] ?? code) else { return ExchangeHolidays.calendar(code) }
+    return TradingCalendar(code, .holidayDate, days: ChineseHolidays.days, years: ChineseHolidays.years)
   }
 }
 

@@ -1,0 +1,78 @@
+import WeirHost
+
+/// The users' trading calendars on disk, in the format of DolphinDB: `NAME.csv` with the header `holidayDate` or
+/// `tradingDate`, and one date per line.
+package struct HolidayFiles: Sendable {
+  private let disk: any Disk
+  let directory: String
+  /// Whether changes stay in memory.
+  private let isReadOnly: Bool
+
+  /// - Parameter setting: `marketHolidayDir`; a relative path starts at the home.
+  package init(on disk: any Disk, home: String, setting: String?, isReadOnly: Bool) {
+    (self.disk, self.isReadOnly) = (disk, isReadOnly)
+    directory = FilePath.join(home, setting.flatMap { $0.isEmpty ? nil : $0 } ?? "marketHoliday")
+  }
+
+  /// The names of the files, without `.csv`.
+  func names() throws -> [String] {
+    guard try disk.exists(directory) else { return [] }
+    return try disk.list(directory).filter { $0.hasSuffix(".csv") }.map { String($0.dropLast(4)) }
+  }
+
+  /// The first of the files with these names that exists; without one, that of the first name.
+  private func path(_ names: [String]) throws -> String {
+    let paths = names.map { FilePath.join(directory, $0 + ".csv") }
+    return try paths.first { try disk.exists($0) } ?? paths[0]
+  }
+
+  /// Reads the calendar that has `names`, its own name first; nil without a file.
+  /// - Throws: `.value` for a line that is no date.
+  func read(_ names: [String]) throws -> TradingCalendar? {
+    let path = try path(names)
+    guard try disk.exists(path) else { return nil }
+    var (kind, days) = (TradingCalendar.Kind.holidayDate, [Int]())
+    let text = String(decoding: try disk.copiedContents(of: path), as: UTF8.self)
+    for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
+      let cell = line.filter { !" \t\",\u{FEFF}".contains($0) }
+      if let day = HolidayFiles.day(cell[...]) {
+        days.append(day)
+      } else if index == 0, cell.allSatisfy({ $0.isLetter || $0 == "_" }) {
+        if cell.lowercased() == "tradingdate" { kind = .tradingDate }
+      } else if !cell.isEmpty {
+        throw KernelError.value("\(path):\(index + 1): a date such as 2027.01.01 is expected, got '\(line.prefix(40))'")
+      }
+    }
+    return TradingCalendar(names[0], kind, days: days)
+  }
+
+  /// Parses `2027.01.01`, `2027-1-1`, `2027/01/01` or `20270101`.
+  private static func day(_ text: Substring) -> Int? {
+    var parts = text.split(omittingEmptySubsequences: false) { ".-/".contains($0) }
+    if parts.count == 1, text.count == 8 { parts = [text.prefix(4), text.dropFirst(4).prefix(2), text.suffix(2)] }
+    guard parts.count == 3, parts[0].count == 4, let year = Int(parts[0]), let month = Int(parts[1]),
+      let day = Int(parts[2]), (1...12).contains(month), (1...CivilDate.daysInMonth(year, month)).contains(day)
+    else { return nil }
+    return CivilDate(year: year, month: month, day: day).daysSinceEpoch
+  }
+
+  func write(_ calendar: TradingCalendar, _ names: [String]) throws {
+    guard !isReadOnly else { return }
+    var text = calendar.kind.rawValue + "\n"
+    for day in calendar.days {
+      guard TradingCalendar.days(of: 0...9999).contains(day) else {
+        throw KernelError.value("a trading calendar has the years 0 to 9999 only")
+      }
+      text += Cell.integer(Int64(day), .date).text + "\n"
+    }
+    try disk.makeDurableDirectories(directory)
+    try disk.replace(try path(names), with: Array(text.utf8))
+  }
+
+  func remove(_ names: [String]) throws {
+    while !isReadOnly, case let path = try path(names), try disk.exists(path) {
+      try disk.remove(path)
+      try disk.syncDirectory(FilePath.parent(of: path))
+    }
+  }
+}
