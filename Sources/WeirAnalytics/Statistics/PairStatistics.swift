@@ -130,11 +130,11 @@ package enum Association {
   }
 
   private static func distinctIds(_ vector: Vector) throws -> [Int] {
-    var ids: [String: Int] = [:]
+    var ids: [ByteKey: Int] = [:]
     return try (0..<vector.count).map { row in
       try Interruption.check(atRow: row)
       if vector.isNull(at: row) { return vector.count + row }
-      let text = vector.text(at: row)
+      let text = ByteKey(vector.text(at: row))
       if let id = ids[text] { return id }
       ids[text] = ids.count
       return ids.count - 1

@@ -177,7 +177,7 @@ package enum VectorEquality {
     case .float: return values.pointer(Float.self)[left] == values.pointer(Float.self)[right]
     case .double: return values.pointer(Double.self)[left] == values.pointer(Double.self)[right]
     case .wide: return values.pointer(Wide.self)[left] == values.pointer(Wide.self)[right]
-    case .string: return values.text(at: left) == values.text(at: right)
+    case .string: return values.text(at: left).hasSameBytes(as: values.text(at: right))
     case .any, .array:
       return values.isNull(at: left) && values.isNull(at: right)
         || KeyHash.equals(values.cell(at: left), values.cell(at: right))

@@ -114,7 +114,7 @@ struct SearchOrder {
     switch keys {
     case .doubles(let values, let wanted): values.pointer(Double.self)[place] > wanted.pointer(Double.self)[row]
     case .integers(let values, let wanted): values.pointer(Int64.self)[place] > wanted.pointer(Int64.self)[row]
-    case .texts(let values, let wanted): values.text(at: place) > wanted.text(at: row)
+    case .texts(let values, let wanted): wanted.text(at: row).bytesPrecede(values.text(at: place))
     }
   }
 
@@ -122,7 +122,7 @@ struct SearchOrder {
     switch keys {
     case .doubles(let values, let wanted): values.pointer(Double.self)[place] == wanted.pointer(Double.self)[row]
     case .integers(let values, let wanted): values.pointer(Int64.self)[place] == wanted.pointer(Int64.self)[row]
-    case .texts(let values, let wanted): values.text(at: place) == wanted.text(at: row)
+    case .texts(let values, let wanted): values.text(at: place).hasSameBytes(as: wanted.text(at: row))
     }
   }
 }

@@ -91,7 +91,7 @@ package enum WindowPlaces {
   }
 
   private static func isEqual(_ values: Vector, _ row: Int, _ other: borrowing Cell) -> Bool {
-    values.type.isLiteral ? values.text(at: row) == other.text : KeyHash.equals(values, row, other)
+    values.type.isLiteral ? values.text(at: row).hasSameBytes(as: other.text) : KeyHash.equals(values, row, other)
   }
 
   private static func firstRows(_ values: Vector, _ excluded: Vector?, _ extent: WindowExtent) throws -> [Int] {

@@ -113,7 +113,7 @@ extension StandardCatalog {
       let after = labels.cell(at: row)
       let ascends =
         switch labels.type.category {
-        case .literal: before.text < after.text
+        case .literal: before.text.bytesPrecede(after.text)
         case .integral, .temporal, .logical: before.rawInteger < after.rawInteger
         default: try before.asDouble() < after.asDouble()
         }

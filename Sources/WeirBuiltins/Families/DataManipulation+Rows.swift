@@ -190,7 +190,7 @@ extension StandardCatalog {
   }
 
   /// The rank of each word of each filter.
-  private static func orderedFilters(_ call: borrowing Call, count: Int) throws -> [[String: Int]] {
+  private static func orderedFilters(_ call: borrowing Call, count: Int) throws -> [[ByteKey: Int]] {
     let lists: [Vector]
     if let tuple = call[2].tuple {
       lists = (0..<tuple.count).compactMap { tuple.cell(at: $0).vector }
@@ -200,10 +200,12 @@ extension StandardCatalog {
     guard lists.count == count, lists.allSatisfy({ $0.rowType.isLiteral }) else {
       throw call.expected(2, "strings, or a tuple of strings for each filter")
     }
-    return lists.map { words in Dictionary((0..<words.count).map { (words.text(at: $0), $0) }) { first, _ in first } }
+    return lists.map { words in
+      Dictionary((0..<words.count).map { (ByteKey(words.text(at: $0)), $0) }) { first, _ in first }
+    }
   }
 
-  private static func keptPlaces(_ sorting: [Vector], _ filters: [Vector], _ words: [[String: Int]]) throws -> [Int] {
+  private static func keptPlaces(_ sorting: [Vector], _ filters: [Vector], _ words: [[ByteKey: Int]]) throws -> [Int] {
     var kept: [(run: Int, ranks: [Int], place: Int)] = []
     var run = 0
     for place in 0..<sorting[0].count {
@@ -216,7 +218,7 @@ extension StandardCatalog {
           }
         }
       }
-      let ranks = zip(filters, words).compactMap { $1[$0.text(at: place)] }
+      let ranks = zip(filters, words).compactMap { $1[ByteKey($0.text(at: place))] }
       if ranks.count == filters.count { kept.append((run, ranks, place)) }
     }
     return kept.sorted {
@@ -251,14 +253,14 @@ extension StandardCatalog {
       let words = (0..<source.count).map {
         source.type == .bool && !source.isNull(at: $0) ? "\(source.cell(at: $0).rawInteger)" : source.text(at: $0)
       }
-      var places: [String: Int] = [:]
-      for (row, word) in words.enumerated() {
+      var places: [ByteKey: Int] = [:]
+      for (row, word) in words.lazy.map(ByteKey.init).enumerated() {
         if places[word] == nil {
           guard places.count < oneHotColumnsMax else {
             throw call.invalid(1, "must name columns of at most \(oneHotColumnsMax) values")
           }
           places[word] = names.count
-          names.append("\(table.names[index])_\(word)")
+          names.append("\(table.names[index])_\(word.text)")
           columns.append(try Vector.zeros(.int, count: source.count))
         }
         let column = columns[places[word] ?? 0]

@@ -128,7 +128,8 @@ extension ExpressionBinder {
     _ operation: BinaryOperator, _ left: VectorExpression, _ right: VectorExpression
   ) -> VectorExpression {
     .scalars([left, right], .bool) { values in
-      guard case .text(let first) = values[0], case .text(let second) = values[1] else { return .null }
+      guard case .text(let one) = values[0], case .text(let other) = values[1] else { return .null }
+      let (first, second) = (ByteKey(one), ByteKey(other))
       let holds =
         switch operation {
         case .less: first < second

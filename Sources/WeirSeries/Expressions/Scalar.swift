@@ -10,7 +10,19 @@ enum Scalar: Sendable, Hashable {
   case decimal(DecimalValue)
   case text(String)
 
-  var isNull: Bool { self == .null }
+  var isNull: Bool { if case .null = self { true } else { false } }
+
+  /// Strings are equal when their bytes are.
+  static func == (left: Scalar, right: Scalar) -> Bool {
+    switch (left, right) {
+    case (.null, .null): true
+    case (.integer(let first), .integer(let second)): first == second
+    case (.real(let first), .real(let second)): first == second
+    case (.decimal(let first), .decimal(let second)): first == second
+    case (.text(let first), .text(let second)): first.hasSameBytes(as: second)
+    default: false
+    }
+  }
 
   /// The element of a vector whose values are computed with.
   init(_ values: Vector, at row: Int) {

@@ -227,7 +227,7 @@ enum ScalarOrder {
     switch (left, right) {
     case (.null, .null), (_, .null): false
     case (.null, _): true
-    case (.text(let first), .text(let second)): first < second
+    case (.text(let first), .text(let second)): first.bytesPrecede(second)
     case (.integer(let first), .integer(let second)): first < second
     case (.decimal(let first), .decimal(let second)): first < second
     default: (left.number ?? 0) < (right.number ?? 0)

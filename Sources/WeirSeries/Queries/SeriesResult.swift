@@ -107,7 +107,7 @@ struct RowOrdering {
       return ordered { numbers[$0] < numbers[$1] }
     case .wide:
       return ordered { (DecimalElements.unscaled(values, $0) ?? 0) < (DecimalElements.unscaled(values, $1) ?? 0) }
-    default: return ordered { values.text(at: $0) < values.text(at: $1) }
+    default: return ordered { values.text(at: $0).bytesPrecede(values.text(at: $1)) }
     }
   }
 }

@@ -205,7 +205,7 @@ extension ValueForm {
     switch self {
     case .boolean, .integer, .time: left < right
     case .real: Double(bitPattern: UInt64(bitPattern: left)) < Double(bitPattern: UInt64(bitPattern: right))
-    case .text: pool.text(left) < pool.text(right)
+    case .text: pool.text(left).bytesPrecede(pool.text(right))
     case .decimal: ValueForm.units(left, pool) < ValueForm.units(right, pool)
     }
   }

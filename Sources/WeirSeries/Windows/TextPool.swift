@@ -2,16 +2,16 @@ import WeirTables
 
 /// Texts as numbers, so that the rows of windows are words of one size. Equal texts have equal numbers.
 final class TextPool {
-  private var numbers: [String: Int64] = [:]
+  private var numbers: [ByteKey: Int64] = [:]
   /// The first one stands for null, the second for the text without letters.
   private var texts: [String] = ["", ""]
 
   func number(of text: String) -> Int64 {
     if text.isEmpty { return 1 }
-    if let known = numbers[text] { return known }
+    if let known = numbers[ByteKey(text)] { return known }
     let number = Int64(texts.count)
     texts.append(text)
-    numbers[text] = number
+    numbers[ByteKey(text)] = number
     return number
   }
 

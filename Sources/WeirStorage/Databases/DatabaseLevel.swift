@@ -16,13 +16,24 @@ package final class DatabaseLevel: Sendable {
   /// Nil when there is no such partition any more.
   func place(of label: String) -> Int? { places[label] }
 
-  private static func labels(_ scheme: PartitionScheme) -> [String] {
+  fileprivate static func labels(_ scheme: PartitionScheme) -> [String] {
     let word = { (place: Int) in PathWord.encoded(text(scheme.given.cell(at: place))) }
     return switch scheme.kind {
+    case .value where scheme.given.type.isLiteral: distinguished((0..<scheme.count).map(word))
     case .value: (0..<scheme.count).map(word)
     case .range: (0..<scheme.count).map { word($0) + "_" + word($0 + 1) }
     case .list: (0..<scheme.count).map { "List\($0)" }
     case .hash: (0..<scheme.count).map { "Key\($0)" }
+    }
+  }
+
+  /// Adds a number to each label that is canonically equivalent to an earlier one: `String` does not tell them apart.
+  private static func distinguished(_ labels: [String]) -> [String] {
+    var counts: [String: Int] = [:]
+    return labels.map { label in
+      let count = counts[label, default: 0]
+      counts[label] = count + 1
+      return count == 0 ? label : "\(label)%%\(count)"
     }
   }
 
@@ -58,7 +69,13 @@ extension PartitionScheme {
 
   /// The same without the values at some places.
   func removing(_ places: Set<Int>) throws -> PartitionScheme {
-    try PartitionScheme(kind, try given.gather((0..<given.count).filter { !places.contains($0) }))
+    let kept = (0..<given.count).filter { !places.contains($0) }
+    let scheme = try PartitionScheme(kind, try given.gather(kept))
+    let labels = DatabaseLevel.labels(self)
+    guard kind != .value || DatabaseLevel.labels(scheme) == kept.map({ labels[$0] }) else {
+      throw KernelError.value("a value cannot leave the scheme before a later one that is another Unicode spelling of it")
+    }
+    return scheme
   }
 
   private func joined(_ more: Vector) throws -> Vector {

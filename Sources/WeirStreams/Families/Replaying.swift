@@ -121,7 +121,7 @@ extension Call {
     guard let texts = try value.texts() else {
       throw invalid(index(of: "filter"), "must have strings or metacode as `condition`")
     }
-    return .values(Set(texts))
+    return .values(Set(texts.map(ByteKey.init)))
   }
 
   private func ranges(_ value: borrowing Cell) throws -> [Vector] {

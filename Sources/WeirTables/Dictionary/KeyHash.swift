@@ -23,7 +23,7 @@ package enum KeyHash {
     return mix(hash)
   }
 
-  private static func hash(_ text: String) -> UInt64 {
+  static func hash(_ text: String) -> UInt64 {
     var text = text
     return text.withUTF8 { hash($0) }
   }
@@ -79,7 +79,8 @@ package enum KeyHash {
     switch left.heapKind {
     case nil: return left.elementType.isFloating ? left.rawDouble == right.rawDouble : left.bits == right.bits
     case .string:
-      return left.unsafeObject(as: StringObject.self).value == right.unsafeObject(as: StringObject.self).value
+      return left.unsafeObject(as: StringObject.self).value.hasSameBytes(
+        as: right.unsafeObject(as: StringObject.self).value)
     case .wide: return left.unsafeObject(as: WideObject.self).value == right.unsafeObject(as: WideObject.self).value
     default: return left.bits == right.bits
     }

@@ -34,10 +34,10 @@ extension Indexing {
   /// Where the columns with these labels are.
   /// - Throws: `.name` for a label that no column has.
   private static func columnPlaces(_ wanted: borrowing Cell, _ labels: Vector) throws -> Cell {
-    var places: [String: Int] = [:]
-    for place in 0..<labels.count { places[labels.text(at: place)] = places[labels.text(at: place)] ?? place }
+    var places: [ByteKey: Int] = [:]
+    for place in (0..<labels.count).reversed() { places[ByteKey(labels.text(at: place))] = place }
     func place(_ name: String) throws -> Cell {
-      guard let place = places[name] else { throw KernelError(.name, "the matrix has no column `\(name)`") }
+      guard let place = places[ByteKey(name)] else { throw KernelError(.name, "the matrix has no column `\(name)`") }
       return .int(place)
     }
     guard let names = wanted.vector else { return try place(wanted.text) }

@@ -5,11 +5,11 @@ package enum PrefixJoin {
     for vector in [left, right] where !vector.type.isLiteral {
       throw KernelError.type("a prefix join needs keys of STRING or SYMBOL, got \(vector.type.name)")
     }
-    var rowsByPrefix: [String: [Int]] = [:]
+    var rowsByPrefix: [ByteKey: [Int]] = [:]
     for row in 0..<right.count where !right.isNull(at: row) {
-      rowsByPrefix[right.text(at: row), default: []].append(row)
+      rowsByPrefix[ByteKey(right.text(at: row)), default: []].append(row)
     }
-    let lengths = Set(rowsByPrefix.keys.map(\.utf8.count)).sorted()
+    let lengths = Set(rowsByPrefix.keys.map(\.text.utf8.count)).sorted()
     var pairs = JoinedRows(left: [], right: [])
     for row in 0..<left.count {
       try Interruption.check(atRow: row)
@@ -21,10 +21,10 @@ package enum PrefixJoin {
     return pairs
   }
 
-  private static func matches(_ text: String, _ lengths: [Int], _ rowsByPrefix: [String: [Int]]) -> [Int] {
+  private static func matches(_ text: String, _ lengths: [Int], _ rowsByPrefix: [ByteKey: [Int]]) -> [Int] {
     let bytes = text.utf8
     return lengths.prefix { $0 <= bytes.count }.flatMap { length in
-      rowsByPrefix[String(decoding: bytes.prefix(length), as: UTF8.self)] ?? []
+      rowsByPrefix[ByteKey(String(decoding: bytes.prefix(length), as: UTF8.self))] ?? []
     }.sorted()
   }
 }

@@ -150,9 +150,9 @@ package enum InOperator {
 
   private static func searchSymbols(_ values: Vector, _ keys: Vector, _ result: UnsafeMutablePointer<Int8>) {
     guard let symbols = values as? SymbolVector else { return }
-    var members: Set<String> = []
-    for row in 0..<keys.count { members.insert(keys.text(at: row)) }
-    let answers = symbols.dictionary.strings.map { members.contains($0) ? Int8(1) : 0 }
+    var members: Set<ByteKey> = []
+    for row in 0..<keys.count { members.insert(ByteKey(keys.text(at: row))) }
+    let answers = symbols.dictionary.strings.map { members.contains(ByteKey($0)) ? Int8(1) : 0 }
     let codes = symbols.pointer(Int32.self)
     for row in 0..<symbols.count { result[row] = answers[Int(codes[row])] }
   }

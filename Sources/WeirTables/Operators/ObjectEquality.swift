@@ -48,7 +48,7 @@ package enum ObjectEquality {
     }
     if areIntegers(types.0, types.1) { return left.rawInteger == right.rawInteger }
     guard ignoringType else { return false }
-    if let first = left.stringValue, let second = right.stringValue { return first == second }
+    if let first = left.stringValue, let second = right.stringValue { return first.hasSameBytes(as: second) }
     guard types.0.isNumeric, types.1.isNumeric else { return false }
     return asDouble(left) == asDouble(right)
   }

@@ -202,6 +202,22 @@ package enum PartitionKey: Hashable, Comparable {
   case real(Double)
   case text(String)
 
+  /// Strings are equal when their bytes are. Their order stays that of `String`, by which RANGE tables are stored.
+  package static func == (left: PartitionKey, right: PartitionKey) -> Bool {
+    switch (left, right) {
+    case (.number(let left), .number(let right)): left == right
+    case (.real(let left), .real(let right)): left == right
+    case (.text(let left), .text(let right)): left.hasSameBytes(as: right)
+    default: false
+    }
+  }
+
+  /// The order of the comparison operators.
+  fileprivate func precedes(_ other: PartitionKey) -> Bool {
+    guard case .text(let left) = self, case .text(let right) = other else { return self < other }
+    return left.bytesPrecede(right)
+  }
+
   package static func < (left: PartitionKey, right: PartitionKey) -> Bool {
     switch (left, right) {
     case (.number(let left), .number(let right)): left < right
@@ -263,9 +279,10 @@ package struct PartitionKeys: Sendable {
 
   /// The partitions with values in a range; of a RANGE scheme those that overlap it.
   func owners(from low: PartitionKey?, to high: PartitionKey?, isOpen: Bool, isRange: Bool) -> [Int] {
+    let less = { (left: PartitionKey, right: PartitionKey) in isRange ? left < right : left.precedes(right) }
     // Whether a key that a partition begins with, or is, can be above `low` or below `high`.
-    let isAbove = { (key: PartitionKey) in low.map { isOpen ? $0 < key : !(key < $0) } ?? true }
-    let isBelow = { (key: PartitionKey) in high.map { isOpen ? key < $0 : !($0 < key) } ?? true }
+    let isAbove = { (key: PartitionKey) in low.map { isOpen ? less($0, key) : !less(key, $0) } ?? true }
+    let isBelow = { (key: PartitionKey) in high.map { isOpen ? less(key, $0) : !less($0, key) } ?? true }
     guard isRange else { return Set(owners.filter { isAbove($0.key) && isBelow($0.key) }.values).sorted() }
     return (0..<(keys.count - 1)).filter { place in
       low.map { reaches(place, above: $0, isOpen: isOpen) } ?? true && isBelow(keys[place])

@@ -45,7 +45,7 @@ package enum PointKey {
     case (.integer(let number), .int32): return Int64(column.pointer(Int32.self)[row]) == number
     case (.integer(let number), .int16): return Int64(column.pointer(Int16.self)[row]) == number
     case (.integer(let number), .int8): return Int64(column.pointer(Int8.self)[row]) == number
-    case (.text(let text), .symbol), (.text(let text), .string): return column.text(at: row) == text
+    case (.text(let text), .symbol), (.text(let text), .string): return column.text(at: row).hasSameBytes(as: text)
     default: return false
     }
   }

@@ -112,9 +112,9 @@ package struct RowKeys {
       )
       let (code, otherCode) = (first.pointer(Int32.self)[row], second.pointer(Int32.self)[other])
       if first.dictionary === second.dictionary { return code == otherCode }
-      return first.dictionary.text(of: code) == second.dictionary.text(of: otherCode)
+      return first.dictionary.text(of: code).hasSameBytes(as: second.dictionary.text(of: otherCode))
     }
-    return column.text(at: row) == second.text(at: other)
+    return column.text(at: row).hasSameBytes(as: second.text(at: other))
   }
 }
 

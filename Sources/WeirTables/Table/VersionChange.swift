@@ -54,7 +54,7 @@ package struct VersionChange: Sendable {
     guard after.type.isLiteral, before.type == after.type, !after.storage.isNested, !before.storage.isNested else {
       return nil
     }
-    return (0..<after.count).filter { after.text(at: $0) != before.text(at: $0) }
+    return (0..<after.count).filter { !after.text(at: $0).hasSameBytes(as: before.text(at: $0)) }
   }
 
   /// - Throws: `.name`, `.shape` and `.type` for a change of another table, `.range`, `.memory`.

@@ -7,7 +7,9 @@ import Synchronization
 package final class SymbolDictionary: @unchecked Sendable {
   // Unchecked: strings are written once, under the lock, before anybody gets their code.
   private let chunks: UnsafeMutablePointer<UnsafeMutablePointer<String>?>
-  private let codes: Mutex<[String: Int32]> = Mutex(["": 0])
+  /// A hash table of the codes above 0, keyed by the bytes of their strings: linear probing, at most half full, 0 for a
+  /// free slot.
+  private let slots = Mutex([Int32](repeating: 0, count: 8))
   private let filled = Atomic(1)
   private let lastTranslation = Mutex(Translation())
 
@@ -60,13 +62,34 @@ package final class SymbolDictionary: @unchecked Sendable {
 
   /// The code of `text`, which is added when it is missing.
   package func code(adding text: String) -> Int32 {
-    codes.withLock { codes in
-      if let code = codes[text] { return code }
+    guard !text.isEmpty else { return 0 }
+    return slots.withLock { slots in
+      let slot = slot(of: text, in: slots)
+      if slots[slot] != 0 { return slots[slot] }
       let code = count
       place(code).initialize(to: text)
-      codes[text] = Int32(code)
+      slots[slot] = Int32(code)
       filled.store(code + 1, ordering: .releasing)
+      if code * 2 > slots.count {
+        slots = Array(repeating: 0, count: slots.count * 4)
+        for known in 1...Int32(code) { slots[self.slot(of: self.text(of: known), in: slots)] = known }
+      }
       return Int32(code)
+    }
+  }
+
+  /// The slot that holds the code of `text`, or the free slot for it.
+  private func slot(of text: String, in slots: [Int32]) -> Int {
+    var text = text
+    return text.withUTF8 { bytes in
+      let mask = slots.count - 1
+      var slot = Int(truncatingIfNeeded: KeyHash.hash(bytes)) & mask
+      while slots[slot] != 0 {
+        var known = self.text(of: slots[slot])
+        if known.withUTF8({ ByteOrder.equal($0, bytes) }) { break }
+        slot = (slot + 1) & mask
+      }
+      return slot
     }
   }
 
@@ -90,14 +113,8 @@ package final class SymbolDictionary: @unchecked Sendable {
   }
 
   /// The code of `text`; nil when it is missing.
-  package func code(of text: String) -> Int32? { codes.withLock { $0[text] } }
-
-  /// For every code the rank of its string in ascending order, so that codes can be sorted like strings.
-  package func ranks() -> [Int32] {
-    let strings = strings
-    let order = strings.indices.sorted { strings[$0] < strings[$1] }
-    var ranks = [Int32](repeating: 0, count: strings.count)
-    for (rank, code) in order.enumerated() { ranks[code] = Int32(rank) }
-    return ranks
+  package func code(of text: String) -> Int32? {
+    let code = slots.withLock { $0[slot(of: text, in: $0)] }
+    return code != 0 || text.isEmpty ? code : nil
   }
 }

@@ -18,7 +18,7 @@ final class StreamFilterCore: EngineCore {
   enum Condition {
     case none
     /// Values of the column to look at.
-    case values(Set<String>)
+    case values(Set<ByteKey>)
     /// What holds for a row.
     case expression(RowProgram)
     /// The key of a table that was replayed.
@@ -64,7 +64,7 @@ final class StreamFilterCore: EngineCore {
     case .none: break
     case .values(let values):
       guard let conditionColumn else { break }
-      wanted.removeAll { !values.contains(rows.columns[conditionColumn].cell(at: $0).stringValue ?? "") }
+      wanted.removeAll { !values.contains(ByteKey(rows.columns[conditionColumn].cell(at: $0).stringValue ?? "")) }
     case .table(let key): wanted.removeAll { rows.columns[1].cell(at: $0).stringValue != key }
     case .expression(let program):
       let holds = try program.run(rows.columns, BatchGroups(rowCount: rows.rowCount))[0]

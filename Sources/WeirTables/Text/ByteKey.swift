@@ -1,0 +1,24 @@
+/// A string that is hashed, compared and ordered by its bytes.
+///
+/// Swift's `String` treats canonically equivalent strings as equal, such as U+F900 and U+8C48. Users' data must not.
+package struct ByteKey: Hashable, Comparable, Sendable {
+  package let text: String
+
+  package init(_ text: String) { self.text = text }
+
+  package static func == (left: ByteKey, right: ByteKey) -> Bool { left.text.hasSameBytes(as: right.text) }
+  package static func < (left: ByteKey, right: ByteKey) -> Bool { left.text.bytesPrecede(right.text) }
+  package func hash(into hasher: inout Hasher) { hasher.combine(KeyHash.hash(text)) }
+}
+
+extension String {
+  package func hasSameBytes(as other: String) -> Bool {
+    var (left, right) = (self, other)
+    return left.withUTF8 { first in right.withUTF8 { ByteOrder.equal(first, $0) } }
+  }
+
+  package func bytesPrecede(_ other: String) -> Bool {
+    var (left, right) = (self, other)
+    return left.withUTF8 { first in right.withUTF8 { ByteOrder.precedes(first, $0) } }
+  }
+}
