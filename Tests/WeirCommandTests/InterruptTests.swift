@@ -30,7 +30,7 @@ import WeirHost
     "x = cholesky(q)", "x = eig(q)", "x = det(m) + det(q)",
     "x = corrMatrix(m)", "x = kendall(v, v)", "x = rank(v)", "x = percentile(v, 37)", "x = dict(s, v)", "x = set(s)",
     "x = groups(k)", "x = upper(s) + lower(s)",
-    "x = regexReplace(text, \"1+(2)3\", \"d\")", "x = regexFind(repeat(\"a\", 200000), \"(a+)+$b\")",
+    "x = regexReplace(text, \"1+(2)3\", \"d\")", "x = regexFind(repeat(\"a\", 200000), \"(a+)+(?=b)\")",
     "x = strReplace(text, \"1,\", \"2,\")", "x = reverse(text)", "x = md5(text)",
     "x = base64Encode(text)", "x = toStdJson(t)", "x = fromStdJson(numbers)", "x = parseExpr(numbers)",
     "x = til(2000000000)", "x = take(1..1000, 2000000000)", "x = shuffle(1..50000000)",

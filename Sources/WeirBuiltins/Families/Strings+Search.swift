@@ -64,10 +64,8 @@ extension StandardCatalog {
       summary: "Where a regular expression first matches in each text, from `offset` on; -1 where it does not.",
       example: Example("regexFind(\"1231hsdU777_ DW#122ddd\", \"[a-z]+\")", gives: "4"), rowwiseFrom: 1
     ) { call in
-      let (program, offset) = try RegexArguments.read(call, 2)
-      return try mappingTexts(call) { texts in
-        var matcher = RegexMatcher(program)
-        return try TextRows.ints(texts) { try matcher.firstMatch(in: $0, from: offset)?[0]?.lowerBound ?? -1 }
+      try RegexArguments.with(call, offsetAt: 2) { matcher, offset in
+        try mappingTexts(call, toInts: { try matcher.firstMatch(in: $0, from: offset)?.lowerBound ?? -1 })
       }
     },
     Builtin(
@@ -75,12 +73,8 @@ extension StandardCatalog {
       summary: "How often a regular expression matches in each text, from `offset` on.",
       example: Example("regexCount(\"1231hsdU777_ DW#122ddd\", \"[0-9]+\")", gives: "3"), rowwiseFrom: 1
     ) { call in
-      let (program, offset) = try RegexArguments.read(call, 2)
-      return try mappingTexts(call) { texts in
-        var matcher = RegexMatcher(program)
-        return try TextRows.ints(texts) {
-          try matcher.allMatches(in: $0, from: offset).count { !($0[0]?.isEmpty ?? true) }
-        }
+      try RegexArguments.with(call, offsetAt: 2) { matcher, offset in
+        try mappingTexts(call, toInts: { try RegexArguments.count(matcher, $0, from: offset) })
       }
     },
     Builtin(
@@ -89,12 +83,10 @@ extension StandardCatalog {
         "Each text with `replacement` for every match from `offset` on; `$1` in it is what the first group matched.",
       example: Example("regexReplace(\"abc234 ff456\", \"[a-z]+\", \"zzz\")", gives: "zzz234 zzz456"), rowwiseFrom: 1
     ) { call in
-      let (program, offset) = try RegexArguments.read(call, 3)
-      let replacement = Array(try call.string(2).utf8)
-      return try mappingTexts(call) { texts in
-        var matcher = RegexMatcher(program)
-        return try TextRows.strings(texts) {
-          RegexArguments.replaced($0, try matcher.allMatches(in: $0, from: offset), replacement)
+      try RegexArguments.with(call, offsetAt: 3) { matcher, offset in
+        let replacement = Array(try call.string(2).utf8)
+        return try mappingTexts(call) { texts in
+          try TextRows.strings(texts) { try RegexArguments.replaced(matcher, $0, from: offset, by: replacement) }
         }
       }
     },
@@ -102,54 +94,77 @@ extension StandardCatalog {
       "regexFindStr(str, pattern, [onlyFirst=true], [offset=0])",
       summary: "What a regular expression first matches in each text, or all that it matches.",
       example: Example("regexFindStr(\"234AA(2)BBB\", \"[A-Z]+\", false)", gives: "[\"AA\",\"BBB\"]"), rowwiseFrom: 1
-    ) { call in try RegexArguments.findStrings(call) },
+    ) { call in
+      try RegexArguments.with(call, offsetAt: 3) { try RegexArguments.findStrings(call, $0, from: $1) }
+    },
   ]
 }
 
 private enum RegexArguments {
-  static func read(_ call: borrowing Call, _ offset: Int) throws -> (RegexProgram, Int) {
-    let program = try naming(call.name) { try RegexProgram(try call.string(1)) }
-    return (program, try StringArguments.count(call, offset, default: 0))
+  static func with(
+    _ call: borrowing Call, offsetAt index: Int, _ body: (RegexMatcher, _ offset: Int) throws -> Cell
+  ) throws -> Cell {
+    try naming(call.name) {
+      let matcher = try RegexMatcher.take(try call.string(1))
+      defer { matcher.giveBack() }
+      return try body(matcher, try StringArguments.count(call, index, default: 0))
+    }
   }
 
-  static func findStrings(_ call: borrowing Call) throws -> Cell {
-    let (program, offset) = try read(call, 3)
-    var matcher = RegexMatcher(program)
+  static func count(_ matcher: RegexMatcher, _ text: TextBytes, from offset: Int) throws -> Int {
+    var count = 0
+    try matcher.forEachMatch(in: text, from: offset) { match in
+      if !match.isEmpty { count += 1 }
+      return true
+    }
+    return count
+  }
+
+  static func findStrings(_ call: borrowing Call, _ matcher: RegexMatcher, from offset: Int) throws -> Cell {
     if try call.bool(2, default: true) {
       return try mappingTexts(call) { texts in
         try TextRows.strings(texts) { text in
-          try matcher.allMatches(in: text, from: offset).lazy.compactMap { $0[0] }.first { !$0.isEmpty }.map {
-            Array(text[$0])
-          } ?? []
+          var found = 0..<0
+          try matcher.forEachMatch(in: text, from: offset) { match in
+            found = match
+            return match.isEmpty
+          }
+          return Array(text[found])
         }
       }
     }
     let result = AnyVector(capacity: 1)
-    try naming(call.name) {
-      try TextRows.forEach(try call.vectorOrScalar(0)) { text in
-        let found = try matcher.allMatches(in: text, from: offset).compactMap { $0[0] }.filter { !$0.isEmpty }
-        result.push(.vector(try StringVector(found.map { String(decoding: text[$0], as: UTF8.self) })))
+    try TextRows.forEach(try call.vectorOrScalar(0)) { text in
+      var found: [String] = []
+      try matcher.forEachMatch(in: text, from: offset) { match in
+        if !match.isEmpty { found.append(ForeignBytes.text(TextBytes(rebasing: text[match]))) }
+        return true
       }
+      result.push(.vector(try StringVector(found)))
     }
     return call[0].vector == nil ? result.cell(at: 0) : .vector(result)
   }
 
-  static func replaced(_ text: TextBytes, _ matches: [[Range<Int>?]], _ replacement: [UInt8]) -> [UInt8] {
+  static func replaced(
+    _ matcher: RegexMatcher, _ text: TextBytes, from offset: Int, by replacement: [UInt8]
+  ) throws -> [UInt8] {
     var result: [UInt8] = []
+    result.reserveCapacity(text.count + replacement.count)
     var position = 0
-    for match in matches {
-      guard let whole = match[0] else { continue }
-      result += text[position..<whole.lowerBound]
-      append(replacement, match, text, to: &result)
-      position = whole.upperBound
+    try matcher.forEachMatch(in: text, from: offset) { match in
+      result += TextBytes(rebasing: text[position..<match.lowerBound])
+      try append(replacement, text, to: &result) { try matcher.group($0, of: match, in: text) }
+      position = match.upperBound
+      return true
     }
-    return result + text[position...]
+    result += TextBytes(rebasing: text[position...])
+    return result
   }
 
   /// `$1` to `$9` are groups, `$&` the match, `$$` a dollar.
   private static func append(
-    _ replacement: [UInt8], _ match: [Range<Int>?], _ text: TextBytes, to result: inout [UInt8]
-  ) {
+    _ replacement: [UInt8], _ text: TextBytes, to result: inout [UInt8], rangeOfGroup: (Int) throws -> Range<Int>?
+  ) rethrows {
     var index = 0
     while index < replacement.count {
       let byte = replacement[index]
@@ -163,7 +178,7 @@ private enum RegexArguments {
       if next == UInt8(ascii: "$") {
         result.append(next)
       } else if next == UInt8(ascii: "&") || (1...9).contains(group) {
-        if group < match.count, let range = match[group] { result += text[range] }
+        if let range = try rangeOfGroup(group) { result += TextBytes(rebasing: text[range]) }
       } else {
         result += [byte, next]
       }

@@ -72,12 +72,15 @@ extension SeriesFunctions {
     guard group.isNull || (0...512).contains(group.tick) else {
       throw KernelError.range("a group of `regexp_extract` has a number of 0 to 512")
     }
-    let program = try RegexProgram(pattern)
+    try RegexMatcher.validate(pattern)
     return .scalars([arguments[0].converted(to: .text, clock)], .text) { values in
-      guard var text = values[0].letters, !group.isNull, Int(group.tick) < program.groupCount else { return .null }
+      guard var text = values[0].letters, !group.isNull else { return .null }
       return try text.withUTF8 { bytes in
-        var matcher = RegexMatcher(program)
-        guard let range = try matcher.firstMatch(in: bytes, from: 0)?[Int(group.tick)] else { return .null }
+        let matcher = try RegexMatcher.take(pattern)
+        defer { matcher.giveBack() }
+        guard let match = try matcher.firstMatch(in: bytes, from: 0),
+          let range = try matcher.group(Int(group.tick), of: match, in: bytes)
+        else { return .null }
         return .text(String(decoding: bytes[range], as: UTF8.self))
       }
     }

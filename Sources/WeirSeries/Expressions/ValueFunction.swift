@@ -28,20 +28,17 @@ struct ValueFunction: Sendable {
   // MARK: Lists and positions in a text
 
   private static let members: [String: ValueFunction] = [
-    "find_in_set": inSet { wanted in { $0 == wanted } },
+    "find_in_set": inSet { wanted in { $0.hasSameBytes(as: wanted) } },
     "like_in_set": inSet { wanted in
       let pattern = SeriesPattern(wanted)
       return { pattern.matches($0) }
     },
     "regexp_in_set": inSet { wanted in
-      var matcher = RegexMatcher(try RegexProgram(wanted))
-      return { text in
-        var text = text
-        return try text.withUTF8 { try matcher.firstMatch(in: $0, from: 0) != nil }
-      }
+      try RegexMatcher.validate(wanted)
+      return { text in try RegexMatcher.with(wanted) { try $0.occurs(in: text) } }
     },
     "strcmp": ValueFunction(2...2, [.text], gives: .bigint) { values in
-      let (first, second) = (values.letters(0), values.letters(1))
+      let (first, second) = (ByteKey(values.letters(0)), ByteKey(values.letters(1)))
       return .integer(first == second ? 0 : first < second ? -1 : 1)
     },
     "position": ValueFunction(2...2, [.text], gives: .bigint) { values in

@@ -5,16 +5,15 @@ import WeirTables
 extension VectorExpression {
   /// `x match '^a.*'`: whether a regular expression matches anywhere in a text.
   static func matches(_ operand: VectorExpression, _ pattern: String, isNegated: Bool) throws -> VectorExpression {
-    let program = try RegexProgram(pattern)
+    try RegexMatcher.validate(pattern)
     return VectorExpression(.bool, isConstant: operand.isConstant) { batch in
       let texts = try operand.values(batch)
-      var matcher = RegexMatcher(program)
+      let matcher = try RegexMatcher.take(pattern)
+      defer { matcher.giveBack() }
       return try Vector.of(
         try (0..<batch.count).map { row -> Scalar in
           guard case .text(let text) = Scalar(texts, at: row) else { return .null }
-          var copy = text
-          let isMatch = try copy.withUTF8 { try matcher.firstMatch(in: $0, from: 0) != nil }
-          return .integer(isMatch != isNegated ? 1 : 0)
+          return .integer(try matcher.occurs(in: text) != isNegated ? 1 : 0)
         }, .boolean)
     }
   }

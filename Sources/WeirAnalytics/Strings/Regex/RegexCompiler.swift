@@ -8,22 +8,37 @@ struct RegexCompiler {
   private(set) var classes: [CharacterClass] = []
   private(set) var groupCount = 1
   private(set) var markCount = 0
+  private(set) var isRegular = true
   private var depth = 0
 
   /// The maximum length of a program. Counted repetitions are unrolled, so `(a{1000}){1000}` would exceed it.
-  private static let instructionsMax = 20_000
+  private static let instructionsMax = 500_000
+  /// The maximum count of a repetition, as in glibc.
+  private static let countMax = 32_767
   private static let depthMax = 200
 
   init(_ pattern: String) { self.pattern = Array(pattern.utf8) }
 
   mutating func compile() throws {
     try alternatives()
-    guard position == pattern.count else { throw problem("an unmatched `)`") }
     instructions.append(.match)
   }
 
   private func problem(_ what: String) -> KernelError {
-    .value("the regular expression '\(String(decoding: pattern, as: UTF8.self))' has \(what) at \(position)")
+    // A long pattern is quoted around the error only.
+    var (low, high) =
+      pattern.count <= 80 ? (0, pattern.count) : (max(position - 40, 0), min(position + 20, pattern.count))
+    while low > 0, pattern[low] & 0xC0 == 0x80 { low -= 1 }
+    while high < pattern.count, pattern[high] & 0xC0 == 0x80 { high += 1 }
+    let excerpt = String(decoding: pattern[low..<high], as: UTF8.self)
+    let quoted = (low > 0 ? "..." : "") + excerpt + (high < pattern.count ? "..." : "")
+    return .value("the regular expression '\(quoted)' has \(what) at \(position)")
+  }
+
+  private func requireRoom(for count: Int) throws {
+    guard instructions.count + count < RegexCompiler.instructionsMax else {
+      throw problem("too many repetitions or characters")
+    }
   }
 
   private var current: UInt8? { position < pattern.count ? pattern[position] : nil }
@@ -38,22 +53,26 @@ struct RegexCompiler {
     depth += 1
     guard depth < RegexCompiler.depthMax else { throw problem("too many groups in groups") }
     defer { depth -= 1 }
-    let start = instructions.count
-    try sequence()
-    guard accept("|") else { return }
-    insert(.split(start + 1, instructions.count + 2), at: start)
-    let jump = instructions.count
-    instructions.append(.jump(0))
-    try alternatives()
-    instructions[jump] = .jump(instructions.count)
+    var jumps: [Int] = []
+    while true {
+      let start = instructions.count
+      try sequence()
+      guard accept("|") else { break }
+      insert(.split(start + 1, instructions.count + 2), at: start)
+      jumps.append(instructions.count)
+      instructions.append(.jump(0))
+    }
+    for jump in jumps { instructions[jump] = .jump(instructions.count) }
   }
 
+  /// Outside of all groups `)` is an ordinary character.
   private mutating func sequence() throws {
-    while let byte = current, byte != UInt8(ascii: "|"), byte != UInt8(ascii: ")") {
+    try requireRoom(for: 0)
+    while let byte = current, byte != UInt8(ascii: "|"), byte != UInt8(ascii: ")") || depth == 1 {
       let start = instructions.count
       try atom()
       try repetition(of: start)
-      guard instructions.count < RegexCompiler.instructionsMax else { throw problem("too many repetitions") }
+      try requireRoom(for: 0)
     }
   }
 
@@ -75,25 +94,27 @@ extension RegexCompiler {
     switch byte {
     case UInt8(ascii: "("): try group()
     case UInt8(ascii: "["): try characterClass()
-    case UInt8(ascii: "."): instructions.append(.any)
-    case UInt8(ascii: "^"): instructions.append(.lineStart)
-    case UInt8(ascii: "$"): instructions.append(.lineEnd)
+    case UInt8(ascii: "."): add(CharacterClass([10...10, 13...13], isNegated: true))
+    case UInt8(ascii: "^"): instructions.append(.assertion(.start))
+    case UInt8(ascii: "$"): instructions.append(.assertion(.end))
     case UInt8(ascii: "\\"): try escape()
     case UInt8(ascii: "*"), UInt8(ascii: "+"), UInt8(ascii: "?"):
       position -= 1
       throw problem("nothing to repeat")
-    default: literal(firstByte: byte)
+    default: literal()
     }
   }
 
-  /// All bytes of one character, so that a repetition repeats them together.
-  private mutating func literal(firstByte byte: UInt8) {
-    instructions.append(.byte(byte))
-    guard byte >= 0xC0 else { return }
-    while let next = current, next & 0xC0 == 0x80 {
-      instructions.append(.byte(next))
-      position += 1
-    }
+  /// Adds the character whose first byte was just read.
+  private mutating func literal() {
+    position -= 1
+    instructions.append(.character(character()))
+  }
+
+  private mutating func character() -> UInt32 {
+    let (value, length) = pattern.withUnsafeBufferPointer { [position] in RegexCharacter.at(position, in: $0) }
+    position += length
+    return value
   }
 
   private mutating func group() throws {
@@ -105,6 +126,7 @@ extension RegexCompiler {
           throw problem("an unknown kind of group")
         }
         position += 1
+        isRegular = false
         let start = instructions.count
         instructions.append(.match)
         try alternatives()
@@ -125,19 +147,22 @@ extension RegexCompiler {
     guard let letter = current else { throw problem("a `\\` at its end") }
     position += 1
     switch letter {
-    case UInt8(ascii: "b"): instructions.append(.wordBorder(true))
-    case UInt8(ascii: "B"): instructions.append(.wordBorder(false))
+    case UInt8(ascii: "b"): instructions.append(.assertion(.wordBorder))
+    case UInt8(ascii: "B"): instructions.append(.assertion(.noWordBorder))
+    case UInt8(ascii: "<"): instructions.append(.assertion(.wordStart))
+    case UInt8(ascii: ">"): instructions.append(.assertion(.wordEnd))
     case UInt8(ascii: "1")...UInt8(ascii: "9"):
       let number = Int(letter - 48)
       guard number < groupCount else { throw problem("a reference to a group that it does not have") }
+      isRegular = false
       instructions.append(.reference(number))
     default:
       if let named = CharacterClass.named(letter) {
         add(named)
       } else if let character = try escaped(letter) {
-        add(CharacterClass(ranges: [character...character]))
+        add(CharacterClass(withForeignBytes([character...character])))
       } else {
-        literal(firstByte: letter)
+        literal()
       }
     }
   }
@@ -170,23 +195,34 @@ extension RegexCompiler {
     classes.append(characters)
   }
 
+  /// Adds the bytes that are not UTF-8 and have these values, so that `[\x80-\xff]` finds them.
+  private func withForeignBytes(_ ranges: [ClosedRange<UInt32>]) -> [ClosedRange<UInt32>] {
+    let offset = RegexCharacter.foreignOffset
+    return ranges
+      + ranges.filter { $0.overlaps(0x80...0xFF) }.map {
+        (max($0.lowerBound, 0x80) + offset)...(min($0.upperBound, 0xFF) + offset)
+      }
+  }
+
   private mutating func characterClass() throws {
-    var result = CharacterClass()
-    result.isNegated = accept("^")
-    while let byte = current, byte != UInt8(ascii: "]") { result.ranges += try classItem() }
+    let isNegated = accept("^")
+    var ranges: [ClosedRange<UInt32>] = []
+    // A `]` in the first place is a member. `[^]` without a later `]` is any character, as in ECMAScript.
+    if current == UInt8(ascii: "]"), !isNegated || pattern[(position + 1)...].contains(UInt8(ascii: "]")) {
+      ranges = try classItem()
+    }
+    while let byte = current, byte != UInt8(ascii: "]") { ranges += try classItem() }
     guard accept("]") else { throw problem("a class without end") }
-    add(result)
+    add(CharacterClass(withForeignBytes(ranges), isNegated: isNegated))
   }
 
   private mutating func classItem() throws -> [ClosedRange<UInt32>] {
-    if current == UInt8(ascii: "["), position + 1 < pattern.count, pattern[position + 1] == UInt8(ascii: ":") {
-      return try posixClass()
-    }
+    if pattern[position...].starts(with: "[:".utf8) { return try posixClass() }
     if current == UInt8(ascii: "\\"), position + 1 < pattern.count,
       let named = CharacterClass.named(pattern[position + 1])
     {
       position += 2
-      return named.plainRanges
+      return named.ranges
     }
     let low = try classCharacter()
     guard current == UInt8(ascii: "-"), position + 1 < pattern.count, pattern[position + 1] != UInt8(ascii: "]") else {
@@ -204,7 +240,8 @@ extension RegexCompiler {
       ("[:upper:]", [65...90]),
       ("[:lower:]", [97...122]), ("[:space:]", [9...13, 32...32]),
       ("[:punct:]", [33...47, 58...64, 91...96, 123...126]),
-      ("[:xdigit:]", [48...57, 65...70, 97...102]),
+      ("[:xdigit:]", [48...57, 65...70, 97...102]), ("[:blank:]", [9...9, 32...32]), ("[:print:]", [32...126]),
+      ("[:graph:]", [33...126]), ("[:cntrl:]", [0...31, 127...127]),
     ]
     for (name, ranges) in names where pattern[position...].starts(with: name.utf8) {
       position += name.utf8.count
@@ -213,19 +250,45 @@ extension RegexCompiler {
     throw problem("an unknown class")
   }
 
+  /// A backslash is a member, as POSIX says, unless it begins one of the escapes that other dialects have in a class.
   private mutating func classCharacter() throws -> UInt32 {
-    guard let byte = current else { throw problem("a class without end") }
+    if let named = collatingElement() { return named }
+    let first = character()
+    guard first == UInt8(ascii: "\\"), let letter = current else { return first }
     position += 1
-    if byte == UInt8(ascii: "\\") {
-      guard let letter = current else { throw problem("a `\\` at its end") }
-      position += 1
-      return try letter == UInt8(ascii: "b") ? 8 : escaped(letter) ?? UInt32(letter)
+    switch letter {
+    case UInt8(ascii: "b"): return 8
+    case UInt8(ascii: "-"), UInt8(ascii: "\\"): return UInt32(letter)
+    case UInt8(ascii: "]") where isClassClosedLater: return UInt32(letter)
+    default:
+      if let character = try escaped(letter) { return character }
+      position -= 1
+      return first
     }
-    guard byte >= 0xC0 else { return UInt32(byte) }
-    position -= 1
-    let (character, length) = RegexMatcher.character(pattern, at: position)
-    position += length
-    return character
+  }
+
+  /// Whether a `]` follows before another class begins: true after the `\]` of `[\[\]]`, false after that of `[/\]`.
+  private var isClassClosedLater: Bool {
+    var index = position
+    while index < pattern.count, pattern[index] != UInt8(ascii: "]") {
+      let next = index + 1 < pattern.count ? pattern[index + 1] : 0
+      if pattern[index] == UInt8(ascii: "["), next != UInt8(ascii: "]"), next != UInt8(ascii: ":") { return false }
+      index += pattern[index] == UInt8(ascii: "\\") ? 2 : 1
+    }
+    return index < pattern.count
+  }
+
+  /// The character of `[.x.]` or `[=x=]`; nil for other input.
+  private mutating func collatingElement() -> UInt32? {
+    guard position + 4 < pattern.count, current == UInt8(ascii: "["), ".=".utf8.contains(pattern[position + 1]) else {
+      return nil
+    }
+    let start = position
+    position += 2
+    let value = character()
+    let isClosed = pattern[position...].starts(with: [pattern[start + 1], UInt8(ascii: "]")])
+    position = isClosed ? position + 2 : start
+    return isClosed ? value : nil
   }
 }
 
@@ -235,18 +298,20 @@ extension RegexCompiler {
   private mutating func repetition(of start: Int) throws {
     while let (least, most) = try counts() {
       let isLazy = accept("?")
+      if isLazy { isRegular = false }
       let body = Array(instructions[start...])
       instructions.removeSubrange(start...)
+      try requireRoom(for: (most ?? least + 1) * (body.count + 1))
       for _ in 0..<least { append(body, from: start) }
       guard let most else {
         loop(body, from: start, isLazy: isLazy)
         continue
       }
-      try optional(body, from: start, times: most - least, isLazy: isLazy)
+      optional(body, from: start, times: most - least, isLazy: isLazy)
     }
   }
 
-  /// Parses the quantifier `*`, `+`, `?` or `{m,n}`; nil without one.
+  /// Parses the quantifier `*`, `+`, `?`, `{m,n}` or `{,n}`; nil without one.
   private mutating func counts() throws -> (least: Int, most: Int?)? {
     if accept("*") { return (0, nil) }
     if accept("+") { return (1, nil) }
@@ -254,17 +319,14 @@ extension RegexCompiler {
     guard current == UInt8(ascii: "{") else { return nil }
     let start = position
     position += 1
-    guard let least = number() else {
+    let given = number()
+    let (least, hasComma) = (given ?? 0, accept(","))
+    let most = hasComma ? number() : least
+    guard given != nil || hasComma, accept("}") else {
       position = start
       return nil
     }
-    var most: Int? = least
-    if accept(",") { most = number() }
-    guard accept("}") else {
-      position = start
-      return nil
-    }
-    guard least <= 1000, most.map({ $0 >= least && $0 <= 1000 }) ?? true else {
+    guard least <= RegexCompiler.countMax, most.map({ $0 >= least && $0 <= RegexCompiler.countMax }) ?? true else {
       throw problem("a repetition out of range")
     }
     return (least, most)
@@ -272,7 +334,7 @@ extension RegexCompiler {
 
   private mutating func number() -> Int? {
     let start = position
-    while let byte = current, byte &- 48 <= 9, position - start < 6 { position += 1 }
+    while let byte = current, byte &- 48 <= 9, position - start < 18 { position += 1 }
     return Int(String(decoding: pattern[start..<position], as: UTF8.self))
   }
 
@@ -294,11 +356,7 @@ extension RegexCompiler {
     instructions[start] = isLazy ? .split(instructions.count, start + 1) : .split(start + 1, instructions.count)
   }
 
-  private mutating func optional(_ body: [RegexProgram.Instruction], from origin: Int, times: Int, isLazy: Bool) throws
-  {
-    guard times * (body.count + 1) + instructions.count < RegexCompiler.instructionsMax else {
-      throw problem("too many repetitions")
-    }
+  private mutating func optional(_ body: [RegexProgram.Instruction], from origin: Int, times: Int, isLazy: Bool) {
     var splits: [Int] = []
     for _ in 0..<times {
       splits.append(instructions.count)

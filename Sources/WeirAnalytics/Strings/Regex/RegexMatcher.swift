@@ -1,192 +1,111 @@
+import Synchronization
 import WeirTables
 
-/// Runs a `RegexProgram` on texts.
-package struct RegexMatcher {
+/// Finds the matches of one regular expression in strings.
+///
+/// A regular pattern gives the leftmost longest match in linear time: one automaton finds the end of the match, a
+/// second one reads back to its start. Other patterns give the first match of `RegexBacktracker`.
+package final class RegexMatcher: @unchecked Sendable {
+  // Unchecked: a matcher is in the pool or with one caller.
+  private let pattern: String
   private let program: RegexProgram
-  /// Start and end of every group, -1 where it has not matched.
-  private var slots: [Int]
-  private var marks: [Int]
-  private var choices: [Choice] = []
+  private let automata: (forward: RegexAutomaton, backward: RegexAutomaton)?
+  private var backtracker: RegexBacktracker
+  private var hasGroups = false
 
-  /// What to return to when the way that was taken fails.
-  private enum Choice {
-    case resume(instruction: Int, position: Int)
-    case restoreSlot(Int, Int)
-    case restoreMark(Int, Int)
-  }
+  /// Idle matchers, the most recently used last. They keep their states for the next call of a script's loop.
+  private static let pool = Mutex<[(matcher: RegexMatcher, byteCount: Int)]>([])
+  private static let pooledMax = 64
+  private static let pooledBytesMax = 32 << 20
 
-  /// Some patterns take time exponential in the length of the text; they get this many steps, and some more for every
-  /// byte of the text.
-  private static let stepsMin = 1_000_000
-  private static let stepsPerByte = 1000
-  private var stepsLeft = 0
-  /// Over all matches: a long text with many of them is as slow as one that is hard to match.
-  private var stepsTaken = 0
-
-  /// The maximum number of backtracking points. Each takes 24 bytes, and a greedy repetition of a long text makes many.
-  private static let choicesMax = 20_000_000
-
-  package init(_ program: RegexProgram) {
+  private init(_ pattern: String) throws {
+    let program = try RegexProgram(pattern)
+    let alphabet = program.isRegular ? RegexAlphabet(program) : nil
+    self.pattern = pattern
     self.program = program
-    slots = []
-    marks = []
+    automata = alphabet.map {
+      (RegexAutomaton(program, $0, isBackward: false), RegexAutomaton(program, $0, isBackward: true))
+    }
+    backtracker = RegexBacktracker(program)
   }
 
-  /// The first match from `start` on: the ranges of the match and its groups.
-  /// - Throws: `.value` when it takes too many steps.
-  package mutating func firstMatch(in text: TextBytes, from start: Int) throws -> [Range<Int>?]? {
-    stepsLeft = RegexMatcher.stepsMin + text.count * RegexMatcher.stepsPerByte
-    var position = start
-    while position <= text.count {
-      slots = Array(repeating: -1, count: program.groupCount * 2)
-      marks = Array(repeating: -1, count: program.markCount)
-      choices.removeAll(keepingCapacity: true)
-      if let end = try run(from: 0, at: position, text) {
-        slots[0] = position
-        slots[1] = end
-        return (0..<program.groupCount).map { group in
-          let (low, high) = (slots[group * 2], slots[group * 2 + 1])
-          return low >= 0 && high >= low ? low..<high : nil
-        }
+  /// A matcher for the caller alone, from the pool if it has one.
+  /// - Throws: `.value` for an invalid pattern.
+  package static func take(_ pattern: String) throws -> RegexMatcher {
+    let pooled = pool.withLock { pool in
+      pool.lastIndex { $0.matcher.pattern.hasSameBytes(as: pattern) }.map { pool.remove(at: $0).matcher }
+    }
+    return try pooled ?? RegexMatcher(pattern)
+  }
+
+  /// Calls `body` with a matcher that must not outlive the call.
+  package static func with<Result>(_ pattern: String, _ body: (RegexMatcher) throws -> Result) throws -> Result {
+    let matcher = try take(pattern)
+    defer { matcher.giveBack() }
+    return try body(matcher)
+  }
+
+  /// - Throws: `.value` for an invalid pattern.
+  package static func validate(_ pattern: String) throws { try take(pattern).giveBack() }
+
+  /// Puts the matcher into the pool. The caller must not use it again.
+  package func giveBack() {
+    backtracker.releaseMemory()
+    automata?.forward.forgetFailures()
+    let stateBytes = automata.map { $0.forward.byteCount + $0.backward.byteCount } ?? 0
+    let byteCount = stateBytes + program.instructions.count * 100
+    Self.pool.withLock { pool in
+      var total = pool.reduce(byteCount) { $0 + $1.byteCount }
+      while pool.count >= Self.pooledMax || (total > Self.pooledBytesMax && !pool.isEmpty) {
+        total -= pool.removeFirst().byteCount
       }
-      position += position < text.count ? RegexMatcher.length(text[position]) : 1
-    }
-    return nil
-  }
-
-  /// All matches from `start` on, which do not overlap.
-  package mutating func allMatches(in text: TextBytes, from start: Int) throws -> [[Range<Int>?]] {
-    var matches: [[Range<Int>?]] = []
-    var position = start
-    while position <= text.count, let match = try firstMatch(in: text, from: position), let whole = match[0] {
-      matches.append(match)
-      position =
-        whole.isEmpty
-        ? whole.upperBound + (whole.upperBound < text.count ? RegexMatcher.length(text[whole.upperBound]) : 1)
-        : whole.upperBound
-    }
-    return matches
-  }
-
-  /// - Returns: where the match ends, or nil.
-  private mutating func run(from first: Int, at start: Int, _ text: TextBytes) throws -> Int? {
-    var instruction = first
-    var position = start
-    let bottom = choices.count
-    while true {
-      stepsLeft -= 1
-      stepsTaken &+= 1
-      if stepsTaken & 0xFFFF == 0 { try Interruption.check() }
-      guard stepsLeft > 0 else { throw KernelError.value("the regular expression takes too long on this text") }
-      if case .match = program.instructions[instruction] {
-        if bottom > 0 { forgetChoices(above: bottom) }
-        return position
-      }
-      if let (next, place) = try step(instruction, position, text) {
-        (instruction, position) = (next, place)
-      } else if let (next, place) = backtrack(above: bottom) {
-        (instruction, position) = (next, place)
-      } else {
-        return nil
-      }
+      pool.append((self, byteCount))
     }
   }
 
-  /// A lookahead that has matched tries no other ways; what it changed stays restorable.
-  private mutating func forgetChoices(above bottom: Int) {
-    let kept = choices[bottom...].filter { choice in
-      if case .resume = choice { return false }
-      return true
-    }
-    choices.replaceSubrange(bottom..., with: kept)
-  }
-
-  private mutating func backtrack(above bottom: Int) -> (Int, Int)? {
-    while choices.count > bottom, let choice = choices.popLast() {
-      switch choice {
-      case .resume(let instruction, let position): return (instruction, position)
-      case .restoreSlot(let slot, let value): slots[slot] = value
-      case .restoreMark(let mark, let value): marks[mark] = value
-      }
-    }
-    return nil
-  }
-
-  /// - Returns: the next instruction and position, or nil when this way has failed.
-  private mutating func step(_ index: Int, _ position: Int, _ text: TextBytes) throws -> (Int, Int)? {
-    switch program.instructions[index] {
-    case .byte(let byte): return position < text.count && text[position] == byte ? (index + 1, position + 1) : nil
-    case .any:
-      guard position < text.count, text[position] != 10, text[position] != 13 else { return nil }
-      return (index + 1, min(text.count, position + RegexMatcher.length(text[position])))
-    case .characters(let number):
-      guard position < text.count else { return nil }
-      let (character, length) = RegexMatcher.character(text, at: position)
-      return program.classes[number].contains(character) ? (index + 1, position + length) : nil
-    case .split(let preferred, let other):
-      guard choices.count < RegexMatcher.choicesMax else {
-        throw KernelError.value("the regular expression has too many ways to match this text")
-      }
-      choices.append(.resume(instruction: other, position: position))
-      return (preferred, position)
-    case .jump(let target): return (target, position)
-    case .save(let slot):
-      choices.append(.restoreSlot(slot, slots[slot]))
-      slots[slot] = position
-      return (index + 1, position)
-    case .lineStart: return position == 0 ? (index + 1, position) : nil
-    case .lineEnd: return position == text.count ? (index + 1, position) : nil
-    case .wordBorder(let wanted):
-      let before = position > 0 && RegexMatcher.isWord(text[position - 1])
-      let after = position < text.count && RegexMatcher.isWord(text[position])
-      return (before != after) == wanted ? (index + 1, position) : nil
-    case .reference(let group): return reference(group, position, text).map { (index + 1, $0) }
-    case .look(let end, let isNegative):
-      let found = try run(from: index + 1, at: position, text) != nil
-      return found != isNegative ? (end, position) : nil
-    case .mark(let mark):
-      choices.append(.restoreMark(mark, marks[mark]))
-      marks[mark] = position
-      return (index + 1, position)
-    case .progress(let mark): return position > marks[mark] ? (index + 1, position) : nil
-    case .match: return nil
+  /// Whether the pattern matches anywhere in `text`.
+  package func occurs(in text: String) throws -> Bool {
+    var text = text
+    return try text.withUTF8 { bytes in
+      guard let automata else { return try backtracker.firstMatch(in: bytes, from: 0) != nil }
+      return try automata.forward.matchEnd(in: bytes, from: 0, .earliest) != nil
     }
   }
 
-  private func reference(_ group: Int, _ position: Int, _ text: TextBytes) -> Int? {
-    let (low, high) = (slots[group * 2], slots[group * 2 + 1])
-    guard low >= 0, high >= low else { return position }
-    let length = high - low
-    guard position + length <= text.count else { return nil }
-    for offset in 0..<length where text[low + offset] != text[position + offset] { return nil }
-    return position + length
+  /// The first match that begins at or after the byte offset `start`.
+  /// - Throws: `.value` when a pattern that is not regular takes too many steps.
+  package func firstMatch(in text: TextBytes, from start: Int) throws -> Range<Int>? {
+    try match(in: text, from: start, .longest)
   }
 
-  private static func isWord(_ byte: UInt8) -> Bool {
-    TextTest.isLetter(byte) || TextTest.isDigit(byte) || byte == UInt8(ascii: "_")
-  }
-
-  /// Bytes of the character that begins with `first`.
-  private static func length(_ first: UInt8) -> Int {
-    switch first {
-    case 0xC0..<0xE0: 2
-    case 0xE0..<0xF0: 3
-    case 0xF0...: 4
-    default: 1
+  /// Calls `body` with each match from `start` on, until it returns false. Matches do not overlap.
+  package func forEachMatch(in text: TextBytes, from start: Int, _ body: (Range<Int>) throws -> Bool) throws {
+    automata?.forward.forgetFailures()
+    var (position, count) = (start, 0)
+    while let match = try match(in: text, from: position, .longestOfMany), try body(match) {
+      position = match.upperBound
+      if match.isEmpty { position += position < text.count ? RegexCharacter.at(position, in: text).length : 1 }
+      count += 1
+      try Interruption.check(atRow: count)
     }
   }
 
-  /// The character at `position` and its length in bytes; a broken one is its first byte.
-  static func character<Bytes: RandomAccessCollection>(_ bytes: Bytes, at position: Int) -> (UInt32, Int)
-  where Bytes.Element == UInt8, Bytes.Index == Int {
-    let first = bytes[position]
-    let length = length(first)
-    guard length > 1, position + length <= bytes.endIndex else { return (UInt32(first), 1) }
-    var value = UInt32(first) & (0xFF >> UInt32(length + 1))
-    for offset in 1..<length {
-      guard bytes[position + offset] & 0xC0 == 0x80 else { return (UInt32(first), 1) }
-      value = value << 6 | UInt32(bytes[position + offset] & 0x3F)
-    }
-    return (value, length)
+  private func match(in text: TextBytes, from start: Int, _ goal: RegexAutomaton.Goal) throws -> Range<Int>? {
+    guard start <= text.count else { return nil }
+    hasGroups = automata == nil
+    guard let automata else { return try backtracker.firstMatch(in: text, from: start) }
+    guard let end = try automata.forward.matchEnd(in: text, from: start, goal) else { return nil }
+    return try automata.backward.matchStart(in: text, from: end, downTo: start)..<end
+  }
+
+  /// The range of a group in the latest match; group 0 is the match. Nil when the group took no part or does not exist.
+  ///
+  /// Where the match can be divided in several ways, earlier alternatives and longer repetitions win, as in glibc.
+  package func group(_ number: Int, of match: Range<Int>, in text: TextBytes) throws -> Range<Int>? {
+    guard number > 0 else { return match }
+    guard number < program.groupCount else { return nil }
+    if !hasGroups { try backtracker.findGroups(of: match, in: text) }
+    hasGroups = true
+    return backtracker.group(number)
   }
 }

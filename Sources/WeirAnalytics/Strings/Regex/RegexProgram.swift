@@ -1,21 +1,18 @@
 import WeirTables
 
-/// A compiled regular expression: instructions of a backtracking machine.
+/// A compiled regular expression: the instructions of a nondeterministic automaton. The last one is `match`.
 ///
-/// The syntax is that of ECMAScript over bytes of UTF-8: alternatives, groups, lazy and greedy repetition, classes, `\d
-/// \w \s \b`, anchors, lookahead and backreferences.
-package struct RegexProgram: Sendable {
+/// The syntax is POSIX ERE over characters of UTF-8, with `\< \> \b \B \d \w \s`, character escapes, lazy repetition,
+/// lookahead and backreferences.
+struct RegexProgram: Sendable {
   enum Instruction: Sendable {
-    case byte(UInt8)
-    /// Any character except a line break.
-    case any
+    case character(UInt32)
     case characters(Int)
     /// Continues at the first target; on failure at the second.
     case split(Int, Int)
     case jump(Int)
     case save(Int)
-    case lineStart, lineEnd
-    case wordBorder(Bool)
+    case assertion(RegexAssertion)
     case reference(Int)
     /// Lookahead: the instructions up to `end` have to match here, or must not; consumes nothing.
     case look(end: Int, isNegative: Bool)
@@ -28,48 +25,116 @@ package struct RegexProgram: Sendable {
   let instructions: [Instruction]
   let classes: [CharacterClass]
   /// The number of groups, including the whole match.
-  package let groupCount: Int
+  let groupCount: Int
   let markCount: Int
+  /// False with backreferences, lookahead or lazy repetition, which need backtracking.
+  let isRegular: Bool
 
   /// - Throws: `.value` for an invalid pattern.
-  package init(_ pattern: String) throws {
+  init(_ pattern: String) throws {
     var compiler = RegexCompiler(pattern)
     try compiler.compile()
     instructions = compiler.instructions
     classes = compiler.classes
     groupCount = compiler.groupCount
     markCount = compiler.markCount
+    isRegular = compiler.isRegular
+  }
+
+  /// Whether the instruction at `index` consumes this character.
+  @inline(__always)
+  func accepts(_ character: UInt32, at index: Int) -> Bool {
+    switch instructions[index] {
+    case .character(let wanted): character == wanted
+    case .characters(let number): classes[number].contains(character)
+    default: false
+    }
+  }
+
+  /// Visits the instructions that follow `index` without input, in a regular program.
+  @inline(__always)
+  func forEachSuccessor(of index: Int, _ body: (Int) -> Void) {
+    switch instructions[index] {
+    case .split(let first, let second):
+      body(first)
+      body(second)
+    case .jump(let target): body(target)
+    case .save, .assertion, .mark, .progress: body(index + 1)
+    default: break
+    }
+  }
+}
+
+/// The kind of character on one side of a position.
+enum RegexNeighbor: Int, CaseIterable {
+  case edge, word, other
+
+  init(_ character: UInt32) {
+    self = (character | 32) &- 97 < 26 || character &- 48 < 10 || character == 95 ? .word : .other
+  }
+
+  init(at position: Int, in text: TextBytes) {
+    self = position < 0 || position >= text.count ? .edge : RegexNeighbor(UInt32(text[position]))
+  }
+}
+
+/// A condition on a position: `^`, `$`, `\<`, `\>`, `\b`, `\B`.
+enum RegexAssertion {
+  case start, end, wordStart, wordEnd, wordBorder, noWordBorder
+
+  func holds(between before: RegexNeighbor, _ after: RegexNeighbor) -> Bool {
+    switch self {
+    case .start: before == .edge
+    case .end: after == .edge
+    case .wordStart: before != .word && after == .word
+    case .wordEnd: before == .word && after != .word
+    case .wordBorder: (before == .word) != (after == .word)
+    case .noWordBorder: (before == .word) == (after == .word)
+    }
   }
 }
 
 /// A set of characters.
 struct CharacterClass: Sendable {
-  var ranges: [ClosedRange<UInt32>] = []
-  var isNegated = false
+  /// Ascending by their first character.
+  let ranges: [ClosedRange<UInt32>]
+  private var asciiBits: UInt128 = 0
 
-  func contains(_ character: UInt32) -> Bool { ranges.contains { $0.contains(character) } != isNegated }
+  static let word: [ClosedRange<UInt32>] = [48...57, 65...90, 95...95, 97...122]
 
-  /// What `\d`, `\w`, `\s` and their opposites stand for.
+  init(_ given: [ClosedRange<UInt32>], isNegated: Bool = false) {
+    let sorted = given.sorted { $0.lowerBound < $1.lowerBound }
+    ranges = isNegated ? CharacterClass.complement(sorted) : sorted
+    for range in ranges where range.lowerBound < 128 {
+      asciiBits |= (UInt128.max << range.lowerBound) & (UInt128.max >> (127 - min(range.upperBound, 127)))
+    }
+  }
+
+  @inline(__always)
+  func contains(_ character: UInt32) -> Bool {
+    character < 128 ? asciiBits &>> UInt128(character) & 1 == 1 : ranges.contains { $0.contains(character) }
+  }
+
+  /// The class of `\d`, `\w`, `\s` or their opposites.
   static func named(_ letter: UInt8) -> CharacterClass? {
     let ranges: [ClosedRange<UInt32>]
     switch letter | 32 {
     case UInt8(ascii: "d"): ranges = [48...57]
-    case UInt8(ascii: "w"): ranges = [48...57, 65...90, 95...95, 97...122]
+    case UInt8(ascii: "w"): ranges = word
     case UInt8(ascii: "s"): ranges = [9...13, 32...32]
     default: return nil
     }
-    return CharacterClass(ranges: ranges, isNegated: letter & 32 == 0)
+    return CharacterClass(ranges, isNegated: letter & 32 == 0)
   }
 
-  /// The ranges without a negation, for use inside of another class.
-  var plainRanges: [ClosedRange<UInt32>] {
-    guard isNegated else { return ranges }
+  private static func complement(_ sorted: [ClosedRange<UInt32>]) -> [ClosedRange<UInt32>] {
     var result: [ClosedRange<UInt32>] = []
     var next: UInt32 = 0
-    for range in ranges.sorted(by: { $0.lowerBound < $1.lowerBound }) {
+    for range in sorted {
       if range.lowerBound > next { result.append(next...(range.lowerBound - 1)) }
       next = max(next, range.upperBound + 1)
     }
-    return result + [next...0x10FFFF]
+    // Four bytes encode less than 2^21.
+    return next < 1 << 21 ? result + [next...(1 << 21 - 1)] : result
   }
 }
