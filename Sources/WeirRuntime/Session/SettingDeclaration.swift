@@ -19,6 +19,7 @@ package struct SettingDeclaration: Sendable {
   private static let process = [
     Self("maxMemSize", "", "The most memory that the process may hold, in GB."),
     Self("localSite", "localhost:8848:local8848", "`host:port:alias` of this process in topics. No port is opened."),
+    Self("marketHolidayDir", "marketHoliday", "The folder of trading calendars (`NAME.csv`), relative to the home."),
     Self("logFile", "", "The file that `writeLog` appends to. Without it the lines are dropped."),
     Self("logLevel", "INFO", "The lowest level that is logged: `DEBUG`, `INFO`, `WARNING` or `ERROR`."),
     Self("enableNullSafeJoin", "false", "Whether null keys match each other in joins."),
