@@ -16,7 +16,8 @@ let package = Package(
   ],
   targets: [
     .target(name: "CLibrary", linkerSettings: [.linkedLibrary("iconv", .when(platforms: [.macOS]))]),
-    .target(name: "WeirHost", dependencies: ["CLibrary"]),
+    .systemLibrary(name: "CZlib"),
+    .target(name: "WeirHost", dependencies: ["CLibrary", "CZlib"]),
     .target(name: "WeirSyntax"),
     .target(name: "CKernels"),
     .target(name: "WeirLog", dependencies: ["WeirHost", "CKernels"]),

@@ -26,7 +26,7 @@ enum ModuleBorders {
   /// The C library, and the one module that may import it.
   private static let systemImports: [String: Set<String>] = [
     "CLibrary": ["Glibc", "Musl", "Darwin"],
-    "WeirHost": ["CLibrary"],
+    "WeirHost": ["CLibrary", "CZlib"],
   ]
 
   static func allows(_ module: String, toImport imported: String) -> Bool {

@@ -1,0 +1,2 @@
+// The system's zlib. Only WeirHost imports this module.
+#include <zlib.h>
