@@ -23,9 +23,12 @@ static struct weir_edit *self(EditLine *line) {
 static char *current_prompt(EditLine *line) { return (char *)self(line)->prompt; }
 
 // Scripts are UTF-8 whatever the environment says, and libedit converts by the locale.
-static void use_utf8(void) {
-  setlocale(LC_CTYPE, "");
-  if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) setlocale(LC_CTYPE, "C.UTF-8");
+bool weir_edit_use_utf8(void) {
+  const char *names[] = {"", "C.UTF-8", "en_US.UTF-8"};
+  for (size_t index = 0; index < sizeof names / sizeof *names; index++) {
+    if (setlocale(LC_CTYPE, names[index]) != NULL && strcmp(nl_langinfo(CODESET), "UTF-8") == 0) return true;
+  }
+  return false;
 }
 
 // A stream of its own on the same terminal: libedit wants FILE, and closing it must leave the process's stream open.
@@ -62,8 +65,7 @@ static bool set_up(struct weir_edit *editor) {
 }
 
 struct weir_edit *weir_edit_open(int descriptor) {
-  if (!isatty(descriptor)) return NULL;
-  use_utf8();
+  if (!isatty(descriptor) || !weir_edit_use_utf8()) return NULL;
   struct weir_edit *editor = calloc(1, sizeof *editor);
   if (editor == NULL) return NULL;
   // A terminal is open for writing too, and the prompt belongs there even when the output goes elsewhere.

@@ -5,6 +5,7 @@
 // weir_edit_interrupt and weir_edit_make_room.
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct weir_edit;
@@ -22,7 +23,10 @@ typedef void (*weir_edit_completer)(void *_Nullable context, const char *_Nonnul
 /// Called by the thread that reads when others want to write to the terminal.
 typedef void (*weir_edit_writer)(void *_Nullable context);
 
-/// NULL when the descriptor is no terminal that libedit can drive.
+/// Selects a UTF-8 locale; false when the system has none. Without it libedit drops all characters beyond ASCII.
+bool weir_edit_use_utf8(void);
+
+/// NULL when the descriptor is no terminal that libedit can drive, or there is no UTF-8 locale.
 struct weir_edit *_Nullable weir_edit_open(int descriptor);
 void weir_edit_close(struct weir_edit *_Nonnull editor);
 

@@ -7,7 +7,9 @@ extension CommandLineTool {
     let completer = Completer(engine: engine, disk: host.disk)
     let editor = EditLineEditor(input: streams.input, completions: { completer.completions(of: $0) })
     if streams.output.isTerminal { streams.output.writeLine("weir \(version). .help lists commands, Ctrl-D leaves.") }
-    if editor == nil, let terminal = PromptEnvironment.unknownTerminal {
+    if editor == nil, !EditLineEditor.hasUTF8Locale {
+      streams.report("weir: this system has no UTF-8 locale, such as C.UTF-8, so lines cannot be edited")
+    } else if editor == nil, let terminal = PromptEnvironment.unknownTerminal {
       streams.report(
         "weir: nothing is known of the terminal `\(terminal)`, so lines cannot be edited; TERM=xterm may do, or the package ncurses-term"
       )

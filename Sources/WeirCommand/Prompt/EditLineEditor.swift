@@ -15,6 +15,8 @@ package final class EditLineEditor: LineEditor, @unchecked Sendable {
   /// What others want to write while a line is read; nil while none is.
   private let writers = Mutex<[@Sendable () -> Void]?>(nil)
 
+  static var hasUTF8Locale: Bool { weir_edit_use_utf8() }
+
   /// Nil when the terminal cannot be used, as where `TERM` is unknown to the system.
   package init?(input: StandardInput, completions: @escaping @Sendable (CompletionRequest) -> Completions) {
     guard let handle = weir_edit_open(input.descriptor) else { return nil }
