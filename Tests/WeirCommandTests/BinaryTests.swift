@@ -184,6 +184,7 @@ import WeirHost
     ("json", "{a: {b: 1}, c: (1, \"x\"), d: set(2), e: 1:2}", "{\"a\":{\"b\":1},\"c\":[1,\"x\"],\"d\":[2],\"e\":[1,2]}"),
     ("jsonl", "table(0:0, `a, INT); table((1 2, (3, `x)) as a)", "{\"a\":[1,2]}\r\n{\"a\":[3,\"x\"]}"),
     ("csv", "x->x+1; sum", "x->x+1\r\nsum"), ("tsv", "(1 2, sum)", "[1,2]\r\nsum"),
+    ("spreadsheet", "table(\"=1\" as a); -2", "\u{FEFF}a\r\n'=1\r\n-2"),
     ("markdown", "table(1 as a); 2", "| a |\r\n|---:|\r\n| 1 |\r\n\r\n2"),
   ]) func aModeHasATextForEveryForm(mode: String, script: String, text: String) throws {
     let terminal = try Executable.start(["--mode", mode, "-c", script])

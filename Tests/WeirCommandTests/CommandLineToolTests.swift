@@ -19,6 +19,10 @@ import WeirHost
     Run(words: ["-c", "args", "a", "-b"], output: "a,-b\n"),
     Run(words: ["-"], input: "show 1\nfail x\nshow 2", output: "1\n", errors: "<stdin>:2: x\n", status: .scriptError),
     Run(words: [], input: "\u{FEFF}show 1", output: "1\n"),
+    Run(words: [], input: ".read /a.dos\r\nshow 1\r\n", output: "file\n1\n"),
+    Run(words: [], input: "show 1\rshow 2\r", output: "1\n2\n"),
+    Run(words: ["--json"], input: "\u{FEFF}//%% cell a\r\n", output: "{\"cell\":\"a\"}\n"),
+    Run(words: ["--json"], input: "//%% cell a\r//%% cell b\r", output: "{\"cell\":\"a\"}\n{\"cell\":\"b\"}\n"),
     Run(words: ["/a.dos"], output: "file\n"),
     Run(
       words: ["/none.dos"], errors: "weir: cannot open '/none.dos': No such file or directory\n", status: .inputOutput),
@@ -46,7 +50,7 @@ import WeirHost
     Run(
       words: [], input: ".mode what;\nshow 2",
       errors:
-        "weir: there is no mode `what`; there are console, box, csv, tsv, json, jsonl, markdown, vertical\n",
+        "weir: there is no mode `what`; there are console, box, csv, tsv, json, jsonl, markdown, vertical, spreadsheet\n",
       status: .scriptError),
     Run(
       words: [], input: ".schema nothing\nshow 2",
@@ -54,7 +58,7 @@ import WeirHost
     Run(
       words: ["--mode", "what"],
       errors:
-        "weir: there is no mode 'what', only console, box, csv, tsv, json, jsonl, markdown, vertical\nTry 'weir --help'.\n",
+        "weir: there is no mode 'what', only console, box, csv, tsv, json, jsonl, markdown, vertical, spreadsheet\nTry 'weir --help'.\n",
       status: .usage),
     Run(
       words: ["--json"],

@@ -62,7 +62,7 @@ private let readCases = [
 private func loader(_ text: String) throws -> TextLoader {
   let bytes = Array(text.utf8)
   let file = bytes.withUnsafeBytes { MappedFile(copying: $0) }
-  return try TextLoader(file, path: "t.csv", try TextFormat(), threads: SerialThreads())
+  return try TextLoader(try TextInput(file, path: "t.csv"), try TextFormat(), threads: SerialThreads())
 }
 
 @Test(arguments: readCases)
@@ -101,7 +101,7 @@ func readsLargeText(isQuoted: Bool) throws {
   }
   let bytes = Array(text.utf8)
   let file = bytes.withUnsafeBytes { MappedFile(copying: $0) }
-  let loader = try TextLoader(file, path: "t.csv", try TextFormat(), threads: Host.system.threads)
+  let loader = try TextLoader(try TextInput(file, path: "t.csv"), try TextFormat(), threads: Host.system.threads)
   var columns = loader.sniffedColumns()
   columns[3].type = .string
   let loaded = try loader.load(columns).columns
@@ -124,7 +124,7 @@ func readsLargeText(isQuoted: Bool) throws {
   let file = try disk.map(path)
   try disk.write(Array(text[..<100_000]), to: path)
   let error = #expect(throws: KernelError.self) {
-    try TextLoader(file, path: "t.csv", try TextFormat(), threads: SerialThreads())
+    try TextLoader(try TextInput(file, path: "t.csv"), try TextFormat(), threads: SerialThreads())
   }
   #expect(error?.text == "'t.csv' has become shorter")
 }

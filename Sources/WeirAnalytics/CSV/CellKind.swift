@@ -79,6 +79,14 @@ enum CellKind: UInt8 {
     }
   }
 
+  private static let nullMarks: Set<String> = ["na", "n/a", "#n/a", "#na", "<na>", "null", "none", "nat", "\\n"]
+
+  /// Whether a cell is a mark for a missing value, as R, pandas, spreadsheets and databases write it, in any case.
+  static func isNullMark(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
+    2...4 ~= bytes.count && "nN#<\\".utf8.contains(bytes[0])
+      && nullMarks.contains(String(decoding: bytes, as: UTF8.self).lowercased())
+  }
+
   private static func word(_ bytes: UnsafeBufferPointer<UInt8>) -> CellKind {
     guard bytes.count <= 9 else { return .text }
     switch String(decoding: bytes, as: UTF8.self).lowercased() {

@@ -3,14 +3,17 @@ import WeirTables
 /// Collects the forms of the sampled cells of one column.
 struct ColumnSample {
   /// Of the cells in the forms that the language itself writes.
-  private var kind = CellKind.empty
-  private var hasLeadingZero = false
+  private(set) var kind = CellKind.empty
+  private(set) var hasLeadingZero = false
   /// Of numbers with thousands or fractions that are written otherwise, read with a decimal point.
   private var writtenKind = CellKind.empty
   /// Whether a cell is a number with a decimal comma only.
   private(set) var provesDecimalComma = false
   /// Whether a cell is a number with a decimal point only.
   private(set) var provesDecimalPoint = false
+  /// A bit for each length of the whole numbers with blanks before thousands, and bit 0 for any other written number.
+  private var spacedLengths: UInt32 = 0
+  private(set) var evidence = SampleEvidence()
   private var dates = WrittenDate()
   /// How many cells are texts, and the hashes of the distinct ones; nil where nobody asks.
   private var texts: (count: Int, hashes: Set<Int>)?
@@ -30,21 +33,34 @@ struct ColumnSample {
 
   mutating func add(_ field: TextField) {
     let bytes = field.trimmed
-    guard !bytes.isEmpty else { return }
+    guard !bytes.isEmpty, !CellKind.isNullMark(bytes) else { return }
     let own = CellKind(bytes)
     dates.add(bytes)
-    if own == .text, rules.hasGivenTypes || kind != .text, addWrittenNumber(bytes) { return }
+    if evidence.first == nil { evidence.first = .init(field) }
+    if own == .text, rules.hasGivenTypes || kind != .text, addWrittenNumber(field) { return }
+    if own == .text { evidence.stringCount += 1 } else { evidence.valueCount += 1 }
     if own == .text, texts != nil { countText(bytes) }
-    if own == .floating, bytes.contains(UInt8(ascii: ".")), !ColumnSample.mayHoldThousands(bytes) {
-      provesDecimalPoint = true
+    if own == .floating, bytes.contains(UInt8(ascii: ".")) {
+      if !ColumnSample.mayHoldThousands(bytes) {
+        provesDecimalPoint = true
+      } else if evidence.ambiguous == nil {
+        evidence.ambiguous = .init(field)
+      }
+    }
+    if bytes.count > 16, own != .text, evidence.shifted == nil, TemporalKind.isShifted(bytes) {
+      evidence.shifted = .init(field)
     }
     kind = kind.joined(own)
+    if kind == .text, evidence.stray == nil { evidence.stray = .init(field) }
     if own == .digitDate, bytes.first == UInt8(ascii: "0") { hasLeadingZero = true }
   }
 
   /// Merges another sample of the same column.
   mutating func add(_ other: ColumnSample) {
     kind = kind.joined(other.kind)
+    evidence.add(other.evidence)
+    if kind == .text, evidence.stray == nil { evidence.stray = other.evidence.first }
+    spacedLengths |= other.spacedLengths
     writtenKind = writtenKind.joined(other.writtenKind)
     hasLeadingZero = hasLeadingZero || other.hasLeadingZero
     provesDecimalComma = provesDecimalComma || other.provesDecimalComma
@@ -62,20 +78,25 @@ struct ColumnSample {
     texts?.hashes.insert(hasher.finalize())
   }
 
-  private mutating func addWrittenNumber(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
-    guard let number = WrittenNumber(bytes, decimalComma: false),
-      rules.hasGivenTypes || !number.hasCompany && number.marks != .none
+  private mutating func addWrittenNumber(_ field: TextField) -> Bool {
+    guard let number = WrittenNumber(field.trimmed, decimalComma: false),
+      rules.hasGivenTypes || !number.hasCompany && (number.marks != .none || number.hasSpaces)
     else { return false }
     // Between commas, `1,2` in quotes is an array or a text.
     if number.marks == .decimalComma, !rules.hasGivenTypes, rules.delimiter == UInt8(ascii: ",") { return false }
-    writtenKind = writtenKind.joined(number.text.withUnsafeBufferPointer(CellKind.init))
+    let own = number.text.withUnsafeBufferPointer(CellKind.init)
+    // With a separator of thousands, digits are no date.
+    writtenKind = writtenKind.joined(own == .digitDate ? .integer : own)
+    spacedLengths |= number.marks == .none ? 1 << UInt32(min(number.text.count, 31)) : 1
+    evidence.valueCount += 1
+    if number.marks == .either, evidence.ambiguous == nil { evidence.ambiguous = .init(field) }
     if number.marks == .decimalComma { provesDecimalComma = true }
     if number.marks == .decimalPoint { provesDecimalPoint = true }
     return true
   }
 
   /// Whether a number with a point, such as `1.234`, could also be a whole one: `d.ddd`, `dd.ddd` or `ddd.ddd`.
-  private static func mayHoldThousands(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
+  static func mayHoldThousands(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
     let digits = bytes.first == UInt8(ascii: "-") ? bytes[1...] : bytes[...]
     return 5...7 ~= digits.count && digits[digits.endIndex - 4] == UInt8(ascii: ".")
       && digits.first != UInt8(ascii: "0")
@@ -87,6 +108,7 @@ struct ColumnSample {
   /// Whether a type holds all cells as they are: texts hold any, and digits that are a date are a number as well.
   func fits(_ type: ElementType) -> Bool {
     if type == .string || type == .symbol || kind == .empty && writtenKind == .empty { return true }
+    if kind == .floating, writtenKind == .empty, !hasLeadingZero, type == .double { return true }
     return kind == .digitDate && [.int, .long, .double].contains(type)
   }
 
@@ -103,16 +125,23 @@ struct ColumnSample {
       return ColumnReading(
         type: textType, hasDecimalComma: hasDecimalComma, pattern: dates.pattern, dateChoices: dates.choices)
     }
+    // Semicolons stand between cells where commas stand before fractions.
+    let isClear =
+      evidence.ambiguous == nil || provesDecimalPoint || marks.usesDecimalPoints || rules.delimiter != UInt8(ascii: ";")
+    guard isClear || hasDecimalComma else { return ColumnReading(type: .symbol) }
     if writtenKind == .empty {
       // Numbers beside a code with a leading zero are codes too.
       let type = hasLeadingZero && kind != .digitDate && kind != .date ? .symbol : kind.type
       return ColumnReading(type: type, hasDecimalComma: kind.isNumber && hasDecimalComma)
     }
     guard isNumeric, !provesDecimalComma || !provesDecimalPoint else { return ColumnReading(type: .symbol) }
-    if hasDecimalComma { return ColumnReading(type: .double, hasDecimalComma: true) }
-    // Semicolons stand between cells where commas stand before fractions.
-    let isClear = provesDecimalPoint || marks.usesDecimalPoints || rules.delimiter != UInt8(ascii: ";")
-    return ColumnReading(type: isClear ? kind.joined(writtenKind).type : .symbol)
+    let joined = kind.joined(writtenKind)
+    if spacedLengths & 1 == 0, joined != .floating {
+      // Groups of digits that all have one length, such as `555 123 456`, may be codes.
+      let mayBeCodes = kind == .empty && spacedLengths.nonzeroBitCount == 1
+      return ColumnReading(type: mayBeCodes ? .symbol : joined.type, hasDecimalComma: hasDecimalComma)
+    }
+    return ColumnReading(type: hasDecimalComma ? .double : joined.type, hasDecimalComma: hasDecimalComma)
   }
 }
 

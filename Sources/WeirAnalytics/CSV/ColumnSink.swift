@@ -36,15 +36,18 @@ struct ColumnSink {
   ///   `other`.
   init(_ column: TextColumn?, target: UnsafeMutableRawPointer) throws {
     kind = column.map(ColumnSink.kind) ?? .skipped
-    self.column = column ?? TextColumn(name: "", type: .void, index: 0)
+    // Without its sample, so that a copy of the sink retains no strings that threads share.
+    var own = column ?? TextColumn(name: "", type: .void, index: 0)
+    own.sample = nil
+    self.column = own
     self.target = target
     nanosecondsPerUnit = self.column.type.nanosecondsPerUnit
     unitsPerDay = TemporalConversion.nanosecondsPerDay / max(nanosecondsPerUnit, 1)
     isWide = self.column.type.storage == .int64
     hasDate = self.column.type.hasDate
     isPlainTemporal = self.column.pattern == nil && self.column.type != .month
-    isSampled = self.column.sample != nil
-    misfits = self.column.sample?.blank
+    isSampled = column?.sample != nil
+    misfits = column?.sample?.blank
     symbols = ByteDictionary()
     _ = symbols.code(low: 0, high: 0, length: 0)
     strings = ByteBuffer()
@@ -152,8 +155,9 @@ extension ColumnSink {
       let isForeign = isSampled && column.type == .bool && CellKind(bytes) != .boolean
       fits = try storeOther(field, format) && !isForeign
     }
+    guard !fits, !bytes.isEmpty, !CellKind.isNullMark(bytes) else { return }
     // NaN is a null of each type of numbers.
-    if !fits, !bytes.isEmpty, !column.type.isNumber || CellKind(bytes) != .missing { note(field) }
+    if !column.type.isNumber || CellKind(bytes) != .missing { note(field) }
   }
 
   private mutating func note(_ field: TextField) {
@@ -184,7 +188,7 @@ extension ColumnSink {
   private func number(_ bytes: UnsafeBufferPointer<UInt8>) -> [UInt8]? {
     guard let number = WrittenNumber(bytes, decimalComma: column.hasDecimalComma),
       !isSampled || !number.hasCompany && number.marks != (column.hasDecimalComma ? .decimalPoint : .decimalComma),
-      !isSampled || number.marks != .none || CellKind(bytes) != .text
+      !isSampled || number.marks != .none || number.hasSpaces || CellKind(bytes) != .text
     else { return nil }
     return number.text
   }

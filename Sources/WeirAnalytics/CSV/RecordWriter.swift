@@ -11,13 +11,6 @@ package struct RecordWriter {
 
   package init(_ format: TextFormat) { delimiter = format.delimiter }
 
-  /// The record with the names of the columns.
-  package func header(_ names: [String]) throws -> [UInt8] {
-    var result: [UInt8] = []
-    try write(names.map { try StringVector([$0]) }, SerialThreads()) { result += $0 }
-    return result
-  }
-
   /// Hands the records of all rows to `sink`, in order and in pieces.
   /// - Parameter columns: of one length.
   package func write(

@@ -6,8 +6,6 @@ package struct TextFormat: Sendable {
   package internal(set) var delimiter: [UInt8]
   /// Whether the user gave the delimiter. If not, `TextOpening` guesses it.
   let isDelimiterGiven: Bool
-  /// The user gave a delimiter or a schema: lines of JSON are texts like others then.
-  package var isDescribed = false
   /// The number of lines to skip at the beginning.
   package var skippedLines = 0
   /// Whether the first record holds names; nil leaves it to the text, see `TextLoader`.
@@ -51,6 +49,8 @@ package struct TextColumn: Sendable {
   /// numbers, signs around them are passed over.
   var sample: ColumnSample?
   var marks = NumberMarks()
+  /// The type is that of the table that the cells go to; see `prefer`.
+  private(set) var isPreferred = false
   /// `pattern` and `hasDecimalComma` are those of the whole text.
   var isFormKnown = false
   /// The place of its cells in a record.
@@ -84,10 +84,12 @@ package struct TextColumn: Sendable {
   package mutating func prefer(_ type: ElementType, scale: Int) {
     guard let sample, sample.fits(type) else { return }
     (self.type, self.scale, pattern, hasDecimalComma) = (type, scale, nil, false)
+    isPreferred = true
   }
 
   private mutating func follow(_ sample: ColumnSample) {
     let reading = sample.reading(marks)
+    isPreferred = false
     (type, pattern, hasDecimalComma) = (reading.type, reading.pattern, reading.hasDecimalComma)
   }
 }

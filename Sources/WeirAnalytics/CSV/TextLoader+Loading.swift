@@ -8,15 +8,17 @@ extension TextLoader {
   /// - Throws: `.value` with the line of a record that has another number of cells or a quote that is never closed, and
   ///   for dates that can be read in two ways; `.io` when the file becomes shorter meanwhile.
   package func load(_ columns: [TextColumn]) throws -> (names: [String], columns: [Vector]) {
-    try TextLoader.load([self], [columns])
+    let loaded = try TextLoader.load([self], [columns])
+    return (loaded.names, loaded.columns)
   }
 
   /// The records of several files, one behind the other.
   /// - Parameter columns: of each file; all have the same types.
+  /// - Returns: `described` are the columns with their final types, for `notices`.
   /// - Throws: as the method above.
   package static func load(
     _ loaders: [TextLoader], _ columns: [[TextColumn]]
-  ) throws -> (names: [String], columns: [Vector]) {
+  ) throws -> (names: [String], columns: [Vector], described: [TextColumn]) {
     var columns = try zip(loaders, columns).map { loader, columns in try loader.read(columns) }
     while true {
       var wider = columns
@@ -48,7 +50,7 @@ extension TextLoader {
         // Single cells that are no moments are null; a column of them alone has been described wrongly.
         let doubt = doubts.sorted { $0.key < $1.key }.first { isNull(vectors[$0.key]) }
         if let doubt { throw doubt.value }
-        return (columns[0].map { $0.name.isEmpty ? loaders[0].names[$0.index] : $0.name }, vectors)
+        return (columns[0].map { $0.name.isEmpty ? loaders[0].names[$0.index] : $0.name }, vectors, columns[0])
       }
       columns = wider
     }
@@ -67,7 +69,7 @@ extension TextLoader {
   }
 
   private func requireAllBytes() throws {
-    if text.hasLostBytes { throw TextInput.shorterError(path) }
+    if text.hasLostBytes { throw DecodedText.shorterError(path) }
   }
 
   private static func isNull(_ values: Vector) -> Bool { (0..<values.count).allSatisfy(values.isNull(at:)) }
@@ -92,7 +94,7 @@ extension TextLoader {
         + "`\(names[column.index])`; \(advice)")
   }
 
-  private func line(of position: UnsafePointer<UInt8>, _ piece: Int) -> Int {
+  func line(of position: UnsafePointer<UInt8>, _ piece: Int) -> Int {
     let before = pieces[..<piece].reduce(linesBefore) { $0 + $1.rowsMax }
     return before + ByteScan.count(10, 0, from: pieces[piece].start, to: position).0 + 1
   }

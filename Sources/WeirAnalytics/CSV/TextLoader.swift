@@ -11,9 +11,11 @@ import WeirTables
 ///   text.
 /// - A cell that does not fit a type which the user gives is null. Where the type comes from the sample, the column
 ///   gets a wider one that holds the cell, too, and the file is read again.
+/// - `NA` and other marks of missing values are null, except among strings.
 /// - A record with more or fewer cells than the first is an error.
 package struct TextLoader {
-  let path: String
+  let input: TextInput
+  var path: String { input.path }
   let format: TextFormat
   let pieces: [TextPiece]
   /// Keeps the memory of `pieces`.
@@ -39,14 +41,14 @@ package struct TextLoader {
   /// Whether the header ends with a delimiter, as each record may.
   private let endsWithDelimiter: Bool
 
-  /// - Parameter path: for errors.
-  /// - Throws: `.io` when the file is empty or no text, `.value` when its first record never ends.
-  package init(_ file: MappedFile, path: String, _ format: TextFormat, threads: any Threads) throws {
-    let input = try TextInput(file, path: path, format)
-    let bytes = input.file.bytes.bindMemory(to: UInt8.self)
+  /// - Throws: `.io` when the file is empty, `.value` when its first record never ends.
+  package init(_ input: TextInput, _ format: TextFormat, threads: any Threads) throws {
+    let (path, file) = (input.path, input.text.file)
+    let bytes = file.bytes.bindMemory(to: UInt8.self)
+    guard !bytes.isEmpty else { throw KernelError(.io, "'\(path)' is empty") }
     isPart = false
     var format = format
-    var start = input.start
+    var start = input.text.start
     for _ in 0..<format.skippedLines {
       guard let lineBreak = bytes[start...].firstIndex(of: 10) else {
         throw KernelError(.io, "'\(path)' has fewer lines than are to be skipped")
@@ -56,9 +58,9 @@ package struct TextLoader {
     let opening = TextOpening(UnsafeBufferPointer(rebasing: bytes[min(start, bytes.count)...]), format)
     format.delimiter = opening.delimiter
     format.skippedLines += opening.skippedLines
-    input.file.willReadOnce()
-    text = TextPieces(input.file, start: start + opening.skippedBytes, format, threads: threads)
-    self.path = path
+    file.willReadOnce()
+    text = TextPieces(file, start: start + opening.skippedBytes, format, threads: threads)
+    self.input = input
     self.format = format
     self.threads = threads
     var pieces = text.pieces
@@ -100,16 +102,17 @@ package struct TextLoader {
 
   /// Reads a part of a file.
   /// - Throws: `.io` when the file has become shorter since it was cut into parts.
-  package init(_ file: MappedFile, _ part: TextPart, threads: any Threads) throws {
-    let input = try TextInput(file, path: part.path, part.format)
-    guard part.end <= input.file.bytes.count else { throw TextInput.shorterError(part.path) }
+  package init(_ part: TextPart, on disk: any Disk, threads: any Threads) throws {
+    let input = try part.converted ?? TextInput(disk.map(part.path), path: part.path, encoding: "UTF-8")
+    let file = input.text.file
+    guard part.end <= file.bytes.count else { throw DecodedText.shorterError(part.path) }
     isPart = true
-    text = TextPieces(input.file, start: part.start, end: part.end, part.format, threads: threads)
+    text = TextPieces(file, start: part.start, end: part.end, part.format, threads: threads)
     pieces = text.pieces
     guard let first = pieces.first else { throw KernelError(.io, "'\(part.path)' is empty") }
-    (path, format, names) = (part.path, part.format, part.names)
+    (self.input, format, names) = (input, part.format, part.names)
     (body, bodyOffset, linesBefore) = (first.start, part.start, part.linesBefore)
-    let bytes = input.file.bytes.bindMemory(to: UInt8.self).baseAddress
+    let bytes = file.bytes.bindMemory(to: UInt8.self).baseAddress
     header = bytes.flatMap { bytes in
       part.header.map { HeaderRecord(from: bytes + $0.lowerBound, to: bytes + $0.upperBound) }
     }
@@ -126,7 +129,8 @@ package struct TextLoader {
       defer { lines += starts[index].lineCount }
       return TextPart(
         path: path, start: starts[index].start, end: end, linesBefore: lines, names: names,
-        header: header.map { bodyOffset - $0.count..<bodyOffset }, textNames: textNames, format: format)
+        header: header.map { bodyOffset - $0.count..<bodyOffset }, textNames: textNames, format: format,
+        converted: input.isCopy ? input : nil)
     }
   }
 

@@ -14,4 +14,6 @@ package struct TextPart: Sendable {
   /// See `TextLoader`.
   let textNames: Set<Int>
   let format: TextFormat
+  /// The text of a file that had to be converted, so that this happens once for all parts; nil for a mapped one.
+  let converted: TextInput?
 }

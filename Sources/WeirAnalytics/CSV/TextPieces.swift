@@ -65,7 +65,7 @@ final class TextPieces {
   }
 
   /// A copy that ends with a line break, with room behind.
-  private static func padded(_ bytes: UnsafeBufferPointer<UInt8>) -> UnsafeMutableBufferPointer<UInt8> {
+  static func padded(_ bytes: UnsafeBufferPointer<UInt8>) -> UnsafeMutableBufferPointer<UInt8> {
     let lacksBreak = !bytes.isEmpty && bytes[bytes.count - 1] != 10
     let copy = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: bytes.count + (lacksBreak ? 1 : 0) + marginBytes)
     copy.initialize(repeating: 10)

@@ -5,59 +5,53 @@ import WeirTables
 package struct TextWriter {
   private let records: RecordWriter
   private let threads: any Threads
+  private let escapesFormulas: Bool
 
-  package init(_ format: TextFormat, threads: any Threads = SerialThreads()) {
+  /// - Parameter escapesFormulas: puts `'` before strings that a spreadsheet would run as formulas.
+  package init(_ format: TextFormat, escapesFormulas: Bool = false, threads: any Threads = SerialThreads()) {
     records = RecordWriter(format)
     self.threads = threads
+    self.escapesFormulas = escapesFormulas
   }
 
-  /// Writes `columns`, which have one length, to `path`.
-  ///
-  /// A new file is written under another name and takes its own when it is complete, so that nobody sees half of it.
-  /// Links are followed; a pipe or device is written straight into.
+  /// Writes `columns`, which have one length, to `path`; see `TextDestination`.
   /// - Parameters:
   ///   - names: of a first record; left out when the file has something in it already.
   ///   - isAppending: the records go behind what is in the file.
-  /// - Throws: `HostError`.
+  /// - Throws: `HostError`; `.unsupported` for the name of a binary format.
   package func write(
     names: [String]?, _ columns: [Vector], to path: String, on disk: any Disk, isAppending: Bool, byteOrderMark: Bool
   ) throws {
-    let path = try disk.followingLinks(path)
-    let present = try disk.status(of: path)
-    let isReplacing = !isAppending && (present == nil || present?.kind == .file)
-    let target = isReplacing ? path + ".tmp" : path
-    let file: any OpenFile
-    do { file = try disk.open(target, isAppending ? .readWrite : .truncate) } catch {
-      throw error.naming(path, for: target)
+    let destination = try TextDestination(path, on: disk)
+    let head = (byteOrderMark ? DecodedText.byteOrderMark : []) + (try header(names))
+    let columns = try columns.map(escaped)
+    if isAppending {
+      try destination.append(head: head) { try records.write(columns, threads, to: $0) }
+    } else {
+      try destination.replace(head: head) { try records.write(columns, threads, to: $0) }
     }
-    let start = isAppending ? try file.size() : 0
-    do {
-      var offset = start
-      let beginning =
-        start == 0 ? (byteOrderMark ? [0xEF, 0xBB, 0xBF] : []) + (try names.map(records.header) ?? []) : []
-      try file.write(beginning, at: 0)
-      offset += beginning.count
-      try records.write(columns, threads) { bytes in
-        try file.write(bytes, at: offset)
-        offset += bytes.count
-      }
-      if isReplacing { try disk.rename(target, to: path) }
-    } catch {
-      // What was written so far is of no use to anybody.
-      if isReplacing || present == nil {
-        try disk.remove(target)
-      } else if isAppending, present?.kind == .file {
-        try file.truncate(to: start)
-      }
-      throw (error as? HostError)?.naming(path, for: target) ?? error
+  }
+
+  private func header(_ names: [String]?) throws -> [UInt8] {
+    guard let names else { return [] }
+    var bytes: [UInt8] = []
+    try records.write(names.map { try escaped(StringVector([$0])) }, SerialThreads()) { bytes += $0 }
+    return bytes
+  }
+
+  /// Spreadsheets skip a tab or CR before a formula.
+  private func escaped(_ column: Vector) throws -> Vector {
+    guard escapesFormulas, column.storage == .string || column.storage == .symbol else { return column }
+    return try TextRows.strings(column, keepsType: true) { bytes in
+      "=+-@\t\r".utf8.contains(bytes.first ?? 0) ? [UInt8(ascii: "'")] + bytes : Array(bytes)
     }
   }
 
   /// The records as one text, without a line break at its end.
   /// - Throws: `.interrupted`.
   package func text(names: [String]?, _ columns: [Vector]) throws -> String {
-    var bytes = try names.map(records.header) ?? []
-    try records.write(columns, threads) { bytes += $0 }
+    var bytes = try header(names)
+    try records.write(columns.map(escaped), threads) { bytes += $0 }
     _ = bytes.popLast()
     return ForeignBytes.text(bytes)
   }

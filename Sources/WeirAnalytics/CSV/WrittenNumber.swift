@@ -18,6 +18,8 @@ struct WrittenNumber {
   private(set) var marks = Marks.none
   /// Whether there is something else than the number: a currency, a unit, a sign of another kind than `-`.
   private(set) var hasCompany = false
+  /// Whether blanks or apostrophes stand before thousands.
+  private(set) var hasSpaces = false
 
   /// - Parameter text: a number as programs write it.
   static func hasFraction(_ text: [UInt8]) -> Bool {
@@ -34,7 +36,10 @@ struct WrittenNumber {
         return nil
       }
       self = number
-      hasCompany = true
+      hasSpaces = true
+      // A telephone number such as `030 123 456` or `1234 567` has other groups than thousands.
+      let lead = bytes.drop { $0 &- 48 > 9 }.prefix { $0 &- 48 <= 9 }
+      if lead.count > 3 || lead.first == UInt8(ascii: "0") { hasCompany = true }
       return
     }
     // `#DIV/0!`, which spreadsheets write for an error, is no zero.

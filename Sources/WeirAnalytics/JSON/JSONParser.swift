@@ -1,20 +1,25 @@
 import WeirTables
 
-/// A JSON parser (RFC 8259). Errors have the byte position, from 1.
+/// A JSON parser (RFC 8259). Errors have the byte position, from 1, or the line of a file.
 package struct JSONParser {
   private let bytes: [UInt8]
-  private var index = 0
+  /// The file that the bytes come from.
+  private let path: String?
+  private var index: Int
   private var depth = 0
 
   /// Deeper documents are refused: each level takes stack.
   private static let depthMax = 200
 
-  package init(_ text: String) { bytes = Array(text.utf8) }
+  private init(_ bytes: [UInt8], path: String? = nil) {
+    (self.bytes, self.path) = (bytes, path)
+    index = bytes.starts(with: DecodedText.byteOrderMark) ? DecodedText.byteOrderMark.count : 0
+  }
 
   /// Parses a text with one document.
   /// - Throws: `.value` for invalid JSON.
   package static func document(_ text: String) throws -> JSONValue {
-    var parser = JSONParser(text)
+    var parser = JSONParser(Array(text.utf8))
     let value = try parser.value()
     parser.skipBlanks()
     guard parser.index == parser.bytes.count else { throw parser.error("one value is expected") }
@@ -23,8 +28,10 @@ package struct JSONParser {
 
   /// Parses several consecutive documents, separated by commas, blanks or nothing.
   /// - Throws: as `document`.
-  package static func documents(_ text: String) throws -> [JSONValue] {
-    var parser = JSONParser(text)
+  package static func documents(_ text: String) throws -> [JSONValue] { try documents(Array(text.utf8), path: nil) }
+
+  static func documents(_ bytes: [UInt8], path: String?) throws -> [JSONValue] {
+    var parser = JSONParser(bytes, path: path)
     var values: [JSONValue] = []
     while true {
       parser.skipBlanks()
@@ -35,7 +42,10 @@ package struct JSONParser {
     }
   }
 
-  private func error(_ what: String) -> KernelError { .value("the text is no JSON at byte \(index + 1): \(what)") }
+  private func error(_ what: String) -> KernelError {
+    guard let path else { return .value("the text is no JSON at byte \(index + 1): \(what)") }
+    return .value("'\(path)', line \(bytes[..<index].count { $0 == 10 } + 1): invalid JSON: \(what)")
+  }
 
   private mutating func skipBlanks() {
     while index < bytes.count, bytes[index] == 32 || (9...10).contains(bytes[index]) || bytes[index] == 13 {

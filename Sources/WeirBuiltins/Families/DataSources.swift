@@ -95,8 +95,13 @@ extension StandardCatalog {
       let size = try call.int(1)
       guard (1...2048).contains(size) else { throw call.invalid(1, "must be 1 to 2048 MB, got \(size)") }
       return try naming(call.name) {
-        var loaders = try TextArguments.loaders(call, .textChunkDS)
+        let inputs = try TextArguments.inputs(call, .textChunkDS)
+        if try TextArguments.areJSON(inputs, call, .textChunkDS) {
+          throw KernelError(.io, "'\(inputs[0].path)' holds JSON, which `loadText` reads only whole")
+        }
+        var loaders = try TextArguments.loaders(inputs, call, .textChunkDS)
         let columns = try TextArguments.columns(call, .textChunkDS, &loaders)
+        call.session.site.notifyOnce(TextLoader.notices(loaders, columns[0]))
         let sources = try zip(loaders, columns).flatMap { loader, columns in
           TextPartSource.make(loader.parts(of: size << 20), try loader.read(columns))
         }
@@ -281,7 +286,7 @@ private enum TextPartSource {
         try naming("textChunkDS") {
           let host = call.session.host
           let part = parts[try call.int(1)]
-          let loaded = try TextLoader(try host.disk.map(part.path), part, threads: host.threads).load(columns)
+          let loaded = try TextLoader(part, on: host.disk, threads: host.threads).load(columns)
           return .table(try Table(names: loaded.names, columns: loaded.columns))
         }
       })

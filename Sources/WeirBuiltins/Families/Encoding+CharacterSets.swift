@@ -27,7 +27,7 @@ extension StandardCatalog {
 }
 
 /// The name of a character set, as `iconv` knows it.
-private struct CharacterSet {
+struct CharacterSet {
   static let utf8 = CharacterSet(name: "UTF-8")
 
   let name: String
@@ -52,31 +52,51 @@ private struct CharacterSet {
   func convert(_ call: borrowing Call, to target: CharacterSet) throws -> Cell {
     let decoder = name == "UTF-8" ? nil : CharacterConverter(from: name, to: "UTF-8")
     let encoder = target.name == "UTF-8" ? nil : CharacterConverter(from: "UTF-8", to: target.name)
+    let convertedLead = decoder.flatMap(CharacterSet.convertedLead)
+    let ownEncoder = convertedLead == nil ? nil : CharacterConverter(from: "UTF-8", to: name)
     return try mappingTexts(call) { texts in
       try TextRows.strings(texts, keepsType: texts.type == .symbol) { bytes in
-        let text = decoder.flatMap { isUTF8(bytes) ? nil : CharacterSet.decoded(bytes, $0) } ?? Array(bytes)
+        let text: [UInt8]
+        if let decoder, let convertedLead, let ownEncoder, CharacterSet.isConverted(bytes, lead: convertedLead) {
+          text = CharacterSet.recovered(Array(bytes), ownEncoder, decoder)
+        } else {
+          text = decoder.map { CodePageText.utf8(of: bytes, $0) } ?? Array(bytes)
+        }
         return try encoder.map { try CharacterSet.encoded(text, $0, target) } ?? text
       }
     }
   }
 
-  /// Whether a text that is said to be in this set is UTF-8 already, because `loadText` has converted its file.
-  ///
-  /// Chinese characters have three bytes there; two bytes may be a character of GBK.
-  private func isUTF8(_ bytes: TextBytes) -> Bool {
-    name.hasPrefix("GB") && bytes.contains { $0 >= 0xE0 } && String(validating: bytes, as: UTF8.self) != nil
+  /// Whether a text that is said to be in this set is UTF-8 already, because `loadText` has converted its file: it is
+  /// valid UTF-8 with a byte from `lead` on, or with three characters of Latin-1.
+  private static func isConverted(_ bytes: TextBytes, lead: UInt8) -> Bool {
+    (bytes.contains { $0 >= lead } || bytes.count { $0 & 0xFE == 0xC2 } >= 3)
+      && String(validating: bytes, as: UTF8.self) != nil
   }
 
-  private static func decoded(_ bytes: TextBytes, _ decoder: CharacterConverter) -> [UInt8] {
-    var result: [UInt8] = []
-    var position = 0
-    while position < bytes.count {
-      position += decoder.convert(UnsafeBufferPointer(rebasing: bytes[position...]), into: &result)
-      guard position < bytes.count else { break }
-      result.append(bytes[position])
-      position += 1
+  /// The least byte that shows a text to be converted. In a double-byte set, two bytes are often UTF-8 by chance.
+  /// - Returns: nil for a set that does not contain ASCII, such as UTF-16.
+  private static func convertedLead(_ decoder: CharacterConverter) -> UInt8? {
+    guard whole([0x61], decoder) == [0x61] else { return nil }
+    return whole([0xE1], decoder) == nil ? 0xE0 : 0x80
+  }
+
+  /// A text that `loadText` has converted. When the set lacks its characters, the guess was wrong and is undone.
+  private static func recovered(
+    _ text: [UInt8], _ encoder: CharacterConverter, _ decoder: CharacterConverter
+  ) -> [UInt8] {
+    guard whole(text, encoder) == nil else { return text }
+    for guess in CodePageText.guessable {
+      guard let original = CharacterConverter(from: "UTF-8", to: guess).flatMap({ whole(text, $0) }) else { continue }
+      return whole(original, decoder) ?? text
     }
-    return result
+    return text
+  }
+
+  /// Nil unless all bytes can be converted.
+  private static func whole(_ bytes: [UInt8], _ converter: CharacterConverter) -> [UInt8]? {
+    var result: [UInt8] = []
+    return bytes.withUnsafeBufferPointer { converter.convert($0, into: &result) } == bytes.count ? result : nil
   }
 
   private static func encoded(_ text: [UInt8], _ encoder: CharacterConverter, _ target: CharacterSet) throws -> [UInt8]

@@ -34,7 +34,8 @@ extension StandardCatalog {
         "saveTextFile(\"a\\nb\\n\", \"/tmp/weirExample.txt\")\nfile(\"/tmp/weirExample.txt\").readLine()", gives: "a")
     ) { call in try naming(call.name) { try call.file(0).readLine().map { .string($0) } ?? .void } },
     Builtin(
-      "readLines(handle, [length=1024])", summary: "The next lines of an open file, at most `length`.",
+      "readLines(handle, [length=1024])",
+      summary: "The next lines of an open file, at most `length`; gzip and UTF-16 are decoded.",
       example: Example(
         "saveTextFile(\"a\\nb\\n\", \"/tmp/weirExample.txt\")\nfile(\"/tmp/weirExample.txt\").readLines()",
         gives: "[\"a\",\"b\"]")

@@ -7,10 +7,10 @@ import WeirTables
 extension StandardCatalog {
   static let textFiles: [Builtin] = [
     Builtin(
-      "loadText(filename, [delimiter], [schema], [skipRows=0], [arrayDelimiter], [containHeader], [arrayMarker])",
+      "loadText(filename, [delimiter], [schema], [skipRows=0], [arrayDelimiter], [containHeader], [arrayMarker], [encoding])",
       aliases: ["ploadText"],
       summary:
-        "Reads a text file of records, such as CSV, into a table; types come from `schema` or from a sample of the cells.",
+        "Reads a CSV file, a JSON file or JSON Lines into a table, also from gzip; types come from `schema` or from a sample of the cells. `encoding`, such as \"big5\", replaces the guess for a file that is not UTF-8.",
       example: Example(
         "saveTextFile(\"code,price\\n000001,9.5\\n\", \"/tmp/weirExample.csv\")\nloadText(\"/tmp/weirExample.csv\")",
         gives: "code   price\n------ -----\n000001 9.5")
@@ -27,29 +27,30 @@ extension StandardCatalog {
         gives: "[\"INT\",\"DOUBLE\"]")
     ) { call in
       try naming(call.name) {
-        let columns = try TextLoader.sniffedColumns(try TextArguments.loaders(call, .extractTextSchema))
-        let names = try StringVector(columns.map(\.name))
-        return .table(
-          try Table(names: ["name", "type"], columns: [names, try StringVector(columns.map(\.type.name))]))
+        let (names, types) = try TextArguments.schema(call, .extractTextSchema)
+        return .table(try Table(names: ["name", "type"], columns: [try StringVector(names), try StringVector(types)]))
       }
     },
     Builtin(
-      "saveText(obj, filename, [delimiter], [append=false], [header=true], [bom])",
-      summary: "Writes a table, a matrix, a vector or what a query gives to a text file, one record per row.",
+      "saveText(obj, filename, [delimiter], [append=false], [header=true], [bom], [spreadsheet=false])",
+      summary:
+        "Writes a table, a matrix, a vector or what a query gives to a text file, one record per row; a name that ends in .gz gets gzip. Use `spreadsheet=true` for files that people open in Excel: it writes a byte order mark, and `'` before strings that begin with = + - @, which would run as formulas.",
       example: Example(
         "saveText(table(1..2 as a), \"/tmp/weirExample.csv\")\nsum(loadText(\"/tmp/weirExample.csv\").a)", gives: "3")
     ) { call in
       try naming(call.name) {
         let (names, columns) = try TextArguments.columns(ofObject: call)
+        let isSpreadsheet = try call.bool(6, default: false)
         let writer = TextWriter(
-          try TextFormat(delimiter: try call.string(2, default: ",")), threads: call.session.host.threads)
+          try TextFormat(delimiter: try call.string(2, default: ",")), escapesFormulas: isSpreadsheet,
+          threads: call.session.host.threads)
         let bom = try call.string(5, default: "")
         guard bom.isEmpty || bom.lowercased() == "utf-8" else { throw call.invalid(5, "must be \"UTF-8\" or left out") }
         try writer.write(
           names: try call.bool(4, default: true) ? names : nil, try columns.map(ConsoleDisplay.flat),
           to: try call.string(1),
           on: call.session.host.disk,
-          isAppending: try call.bool(3, default: false), byteOrderMark: !bom.isEmpty)
+          isAppending: try call.bool(3, default: false), byteOrderMark: isSpreadsheet || !bom.isEmpty)
         return .missing
       }
     },
@@ -67,8 +68,9 @@ enum TextArguments {
     var arrayDelimiter: Int?
     var header: Int?
     var arrayMarker: Int?
+    var encoding: Int?
 
-    static let loadText = Places(schema: 2, skipRows: 3, arrayDelimiter: 4, header: 5, arrayMarker: 6)
+    static let loadText = Places(schema: 2, skipRows: 3, arrayDelimiter: 4, header: 5, arrayMarker: 6, encoding: 7)
     static let extractTextSchema = Places(skipRows: 2)
     static let textChunkDS = Places(delimiter: 2, schema: 3, skipRows: 4, arrayDelimiter: 5, header: 6, arrayMarker: 7)
     static let loadTextEx = Places(
@@ -78,15 +80,53 @@ enum TextArguments {
   /// The records of a file, or of all files that a pattern such as `*.csv` stands for.
   /// - Parameter target: the table that they go to, whose types the columns get where their cells allow it.
   static func table(_ call: borrowing Call, _ places: Places, for target: TableSnapshot? = nil) throws -> Table {
-    var loaders = try loaders(call, places)
+    let inputs = try inputs(call, places)
+    if try areJSON(inputs, call, places) { return try jsonTable(inputs, call, places) }
+    var loaders = try loaders(inputs, call, places)
     var described = try TextArguments.columns(call, places, &loaders)
     if let target, target.columns.count == described[0].count {
       for file in described.indices { fit(&described[file], to: target) }
     }
-    let (names, columns) = try TextLoader.load(loaders, described)
+    let (names, columns, read) = try TextLoader.load(loaders, described)
+    call.session.site.notifyOnce(TextLoader.notices(loaders, read))
     // Reading takes several times the memory of what is read.
     if let rows = columns.first?.count, rows >= 1 << 20 { BufferPool.giveBackIdle() }
     return try Table(names: names, columns: columns)
+  }
+
+  /// The names and types that `table` finds without a schema.
+  static func schema(_ call: borrowing Call, _ places: Places) throws -> (names: [String], types: [String]) {
+    let inputs = try inputs(call, places)
+    if try areJSON(inputs, call, places) {
+      let rows = try jsonTable(inputs, call, places).snapshot
+      // Lists of strings make a tuple.
+      let types = rows.columns.map { $0.storage == .any ? "STRING[]" : $0.type.name + ($0 is ArrayVector ? "[]" : "") }
+      return (rows.names, types)
+    }
+    let loaders = try loaders(inputs, call, places)
+    let columns = try TextLoader.sniffedColumns(loaders)
+    call.session.site.notifyOnce(TextLoader.notices(loaders, columns))
+    return (columns.map(\.name), columns.map(\.type.name))
+  }
+
+  /// Lines of JSON are records of strings for those who give a delimiter, or a schema that names none of their keys.
+  static func areJSON(_ inputs: [TextInput], _ call: borrowing Call, _ places: Places) throws -> Bool {
+    guard inputs[0].isJSON, try call.string(places.delimiter, default: "").isEmpty else { return false }
+    guard let place = places.schema, hasSchema(call, places) else { return true }
+    let schema = try call.table(place).snapshot
+    guard let names = schema.columnIndex("name").map({ schema.columns[$0] }) else { return false }
+    return (0..<names.count).contains { inputs[0].hasKey(names.text(at: $0)) }
+  }
+
+  private static func jsonTable(_ inputs: [TextInput], _ call: borrowing Call, _ places: Places) throws -> Table {
+    guard try call.int(places.skipRows, default: 0) == 0 else {
+      throw call.invalid(places.skipRows, "must be 0 for JSON")
+    }
+    var schema: Table?
+    if let place = places.schema, hasSchema(call, places) { schema = try call.table(place) }
+    let (table, notices) = try JSONFiles.table(inputs, schema: schema)
+    call.session.site.notifyOnce(notices)
+    return table
   }
 
   private static func fit(_ columns: inout [TextColumn], to target: TableSnapshot) {
@@ -116,24 +156,29 @@ enum TextArguments {
     places.schema.map { call.has($0) && !call[$0].isVoid } ?? false
   }
 
-  static func loaders(_ call: borrowing Call, _ places: Places) throws -> [TextLoader] {
+  /// The texts of the files; at least one.
+  static func inputs(_ call: borrowing Call, _ places: Places) throws -> [TextInput] {
     let pattern = try call.string(places.path)
     let paths = try call.session.host.disk.paths(matching: pattern)
     guard !paths.isEmpty else { throw KernelError(.io, "no file matches '\(pattern)'") }
-    return try paths.map { try loader(call, places, path: $0) }
+    var encoding: String?
+    if let place = places.encoding, call.has(place), !call[place].isVoid {
+      encoding = try CharacterSet(call, place).name
+    }
+    let disk = call.session.host.disk
+    return try paths.map { try TextInput(try disk.map($0), path: $0, encoding: encoding) }
   }
 
-  private static func loader(_ call: borrowing Call, _ places: Places, path: String) throws -> TextLoader {
+  static func loaders(_ inputs: [TextInput], _ call: borrowing Call, _ places: Places) throws -> [TextLoader] {
     let delimiter = try call.string(places.delimiter, default: "")
     var format = try TextFormat(delimiter: delimiter.isEmpty ? nil : delimiter)
-    format.isDescribed = !delimiter.isEmpty || hasSchema(call, places)
     format.skippedLines = try call.int(places.skipRows, default: 0)
     guard (0...1024).contains(format.skippedLines) else {
       throw call.invalid(places.skipRows, "must be 0 to 1024, got \(format.skippedLines)")
     }
     try readArrayFormat(call, places, &format)
-    let host = call.session.host
-    return try TextLoader(try host.disk.map(path), path: path, format, threads: host.threads)
+    let threads = call.session.host.threads
+    return try inputs.map { try TextLoader($0, format, threads: threads) }
   }
 
   private static func readArrayFormat(_ call: borrowing Call, _ places: Places, _ format: inout TextFormat) throws {

@@ -87,7 +87,7 @@ extension StandardCatalog {
       example: Example("try { run(\"missing.dos\") } catch (ex) { print(ex[1].strlen() > 0) }", gives: "true")
     ) { call in
       let path = try call.string(0)
-      let text = try naming(call.name) { CodePageText.text(try call.session.host.disk.contents(of: path)) }
+      let text = try naming(call.name) { try call.session.host.disk.text(of: path) }
       guard try call.bool(1, default: false) else {
         try call.session.runNested(text, name: path, calledAs: call.name)
         if try call.bool(2, default: false) { call.session.globals.forgetAll() }
@@ -108,7 +108,7 @@ extension StandardCatalog {
       let files =
         try isDirectory(path) ? disk.list(path).sorted().filter(isScript).map { FilePath.join(path, $0) } : [path]
       for file in files where try !isDirectory(file) {
-        let text = CodePageText.text(try disk.contents(of: file))
+        let text = try disk.text(of: file)
         report.add(try SessionContext(beside: session, output: session.output).test(text, name: file))
       }
     }

@@ -18,6 +18,8 @@ final class FileHandle: HeapObject, TextRepresentable {
   /// Bytes that were read ahead of `position`.
   private var buffer: [UInt8] = []
   private var bufferStart = 0
+  /// The buffer holds the whole decoded text and takes the place of the file; see `beginLines`.
+  private var isDecoded = false
 
   /// Bytes read at a time while lines are looked for.
   private static let readBytes = 64 << 10
@@ -55,6 +57,7 @@ final class FileHandle: HeapObject, TextRepresentable {
   /// The next line without its line break; nil at the end of the file.
   func readLine() throws -> String? {
     let file = try readableFile()
+    if position == 0 { try beginLines(file) }
     var line: [UInt8] = []
     var isEnd = true
     while try !ahead(in: file).isEmpty {
@@ -70,6 +73,19 @@ final class FileHandle: HeapObject, TextRepresentable {
     }
     if line.last == 13 { line.removeLast() }
     return isEnd ? nil : ForeignBytes.text(line)
+  }
+
+  /// Skips a byte order mark. A file in gzip, in UTF-16 or with CR as line end is decoded whole, unless it is open for
+  /// writing. Other lines keep their bytes, so that they can be copied, or converted by `toUTF8`.
+  private func beginLines(_ file: any OpenFile) throws {
+    if !canWrite, !isDecoded, DecodedText.hidesLineFeeds(Array(try ahead(in: file))) {
+      let whole = try readBytes(upTo: .max).withUnsafeBytes { MappedFile(copying: $0) }
+      position = 0
+      let text = try DecodedText(whole, path: path, encoding: "UTF-8")
+      buffer = withExtendedLifetime(text) { Array(text.bytes) }
+      (bufferStart, isDecoded) = (0, true)
+    }
+    if try ahead(in: file).starts(with: DecodedText.byteOrderMark) { position = DecodedText.byteOrderMark.count }
   }
 
   /// The next `count` bytes.
@@ -222,6 +238,7 @@ final class FileHandle: HeapObject, TextRepresentable {
 
   /// The buffered bytes from `position` on; refills an empty buffer. Empty at the end of the file.
   private func ahead(in file: any OpenFile) throws -> ArraySlice<UInt8> {
+    if isDecoded { return buffer[min(position, buffer.count)...] }
     if !(bufferStart..<(bufferStart + buffer.count)).contains(position) { try fill(file) }
     return buffer[(position - bufferStart)...]
   }
@@ -255,7 +272,7 @@ final class FileHandle: HeapObject, TextRepresentable {
       switch origin {
       case .head: 0
       case .current: position
-      case .tail: try file.size()
+      case .tail: isDecoded ? buffer.count : try file.size()
       }
     let (target, overflow) = start.addingReportingOverflow(offset)
     guard !overflow, target >= 0 else {

@@ -163,8 +163,7 @@ extension ClusterCatalog {
   private static func configuration(_ call: borrowing Call) throws -> Configuration {
     guard call.has(1), !call[1].isVoid else { return Configuration() }
     if let path = call[1].stringValue {
-      let bytes = try onDisk { try call.session.host.disk.contents(of: path) }
-      return try Configuration(String(decoding: bytes, as: UTF8.self), path: path)
+      return try Configuration(try call.session.host.disk.text(of: path), path: path)
     }
     let entries = try call.dictionary(1)
     let (names, values) = (try entries.keys, try entries.values)

@@ -45,7 +45,8 @@ package struct CommandOption: Sendable {
       kind: .json, names: ["--json"], operand: .none, summary: "write one JSON record per line, for programs"),
     CommandOption(
       kind: .mode, names: ["--mode"], operand: .oneOf(ValueView.Mode.allCases.map(\.rawValue), name: "MODE"),
-      summary: "show values whole, as \(ValueView.Mode.allCases.map(\.rawValue).joined(separator: ", "))"),
+      summary: "show values whole, as \(ValueView.Mode.allCases.map(\.rawValue).joined(separator: ", ")); "
+        + "spreadsheet is csv for Excel, whose strings cannot run as formulas"),
     CommandOption(
       kind: .check, names: ["--check"], operand: .files,
       summary: "parse only: report the errors of all files; with --json as one record each"),

@@ -4,13 +4,13 @@ import WeirTables
 /// Why a script could not be read.
 package enum ScriptReadError: Error, Equatable, CustomStringConvertible {
   case refused(HostError)
-  /// Such as an image or a file in another encoding.
-  case notText(name: String)
+  /// Such as an image, or a file in a code page that the system lacks.
+  case notText(message: String)
 
   package var description: String {
     switch self {
     case .refused(let error): "\(error)"
-    case .notText(let name): "cannot read '\(name)': it is not UTF-8 text"
+    case .notText(let message): message
     }
   }
 }
@@ -21,13 +21,13 @@ struct ScriptReader {
   let input: StandardInput
 
   func read(_ source: ScriptSource) throws(ScriptReadError) -> SourceUnit {
-    var bytes = try bytes(of: source)[...]
-    // Editors on Windows put a byte order mark in front.
-    if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { bytes = bytes.dropFirst(3) }
-    if let text = String(validating: bytes, as: UTF8.self) { return SourceUnit(text: text, name: source.name) }
-    // Control characters stand in no text.
-    guard !bytes.contains(where: { $0 < 9 || $0 == 0x7F }) else { throw .notText(name: source.name) }
-    return SourceUnit(text: CodePageText.text(Array(bytes)), name: source.name)
+    SourceUnit(text: try ScriptReader.text(try bytes(of: source), name: source.name), name: source.name)
+  }
+
+  static func text(_ bytes: [UInt8], name: String) throws(ScriptReadError) -> String {
+    do { return try DecodedText.string(bytes, path: name) } catch {
+      throw .notText(message: (error as? KernelError)?.text ?? "\(error)")
+    }
   }
 
   private func bytes(of source: ScriptSource) throws(ScriptReadError) -> [UInt8] {

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirHost
 import WeirTables
 
@@ -32,7 +33,10 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
   private static let linesAroundResult = 2
 
   package var view: ValueView {
-    if let file = state.file { return .whole(ValueView.Mode(fileName: file) ?? state.mode) }
+    if let file = state.file {
+      let named = ValueView.Mode(fileName: file) ?? state.mode
+      return .whole(named == .csv && state.mode == .spreadsheet ? .spreadsheet : named)
+    }
     guard let screen = tool.streams.output.screen else {
       var view = state.mode == .console ? ValueView.standard : .whole(state.mode)
       view.rows = state.rows ?? view.rows
@@ -75,11 +79,11 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
       return
     }
     state.file = nil
-    do throws(HostError) {
-      let isEmpty = mode == .jsonl && text.isEmpty
-      try tool.host.disk.write(ForeignBytes.bytes(of: text) + (isEmpty ? [] : [0x0A]), to: file)
+    do {
+      let bytes = ValueSeparator().separated(text, mode).map { ForeignBytes.bytes(of: $0 + "\n") } ?? []
+      try TextDestination(file, on: tool.host.disk).replace(head: bytes)
     } catch {
-      tool.streams.report("weir: \(error)")
+      tool.streams.report("weir: \((error as? KernelError)?.text ?? "\(error)")")
       failure = .inputOutput
     }
   }

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirTables
 
 extension CommandLineTool {
   /// Runs a script piece by piece and writes one record per line. An error ends its piece only; Ctrl-C ends the run.
@@ -27,19 +28,25 @@ private struct JSONRun {
 
   /// Runs standard input as it arrives.
   func runInput() throws(ScriptReadError) -> ExitCode {
+    var chunk = try read { () throws(HostError) in try tool.streams.input.nextChunk() }
+    if DecodedText.hidesLineFeeds(chunk) {
+      chunk += try read { () throws(HostError) in try tool.streams.input.all() }
+      return runWhole(try ScriptReader.text(chunk, name: name))
+    }
     var splitter = CellSplitter()
     var status = ExitCode.success
-    do throws(HostError) {
-      while status != .interrupted {
-        let chunk = try tool.streams.input.nextChunk()
-        if chunk.isEmpty { break }
-        run(splitter.add(chunk), &status)
-      }
-    } catch {
-      throw .refused(error)
+    var start = chunk.starts(with: DecodedText.byteOrderMark) ? DecodedText.byteOrderMark.count : 0
+    while !chunk.isEmpty {
+      run(splitter.add(chunk[start...]), &status)
+      if status == .interrupted { break }
+      (chunk, start) = (try read { () throws(HostError) in try tool.streams.input.nextChunk() }, 0)
     }
     if status != .interrupted { run(splitter.finish(), &status) }
     return status
+  }
+
+  private func read(_ body: () throws(HostError) -> [UInt8]) throws(ScriptReadError) -> [UInt8] {
+    do throws(HostError) { return try body() } catch { throw .refused(error) }
   }
 
   func runWhole(_ text: String) -> ExitCode {

@@ -47,14 +47,13 @@ package struct CommandLineTool: Sendable {
     site.notify = { [notices] in notices.show($0) }
     guard let path = settings.configurationPath else { return nil }
     do {
-      let text = String(decoding: try host.disk.contents(of: path), as: UTF8.self)
-      site.configuration = try Configuration(text, path: path)
+      site.configuration = try Configuration(try host.disk.text(of: path), path: path)
       for warning in site.configuration.warnings { streams.report("weir: \(warning)") }
       if let size = site.configuration.memoryMax { try MemoryLimit.set(gigabytes: size) }
       return nil
     } catch let error as KernelError {
       streams.report("weir: \(error.text)")
-      return .usage
+      return error.kind == .io ? .inputOutput : .usage
     } catch {
       streams.report("weir: \(error)")
       return .inputOutput

@@ -96,10 +96,12 @@ package final class ModuleLibrary {
       if let found = try self.file(path, [ModuleLibrary.textEnding, ModuleLibrary.packedEnding], session.host.disk) {
         let bytes = try session.host.disk.contents(of: found)
         let isPacked = found.hasSuffix(ModuleLibrary.packedEnding)
-        let text = CodePageText.text(isPacked ? try PackedModule.decode(bytes, in: found) : bytes)
+        let text = try DecodedText.string(isPacked ? try PackedModule.decode(bytes, in: found) : bytes, path: found)
         return session.addSource(text, name: found)
       }
-    } catch { throw ScriptError(.io, "the module `\(name)` cannot be read: \(error)", at: span) }
+    } catch {
+      throw ScriptError(.io, "the module `\(name)` cannot be read: \(ScriptError(error, at: span).text)", at: span)
+    }
     if let kept = session.moduleView(named: name) { return kept }
     // `use d` names a module or a time-series database.
     let missing = path.count == 1 ? "neither a module nor a database" : "no module"

@@ -86,9 +86,9 @@ struct UnitReader {
       }
       let text: String
       do {
-        text = CodePageText.text(try session.host.disk.contents(of: file))
+        text = try session.host.disk.text(of: file)
       } catch {
-        errors.append(ScriptError(.io, "`\(path)` cannot be included: \(error)", at: span))
+        errors.append(ScriptError(.io, "`\(path)` cannot be included: \(ScriptError(error, at: span).text)", at: span))
         return []
       }
       let known = errors.count

@@ -30,6 +30,7 @@ package final class Site: Sendable {
   /// What runs here for other sites.
   package let incomingCalls = IncomingCalls()
   package let serverValues = ServerValues()
+  let shownNotices = Mutex<Set<String>>([])
   private let sessionCount = Atomic(0)
   private let catalog = Mutex<DatabaseCatalog?>(nil)
   private let reachable = Mutex<(any SiteNetwork)?>(nil)

@@ -55,7 +55,7 @@ package struct Configuration: Sendable {
 
   /// - Throws: `.value` for an invalid line or value, with the line number.
   package init(_ text: String, path: String) throws {
-    for (number, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
+    for (number, line) in DecodedText.lines(of: text).enumerated() {
       let content = Configuration.trimmed(line.prefix { $0 != "#" })
       guard !content.isEmpty else { continue }
       let place = "\(path):\(number + 1): "

@@ -21,13 +21,17 @@ struct InsertRun {
     guard let name = target.table.tableName else {
       throw ScriptError(.type, "rows go into a table", at: target.table.span)
     }
-    let groups: [[Expression?]]
     switch target.rows {
-    case .values(let written): groups = written
-    case .file(let file): groups = try ValueFile(file, owner.session).rows
+    case .values(let written): return try parts(written, target, name)
+    case .file(let file): return try ValueFile(file, owner.session).read(into: target) { try parts($0, $1, name) }
     case .query, .table:
       throw ScriptError(.unsupported, "one of several tables takes `values` or `file`", at: target.table.span)
     }
+  }
+
+  private func parts(
+    _ groups: [[Expression?]], _ target: InsertStatement.Target, _ name: QualifiedName
+  ) throws -> [InsertPart] {
     do {
       let database = try site.database(of: name, in: owner.session)
       let context = owner.context(database.precision)
@@ -62,7 +66,8 @@ struct InsertRun {
       guard group.count == places.count else {
         throw KernelError.shape("a row of \(group.count) values for \(places.count) columns")
       }
-      for (place, value) in zip(places, group) {
+      for (place, var value) in zip(places, group) {
+        if case .file = target.rows { value = ValueFile.value(value, for: columns[place]) }
         let read = try reader.value(value, for: columns[place])
         if place == 0 {
           guard case .integer(let tick) = read else { throw KernelError.value("a row needs a timestamp") }

@@ -1,60 +1,77 @@
+import WeirAnalytics
 import WeirHost
 import WeirRuntime
 import WeirSyntax
 
-/// A file of rows for `insert into t file 'x.csv'`: values between commas, bare or in single quotes, without a header.
+/// A CSV file of rows for `insert into t file 'x.csv'`; see `ValueRecords`.
 struct ValueFile {
-  /// The values as a statement would have them.
-  let rows: [[Expression?]]
+  private let path: String
+  private let span: SourceSpan
+  private let contents: ValueRecords
+  private let session: SessionContext
 
   /// - Throws: `.io` when the file cannot be read.
   init(_ name: Expression, _ session: SessionContext) throws {
-    guard case .constant(.string(let path)) = name.kind else {
+    guard case .constant(.string(let literal)) = name.kind else {
       throw ScriptError(.type, "a file has its name in quotes", at: name.span)
     }
+    (path, span, self.session) = (literal.text, name.span, session)
     do {
-      let text = String(decoding: try session.host.disk.contents(of: path.text), as: UTF8.self)
-      rows = try text.split(whereSeparator: \.isNewline).filter { !$0.allSatisfy(\.isWhitespace) }.map { line in
-        try Interruption.check()
-        return try ValueFile.values(line).map { Expression(.constant($0), span: name.span) }
-      }
+      let input = try TextInput(try session.host.disk.map(literal.text), path: literal.text)
+      contents = try ValueRecords(input)
+      session.site.notifyOnce(input.notices(advice: "if that is wrong, save it as UTF-8") + contents.notices)
     } catch { throw ScriptError(error, at: name.span) }
   }
 
-  /// In quotes a backslash stands before a quote or another backslash.
-  private static func values(_ line: Substring) throws -> [Constant] {
-    var values: [Constant] = []
-    var (text, isQuoted, isInside, isEscaped) = ("", false, false, false)
-    func value() -> Constant {
-      let bare = String(text.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
-      return !isQuoted && (bare.isEmpty || bare.lowercased() == "null")
-        ? .null : .string(StringLiteral(isQuoted ? text : bare, style: .single))
-    }
-    for letter in line {
-      if isEscaped {
-        if letter != "'", letter != "\"", letter != "\\" { text.append("\\") }
-        text.append(letter)
-        isEscaped = false
-      } else if isInside, letter == "\\" {
-        isEscaped = true
-      } else if letter == "'", isInside || !isQuoted {
-        guard isInside || text.allSatisfy({ $0 == " " }) else { throw misplacedQuote(line) }
-        if !isInside { text = "" }
-        (isQuoted, isInside) = (true, !isInside)
-      } else if letter == ",", !isInside {
-        values.append(value())
-        (text, isQuoted) = ("", false)
-      } else if isInside || !isQuoted {
-        text.append(letter)
-      } else if letter != " " {
-        throw misplacedQuote(line)
+  /// Converts the rows. A header that names columns of the target gives their order.
+  /// - Parameter convert: gets values as a statement would have them, and changes nothing.
+  /// - Throws: the error of `convert`, with the line of the first row that causes it.
+  func read<Value>(
+    into target: InsertStatement.Target, _ convert: ([[Expression?]], InsertStatement.Target) throws -> Value
+  ) throws -> Value {
+    // Errors of the statement itself belong to no line.
+    _ = try convert([], target)
+    let target = ordered(target) { (try? convert([], $0)) != nil }
+    let rows = try contents.records.map { record -> [Expression?] in
+      try Interruption.check()
+      return record.cells.map { cell in
+        Expression(.constant(cell.map { .string(StringLiteral($0, style: .single)) } ?? .null), span: span)
       }
     }
-    guard !isInside, !isEscaped else { throw misplacedQuote(line) }
-    return values + [value()]
+    do { return try convert(rows, target) } catch {
+      for (row, record) in zip(rows, contents.records) {
+        try Interruption.check()
+        do { _ = try convert([row], target) } catch {
+          var located = ScriptError(error, at: span)
+          located.text = "'\(path)', line \(record.line): \(located.text)"
+          throw located
+        }
+      }
+      throw error
+    }
   }
 
-  private static func misplacedQuote(_ line: Substring) -> KernelError {
-    .value("a quote stands alone, or beside a value, in the line `\(line)`: write \\' within a text")
+  /// A value of a file, or null for a mark such as `NA` in a column that holds no strings.
+  static func value(_ cell: Expression?, for column: SeriesColumn) -> Expression? {
+    guard column.type.form != .text, let cell, case .constant(.string(let literal)) = cell.kind,
+      ValueRecords.isMissing(literal.text)
+    else { return cell }
+    return Expression(.constant(.null), span: cell.span)
+  }
+
+  /// The target with the columns of the header, when these are its own.
+  private func ordered(
+    _ target: InsertStatement.Target, isValid: (InsertStatement.Target) -> Bool
+  ) -> InsertStatement.Target {
+    guard let header = contents.header else { return target }
+    var named = target
+    named.columns = header.cells.map { Identifier($0 ?? "", span: span) }
+    let names = { (target: InsertStatement.Target) in target.columns.map { $0.text.lowercased() }.sorted() }
+    if target.columns.isEmpty || names(target) == names(named), isValid(named) { return named }
+    session.site.notifyOnce([
+      "'\(path)', line \(header.line) is skipped as a header; its names are not those of the columns, so cells are "
+        + "taken in their order"
+    ])
+    return target
   }
 }

@@ -1,32 +1,67 @@
 import WeirHost
 
-/// Texts in the code page of Windows, as Excel and old editors save them: GB18030 on a Chinese system, Windows-1252 on
-/// a western one.
+/// Texts in a code page of Windows, as Excel and old editors save them.
 package enum CodePageText {
   /// Files up to this size are looked at as a whole, longer ones in samples.
   private static let wholeBytesMax = 4 << 20
   private static let sampleBytes = 64 << 10
   private static let sampleCount = 64
 
-  /// The text of a script file.
-  package static func text(_ bytes: [UInt8]) -> String {
-    bytes.withUnsafeBufferPointer { utf8(of: $0).map { String(decoding: $0, as: UTF8.self) } ?? ForeignBytes.text($0) }
-  }
+  /// The names of the code pages that can be guessed.
+  package static let guessable = CodePageModel.allCases.map(\.rawValue)
 
-  /// The file of another program, or a copy in UTF-8 when it is in a code page.
-  package static func file(_ file: MappedFile) -> MappedFile {
-    file.watch()
-    guard let bytes = utf8(of: file.bytes.bindMemory(to: UInt8.self)) else { return file }
-    return bytes.withUnsafeBytes { MappedFile(copying: $0) }
-  }
-
-  /// The UTF-8 of a text in a code page.
-  /// - Returns: nil for UTF-8, for bytes that are no text, and where the system does not know the code page.
-  package static func utf8(of bytes: TextBytes) -> [UInt8]? {
+  /// The most likely code page; nil for UTF-8 and for bytes that are no text.
+  static func guess(_ bytes: TextBytes) -> String? {
     var signs = Signs()
-    for sample in samples(of: bytes) { signs.count(sample) }
+    let samples = samples(of: bytes)
+    for sample in samples { signs.count(sample) }
     guard !signs.hasControls, signs.foreign > signs.valid / 3 else { return nil }
-    return (signs.looksChinese ? decoded(bytes, from: "GB18030") : nil) ?? decoded(bytes, from: "WINDOWS-1252")
+    return CodePageModel.mostLikely(for: samples).rawValue
+  }
+
+  /// Converts a text to UTF-8. A byte that is invalid in the code page stays unchanged.
+  /// - Throws: `.io` when the system has no table for the code page.
+  static func utf8(of bytes: TextBytes, in codePage: String, path: String) throws -> [UInt8] {
+    try BufferPool.checkRoom(bytes: 3 * bytes.count)
+    if codePage == CodePageModel.western.rawValue { return western(bytes) }
+    guard let converter = CharacterConverter(from: codePage, to: "UTF-8") else {
+      throw KernelError(
+        .io, "cannot convert '\(path)' from \(codePage): this system has no table for it (`iconv -l` lists them)",
+        hint: "save the file as UTF-8, or install the gconv modules of glibc")
+    }
+    return utf8(of: bytes, converter, hasEuroByte: codePage == CodePageModel.simplifiedChinese.rawValue)
+  }
+
+  /// Converts a text to UTF-8, and keeps the bytes that `converter` refuses.
+  /// - Parameter hasEuroByte: the byte 0x80 is the euro sign, as Windows writes it in GBK.
+  package static func utf8(of bytes: TextBytes, _ converter: CharacterConverter, hasEuroByte: Bool = false) -> [UInt8] {
+    var result: [UInt8] = []
+    result.reserveCapacity(bytes.count + bytes.count / 2)
+    var position = 0
+    while position < bytes.count {
+      position += converter.convert(TextBytes(rebasing: bytes[position...]), into: &result)
+      guard position < bytes.count else { break }
+      if hasEuroByte, bytes[position] == 0x80 { result += "€".utf8 } else { result.append(bytes[position]) }
+      position += 1
+    }
+    return result
+  }
+
+  /// The characters 0x80 to 0x9F of Windows-1252; all others are those of Unicode. A static executable has no other
+  /// table without the files of glibc.
+  private static let westernSigns = Array("€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8D}Ž\u{8F}\u{90}‘’“”•–—˜™š›œ\u{9D}žŸ".unicodeScalars)
+
+  private static func western(_ bytes: TextBytes) -> [UInt8] {
+    var result: [UInt8] = []
+    result.reserveCapacity(bytes.count + bytes.count / 8)
+    for byte in bytes {
+      if byte < 0x80 {
+        result.append(byte)
+      } else {
+        UTF8.encode(byte < 0xA0 ? westernSigns[Int(byte - 0x80)] : Unicode.Scalar(byte)) { result.append($0) }
+      }
+    }
+    return result
   }
 
   private static func samples(of bytes: TextBytes) -> [TextBytes] {
@@ -40,26 +75,13 @@ package enum CodePageText {
     }
   }
 
-  private static func decoded(_ bytes: TextBytes, from codePage: String) -> [UInt8]? {
-    guard let converter = CharacterConverter(from: codePage, to: "UTF-8") else { return nil }
-    var result: [UInt8] = []
-    result.reserveCapacity(bytes.count + bytes.count / 2)
-    return converter.convert(bytes, into: &result) == bytes.count ? result : nil
-  }
-
   /// What tells the encoding.
   private struct Signs {
     /// Bytes that are not UTF-8.
     var foreign = 0
     /// Characters of several bytes in valid UTF-8: a text with many of them is UTF-8 with a damaged place.
     var valid = 0
-    /// Foreign bytes in front of another byte above 127: both bytes of nearly all Chinese characters are.
-    var pairs = 0
-    /// Other foreign bytes, as in `Müller`.
-    var singles = 0
     var hasControls = false
-
-    var looksChinese: Bool { pairs > singles }
 
     mutating func count(_ bytes: TextBytes) {
       var position = 0
@@ -72,9 +94,7 @@ package enum CodePageText {
           continue
         }
         foreign += 1
-        let isPair = position + 1 < bytes.count && bytes[position + 1] >= 0x80
-        if isPair { pairs += 1 } else { singles += 1 }
-        position += isPair ? 2 : 1
+        position += position + 1 < bytes.count && bytes[position + 1] >= 0x80 ? 2 : 1
       }
     }
   }

@@ -1,5 +1,5 @@
 /// Parses temporal values: `2012.06.13`, `2012-06-13`, `2012/06/13`, `20120613`, `13:30:10.008`, `13:30m`, `2012.06M`,
-/// and a date and a time joined by `T` or a blank.
+/// and a date and a time joined by `T` or a blank. A date and time with an offset, such as `-05:00`, gives UTC.
 package enum TemporalParser {
   /// The raw value of `type`, null for a moment that it cannot hold; nil when the text cannot be parsed. A finer text
   /// is truncated to a coarser type; a time of day has no date.
@@ -26,9 +26,16 @@ package enum TemporalParser {
     return TemporalConversion.inRange(overflow || isTooLate ? .null : moment, type)
   }
 
+  /// The offset from UTC after a date and time, in seconds; nil when the text has none, or only `Z`.
+  package static func offsetSeconds(in bytes: UnsafeBufferPointer<UInt8>) -> Int64? {
+    var scanner = Scanner(bytes: bytes)
+    return scanner.dateAndClock() == nil ? nil : scanner.offsetSeconds
+  }
+
   private struct Scanner {
     let bytes: UnsafeBufferPointer<UInt8>
     var position = 0
+    var offsetSeconds: Int64?
 
     var isAtEnd: Bool { position == bytes.count }
     var current: UInt8? { position < bytes.count ? bytes[position] : nil }
@@ -77,10 +84,37 @@ package enum TemporalParser {
     mutating func dateAndClock() -> (Int64, Int64?)? {
       guard let day = date() else { return nil }
       if isAtEnd { return (day, nil) }
+      let separator = position
       guard accept(UInt8(ascii: "T")) || accept(UInt8(ascii: " ")) || accept(UInt8(ascii: "D")), let clock = clock()
       else { return nil }
       if isAtEnd || accept(UInt8(ascii: "Z")), isAtEnd { return (day, clock) }
-      return nil
+      // `2024-03-08 09:30-10:30` is a period, and `2024-03-08T09-10` a time with a dash.
+      let colons = bytes[separator..<position].count { $0 == UInt8(ascii: ":") }
+      guard colons >= (bytes[separator] == UInt8(ascii: "T") ? 1 : 2), bytes[position - 1] != UInt8(ascii: "Z"),
+        let offset = offset(), isAtEnd
+      else { return nil }
+      offsetSeconds = offset
+      let utc = clock - offset * 1_000_000_000
+      let days: Int64 = utc < 0 ? -1 : utc / TemporalConversion.nanosecondsPerDay
+      return (day + days, utc - days * TemporalConversion.nanosecondsPerDay)
+    }
+
+    /// Seconds ahead of UTC, from `+08`, `+0800`, `-03:30` or `UTC`, each maybe after a blank.
+    mutating func offset() -> Int64? {
+      _ = accept(UInt8(ascii: " "))
+      if bytes[position...].elementsEqual("UTC".utf8) {
+        position = bytes.count
+        return 0
+      }
+      let isBehind = accept(UInt8(ascii: "-"))
+      guard isBehind || accept(UInt8(ascii: "+")), let hours = digits(2), hours.count == 2, hours.value <= 14
+      else { return nil }
+      var seconds = hours.value * 3600
+      if accept(UInt8(ascii: ":")) || !isAtEnd {
+        guard let minutes = digits(2), minutes.count == 2, minutes.value < 60 else { return nil }
+        seconds += minutes.value * 60
+      }
+      return isBehind ? -seconds : seconds
     }
 
     /// Nanoseconds after midnight. Hours alone are allowed (`T13`), minutes may carry their `m`.

@@ -4,10 +4,11 @@ import WeirTables
 /// How the values of statements are laid out for people.
 package struct ValueView: Sendable {
   package enum Mode: String, CaseIterable, Sendable {
-    case console, box, csv, tsv, json, jsonl, markdown, vertical
+    case console, box, csv, tsv, json, jsonl, markdown, vertical, spreadsheet
 
-    /// The mode that the end of a file's name stands for.
+    /// The mode that the end of a file's name stands for, before a `.gz`.
     init?(fileName: String) {
+      let fileName = fileName.dropLast(fileName.lowercased().hasSuffix(".gz") ? 3 : 0)
       guard let dot = fileName.lastIndex(of: ".") else { return nil }
       let ending = fileName[fileName.index(after: dot)...].lowercased()
       self.init(rawValue: ending == "md" ? "markdown" : ending)
@@ -51,6 +52,7 @@ package struct ValueView: Sendable {
     case .markdown: return try RowsOfText(value, view).map { MarkdownView.text($0, view) } ?? view.console(value)
     case .vertical: return try RowsOfText(value, view).map { VerticalView.text($0, view) } ?? view.console(value)
     case .csv: return try DelimitedView.text(value, delimiter: ",")
+    case .spreadsheet: return try DelimitedView.text(value, delimiter: ",", escapesFormulas: true)
     case .tsv: return try DelimitedView.text(value, delimiter: "\t")
     case .json: return try JSONView.text(value)
     case .jsonl: return try JSONView.lines(value)
@@ -68,7 +70,7 @@ package struct ValueView: Sendable {
       let snapshot = table.snapshot
       let columns = snapshot.columns.map { $0.slice(snapshot.rowCount - count, count) }
       return try ValueView.text(.table(try Table(names: snapshot.names, columns: columns)), view)
-    case .console, .box, .csv, .tsv, .markdown:
+    case .console, .box, .csv, .tsv, .markdown, .spreadsheet:
       var lines = try ValueView.text(.table(table), view).split(separator: "\n", omittingEmptySubsequences: false)
       // The lower edge.
       if mode == .box { lines.removeLast() }

@@ -73,7 +73,8 @@ struct DotCommand: Sendable {
     ) { $0.setTimer($1) },
     DotCommand(
       name: "mode", arguments: ValueView.Mode.allCases.map(\.rawValue).joined(separator: "|"),
-      operand: .oneOf(ValueView.Mode.allCases.map(\.rawValue)), summary: "how values are shown"
+      operand: .oneOf(ValueView.Mode.allCases.map(\.rawValue)),
+      summary: "how values are shown; spreadsheet is csv for Excel"
     ) { $0.setMode($1) },
     DotCommand(
       name: "maxrows", arguments: "N|all|screen", operand: .oneOf(["all", "screen"]),

@@ -1,0 +1,89 @@
+import WeirTables
+
+// Notices about guesses, and about columns that stay strings although they look like values.
+extension TextLoader {
+  private static let noticesMax = 8
+
+  /// - Parameter columns: as they are read from each of the files.
+  package static func notices(_ loaders: [TextLoader], _ columns: [TextColumn]) -> [String] {
+    var notices: [String] = []
+    for column in columns where !column.isPreferred {
+      guard let (cell, text) = column.sample?.notice(name: column.name, column.marks) else { continue }
+      let location = loaders.lazy.compactMap { $0.location(of: cell.address) }.first
+      notices.append("\(location ?? "'\(loaders[0].path)'"): \(text)")
+    }
+    notices = loaders.flatMap { $0.input.notices() } + notices + loaders.compactMap(\.emptyRecordsNotice)
+    guard notices.count > noticesMax else { return notices }
+    return notices.prefix(noticesMax) + [
+      "'\(loaders[0].path)': \(notices.count - noticesMax) more notices are left out"
+    ]
+  }
+
+  /// The file and line of a byte; nil when it belongs to another file.
+  private func location(of address: UInt) -> String? {
+    guard let position = UnsafePointer<UInt8>(bitPattern: address),
+      let piece = pieces.firstIndex(where: { $0.start <= position && position < $0.end })
+    else { return nil }
+    return "'\(path)', line \(line(of: position, piece))"
+  }
+
+  /// Spreadsheets leave lines of delimiters after the data. They stay rows, because `saveText` writes a row of nulls in
+  /// the same way.
+  private var emptyRecordsNotice: String? {
+    guard let piece = pieces.last else { return nil }
+    let bytes = UnsafeBufferPointer(start: piece.start, count: piece.end - piece.start)
+    guard let last = bytes.lastIndex(where: { $0 > 32 && !format.delimiter.contains($0) }),
+      let lineBreak = bytes[last...].firstIndex(of: 10), cellCount > 1,
+      let first = bytes[lineBreak...].firstIndex(of: format.delimiter[0]),
+      let location = location(of: UInt(bitPattern: piece.start + first))
+    else { return nil }
+    return "\(location): the records from here on have only empty cells, and are read as rows of nulls"
+  }
+}
+
+extension ColumnSample {
+  /// The notice about the column and the cell that it names; nil when there is nothing to say.
+  fileprivate func notice(name: String, _ marks: NumberMarks) -> (cell: SampleEvidence.Example, text: String)? {
+    guard let first = evidence.first else { return nil }
+    let reading = reading(marks)
+    guard reading.type.isLiteral else {
+      if reading.type.isTemporal, let cell = evidence.shifted {
+        return (cell, "`\(name)` is converted to UTC, because cells such as '\(cell.text)' have an offset")
+      }
+      guard kind == .digitDate, reading.type == .date, first.text.utf8.count == 6 else { return nil }
+      return (
+        first,
+        "`\(name)` is read as dates (yyMMdd), because all cells fit, such as '\(first.text)'; "
+          + "to keep the digits, give it the type SYMBOL or INT in a `schema`"
+      )
+    }
+    let start = "`\(name)` is read as strings, because"
+    if !reading.dateChoices.isEmpty {
+      let choices = reading.dateChoices.map { "\"\($0)\"" }.joined(separator: " or ")
+      return (
+        first,
+        "\(start) dates such as '\(first.text)' can be read in two ways; give a `schema` with a column `format`, "
+          + "with \(choices)"
+      )
+    }
+    if kind != .text, !provesDecimalComma, !provesDecimalPoint, let cell = evidence.ambiguous {
+      return (
+        cell,
+        "\(start) the mark in '\(cell.text)' may stand before a fraction or before thousands; with the type DOUBLE in "
+          + "a `schema` a point is decimal and a comma is not, or else convert the strings with `strReplace`"
+      )
+    }
+    let cell = evidence.stray ?? first
+    // A code with a leading zero is meant to be a string.
+    let isCode = cell.text.hasPrefix("0") && cell.text.utf8.allSatisfy { $0 &- 48 <= 9 }
+    guard !isCode, !hasLeadingZero, evidence.valueCount >= evidence.stringCount || ColumnSample.isAmount(cell.text)
+    else { return nil }
+    return (cell, "\(start) of the cell '\(cell.text)'; to read values, give its type in a `schema`")
+  }
+
+  /// Whether a text is a number with signs but no letters around it, such as `$5` or `(0.5)`.
+  private static func isAmount(_ text: String) -> Bool {
+    var text = text
+    return !text.contains(where: \.isLetter) && text.withUTF8 { WrittenNumber($0, decimalComma: false) != nil }
+  }
+}
