@@ -134,7 +134,7 @@ private struct RunningTrial {
       ? [value(of: columns)]
       : (0..<groupCount).map { group in
         let rows = groups.indices.filter { groups[$0] == group }
-        return try value(of: try columns.map { try $0.gather(rows) })
+        return value(of: try columns.map { try $0.gather(rows) })
       }
     guard whole.allSatisfy({ $0 != nil }) else { return refusal() }
     var running = try running()

@@ -199,7 +199,7 @@ package struct ExponentialFunction: Sendable {
   package static let correlation = function(of: WindowDoublePairs.self) { ExponentialCorrelation($0) }
 
   @inline(__always)
-  private static func function<State: WholeState, Rows: ColumnRows>(
+  private static func function<State: WholeState & SendableMetatype, Rows: ColumnRows & SendableMetatype>(
     of rows: Rows.Type, _ state: @escaping @Sendable (ExponentialWeights) -> State
   ) -> ExponentialFunction where State.Row == Rows.Row, State.Output == Double {
     ExponentialFunction(

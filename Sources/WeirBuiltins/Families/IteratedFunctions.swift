@@ -11,7 +11,7 @@ extension StandardCatalog {
         "`trueValue` where `cond` is true, elsewhere what a function such as `msum{, 3}` gives for the results so far.",
       example: Example("conditionalIterate(false true false false, 10 10 10 10, msum{, 3})", gives: "[,10,,10]"),
       running: RunningForm(columns: 0..<2) { call in
-        try .iterating(try earlierResults(call, 2)) { condition, value, _, earlier in
+        .iterating(try earlierResults(call, 2)) { condition, value, _, earlier in
           condition.hasValue && condition != 0 ? value : earlier
         }
       }),
@@ -25,7 +25,7 @@ extension StandardCatalog {
         let weights = try Numbers.array(try call.vector(4))
         guard window > 0 else { throw call.invalid(2, "must be greater than 0") }
         guard weights.count == 2 else { throw call.invalid(4, "must be two numbers") }
-        return try .iterating(try earlierResults(call, 3)) { value, initial, number, earlier in
+        return .iterating(try earlierResults(call, 3)) { value, initial, number, earlier in
           guard number >= window else { return initial }
           return value.hasValue && earlier.hasValue ? (weights[0] * value + weights[1] * earlier).orNull : .null
         }

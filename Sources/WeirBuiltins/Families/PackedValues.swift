@@ -53,7 +53,7 @@ extension StandardCatalog {
 
   private static func functions(_ call: borrowing Call, _ index: Int) throws -> [Function] {
     if let one = call[index].function { return [one] }
-    let list = try call[index].vector.map { list in (0..<list.count).compactMap { list.cell(at: $0).function } }
+    let list = call[index].vector.map { list in (0..<list.count).compactMap { list.cell(at: $0).function } }
     guard let list, list.count == call[index].vector?.count else { throw call.expected(index, "functions") }
     return list
   }

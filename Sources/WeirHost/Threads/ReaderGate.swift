@@ -72,8 +72,8 @@ package struct ReaderGate: ~Copyable, @unchecked Sendable {
   /// Threads lie megabytes apart: the upper bits of a product spread them over the lanes.
   @inlinable @inline(__always)
   static var laneOfThisThread: Int {
-    Int(
-      truncatingIfNeeded: (unsafeBitCast(pthread_self(), to: UInt64.self) >> 12 &* 0x9E37_79B9_7F4A_7C15)
-        >> UInt64(64 - laneCountLog))
+    // `pthread_t` is a number in Glibc and a pointer elsewhere.
+    let thread = withUnsafeBytes(of: pthread_self()) { $0.load(as: UInt64.self) }
+    return Int(truncatingIfNeeded: (thread >> 12 &* 0x9E37_79B9_7F4A_7C15) >> UInt64(64 - laneCountLog))
   }
 }

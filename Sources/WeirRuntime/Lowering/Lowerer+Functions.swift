@@ -5,7 +5,7 @@ extension Lowerer {
   /// A named function at the top of the script. It sees its parameters, its own variables and functions; of the
   /// session's variables it sees none.
   func defineFunction(_ definition: FunctionDefinition, _ name: String) {
-    if module == nil, let known = session.catalog.function(name) as? BuiltinFunction, !known.declaration.givesWay {
+    if module == nil, let known = session.catalog.function(name), !known.declaration.givesWay {
       report(
         ScriptError(
           .name, "the built-in function `\(name)` cannot be defined anew", at: definition.name?.span ?? definition.span)

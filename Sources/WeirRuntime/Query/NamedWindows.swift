@@ -24,7 +24,7 @@ struct NamedWindows {
       switch expression.kind {
       case .select, .exists, .quantified: return expression
       case .over(let function, let clause) where clause.base != nil:
-        return Expression(.over(try rewriter.rewrite(function), try resolved(clause)), span: expression.span)
+        return Expression(.over(try self.rewriter.rewrite(function), try resolved(clause)), span: expression.span)
       default: return nil
       }
     }

@@ -127,7 +127,7 @@ extension Call {
   private func ranges(_ value: borrowing Cell) throws -> [Vector] {
     if value.isVoid { return [] }
     let pairs = value.tuple.map { tuple in (0..<tuple.count).compactMap { tuple.cell(at: $0).pair } } ?? []
-    let all = try value.pair.map { [$0] } ?? pairs
+    let all = value.pair.map { [$0] } ?? pairs
     guard !all.isEmpty, all.allSatisfy({ $0.elements.type.isTemporal }) else {
       throw invalid(index(of: "filter"), "must have pairs of times as `timeRange`")
     }

@@ -44,7 +44,7 @@ enum ReplayOutput {
     let blobs = try batch.column(like: shape.columns[2]) { try RowBytes.encode($1.rows.columns, $2) }
     let common = try zip(shape.names, shape.columns).dropFirst(3).map { name, model in
       try batch.column(like: model) {
-        try $1.rows.columns[try Table.require(name, in: $1.rows)].slice($2.lowerBound, $2.count)
+        $1.rows.columns[try Table.require(name, in: $1.rows)].slice($2.lowerBound, $2.count)
       }
     }
     return [try times.cast(to: shape.columns[0].type), keys, blobs] + common
