@@ -25,7 +25,12 @@ struct DatabaseTableView: PartitionView {
       let places = zip(partition.labels, levels).map { $1.place(of: $0) }
       placed.append((places.map { $0 ?? Int.max }, partition))
     }
-    placed.sort { $0.places.lexicographicallyPrecedes($1.places) }
+    placed.sort { left, right in
+      guard left.places == right.places else { return left.places.lexicographicallyPrecedes(right.places) }
+      // A SEQ database has no levels; `Part2` comes before `Part10`.
+      let (first, second) = (left.partition.path, right.partition.path)
+      return (first.utf8.count, first) < (second.utf8.count, second)
+    }
     partitions = placed.map(\.partition)
     places = placed.map(\.places)
   }
