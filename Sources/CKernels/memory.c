@@ -16,6 +16,22 @@ void weir_keep_freed_memory(size_t bytes_max) {
 #endif
 }
 
+void weir_limit_arenas(int count) {
+#if defined(__GLIBC__)
+  mallopt(M_ARENA_MAX, count);
+#else
+  (void)count;
+#endif
+}
+
+size_t weir_freed_bytes(void) {
+#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 33
+  return mallinfo2().fordblks;
+#else
+  return 0;
+#endif
+}
+
 void weir_give_back_freed_memory(void) {
 #if defined(__GLIBC__)
   malloc_trim(0);

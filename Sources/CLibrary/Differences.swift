@@ -54,34 +54,36 @@ package func waitForCondition(
   #endif
 }
 
-/// A monotonic clock that is exact to some milliseconds and read in a few nanoseconds.
-package var coarseClock: clockid_t {
-  #if canImport(Darwin)
-    CLOCK_MONOTONIC_RAW_APPROX
-  #else
-    CLOCK_MONOTONIC_COARSE
-  #endif
-}
+/// A resource of the process that `ulimit` limits.
+package enum Resource {
+  case stack, openFiles, addressSpace, data
 
-/// The limit of the first thread's stack; nil when the system does not say.
-package func stackLimit() -> rlimit? {
-  var limit = rlimit()
-  #if canImport(Glibc)
-    let code = getrlimit(__rlimit_resource_t(RLIMIT_STACK.rawValue), &limit)
-  #else
-    let code = getrlimit(RLIMIT_STACK, &limit)
-  #endif
-  return code == 0 ? limit : nil
-}
+  /// The soft and the hard limit; nil when the system does not report them.
+  package var limit: rlimit? {
+    var limit = rlimit()
+    return getrlimit(number, &limit) == 0 ? limit : nil
+  }
 
-/// - Returns: whether the system allows the limit.
-package func setStackLimit(_ limit: rlimit) -> Bool {
-  var limit = limit
-  #if canImport(Glibc)
-    return setrlimit(__rlimit_resource_t(RLIMIT_STACK.rawValue), &limit) == 0
-  #else
-    return setrlimit(RLIMIT_STACK, &limit) == 0
-  #endif
+  /// - Returns: whether the system allows the limit.
+  package func setLimit(_ limit: rlimit) -> Bool {
+    var limit = limit
+    return setrlimit(number, &limit) == 0
+  }
+
+  private var number: Int32 {
+    let name =
+      switch self {
+      case .stack: RLIMIT_STACK
+      case .openFiles: RLIMIT_NOFILE
+      case .addressSpace: RLIMIT_AS
+      case .data: RLIMIT_DATA
+      }
+    #if canImport(Glibc)
+      return Int32(name.rawValue)
+    #else
+      return name
+    #endif
+  }
 }
 
 extension stat {
@@ -118,7 +120,20 @@ package func startShell(_ command: String, input: Int32, output: Int32) -> pid_t
 #if !canImport(Darwin)
   /// The headers have it only for programs that ask for more than POSIX.
   @_silgen_name("syncfs") private func syncfs(_ descriptor: Int32) -> Int32
+  @_silgen_name("sched_getaffinity")
+  private func getAffinity(_ process: pid_t, _ bytes: Int, _ mask: UnsafeMutablePointer<UInt64>) -> Int32
 #endif
+
+/// The number of processors that this thread may run on (`taskset`); nil when the system does not report it.
+package func allowedProcessorCount() -> Int? {
+  #if canImport(Darwin)
+    return nil
+  #else
+    // Linux supports 8,192 processors.
+    var mask = [UInt64](repeating: 0, count: 128)
+    return getAffinity(0, mask.count * 8, &mask) == 0 ? mask.reduce(0) { $0 + $1.nonzeroBitCount } : nil
+  #endif
+}
 
 /// Writes everything that a file system still has to write, where the system does that for one of them alone.
 /// - Parameter descriptor: of any file on it.

@@ -2,6 +2,7 @@ import WeirBuiltins
 import WeirHost
 import WeirTables
 
+SystemProcess.prepareDescriptors()
 InterruptSignal.handle()
 BufferPool.keepFreedMemory()
 do {
@@ -9,7 +10,7 @@ do {
     let tool = CommandLineTool(
       host: .system, streams: .process(), interrupts: InterruptSignal.interrupts, version: WeirVersion.text,
       makeEngine: makeEngine)
-    return tool.run(Array(CommandLine.arguments.dropFirst())).rawValue
+    return tool.run(SystemProcess.arguments).rawValue
   }
 } catch {
   Streams.process().report("weir: \(error)")

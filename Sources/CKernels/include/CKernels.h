@@ -42,6 +42,12 @@ void weir_multiply_panel(
 /// once: touching fresh pages costs more than what is done on them.
 void weir_keep_freed_memory(size_t bytes_max);
 
+/// Limits the arenas of `malloc`. Each takes 64 MiB of address space.
+void weir_limit_arenas(int count);
+
+/// The bytes that `malloc` holds for reuse; 0 where it does not report them.
+size_t weir_freed_bytes(void);
+
 /// Gives back to the system what `malloc` keeps.
 void weir_give_back_freed_memory(void);
 

@@ -42,7 +42,7 @@ extension StandardCatalog {
     Builtin(
       "rmdir(directory, [recursive=false], [keepRootDir=false])",
       summary:
-        "Removes an empty directory, or with `recursive` all that is in it; `keepRootDir` keeps the directory itself.",
+        "Removes an empty directory, or with `recursive` all that is in it; `keepRootDir` keeps the directory itself. Symbolic links are removed, not followed.",
       example: Example(
         "mkdir(\"/tmp/weirExample/rmdir\")\nrmdir(\"/tmp/weirExample/rmdir\")\nexists(\"/tmp/weirExample/rmdir\")",
         gives: "false")
@@ -55,8 +55,9 @@ extension StandardCatalog {
       }
       let keepsRoot = try call.bool(2, default: false)
       try naming(call.name) {
-        for name in try disk.list(path) { try disk.removeTree(FilePath.join(path, name)) }
-        if !keepsRoot { try disk.removeDirectory(path) }
+        // Fails for a path that leads to no directory.
+        let names = try disk.list(path)
+        for entry in keepsRoot ? names.map({ FilePath.join(path, $0) }) : [path] { try disk.removeTree(entry) }
       }
       return .missing
     },

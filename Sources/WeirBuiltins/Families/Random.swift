@@ -36,7 +36,9 @@ extension StandardCatalog {
       example: Example("rows(randMultivariateNormal([2, 3], [1.0, 1.5, 1.5, 3.0]$2:2, 5))", gives: "5")
     ) { call in try multivariateNormal(call) },
     Builtin(
-      "setRandomSeed(seed)", summary: "Starts the random numbers of the session anew.",
+      "setRandomSeed(seed)",
+      summary:
+        "Starts the random numbers of the session anew. A seed repeats them exactly on one kind of processor; on another, the last bits of distributions such as `norm` may differ.",
       example: Example("setRandomSeed(5); rand(1, 2)", gives: "[0,0]")
     ) { call in
       call.session.random = SeededRandom(seed: UInt64(bitPattern: Int64(try call.int(0))))

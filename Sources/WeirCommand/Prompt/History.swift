@@ -22,15 +22,17 @@ package struct History {
     guard let path, let bytes = try? disk.contents(of: path) else { return [] }
     let lines = bytes.split(separator: 0x0A)
     let kept = lines.suffix(Self.entriesMax)
-    if lines.count > 2 * Self.entriesMax {
-      try? disk.replace(path, with: Array(kept.joined(separator: [0x0A])) + [0x0A])
+    // In place, so that the entries are never in a file that others can read. A crash leaves some of them twice.
+    if lines.count > 2 * Self.entriesMax, let file = try? disk.open(path, .ownerOnly) {
+      let rest = Array(kept.joined(separator: [0x0A])) + [0x0A]
+      if (try? file.write(rest, at: 0)) != nil { try? file.truncate(to: rest.count) }
     }
     return kept.map { Self.entry(fromLine: $0) }
   }
 
   /// Appends an entry. Errors of the disk are ignored, because they would be reported after every statement.
   package func append(_ entry: String) {
-    guard let path, let file = try? disk.open(path, .readWrite), let end = try? file.size() else { return }
+    guard let path, let file = try? disk.open(path, .ownerOnly), let end = try? file.size() else { return }
     try? file.write(Array(Self.line(fromEntry: entry).utf8) + [0x0A], at: end)
   }
 

@@ -38,13 +38,17 @@ package struct CommandLineTool: Sendable {
       streams.report("weir: \(error)\nTry 'weir --help'.")
       status = .usage
     }
-    return finish(status)
+    let code = finish(status)
+    return code == .interrupted ? ExitCode(rawValue: interrupts.exitStatus) : code
   }
 
   /// - Returns: the end, where the configuration cannot be read.
   private mutating func readConfiguration() -> ExitCode? {
     (site.home, site.isReadOnly) = (settings.home ?? HomeDirectory.named, settings.isReadOnly)
     site.notify = { [notices] in notices.show($0) }
+    if let zone = SystemProcess.environment("TZ"), TimeZone.described(by: zone, on: LocalDisk()) == nil {
+      streams.report("weir: TZ=\(zone) is no time zone that this machine knows, so local time is UTC")
+    }
     guard let path = settings.configurationPath else { return nil }
     do {
       site.configuration = try Configuration(try host.disk.text(of: path), path: path)

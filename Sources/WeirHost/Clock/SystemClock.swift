@@ -29,9 +29,6 @@ package final class SystemClock: Clock {
     nanosleep(&wanted, nil)
   }
 
-  /// Monotonic milliseconds, exact to some milliseconds. A call takes a few nanoseconds.
-  package static func coarseMilliseconds() -> Int { Int(read(coarseClock) / 1_000_000) }
-
   private static func read(_ clock: clockid_t) -> Int64 {
     var time = timespec()
     clock_gettime(clock, &time)

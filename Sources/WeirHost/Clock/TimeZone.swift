@@ -51,8 +51,10 @@ package struct TimeZone: Sendable, Equatable {
 }
 
 extension TimeZone {
-  /// The directory of the zone database on Linux.
-  private static let databasePath = "/usr/share/zoneinfo/"
+  /// The directory of the zone database, with a slash at its end: `TZDIR`, else the usual one on Linux.
+  private static let databasePath =
+    SystemProcess.environment("TZDIR").flatMap { $0.isEmpty ? nil : FilePath.join($0, "") } ?? systemDatabasePath
+  private static let systemDatabasePath = "/usr/share/zoneinfo/"
 
   /// The zone with this name; nil when the database does not have it.
   package static func named(_ name: String, on disk: any Disk) -> TimeZone? {
@@ -66,16 +68,22 @@ extension TimeZone {
 
   /// The zone that the user has set: `TZ`, else the machine's, else UTC.
   static func local(on disk: any Disk) -> TimeZone {
-    if let value = getenv("TZ") {
-      var text = String(cString: value)
-      if text.hasPrefix(":") { text.removeFirst() }
-      if text.hasPrefix("/") { return read(text, name: text, on: disk) ?? .utc }
-      if let zone = named(text, on: disk) { return zone }
-      // `TZ` may hold a rule in place of a name: EST5EDT,M3.2.0,M11.1.0
-      guard let rule = DaylightRule(posix: text) else { return .utc }
-      return TimeZone(name: text, earliestOffset: Int32(rule.standardOffset), transitions: [], offsets: [], rule: rule)
-    }
+    if let setting = SystemProcess.environment("TZ") { return described(by: setting, on: disk) ?? .utc }
     return read("/etc/localtime", name: machineZoneName(), on: disk) ?? .utc
+  }
+
+  /// The zone for a value of `TZ`: a name, the path of a zone file, or a rule such as `EST5EDT,M3.2.0,M11.1.0`. Nil for
+  /// any other value.
+  package static func described(by setting: String, on disk: any Disk) -> TimeZone? {
+    let text = setting.hasPrefix(":") ? String(setting.dropFirst()) : setting
+    if text.isEmpty { return .utc }
+    if text.hasPrefix("/") { return read(text, name: text, on: disk) }
+    if let zone = named(text, on: disk) { return zone }
+    // Images without a zone database often set this name.
+    if text == "Etc/UTC" { return .utc }
+    // Daylight saving without dates has those of the United States, as in the C library.
+    guard let rule = DaylightRule(posix: text) ?? DaylightRule(posix: text + ",M3.2.0,M11.1.0") else { return nil }
+    return TimeZone(name: text, earliestOffset: Int32(rule.standardOffset), transitions: [], offsets: [], rule: rule)
   }
 
   /// `/etc/localtime` is a link into the database as a rule; what follows the directory is the name.
@@ -83,7 +91,8 @@ extension TimeZone {
     guard let resolved = realpath("/etc/localtime", nil) else { return "localtime" }
     defer { free(resolved) }
     let path = String(cString: resolved)
-    return path.hasPrefix(databasePath) ? String(path.dropFirst(databasePath.count)) : "localtime"
+    return [databasePath, systemDatabasePath].first(where: path.hasPrefix).map { String(path.dropFirst($0.count)) }
+      ?? "localtime"
   }
 
   private static func read(_ path: String, name: String, on disk: any Disk) -> TimeZone? {

@@ -116,10 +116,17 @@ extension Disk {
   /// meanwhile.
   package func waitForOthers(milliseconds: Int) { SystemClock().sleep(nanoseconds: Int64(milliseconds) * 1_000_000) }
 
-  /// Removes a file, or a directory with all its contents.
+  /// The kind of a directory entry itself: `.other` for a symbolic link, whatever it leads to; nil without an entry.
+  package func entryKind(of path: String) throws(HostError) -> FileStatus.Kind? {
+    try linkTarget(of: path) == nil ? try status(of: path)?.kind : .other
+  }
+
+  /// Removes a file, or a directory with all its contents. A symbolic link is removed, never followed.
   package func removeTree(_ path: String) throws(HostError) {
-    guard let status = try status(of: path) else { return }
-    guard status.kind == .directory else { return try remove(path) }
+    // The system follows a link whose name ends with a slash.
+    if path.count > 1, path.hasSuffix("/") { return try removeTree(String(path.dropLast())) }
+    guard let kind = try entryKind(of: path) else { return }
+    guard kind == .directory else { return try remove(path) }
     for name in try list(path) { try removeTree(FilePath.join(path, name)) }
     try removeDirectory(path)
   }

@@ -65,6 +65,8 @@ package enum OpenMode: Sendable {
   case existing
   /// Read and write; creates a missing file.
   case readWrite
+  /// As `readWrite`, and takes all permissions from other users.
+  case ownerOnly
   /// Read and write; creates a missing file, truncates an existing one.
   case truncate
   /// Read and write; an existing file is an error (`EEXIST`).

@@ -6,7 +6,8 @@ package final class LocalDisk: Disk {
 
   package func open(_ path: String, _ mode: OpenMode) throws(HostError) -> any OpenFile {
     let path = LocalDisk.expanded(path)
-    return try LocalFile(path, flags: mode.makesFiles && isPipe(path) ? O_WRONLY : mode.flags)
+    let flags = mode.makesFiles && isPipe(path) ? O_WRONLY : mode.flags
+    return try LocalFile(path, flags: flags, isPrivate: mode == .ownerOnly)
   }
 
   package func openShared(_ path: String) throws(HostError) -> any OpenFile {
@@ -16,15 +17,18 @@ package final class LocalDisk: Disk {
   /// A pipe that is open for reading too would keep what it is given until it is closed, and then lose it.
   private func isPipe(_ path: String) -> Bool {
     var found = stat()
-    return stat(path, &found) == 0 && found.st_mode & S_IFMT == S_IFIFO
+    return stat(SystemName.bytes(path), &found) == 0 && found.st_mode & S_IFMT == S_IFIFO
   }
 
   static func expanded(_ path: String) -> String {
     guard path.utf8.first == UInt8(ascii: "~"), path == "~" || path.hasPrefix("~/"), let home = getenv("HOME") else {
       return path
     }
-    return String(cString: home) + path.dropFirst()
+    return SystemName.text(home) + path.dropFirst()
   }
+
+  /// The bytes that system calls take for a path.
+  static func native(_ path: String) -> [CChar] { SystemName.bytes(expanded(path)) }
 
   package func map(_ path: String) throws(HostError) -> MappedFile {
     let file = try LocalFile(LocalDisk.expanded(path), flags: O_RDONLY)
@@ -38,19 +42,19 @@ package final class LocalDisk: Disk {
     }
     let path = LocalDisk.expanded(path)
     var found = stat()
-    if stat(path, &found) == 0 { return FileStatus(found) }
+    if stat(SystemName.bytes(path), &found) == 0 { return FileStatus(found) }
     // A file where a directory was expected is a path under which there is nothing.
     if errno == ENOENT || errno == ENOTDIR { return nil }
     throw .last("read the status of", path)
   }
 
   package func list(_ directory: String) throws(HostError) -> [String] {
-    guard let stream = opendir(LocalDisk.expanded(directory)) else { throw .last("list", directory) }
+    guard let stream = opendir(LocalDisk.native(directory)) else { throw .last("list", directory) }
     defer { closedir(stream) }
     var names: [String] = []
     while let entry = readdir(stream) {
       let name = withUnsafePointer(to: &entry.pointee.d_name) { tuple in
-        String(cString: UnsafeRawPointer(tuple).assumingMemoryBound(to: CChar.self))
+        SystemName.text(UnsafeRawPointer(tuple).assumingMemoryBound(to: CChar.self))
       }
       if name != "." && name != ".." { names.append(name) }
     }
@@ -59,27 +63,27 @@ package final class LocalDisk: Disk {
 
   package func setModified(_ time: Int64, of path: String) throws(HostError) {
     let moment = timespec(tv_sec: Int(time / 1_000_000_000), tv_nsec: Int(time % 1_000_000_000))
-    guard utimensat(AT_FDCWD, LocalDisk.expanded(path), [moment, moment], 0) == 0 else {
+    guard utimensat(AT_FDCWD, LocalDisk.native(path), [moment, moment], 0) == 0 else {
       throw .last("set the time of", path)
     }
   }
 
   package func rename(_ path: String, to target: String) throws(HostError) {
-    guard CLibrary.rename(LocalDisk.expanded(path), LocalDisk.expanded(target)) == 0 else {
+    guard CLibrary.rename(LocalDisk.native(path), LocalDisk.native(target)) == 0 else {
       throw .last("rename", path)
     }
   }
 
   package func remove(_ path: String) throws(HostError) {
-    guard unlink(LocalDisk.expanded(path)) == 0 else { throw .last("remove", path) }
+    guard unlink(LocalDisk.native(path)) == 0 else { throw .last("remove", path) }
   }
 
   package func removeDirectory(_ path: String) throws(HostError) {
-    guard rmdir(LocalDisk.expanded(path)) == 0 else { throw .last("remove directory", path) }
+    guard rmdir(LocalDisk.native(path)) == 0 else { throw .last("remove directory", path) }
   }
 
   package func makeDirectory(_ path: String) throws(HostError) {
-    guard mkdir(LocalDisk.expanded(path), 0o777) == 0 else { throw .last("make directory", path) }
+    guard mkdir(LocalDisk.native(path), 0o777) == 0 else { throw .last("make directory", path) }
   }
 
   package func syncDirectory(_ path: String) throws(HostError) {
@@ -94,17 +98,17 @@ package final class LocalDisk: Disk {
     // These lead to whatever the process was started with.
     if LocalFile.inheritedDescriptor(path) != nil { return nil }
     var target = [CChar](repeating: 0, count: Int(PATH_MAX))
-    let count = readlink(LocalDisk.expanded(path), &target, target.count)
-    if count >= 0 { return String(decoding: target[..<count].map(UInt8.init(bitPattern:)), as: UTF8.self) }
+    let count = readlink(LocalDisk.native(path), &target, target.count - 1)
+    if count >= 0 { return SystemName.text(target) }
     // The path is not a link, or does not exist.
     if errno == EINVAL || errno == ENOENT || errno == ENOTDIR { return nil }
     throw .last("read the link", path)
   }
 
   package func canonical(_ path: String) throws(HostError) -> String {
-    guard let found = realpath(LocalDisk.expanded(path), nil) else { throw .last("find", path) }
+    guard let found = realpath(LocalDisk.native(path), nil) else { throw .last("find", path) }
     defer { free(found) }
-    return String(cString: found)
+    return SystemName.text(found)
   }
 }
 
@@ -116,7 +120,7 @@ extension OpenMode {
     switch self {
     case .read: O_RDONLY
     case .existing: O_RDWR
-    case .readWrite: O_RDWR | O_CREAT
+    case .readWrite, .ownerOnly: O_RDWR | O_CREAT
     case .truncate: O_RDWR | O_CREAT | O_TRUNC
     case .createNew: O_RDWR | O_CREAT | O_EXCL
     }

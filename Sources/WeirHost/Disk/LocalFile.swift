@@ -7,14 +7,29 @@ final class LocalFile: OpenFile {
   /// Pipes, terminals and the streams of this process have no offsets: bytes are read and written one after the other.
   private let isStream: Bool
 
-  init(_ path: String, flags: Int32) throws(HostError) {
+  init(_ path: String, flags: Int32, isPrivate: Bool = false) throws(HostError) {
     self.path = path
     let inherited = LocalFile.inheritedDescriptor(path)
     // A second open of `/dev/stdout` would empty the file that the shell has put there.
-    descriptor = inherited.map { fcntl($0, F_DUPFD_CLOEXEC, 3) } ?? CLibrary.open(path, flags | O_CLOEXEC, 0o666)
+    descriptor =
+      inherited.map { fcntl($0, F_DUPFD_CLOEXEC, 3) } ?? LocalFile.open(path, flags, mode: isPrivate ? 0o600 : 0o666)
     let code = errno
     isStream = inherited != nil || descriptor >= 0 && lseek(descriptor, 0, SEEK_CUR) < 0
     guard descriptor >= 0 else { throw HostError("open", path: path, code: code) }
+    if isPrivate, try status().st_mode & S_IFMT == S_IFREG {
+      // For a file that was there already. It stays usable when it has another owner.
+      fchmod(descriptor, 0o600)
+    }
+  }
+
+  /// Opens a file under a descriptor above 2: in a program whose standard output is closed, printed text would
+  /// otherwise be written into the file.
+  /// - Returns: -1, with `errno` set, after a failure.
+  static func open(_ path: String, _ flags: Int32, mode: mode_t = 0o666) -> Int32 {
+    let lowest = CLibrary.open(SystemName.bytes(path), flags | O_CLOEXEC, mode)
+    guard 0...2 ~= lowest else { return lowest }
+    defer { close(lowest) }
+    return fcntl(lowest, F_DUPFD_CLOEXEC, 3)
   }
 
   /// The number behind `/dev/stdout`, `/dev/fd/3` and the like; nil for every other path.
@@ -59,7 +74,7 @@ final class LocalFile: OpenFile {
       guard poll(&source, 1, LocalFile.stepMilliseconds) > 0 else { continue }
       let count = CLibrary.read(descriptor, buffer.baseAddress, buffer.count)
       if count >= 0 { return count }
-      if errno != EINTR { throw .last("read", path) }
+      if errno != EINTR, errno != EAGAIN { throw .last("read", path) }
     }
   }
 
@@ -110,7 +125,12 @@ final class LocalFile: OpenFile {
   }
 
   func sync() throws(HostError) {
-    guard fsync(descriptor) == 0 else { throw .last("sync", path) }
+    guard fsync(descriptor) != 0 else { return }
+    let failure = HostError.last("sync", path)
+    // Some file systems, such as CIFS, cannot sync a directory. PostgreSQL runs on them in the same way.
+    guard [EINVAL, EBADF, ENOTSUP].contains(failure.code), try status().st_mode & S_IFMT == S_IFDIR else {
+      throw failure
+    }
   }
 
   /// The whole file as memory: mapped when it is a regular one, else read to its end.
@@ -144,6 +164,9 @@ final class LocalFile: OpenFile {
       if count == 0 { break }
       if count > 0 {
         all.append(contentsOf: chunk[..<count])
+      } else if errno == EAGAIN {
+        var ready = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+        poll(&ready, 1, -1)
       } else if errno != EINTR {
         throw .last("read", path)
       }

@@ -10,7 +10,7 @@ final class LocalFileLock: FileLock {
 
   /// Locks the file and writes the process id into it, for the error message of other processes.
   static func take(_ path: String) throws(HostError) -> LockAttempt {
-    let descriptor = CLibrary.open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o666)
+    let descriptor = LocalFile.open(path, O_RDWR | O_CREAT)
     guard descriptor >= 0 else { throw .last("lock", path) }
     let lock = LocalFileLock(descriptor)
     guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {

@@ -37,6 +37,16 @@ package struct KernelError: Error, Sendable {
   package static func memory(_ text: String) -> KernelError { KernelError(.memory, text) }
 }
 
+extension KernelError: CustomStringConvertible {
+  package var description: String { text + (hint.map { "; " + $0 } ?? "") }
+
+  /// The error of a failed write that could not be undone either. It is not marked as a full disk, so that nothing
+  /// repeats the write.
+  package static func unknownOutcome(of error: any Error) -> KernelError {
+    KernelError(.io, "\(error); the outcome is unknown: the change may be stored, so check before you repeat it")
+  }
+}
+
 extension KernelError {
   /// How often something is read that another process replaces meanwhile.
   private static let readingsMax = 16

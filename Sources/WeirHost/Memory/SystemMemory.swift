@@ -9,15 +9,12 @@ package enum SystemMemory {
 
   /// Available bytes; `Int.max` when the system gives no figures.
   package static var freeBytes: Int {
-    let machine = text(at: "/proc/meminfo").flatMap(freeBytes(meminfo:)) ?? .max
-    return groups.reduce(machine) { min($0, freeBytes(of: $1) ?? .max) }
+    let machine = kernelText(at: "/proc/meminfo").flatMap(freeBytes(meminfo:)) ?? .max
+    return min(machine, ControlGroups.current.freeBytes)
   }
 
   /// The resident memory of this process.
-  package static var usedBytes: Int {
-    let pages = text(at: "/proc/self/statm")?.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
-    return pages * sysconf(Int32(_SC_PAGESIZE))
-  }
+  package static var usedBytes: Int { processBytes(field: 1) }
 
   /// Free memory, reclaimable caches and free swap.
   /// - Parameter meminfo: lines such as `MemAvailable:    1024 kB`.
@@ -32,38 +29,19 @@ package enum SystemMemory {
   /// - Parameter stat: lines such as `inactive_file 4096`, in bytes.
   package static func freeBytes(limit: String, used: String, stat: String) -> Int? {
     guard let limit = number(limit), let used = number(used) else { return nil }
-    return max(
-      0, limit - used + (number(of: "inactive_file", in: stat) ?? 0) + (number(of: "active_file", in: stat) ?? 0))
+    // In version 1 only the totals include the groups below, as the usage does.
+    let cached = ["inactive_file", "active_file"].map {
+      number(of: "total_" + $0, in: stat) ?? number(of: $0, in: stat) ?? 0
+    }
+    return max(0, limit - used + cached[0] + cached[1])
   }
 
   // MARK: Files of the system
 
-  /// Where a control group says what it may use and uses.
-  private struct Group {
-    let directory: String
-    let limit: String
-    let used: String
-  }
-
-  /// The groups of this process that exist: the second version's by its path, as seen from the machine and from inside
-  /// of a container, and the first version's.
-  private static let groups: [Group] = {
-    let own =
-      text(at: "/proc/self/cgroup")?.split(separator: "\n").first { $0.hasPrefix("0::") }.map {
-        String($0.dropFirst(3))
-      } ?? "/"
-    let second = Set([own, "/"]).map {
-      Group(directory: "/sys/fs/cgroup" + $0, limit: "memory.max", used: "memory.current")
-    }
-    let first = Group(directory: "/sys/fs/cgroup/memory", limit: "memory.limit_in_bytes", used: "memory.usage_in_bytes")
-    return (second + [first]).filter { freeBytes(of: $0) != nil }
-  }()
-
-  private static func freeBytes(of group: Group) -> Int? {
-    guard let limit = text(at: "\(group.directory)/\(group.limit)"),
-      let used = text(at: "\(group.directory)/\(group.used)")
-    else { return nil }
-    return freeBytes(limit: limit, used: used, stat: text(at: "\(group.directory)/memory.stat") ?? "")
+  /// A field of `/proc/self/statm`, in bytes: 0 is the address space, 1 the resident memory, 5 data and stack.
+  static func processBytes(field: Int) -> Int {
+    let pages = kernelText(at: "/proc/self/statm")?.split(separator: " ").dropFirst(field).first.flatMap { Int($0) }
+    return (pages ?? 0) * sysconf(Int32(_SC_PAGESIZE))
   }
 
   private static func number(of name: String, in text: String) -> Int? {
@@ -76,15 +54,4 @@ package enum SystemMemory {
 
   /// `max` and nothing are no number.
   private static func number(_ text: String) -> Int? { text.split(separator: "\n").first.flatMap { Int($0) } }
-
-  /// The first bytes of a file; nil when it does not exist. These are files of the kernel, not of the host's disk.
-  private static func text(at path: String) -> String? {
-    let file = open(path, O_RDONLY | O_CLOEXEC)
-    guard file >= 0 else { return nil }
-    defer { close(file) }
-    return withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 8192) { bytes in
-      let count = read(file, bytes.baseAddress, bytes.count)
-      return count < 0 ? nil : String(decoding: bytes.prefix(count), as: UTF8.self)
-    }
-  }
 }

@@ -1,6 +1,6 @@
 import CLibrary
 
-/// Handles `SIGINT`, the signal of Ctrl-C.
+/// Handles `SIGINT`, the signal of Ctrl-C, and the requests to end: `SIGTERM` and `SIGHUP`.
 ///
 /// Threads of the host start with signals blocked, so the handler runs on the session's thread only. A thread that
 /// waits for signals would need no handler, but a second thread makes a short run 3 ms longer, of 4.6 ms.
@@ -8,18 +8,31 @@ package enum InterruptSignal {
   /// The registered actions. A signal handler can only reach global state.
   package static let interrupts = Interrupts()
 
-  /// Installs the handler. Does nothing when `SIGINT` is ignored, as for a job that a shell started in the background.
+  /// The time that a process has to write its rows after a request to end, as long as `docker stop` waits.
+  private static let graceSeconds: UInt32 = 10
+
+  /// Installs the handlers. An ignored signal stays ignored, as under `nohup` and for a job in the background.
   package static func handle() {
-    let inherited = signal(SIGINT, SIG_IGN)
-    if unsafeBitCast(inherited, to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self) { return }
     // The handler must not be the one to initialise it.
     _ = interrupts
-    // System calls that the signal interrupts go on: `signal` sets `SA_RESTART`.
-    signal(SIGINT) { _ in
-      let code = errno
-      InterruptSignal.interrupts.deliver()
-      errno = code
+    for number in [SIGINT, SIGTERM, SIGHUP] {
+      let inherited = signal(number, SIG_IGN)
+      if unsafeBitCast(inherited, to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self) { continue }
+      // System calls that the signal interrupts go on: `signal` sets `SA_RESTART`.
+      signal(number) { InterruptSignal.receive($0) }
     }
+  }
+
+  private static func receive(_ number: Int32) {
+    let code = errno
+    defer { errno = code }
+    if number != SIGINT {
+      // `timeout` and a closing terminal send their signal twice, which must not count as a second Ctrl-C.
+      guard interrupts.beginEnding(by: number) else { return }
+      signal(SIGALRM) { _ in SystemProcess.endAtOnce(InterruptSignal.interrupts.exitStatus) }
+      alarm(graceSeconds)
+    }
+    interrupts.deliver()
   }
 
   /// Makes the calling thread, started by the host, the one that signals from outside come to.

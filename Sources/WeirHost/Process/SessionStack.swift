@@ -19,9 +19,9 @@ package enum SessionStack {
   }
 
   private static func raiseLimit() -> Bool {
-    guard var limit = stackLimit() else { return false }
+    guard var limit = Resource.stack.limit else { return false }
     if limit.rlim_cur >= sessionStackBytes { return true }
     limit.rlim_cur = rlim_t(sessionStackBytes)
-    return limit.rlim_max >= limit.rlim_cur && setStackLimit(limit)
+    return limit.rlim_max >= limit.rlim_cur && Resource.stack.setLimit(limit)
   }
 }

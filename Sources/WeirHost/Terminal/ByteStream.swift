@@ -7,8 +7,10 @@ package final class ByteStream: Sendable {
     var pending: [UInt8] = []
     /// The `errno` of the first failed write; nothing is written after it.
     var failure: Int32?
-    /// When the last bytes were handed over.
-    var flushedAt = 0
+    /// Lines that were written one by one since the last timer ended.
+    var unbufferedLines = 0
+    /// Whether a thread flushes the pending bytes by time.
+    var hasTimer = false
   }
 
   /// Large enough to make few calls, small enough that a reader of a long listing sees it grow.
@@ -16,6 +18,9 @@ package final class ByteStream: Sendable {
 
   /// The maximum delay of a line when the stream is a pipe.
   private static let delayMillisecondsMax = 50
+
+  /// Buffering needs a thread for the timer, which costs as much as this many writes.
+  private static let unbufferedLinesMax = 64
 
   package let descriptor: Int32
   package let isTerminal: Bool
@@ -44,9 +49,30 @@ package final class ByteStream: Sendable {
     state.withLock { state in
       state.pending.append(contentsOf: bytes)
       state.pending.append(0x0A)
-      if isTerminal || state.pending.count >= Self.pendingBytesMax
-        || SystemClock.coarseMilliseconds() - state.flushedAt > Self.delayMillisecondsMax
-      {
+      guard !state.hasTimer || state.pending.count >= Self.pendingBytesMax else { return }
+      flush(&state)
+      state.unbufferedLines += 1
+      if !isTerminal, !state.hasTimer, state.unbufferedLines >= Self.unbufferedLinesMax {
+        // Without a thread, lines go on being written one by one.
+        state.hasTimer = (try? PosixThread(name: "weir output", stackBytes: 256 << 10) { self.flushByTime() }) != nil
+        state.unbufferedLines = 0
+      }
+    }
+  }
+
+  /// Flushes at intervals, until it finds nothing to write.
+  private func flushByTime() {
+    // The process has to end when the reader has gone, whichever thread finds that out.
+    var pipe = sigset_t()
+    sigemptyset(&pipe)
+    sigaddset(&pipe, SIGPIPE)
+    pthread_sigmask(SIG_UNBLOCK, &pipe, nil)
+    var isRunning = true
+    while isRunning {
+      SystemClock.pause(nanoseconds: Self.delayMillisecondsMax * 1_000_000)
+      state.withLock { state in
+        isRunning = !state.pending.isEmpty
+        (state.hasTimer, state.unbufferedLines) = (isRunning, 0)
         flush(&state)
       }
     }
@@ -68,7 +94,6 @@ package final class ByteStream: Sendable {
 
   private func flush(_ state: inout State) {
     guard !state.pending.isEmpty else { return }
-    state.flushedAt = SystemClock.coarseMilliseconds()
     defer { state.pending.removeAll(keepingCapacity: true) }
     guard state.failure == nil else { return }
     var done = 0

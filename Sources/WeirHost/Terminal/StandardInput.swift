@@ -21,7 +21,9 @@ package struct StandardInput: Sendable {
     while true {
       let count = read(descriptor, &chunk, chunk.count)
       if count >= 0 { return Array(chunk[..<count]) }
-      if errno != EINTR { throw HostError("read", path: "<stdin>", code: errno) }
+      guard errno == EINTR || errno == EAGAIN else { throw HostError("read", path: "<stdin>", code: errno) }
+      // Another process has made the pipe or terminal non-blocking for all its users.
+      _ = waitForBytes(milliseconds: -1)
     }
   }
 

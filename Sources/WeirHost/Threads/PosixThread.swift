@@ -8,6 +8,9 @@ final class PosixThread: RunningThread, @unchecked Sendable {
   private let isJoined = Atomic(false)
 
   init(name: String, stackBytes: Int, _ body: @escaping @Sendable () -> Void) throws(HostError) {
+    guard let stackBytes = AddressSpace.stackBytes(wanted: stackBytes) else {
+      throw HostError("start thread \(name)", path: "", code: ENOMEM)
+    }
     var attributes = pthread_attr_t()
     pthread_attr_init(&attributes)
     defer { pthread_attr_destroy(&attributes) }

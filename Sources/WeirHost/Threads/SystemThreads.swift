@@ -5,7 +5,7 @@ package final class SystemThreads: Threads {
   package let parallelism: Int
   private let pool: WorkerPool
 
-  /// - Parameter parallelism: by default `WEIR_THREADS` when that is a positive number, else the number of cores.
+  /// - Parameter parallelism: by default `WEIR_THREADS` when that is a positive number, else the usable processors.
   package init(parallelism: Int = SystemThreads.defaultParallelism()) {
     self.parallelism = max(1, parallelism)
     pool = WorkerPool(helpers: self.parallelism - 1)
@@ -25,6 +25,7 @@ package final class SystemThreads: Threads {
 
   package static func defaultParallelism() -> Int {
     if let text = getenv("WEIR_THREADS"), let wanted = Int(String(cString: text)), wanted > 0 { return wanted }
-    return max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
+    let processors = allowedProcessorCount() ?? sysconf(Int32(_SC_NPROCESSORS_ONLN))
+    return max(1, min(processors, ControlGroups.current.processorsMax))
   }
 }

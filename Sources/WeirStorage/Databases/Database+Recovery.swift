@@ -76,7 +76,7 @@ private struct Sweep {
     var isEmpty = true
     for name in try disk.list(directory) {
       let path = FilePath.join(directory, name)
-      switch try disk.status(of: path)?.kind {
+      switch try disk.entryKind(of: path) {
       case .directory where Sweep.number(name, before: ".table") != nil:
         if try removeFiles(path) { try disk.removeDirectory(path) } else { isEmpty = false }
       case .directory where !name.contains("."):

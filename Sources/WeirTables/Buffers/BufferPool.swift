@@ -95,7 +95,11 @@ package enum BufferPool {
   }
 
   /// Makes `malloc` keep freed memory, too. Only for the command, not for a program that embeds Weir.
-  package static func keepFreedMemory() { weir_keep_freed_memory(idleBytesMax) }
+  /// Under a tight limit of the address space it makes `malloc` take little of that instead.
+  package static func keepFreedMemory() {
+    let gigabytes = AddressSpace.bytesMax >> 30
+    if gigabytes < 16 { weir_limit_arenas(Int32(max(gigabytes, 1))) } else { weir_keep_freed_memory(idleBytesMax) }
+  }
 
   /// Returns idle blocks to the system. Called after work that needed far more memory than its result.
   package static func giveBackIdle() {
@@ -188,6 +192,7 @@ package enum BufferPool {
       giveBackIdle()
       guard MemoryLimit.holds(bytes, pooled: memory.used) else { return false }
     }
+    guard fitsInAddressSpace(bytes) else { return false }
     let isLarge = bytes >= askedBytesMin
     guard isLarge || unaskedBytes.add(bytes, ordering: .relaxed).newValue >= askedBytesMin else { return true }
     unaskedBytes.store(0, ordering: .relaxed)
@@ -196,6 +201,25 @@ package enum BufferPool {
     // What is kept for the next one may be what is missing.
     giveBackIdle()
     return SystemMemory.holds(bytes + spareBytes)
+  }
+
+  private static func fitsInAddressSpace(_ bytes: Int) -> Bool {
+    if bytes < pooledBytesMin || hasAddresses(bytes, leaving: AddressSpace.spareBytes) { return true }
+    giveBackIdle()
+    return hasAddresses(bytes, leaving: AddressSpace.spareBytes)
+  }
+
+  /// Whether the address space holds a block, and `spare` bytes for small allocations, which can reuse freed memory.
+  static func hasAddresses(_ bytes: Int, leaving spare: Int) -> Bool {
+    let left = AddressSpace.freeBytes - bytes
+    return left >= spare || left >= 0 && left + weir_freed_bytes() >= spare
+  }
+
+  /// Checks the limit of the address space before a block is allocated that the pool does not manage. Its pages count
+  /// as used memory only when they are written.
+  /// - Throws: `.memory`
+  static func checkAddressSpace(bytes: Int) throws {
+    guard fitsInAddressSpace(bytes) else { throw outOfMemory(bytes) }
   }
 
   /// From so many bytes on, of one block or of several small ones together, the system is asked whether it has them.
@@ -230,6 +254,9 @@ package enum BufferPool {
     let limit = MemoryLimit.bytes
     guard limit == .max else {
       return .memory("out of memory: \(bytes) bytes more, and `maxMemSize` is \(limit >> 20) MB")
+    }
+    guard AddressSpace.bytesMax == .max else {
+      return .memory("out of memory: \(bytes) bytes more, and `ulimit` allows \(AddressSpace.bytesMax >> 20) MB")
     }
     return .memory("out of memory: \(bytes) bytes are more than this machine can give")
   }

@@ -58,7 +58,9 @@ package enum MemoryWatch {
       let free = SystemMemory.freeBytes
       // The distance to each of the two conditions of `isShort`. Memory that the process takes is no longer free.
       let used = SystemMemory.usedBytes
-      let left = min(max(free - BufferPool.spareBytes, free / 2 - used / 2), MemoryLimit.bytes - used)
+      let left = min(
+        max(free - BufferPool.spareBytes, free / 2 - used / 2), MemoryLimit.bytes - used,
+        AddressSpace.freeBytes - AddressSpace.spareBytes)
       let milliseconds = min(max(left / bytesPerMillisecond, millisecondsMin), millisecondsMax)
       pause.withLock { pause.wait(milliseconds: milliseconds) }
       waited += milliseconds
@@ -83,13 +85,18 @@ package enum MemoryWatch {
   /// Less is left than has to be spare, and less than this process holds: one that holds little does not fill the
   /// machine, and goes on. Or the process holds more than it may.
   private static var isShort: Bool {
-    if MemoryLimit.isExceeded { return true }
+    if MemoryLimit.isExceeded || isAddressSpaceShort { return true }
     let free = SystemMemory.freeBytes
     return free < BufferPool.spareBytes && free < SystemMemory.usedBytes
   }
 
+  private static var isAddressSpaceShort: Bool { !BufferPool.hasAddresses(0, leaving: AddressSpace.spareBytes * 3 / 4) }
+
   private static var shortage: KernelError {
-    MemoryLimit.isExceeded
+    if isAddressSpaceShort {
+      return .memory("out of memory: the \(AddressSpace.bytesMax >> 20) MB that `ulimit` allows are in use")
+    }
+    return MemoryLimit.isExceeded
       ? .memory("out of memory: more than \(MemoryLimit.bytes >> 20) MB are in use, and `maxMemSize` allows no more")
       : .memory("out of memory: less than \(BufferPool.spareBytes >> 20) MB are left")
   }

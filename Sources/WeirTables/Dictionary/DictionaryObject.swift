@@ -233,9 +233,14 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
       return
     }
     // Room for the key first: a value without its key would shift all that follow.
+    try index.checkGrowth()
     try keyVector.reserve(1)
     try valueVector.append(value)
-    try keyVector.append(key)
+    do { try keyVector.append(key) } catch {
+      // The bytes of a string have no room reserved.
+      valueVector = valueVector.slice(0, keyVector.count)
+      throw error
+    }
     _ = index.insert(keyVector.count - 1, keyVector)
     checkInvariants(from: keyVector.count - 1)
   }

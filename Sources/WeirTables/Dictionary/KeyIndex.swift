@@ -10,6 +10,8 @@ package struct KeyIndex {
 
   /// An index of all elements; of equal ones the first.
   package init(over keys: Vector) throws {
+    // Up to four slots for each key.
+    try BufferPool.checkAddressSpace(bytes: keys.count * 4 * MemoryLayout<Int32>.stride)
     reserve(keys.count, keys)
     for row in 0..<keys.count {
       try Interruption.check(atRow: row)
@@ -44,6 +46,14 @@ package struct KeyIndex {
         slot = (slot &+ 1) & mask
       }
     }
+  }
+
+  /// Checks that the next `insert` has room to grow the index.
+  /// - Throws: `.memory`
+  @inline(__always)
+  func checkGrowth() throws {
+    guard (occupied + 1) * 2 > slots.count else { return }
+    try BufferPool.checkAddressSpace(bytes: 2 * slots.count * MemoryLayout<Int32>.stride)
   }
 
   /// Adds the element at `row` unless an equal one is there already.

@@ -31,6 +31,7 @@ package final class SetObject: HeapObject, @unchecked Sendable {
   package func insert(_ value: borrowing Cell) throws {
     let key = try value.convertedForStorage(elements.type, scale: elements.scale)
     guard index.find(key, in: elements) == nil else { return }
+    try index.checkGrowth()
     try elements.append(key)
     _ = index.insert(elements.count - 1, elements)
   }

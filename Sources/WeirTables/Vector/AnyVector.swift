@@ -112,7 +112,9 @@ package final class AnyVector: Vector, @unchecked Sendable {
     guard extra > 0 else { return }
     try BufferPool.checkRoom(elements: count + extra)
     guard block.capacity - start < count + extra || block.used != start + count else { return }
-    move(capacity: max(count + extra, GrowthPolicy.next(count)))
+    let capacity = max(count + extra, GrowthPolicy.next(count))
+    try BufferPool.checkAddressSpace(bytes: capacity * MemoryLayout<Cell>.stride)
+    move(capacity: capacity)
   }
 
   package override func removeAll() throws {
@@ -160,6 +162,9 @@ package final class AnyVector: Vector, @unchecked Sendable {
   /// Appends an element. A tuple appended to itself is copied first, so that it does not contain itself.
   package override func append(_ value: borrowing Cell) throws {
     try NestingLimit.check(value.nesting + 1)
+    if start + count == block.capacity {
+      try BufferPool.checkAddressSpace(bytes: GrowthPolicy.next(count) * MemoryLayout<Cell>.stride)
+    }
     let isSelf = value.heapKind == .vector && value.object === self
     push(isSelf ? .vector(sharingHeader()) : value.copy())
   }

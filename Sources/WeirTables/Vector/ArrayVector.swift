@@ -50,7 +50,16 @@ package final class ArrayVector: Vector, @unchecked Sendable {
     ArrayVector(offsets: [0], values: try values.emptyLike(capacity: capacity))
   }
 
-  package override func reserve(_ extra: Int) throws { offsets.reserveCapacity(offsets.count + extra) }
+  package override func reserve(_ extra: Int) throws {
+    try checkGrowth(by: extra)
+    offsets.reserveCapacity(offsets.count + extra)
+  }
+
+  /// Checks that `offsets`, which doubles, has room for more rows.
+  private func checkGrowth(by rows: Int) throws {
+    guard offsets.count + rows > offsets.capacity else { return }
+    try BufferPool.checkAddressSpace(bytes: max(offsets.count + rows, 2 * offsets.capacity) * MemoryLayout<Int>.stride)
+  }
 
   package override func removeAll() throws {
     offsets = [0]
@@ -69,6 +78,7 @@ package final class ArrayVector: Vector, @unchecked Sendable {
 
   /// Appends one row: a vector of values, or a scalar as a row of one value.
   package override func append(_ value: borrowing Cell) throws {
+    try checkGrowth(by: 1)
     if let row = value.vector {
       try values.append(contentsOf: row)
     } else {
@@ -92,6 +102,7 @@ package final class ArrayVector: Vector, @unchecked Sendable {
       let row = other.cell(at: index)
       try rows.append(other.storage == .any && row.vector?.count == 0 ? .void : row)
     }
+    try checkGrowth(by: rows.count)
     let before = values.count
     try values.append(contentsOf: rows.values)
     offsets += rows.offsets.dropFirst().map { $0 + before }

@@ -129,6 +129,7 @@ package final class StringArena: @unchecked Sendable {
     var chunk = StringArena.chunk(at: end)
     while chunk < StringArena.chunkCount, StringArena.size(of: chunk) < count { chunk += 1 }
     guard chunk < StringArena.chunkCount else { throw StringArena.full(count) }
+    try BufferPool.checkAddressSpace(bytes: StringArena.size(of: chunk))
     open(chunk)
   }
 

@@ -1,0 +1,73 @@
+import CLibrary
+
+/// The control groups of a process, which limit its memory and processor time (cgroups(7)).
+///
+/// A group is bound by its own limits and by those of all its ancestors. Inside a container the mounted root is the
+/// container's group, and the other directories may not exist.
+package struct ControlGroups: Sendable {
+  /// The directories with a memory limit, and the names of their files for the limit and the usage.
+  private var memory: [(directory: String, limit: String, used: String)] = []
+  private let root: String
+  private let membership: String
+
+  static let current = ControlGroups(root: "/sys/fs/cgroup", membership: kernelText(at: "/proc/self/cgroup") ?? "")
+
+  /// - Parameters:
+  ///   - root: the mount point of the groups.
+  ///   - membership: lines such as `0::/a/b` (version 2) and `4:cpu,cpuacct:/a/b` (version 1).
+  package init(root: String, membership: String) {
+    (self.root, self.membership) = (root, membership)
+    let groups =
+      directories(of: "").map { ($0, "memory.max", "memory.current") }
+      + directories(of: "memory").map { ($0, "memory.limit_in_bytes", "memory.usage_in_bytes") }
+    // Without a limit, version 2 says `max` and version 1 gives a number close to 2^63.
+    memory = groups.filter { Self.numbers(at: "\($0.0)/\($0.1)").first ?? .max < 1 << 62 }
+  }
+
+  /// The least memory that any of the groups has left; `Int.max` without a limit.
+  package var freeBytes: Int {
+    memory.compactMap { group in
+      let text = { kernelText(at: "\(group.directory)/\($0 as String)") ?? "" }
+      return SystemMemory.freeBytes(limit: text(group.limit), used: text(group.used), stat: text("memory.stat"))
+    }.min() ?? .max
+  }
+
+  /// The least quota of processor time, in processors and rounded up; `Int.max` without a quota.
+  package var processorsMax: Int {
+    let quotas =
+      directories(of: "").map { Self.numbers(at: $0 + "/cpu.max") }
+      + directories(of: "cpu").map {
+        Self.numbers(at: $0 + "/cpu.cfs_quota_us") + Self.numbers(at: $0 + "/cpu.cfs_period_us")
+      }
+    return quotas.filter { $0.count == 2 && $0[0] > 0 && $0[1] > 0 }.map { ($0[0] - 1) / $0[1] + 1 }.min() ?? .max
+  }
+
+  /// The directories from the root down to the group of the process.
+  /// - Parameter controller: a controller of version 1; empty for version 2.
+  private func directories(of controller: String) -> [String] {
+    let own = membership.split(separator: "\n").map {
+      $0.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
+    }.first { $0.count == 3 && $0[1].split(separator: ",", omittingEmptySubsequences: false).contains(controller[...]) }
+    var directories = [controller.isEmpty ? root : root + "/" + (own?[1] ?? controller[...])]
+    // A path with `..` leads out of the mounted groups.
+    for name in own?[2].split(separator: "/").prefix(while: { $0 != ".." }) ?? [] {
+      directories.append(directories[directories.count - 1] + "/" + name)
+    }
+    return directories
+  }
+
+  private static func numbers(at path: String) -> [Int] {
+    kernelText(at: path)?.split { $0 == " " || $0 == "\n" }.compactMap { Int($0) } ?? []
+  }
+}
+
+/// The first 8 KiB of a file of the kernel; nil when it does not exist. A simulated disk does not replace these files.
+func kernelText(at path: String) -> String? {
+  let file = open(path, O_RDONLY | O_CLOEXEC)
+  guard file >= 0 else { return nil }
+  defer { close(file) }
+  return withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 8192) { bytes in
+    let count = read(file, bytes.baseAddress, bytes.count)
+    return count < 0 ? nil : String(decoding: bytes.prefix(count), as: UTF8.self)
+  }
+}
