@@ -66,7 +66,7 @@ package struct Chart: Sendable {
   /// The label of a point as text; its number where there are no labels.
   func labelText(_ point: Int) -> String {
     guard let labels else { return String(point) }
-    let text = labels.text(at: point)
+    let text = ControlCharacters.escaped(labels.text(at: point))
     return labels.type == .month || labels.type == .minute ? String(text.dropLast()) : text
   }
 }

@@ -8,6 +8,9 @@ package struct TextChart {
 
   /// - Parameter width: columns of the terminal.
   package static func text(_ chart: Chart, width: Int) -> String {
+    var chart = chart
+    chart.titles = chart.titles.map(ControlCharacters.escaped)
+    for index in chart.series.indices { chart.series[index].name = ControlCharacters.escaped(chart.series[index].name) }
     let drawing = TextChart(chart: chart, width: min(max(width, widthMin), widthMax))
     return drawing.lines().map { line in String(line.reversed().drop { $0 == " " }.reversed()) }.joined(separator: "\n")
   }

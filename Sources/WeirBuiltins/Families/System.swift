@@ -11,7 +11,10 @@ extension StandardCatalog {
     ) { call in
       for index in 0..<call.count where call.has(index) {
         try InstanceObject.show(call[index], by: "str", in: call.session) {
-          call.session.output.print(ConsoleDisplay.text(call[index]), value: call[index], in: call.session)
+          // A string is printed as it is, so that a script can choose colours.
+          let text = ConsoleDisplay.text(call[index])
+          let shown = call[index].stringValue == nil ? ControlCharacters.escaped(text) : text
+          call.session.output.print(shown, value: call[index], in: call.session)
         }
       }
       return .missing

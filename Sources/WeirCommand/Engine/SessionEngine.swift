@@ -67,14 +67,20 @@ final class SessionEngine: Engine, @unchecked Sendable {
       } catch {
         let error = ScriptError(error, at: .none)
         if error.kind != .interrupted {
-          deadlock = [ScriptFailure(code: error.code, message: error.text, line: 0, rendered: "weir: \(error.text)")]
+          deadlock = [ending(error)]
         }
       }
     }
     let streams = session.site.services.finish(isWanted: isWanted && !session.cancellation.isRequested)
     jobs.cancelAll()
-    let endings = streams.map { ScriptFailure(code: $0.code, message: $0.text, line: 0, rendered: "weir: \($0.text)") }
+    let endings = streams.map(ending)
     return deadlock + endings + takeJobFailures()
+  }
+
+  /// An error at the end of a run, which has no source location.
+  private func ending(_ error: ScriptError) -> ScriptFailure {
+    let rendered = ControlCharacters.escaped("weir: \(error.text)")
+    return ScriptFailure(code: error.code, message: error.text, line: 0, rendered: rendered)
   }
 
   func takeJobFailures() -> [ScriptFailure] {
@@ -82,7 +88,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
       var failure = ScriptFailure(
         code: error.code, message: "The job [\(id)] failed: \(error.text)", line: 0, hint: error.hint,
         rendered:
-          "weir: the job `\(id)` failed:\n\(DiagnosticRenderer.render(error, in: session.sources, style: errorStyle()))")
+          "weir: the job `\(ControlCharacters.escaped(id))` failed:\n\(DiagnosticRenderer.render(error, in: session.sources, style: errorStyle()))")
       (failure.place, failure.callers) = (place(of: error.span), callers(of: error))
       return failure
     }

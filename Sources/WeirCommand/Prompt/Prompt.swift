@@ -1,5 +1,6 @@
 import WeirRuntime
 import WeirSyntax
+import WeirTables
 
 /// The dialogue at a terminal: reads entries, runs them, and goes on after errors.
 package struct Prompt {
@@ -38,11 +39,14 @@ package struct Prompt {
       tool.notices.whileEditing(with: editor, readEntries)
     }
     reportJobs()
-    return state.exitCode
+    return tool.interrupts.isEnding ? .interrupted : state.exitCode
   }
 
+  /// Whether the user has left, or a signal has asked the process to end.
+  private var hasEnded: Bool { state.hasQuit || tool.interrupts.isEnding }
+
   private func readEntries() {
-    while !state.hasQuit, let entry = readEntry() {
+    while !hasEnded, let entry = readEntry() {
       guard !entry.isBlank else { continue }
       editor.remember(entry)
       history.append(entry)
@@ -52,7 +56,7 @@ package struct Prompt {
   }
 
   /// Jobs end beside the dialogue: their errors are shown behind the next entry.
-  private func reportJobs() { for failure in engine.takeJobFailures() { tool.streams.report(failure.rendered) } }
+  private func reportJobs() { for failure in engine.takeJobFailures() { tool.streams.report(failure) } }
 
   /// Lines up to one that completes a statement; empty when Ctrl-C or Ctrl-D has thrown them away, nil at the end.
   private func readEntry() -> String? {
@@ -94,7 +98,7 @@ package struct Prompt {
       return
     }
     _ = runCommand(command.name, command.rest ?? "")
-    if lines.count > 1, !state.hasQuit { runEntry(String(lines[1])) }
+    if lines.count > 1, !hasEnded { runEntry(String(lines[1])) }
   }
 
   private func explainClause(_ word: String) {
@@ -139,7 +143,7 @@ package struct Prompt {
       if !part.isBlank { status = run(SourceUnit(text: part, name: unit.name)) }
       part = String(repeating: "\n", count: part.utf8.count { $0 == 0x0A })
     }
-    var mayGoOn: Bool { !state.hasQuit && (status == .success || !isScript) }
+    var mayGoOn: Bool { !hasEnded && (status == .success || !isScript) }
     for line in unit.text.split(separator: "\n", omittingEmptySubsequences: false) where mayGoOn {
       guard let command = DotCommand.split(String(line)), part.isBlank || !engine.needsMoreInput(part) else {
         part += line + "\n"
@@ -150,7 +154,7 @@ package struct Prompt {
       part += "\n"
     }
     if mayGoOn { runPart() }
-    return status
+    return tool.interrupts.isEnding ? .interrupted : status
   }
 
   /// A Ctrl-C stops the unit, as often as it is pressed; unlike a script's, the process stays.
@@ -175,7 +179,7 @@ package struct Prompt {
   }
 
   /// Shows the answer of a command.
-  func say(_ text: String) { output.page(text) }
+  func say(_ text: String) { output.page(ControlCharacters.escaped(text)) }
 
   /// Shows rows of text in columns, with lines that end between words.
   func say(_ rows: [[String]]) { say(TextColumns.text(rows, width: width)) }

@@ -16,7 +16,7 @@ extension CommandLineTool {
     let outcome = run(
       unit, on: engine, into: ConsoleOutput(streams.output, view: settings.mode.map(ValueView.whole) ?? .standard))
     report(outcome)
-    if settings.stays, outcome.exitCode == .success { stay(engine) }
+    if settings.stays, outcome.exitCode == .success, !interrupts.isEnding { stay(engine) }
     return finish(engine, after: outcome.exitCode)
   }
 
@@ -31,7 +31,7 @@ extension CommandLineTool {
     return tool
   }
 
-  /// Lets what a script has started go on until Ctrl-C.
+  /// Lets what a script has started go on until Ctrl-C, `SIGTERM` or `SIGHUP`.
   private func stay(_ engine: any Engine) {
     streams.output.flush()
     interrupts.whileCalling({ engine.interrupt() }) { engine.stay() }
@@ -56,7 +56,7 @@ extension CommandLineTool {
           if format == .json {
             records.report(finding, in: source.name)
           } else {
-            streams.report(finding.failure.rendered)
+            streams.report(finding.failure)
           }
         }
         if status == .success, findings.contains(where: \.isError) { status = .scriptError }
@@ -95,7 +95,7 @@ extension CommandLineTool {
     }) {
       engine.finish(isWanted: code == .success)
     }
-    let report = report ?? { streams.report($0.rendered) }
+    let report = report ?? { streams.report($0) }
     for failure in failures.prefix(CommandLineTool.jobFailuresMax) { report(failure) }
     if failures.count > CommandLineTool.jobFailuresMax {
       streams.report("weir: \(failures.count - CommandLineTool.jobFailuresMax) more jobs failed")
@@ -111,7 +111,7 @@ extension CommandLineTool {
   func report(_ outcome: Outcome) {
     // The terminal has shown the key where the cursor was.
     if case .interrupted = outcome, streams.errors.isTerminal { streams.report("") }
-    for failure in outcome.failures { streams.report(failure.rendered) }
+    for failure in outcome.failures { streams.report(failure) }
   }
 }
 

@@ -19,7 +19,12 @@ package struct Streams: Sendable {
   }
 
   /// Writes a line for people, behind all that has been shown before.
-  func report(_ text: String) {
+  func report(_ text: String) { write(ControlCharacters.escaped(text)) }
+
+  /// Writes an error, whose rendered text is escaped already and may have colours.
+  func report(_ failure: ScriptFailure) { write(failure.rendered) }
+
+  private func write(_ text: String) {
     output.flush()
     errors.writeLine(errors.screen.map { Self.fitted(text, to: $0.columns) } ?? text)
     errors.flush()

@@ -6,7 +6,7 @@ extension ConsoleDisplay {
     guard !snapshot.columns.isEmpty else { return "" }
     let shown = ShownRows(count: snapshot.rowCount, most: options.rowsMax, withEnd: options.sizeNote != nil)
     let columns = zip(snapshot.names, snapshot.shownColumns).map { name, column in
-      TextGrid.Column(header: name, cells: shown.indices.map { gridCell(column.cell(at: $0), options) })
+      TextGrid.Column(header: gridText(name), cells: shown.indices.map { gridCell(column.cell(at: $0), options) })
     }
     return TextGrid(columns: columns, rowCount: snapshot.rowCount, gap: shown.gap).text(options)
   }
@@ -24,8 +24,11 @@ extension ConsoleDisplay {
   }
 
   private static func gridCell(_ value: borrowing Cell, _ options: DisplayOptions) -> String {
-    TextWidth.cut(cellText(value, options: options), to: options.cellWidth)
+    TextWidth.cut(ControlCharacters.escaped(cellText(value, options: options)), to: options.cellWidth)
   }
+
+  /// A string as a cell or a header shows it: in one line, with control characters escaped.
+  package static func gridText(_ text: String) -> String { ControlCharacters.escaped(onOneLine(text)) }
 
   /// A value in one line, for the cell of a table.
   package static func cellText(_ value: borrowing Cell, options: DisplayOptions = .standard) -> String {

@@ -7,10 +7,23 @@ package enum DiagnosticRenderer {
     _ error: ScriptError, in sources: SourceLibrary, severity: String? = nil, style: DiagnosticStyle = .plain
   ) -> String {
     let label = style.label("\(severity ?? "\(error.kind.rawValue) error"):")
-    let hint = error.hint.map { (error.text.hasSuffix(".") ? " " : "; ") + $0 } ?? ""
-    var lines = excerpt(error.span, in: sources, heading: "\(label) \(error.text)\(hint)", style)
-    for note in error.notes { lines += excerpt(note.span, in: sources, heading: "note: \(note.text)", style) }
-    return (lines + calls(error, in: sources)).joined(separator: "\n")
+    var lines = excerpt(error.span, in: sources, heading: "\(label) \(readable(error.description))", style)
+    for note in error.notes {
+      lines += excerpt(note.span, in: sources, heading: "note: \(readable(note.text))", style)
+    }
+    return (lines + calls(error, in: sources).map(readable)).joined(separator: "\n")
+  }
+
+  /// The most characters in a line of a message. Longer ones quote a value.
+  private static let lineLengthMax = 1000
+
+  /// Escapes control characters, and leaves out the middle of lines that are too long.
+  private static func readable(_ message: String) -> String {
+    let lines = message.split(separator: "\n", omittingEmptySubsequences: false).map { line in
+      guard line.count > lineLengthMax else { return String(line) }
+      return "\(line.prefix(lineLengthMax / 2)) … \(line.suffix(lineLengthMax / 2))"
+    }
+    return ControlCharacters.escaped(lines.joined(separator: "\n"))
   }
 
   /// The callers, one per line: `in outer, called at line 12`.
@@ -36,9 +49,11 @@ package enum DiagnosticRenderer {
     let last = end.line == line ? end.column : text.unicodeScalars.count + 1
     let window = Window(text, column: column, end: last, lengthMax: min(160, max(20, style.width - 6)))
     // Tabs are kept, so that the caret stands below its letter however wide a tab is.
-    let indent = window.before.map { $0 == "\t" ? "\t" : String(repeating: " ", count: TextWidth.of($0)) }.joined()
+    let before = ControlCharacters.escaped(String(String.UnicodeScalarView(window.before))).unicodeScalars
+    let indent = before.map { $0 == "\t" ? "\t" : String(repeating: " ", count: TextWidth.of($0)) }.joined()
     let caret = style.caret("^" + String(repeating: "~", count: window.tildes))
-    return ["\(source.name):\(line):\(column): \(heading)", "    \(window.text)", "    \(indent)\(caret)"]
+    let (name, shown) = (ControlCharacters.escaped(source.name), ControlCharacters.escaped(window.text))
+    return ["\(name):\(line):\(column): \(heading)", "    \(shown)", "    \(indent)\(caret)"]
   }
 
   /// What is shown of a line: all of it, or of a long one the part around the caret.

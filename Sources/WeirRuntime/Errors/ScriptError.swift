@@ -56,3 +56,7 @@ package struct ScriptError: Error, Sendable {
     }
   }
 }
+
+extension ScriptError: CustomStringConvertible {
+  package var description: String { text + (hint.map { (text.hasSuffix(".") ? " " : "; ") + $0 } ?? "") }
+}

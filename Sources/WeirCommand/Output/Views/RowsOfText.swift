@@ -19,12 +19,12 @@ struct RowsOfText {
     let shown = ShownRows(
       count: columns.rowCount, most: view.rowsMax(columnCount: columns.names.count), withEnd: view.sizeNote != nil)
     self.shown = shown
-    headers = columns.names
+    headers = columns.names.map(ConsoleDisplay.gridText)
     isNumeric = columns.vectors.map {
       $0.storage != .array && ($0.type.isNumeric || $0.type.isDecimal) && $0.type != .bool
     }
     rows = try (0..<shown.indices.count).mapRows { place in
-      columns.vectors.map { ConsoleDisplay.cellText($0.cell(at: shown.indices[place])) }
+      columns.vectors.map { ControlCharacters.escaped(ConsoleDisplay.cellText($0.cell(at: shown.indices[place]))) }
     }
     size = TableSize(
       rows: columns.rowCount, columns: headers.count, shownRows: shown.indices.count, shownColumns: headers.count)

@@ -49,7 +49,9 @@ package struct ValueView: Sendable {
     switch view.mode {
     case .console: return view.console(value)
     case .box: return try RowsOfText(value, view).map { BoxView.text($0, view) } ?? view.console(value)
-    case .markdown: return try RowsOfText(value, view).map { MarkdownView.text($0, view) } ?? view.console(value)
+    case .markdown:
+      return try RowsOfText(value, view).map { MarkdownView.text($0, view) }
+        ?? MarkdownView.paragraph(view.console(value), of: value)
     case .vertical: return try RowsOfText(value, view).map { VerticalView.text($0, view) } ?? view.console(value)
     case .csv: return try DelimitedView.text(value, delimiter: ",")
     case .spreadsheet: return try DelimitedView.text(value, delimiter: ",", escapesFormulas: true)
@@ -87,7 +89,7 @@ package struct ValueView: Sendable {
     case .most(let count): options.elementsMax = count
     case .lines: break
     }
-    return ConsoleDisplay.text(value, options: options)
+    return ControlCharacters.escaped(ConsoleDisplay.text(value, options: options))
   }
 
   /// The rows of a table with so many columns that are shown.
