@@ -25,10 +25,14 @@ let package = Package(
     .target(name: "WeirRaft", dependencies: ["WeirLog", "WeirHost"]),
     .target(name: "WeirStorage", dependencies: ["WeirTables", "WeirLog", "WeirHost"]),
     .target(name: "WeirAnalytics", dependencies: ["WeirTables", "WeirHost", "CKernels"]),
-    .target(name: "WeirRuntime", dependencies: ["WeirSyntax", "WeirStorage", "WeirTables", "WeirHost", "CKernels"]),
+    .target(
+      name: "WeirRuntime",
+      dependencies: ["WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
     .target(
       name: "WeirBuiltins",
-      dependencies: ["WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirTables", "WeirHost", "CKernels"]),
+      dependencies: [
+        "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels",
+      ]),
     .target(
       name: "WeirStreams",
       dependencies: ["WeirRuntime", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost"]),

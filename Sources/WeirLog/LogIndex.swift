@@ -50,6 +50,9 @@ final class LogIndex {
     return encoder.bytes
   }
 
+  /// The offsets from the first marked entry up to the start of the last one; nil without marks.
+  var offsets: ClosedRange<Int>? { marks.last.map { marks[0].offset...$0.offset } }
+
   func last(in file: Int) -> Mark? { marks.last.flatMap { $0.file == file ? $0 : nil } }
 
   /// The last entry in a file that begins with an offset or before it.
@@ -63,11 +66,12 @@ final class LogIndex {
   }
 
   /// Remembers where an entry begins, unless there is a mark shortly before it.
-  func note(_ offset: Int, at position: LogPosition, in number: Int) {
+  /// - Parameter isFinal: marks the entry in any case, so that its loss can be noticed.
+  func note(_ offset: Int, at position: LogPosition, in number: Int, isFinal: Bool = false) {
     if let last = marks.last {
       guard last.offset < offset else { return }
       let isNear = last.file == number && position.byteOffset - last.position.byteOffset < LogIndex.distanceBytes
-      if isNear { return }
+      if isNear, !isFinal { return }
     }
     let mark = Mark(offset: offset, file: number, position: position)
     do { try file.write(LogIndex.encode(mark), at: marks.count * LogIndex.markBytes) } catch {}

@@ -23,6 +23,7 @@ extension SegmentedLog {
   private static func salvage(
     _ bytes: UnsafeRawBufferPointer, _ path: String, _ body: (Entry) throws -> Void
   ) throws -> Bool {
+    try RecordLog.refuseNewerFormat(bytes, path)
     var reader = LogReader(bytes, path)
     while true {
       let found: LogReader.Record?

@@ -7,15 +7,15 @@ package enum ManifestFile {
   ///
   /// - Parameter kind: eight letters that identify the kind of file.
   /// - Throws: `.io`. The file then has the old or the new contents.
-  package static func replace(_ path: String, kind: StaticString, with contents: [UInt8], on disk: any Disk) throws {
+  package static func replace(_ path: String, kind: FormatMark, with contents: [UInt8], on disk: any Disk) throws {
     let bytes = framed(contents, kind: kind)
     try onDisk { try disk.replace(path, with: bytes) }
   }
 
   /// The bytes of such a file.
-  package static func framed(_ contents: [UInt8], kind: StaticString) -> [UInt8] {
+  package static func framed(_ contents: [UInt8], kind: FormatMark) -> [UInt8] {
     var encoder = ByteEncoder()
-    encoder.add(Array(kind.description.utf8))
+    encoder.add(kind.bytes)
     encoder.add(UInt32(contents.count))
     encoder.add(Checksum.of(contents))
     encoder.add(contents)
@@ -23,14 +23,14 @@ package enum ManifestFile {
   }
 
   /// Reads the contents that `replace` wrote.
-  /// - Throws: `.io` for a file that is missing, damaged or of another kind.
+  /// - Throws: `.io` for a file that is missing, damaged, of another kind or of a newer version.
   package static func read<Value>(
-    _ path: String, kind: StaticString, on disk: any Disk, _ body: (inout ByteDecoder) throws -> Value
+    _ path: String, kind: FormatMark, on disk: any Disk, _ body: (inout ByteDecoder) throws -> Value
   ) throws -> Value {
     let bytes = try onDisk { try disk.contents(of: path) }
     return try bytes.withUnsafeBytes { bytes in
       var header = ByteDecoder(bytes, at: FilePlace(path))
-      guard try header.run(kind.utf8CodeUnitCount).elementsEqual(kind.description.utf8) else {
+      guard try kind.matches(try header.run(kind.bytes.count), in: path) else {
         throw FilePlace(path).damaged("it is no file of this kind")
       }
       let length = Int(try header.number(UInt32.self))
@@ -41,7 +41,7 @@ package enum ManifestFile {
       guard Checksum.of(contents) == sum else { throw start.damaged("its checksum differs") }
       var decoder = ByteDecoder(contents, at: start)
       let value = try body(&decoder)
-      guard decoder.isAtEnd else { throw decoder.next.damaged("something stands behind its end") }
+      guard decoder.isAtEnd else { throw decoder.next.newer("unknown fields at its end") }
       return value
     }
   }

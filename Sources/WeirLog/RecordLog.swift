@@ -44,9 +44,17 @@ package final class RecordLog: @unchecked Sendable {
     return log
   }
 
+  private static let mark: FormatMark = "weirlog1"
+
+  /// Looks at the mark before anything else is checked: a later version may frame its records in another way.
+  /// - Throws: `.io` for the log of a newer version.
+  static func refuseNewerFormat(_ bytes: UnsafeRawBufferPointer, _ path: String) throws {
+    try mark.matches(bytes.dropFirst(LogFragment.headerBytes), in: path)
+  }
+
   static func header(_ identity: UInt64) -> [UInt8] {
     var encoder = ByteEncoder()
-    encoder.add(Array("weirlog1".utf8))
+    encoder.add(mark.bytes)
     encoder.add(identity)
     return encoder.bytes
   }
@@ -77,7 +85,7 @@ package final class RecordLog: @unchecked Sendable {
     let (next, beforeLast, bytes) = end.adding(records, kind, recordsBefore: unsyncedCount)
     do { try file.write(bytes, at: end.tailStart) } catch {
       takeBack()
-      throw KernelError(error)
+      throw failure(error)
     }
     if syncs { try syncFile() }
     (endBefore, end) = (beforeLast, next)
@@ -96,9 +104,15 @@ package final class RecordLog: @unchecked Sendable {
     do { try file.sync() } catch {
       // A sync that fails may have lost the earlier records, too, and no later one brings them back.
       if unsyncedCount > 0 { isBroken = true } else { takeBack() }
-      throw KernelError(error)
+      throw failure(error)
     }
   }
+
+  /// The error of a write, after the attempt to take it back.
+  private func failure(_ error: HostError) -> KernelError { isBroken ? .unknownOutcome(of: error) : KernelError(error) }
+
+  /// The start of the last record; nil when it is not known.
+  var positionOfLast: LogPosition? { endBefore?.position }
 
   /// Behind the last record.
   package var position: LogPosition { end.position }
@@ -203,6 +217,18 @@ extension RecordLog {
     }
   }
 
+  /// Whether a record was added to a log, whatever its identity.
+  /// - Throws: `.io`
+  package static func hasRecords(_ path: String, on disk: any Disk) throws -> Bool {
+    let file = try onDisk { try disk.map(path) }
+    return try withExtendedLifetime(file) {
+      try refuseNewerFormat(file.bytes, path)
+      let whole = file.bytes.prefix(file.bytes.count / LogFragment.sectorBytes * LogFragment.sectorBytes)
+      var reader = LogReader(UnsafeRawBufferPointer(rebasing: whole), path)
+      return try reader.next() != nil && reader.next() != nil
+    }
+  }
+
   /// Reads the records of a log that somebody else may be writing to.
   /// - Throws: as `open`; also where a record is being written at this moment.
   package static func look(
@@ -218,6 +244,7 @@ extension RecordLog {
     _ bytes: UnsafeRawBufferPointer, _ path: String, _ identity: UInt64, from position: LogPosition? = nil,
     _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
   ) throws -> (reader: LogReader, before: LogReader?) {
+    try refuseNewerFormat(bytes, path)
     var reader = LogReader(bytes, path)
     try reader.requireWholeSectors()
     try reader.readHeader(identity)

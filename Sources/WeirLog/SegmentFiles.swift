@@ -78,6 +78,7 @@ struct SegmentFiles {
   private func segment(_ number: Int) throws -> LogSegment? {
     let file = try onDisk { try disk.map(path(number)) }
     return try withExtendedLifetime(file) {
+      try RecordLog.refuseNewerFormat(file.bytes, path(number))
       let sector = file.bytes.prefix(LogFragment.sectorBytes)
       guard sector.count == LogFragment.sectorBytes, sector.contains(where: { $0 != 0 }) else { return nil }
       var reader = LogReader(file.bytes, path(number))

@@ -34,6 +34,10 @@ package final class SegmentedLog: @unchecked Sendable {
   private let index: LogIndex
   /// The offset that the next entry begins with.
   package private(set) var endOffset: Int
+  /// Offsets that the index listed when the log was opened, and that no file has. More may be missing after the last.
+  package private(set) var missingOffsets: [ClosedRange<Int>] = []
+  /// The last entry that was appended since the log was opened or cut.
+  private var lastEntry: LogIndex.Mark?
 
   /// Opens a log, or makes one where there is none.
   ///
@@ -48,12 +52,21 @@ package final class SegmentedLog: @unchecked Sendable {
     try onDisk { try disk.makeDurableDirectories(directory) }
     let files = SegmentFiles(directory, disk, identity)
     let index = try LogIndex(FilePath.join(directory, "index.log"), on: disk)
+    let listed = index.offsets
     var segments = try files.segments()
     if segments.isEmpty { segments = [try files.make(0, startingAt: 0, clock.wallNanoseconds()).segment] }
     let numbers = segments[0].number...segments[segments.count - 1].number
     index.removeMarks { !numbers.contains($0.file) }
     (last, endOffset) = try files.open(segments[segments.count - 1], index)
     (self.segments, self.index) = (segments, index)
+    guard let listed else { return }
+    if (0..<firstOffset).contains(listed.lowerBound) { missingOffsets.append(listed.lowerBound...firstOffset - 1) }
+    if listed.upperBound >= endOffset { missingOffsets.append(endOffset...listed.upperBound) }
+  }
+
+  /// Whether a directory has files of entries.
+  package static func hasFiles(in directory: String, on disk: any Disk) throws -> Bool {
+    try onDisk { try disk.list(directory) }.contains { SegmentFiles.number($0) != nil }
   }
 
   private var files: SegmentFiles { SegmentFiles(directory, host.disk, identity) }
@@ -76,7 +89,11 @@ package final class SegmentedLog: @unchecked Sendable {
       return SegmentFiles.record(firstOffset: next, count: entry.count, entry.bytes)
     }
     try last.append(records, syncs: syncs)
-    index.note(endOffset, at: position, in: segments[segments.count - 1].number)
+    let file = segments[segments.count - 1].number
+    index.note(endOffset, at: position, in: file)
+    if let count = entries.last?.count {
+      lastEntry = last.positionOfLast.map { LogIndex.Mark(offset: next - count, file: file, position: $0) }
+    }
     endOffset = next
     // The next file says until when this one was written to. Where the disk refuses it, the next entry asks again.
     if last.byteCount >= segmentBytes { do { try startSegment() } catch {} }
@@ -85,6 +102,11 @@ package final class SegmentedLog: @unchecked Sendable {
   /// Returns when all entries have reached the disk.
   /// - Throws: `.io`; then nothing can be added any more.
   package func sync() throws { try last.sync() }
+
+  /// Puts the last entry into the index, so that the next opening notices a file that was cut.
+  package func markEnd() {
+    if let mark = lastEntry { index.note(mark.offset, at: mark.position, in: mark.file, isFinal: true) }
+  }
 
   private func startSegment() throws {
     try last.sync()
@@ -101,6 +123,7 @@ package final class SegmentedLog: @unchecked Sendable {
     precondition(offset >= firstOffset, "the entries below \(firstOffset) were dropped")
     guard offset < endOffset else { return }
     index.removeMarks { $0.offset >= offset }
+    lastEntry = nil
     // The latest file goes first, so that no crash leaves a gap.
     while segments.count > 1, let segment = segments.last, segment.firstOffset >= offset {
       try files.remove(segment)
@@ -133,6 +156,10 @@ package final class SegmentedLog: @unchecked Sendable {
   }
 
   private func dropFirst() throws {
+    // The marks go first, or the file would look lost.
+    let number = segments[0].number
+    index.removeMarks { $0.file == number }
+    if lastEntry?.file == number { lastEntry = nil }
     try files.remove(segments[0])
     segments.removeFirst()
   }

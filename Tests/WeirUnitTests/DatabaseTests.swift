@@ -80,6 +80,26 @@ import WeirTables
     { try $0.dropPartitions(["1", "3"]) },
   ]
 
+  /// When the disk fails from some moment on, a failed append has added no rows, or its error says that it may have.
+  @Test func anAppendThatCannotBeUndoneSaysSo() throws {
+    var unknownCount = 0
+    for failing in 1...60 {
+      let disk = MemoryDisk()
+      let table = try Self.make(on: disk)
+      disk.inject(DiskFaults(failingChange: failing, failingCount: 1000))
+      do { try table.append(Self.rows([1], [12])) } catch {
+        guard !"\(error)".contains("the outcome is unknown") else {
+          unknownCount += 1
+          continue
+        }
+        disk.inject(DiskFaults())
+        let partitions = try table.partitions()
+        #expect((0..<partitions.count).map(partitions.rowCount).reduce(0, +) == 6, "change \(failing)")
+      }
+    }
+    #expect(unknownCount > 0)
+  }
+
   @Test(arguments: changes.indices, [[String](), ["v"]])
   func crashesLeaveTheOldRowsOrTheNew(change: Int, sortColumns: [String]) throws {
     let change = DatabaseTests.changes[change]

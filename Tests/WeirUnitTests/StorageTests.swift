@@ -211,7 +211,10 @@ import WeirTables
         if try StorageTests.read("/log", disk).records != StorageTests.records {
           Issue.record("byte \(place) is wrong and was read")
         }
-      } catch let error as KernelError { #expect(error.text.contains("'/log'") && error.text.contains("byte")) }
+      } catch let error as KernelError {
+        // Byte 19 is the version: `weirlog1` has become `weirlog9`.
+        #expect(error.text.contains("'/log'") && error.text.contains(place == 19 ? "newer Weir" : "byte"))
+      }
       try file.write([bytes[place]], at: place)
     }
   }

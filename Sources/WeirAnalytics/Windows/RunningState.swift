@@ -165,8 +165,9 @@ final class GroupStates<State: RunningState & ~Copyable> {
   func decode(_ columns: [Vector]) throws {
     guard columns.count == 1, columns[0].storage == .int8 else { throw RunningFunction.damaged }
     var decoder = StateDecoder(UnsafeRawBufferPointer(start: columns[0].raw, count: columns[0].count))
-    // Another size is that of another version.
-    guard try decoder.value(Int.self) == MemoryLayout<State>.size else { throw RunningFunction.damaged }
+    guard try decoder.value(Int.self) == MemoryLayout<State>.size else {
+      throw KernelError(.io, "the saved state of a function is that of another metric, or was written by a newer Weir")
+    }
     let decodedCount = try decoder.value(Int.self)
     let decoded = GroupStates(initial, common)
     for group in 0..<max(decodedCount, 0) {

@@ -1,5 +1,6 @@
 import WeirAnalytics
 import WeirHost
+import WeirLog
 import WeirRuntime
 import WeirTables
 
@@ -219,15 +220,16 @@ private enum ModelFile {
   }
 
   static func model(_ text: String, _ path: String) throws -> Cell {
+    // This version writes no mark. A later one begins the file with it.
+    try ("weirmdl1" as FormatMark).matches(text.utf8, in: path)
     let value: Cell
     do { value = try TypedJSON.value(try JSONParser.document(text)) } catch let error as KernelError {
       throw KernelError.value("'\(path)' holds no model: \(error.text)")
     }
-    guard let loaded = value.dictionary, let name = try loaded.value(.string("modelName"))?.stringValue,
-      let kind = ModelKind(rawValue: name)
-    else {
+    guard let loaded = value.dictionary, let name = try loaded.value(.string("modelName"))?.stringValue else {
       throw KernelError.value("'\(path)' holds no model")
     }
+    guard let kind = ModelKind(rawValue: name) else { throw FilePlace(path).newer("the unknown model `\(name)`") }
     let model = try DictionaryObject.model()
     let keys = try loaded.keys
     for index in 0..<keys.count { try model.set(keys.cell(at: index), try loaded.member(keys.text(at: index))) }

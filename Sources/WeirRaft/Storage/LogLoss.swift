@@ -7,7 +7,7 @@ import WeirLog
 /// majority could forget what it has promised (Alagappan and others, "Protocol-Aware Recovery for Consensus-Based
 /// Storage", 2018).
 struct LogLoss {
-  private static let kind: StaticString = "weirloss"
+  private static let kind: FormatMark = "weirloss"
 
   /// How often a log was given up; the next one has this number in its name.
   let count: Int

@@ -56,7 +56,7 @@ enum RaftRecord: Equatable {
   init(_ bytes: [UInt8], at place: FilePlace) throws {
     self = try bytes.withUnsafeBytes { bytes in
       var decoder = ByteDecoder(bytes, at: place)
-      guard let kind = Kind(rawValue: try decoder.number()) else { throw place.damaged("it is no record of this log") }
+      guard let kind = Kind(rawValue: try decoder.number()) else { throw place.newer("an unknown kind of record") }
       let (term, index) = (try decoder.count(), try decoder.count())
       switch kind {
       case .reset: return .reset(firstIndex: index)

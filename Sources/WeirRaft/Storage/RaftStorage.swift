@@ -9,7 +9,7 @@ import WeirLog
 ///
 /// One thread at a time uses it.
 package final class RaftStorage {
-  private static let snapshotKind: StaticString = "weirsnap"
+  private static let snapshotKind: FormatMark = "weirsnap"
   private static let identity: UInt64 = 0x5241_4654
 
   private let disk: any Disk

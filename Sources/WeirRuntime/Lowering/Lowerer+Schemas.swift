@@ -14,8 +14,9 @@ extension Lowerer {
     return isKnown ? SchemaTableNode(StoredName.schema(words.dropLast()), words[words.count - 1], expression.span) : nil
   }
 
+  /// True also when the catalogs cannot be read: the statement then fails with the reason.
   private func isCatalog(_ name: String) -> Bool {
-    do { return try unitCatalogs.contains(name) || session.databases.schemas.exists(name) } catch { return false }
+    do { return try unitCatalogs.contains(name) || session.databases.schemas.exists(name) } catch { return true }
   }
 
   func isSchema(_ name: String) -> Bool {

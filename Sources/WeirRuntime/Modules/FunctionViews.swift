@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirLog
 import WeirSyntax
 import WeirTables
 
@@ -44,7 +45,10 @@ package final class FunctionViews: Sendable {
       if try disk.exists(directory) {
         for file in try disk.list(directory) where file.hasSuffix(FunctionView.fileEnding) {
           let path = FilePath.join(directory, file)
-          guard let view = FunctionView(fileText: String(decoding: try disk.contents(of: path), as: UTF8.self)) else {
+          let bytes = try disk.contents(of: path)
+          guard try FunctionView.mark.matches(bytes, in: path),
+            let view = FunctionView(fileText: String(decoding: bytes, as: UTF8.self))
+          else {
             throw KernelError(.io, "'\(path)' is no function view")
           }
           views[view.name] = view
@@ -92,20 +96,21 @@ package final class FunctionViews: Sendable {
 
 extension FunctionView {
   fileprivate static let fileEnding = ".dos"
-  private static let mark = "// function view"
+  fileprivate static let mark: FormatMark = "// function view"
   /// The name of the text in errors.
   fileprivate var sourceName: String { "function view \(name)" }
 
   /// A script: the first line is a comment that says the rest, such as `module:f1,f2` for two functions of a module.
   fileprivate var fileText: String {
     let kind = isModule ? "module" + (chosen.map { ":" + $0.sorted().joined(separator: ",") } ?? "") : "function"
-    return "\(FunctionView.mark) \(name) \(kind) \(created) \(owner)\n\(text)\n"
+    let mark = String(decoding: FunctionView.mark.bytes, as: UTF8.self)
+    return "\(mark) \(name) \(kind) \(created) \(owner)\n\(text)\n"
   }
 
   fileprivate init?(fileText: String) {
     let parts = fileText.split(separator: "\n", maxSplits: 1)
-    guard parts.count == 2, parts[0].hasPrefix(FunctionView.mark) else { return nil }
-    let words = parts[0].dropFirst(FunctionView.mark.count).split(separator: " ", maxSplits: 3)
+    guard parts.count == 2 else { return nil }
+    let words = parts[0].dropFirst(FunctionView.mark.bytes.count).split(separator: " ", maxSplits: 3)
     guard words.count == 4, let created = Int64(words[2]) else { return nil }
     let kind = words[1].split(separator: ":")
     self.init(
@@ -233,6 +238,16 @@ extension SessionContext {
   /// Nil also where the home directory cannot be read: a name that is not known is then the error to tell.
   private func keptView(_ name: String) -> FunctionView? {
     do { return try site.functionViews.view(name, on: host.disk) } catch { return nil }
+  }
+
+  /// The reason why the function views or catalogs of the home directory cannot be read, as the hint for a name that
+  /// may be one of them; nil when they can.
+  var unreadableNamesHint: String? {
+    do {
+      _ = try site.functionViews.all(on: host.disk)
+      _ = try databases.schemas.names()
+      return nil
+    } catch { return "it may be a stored name, but \(error)" }
   }
 
   /// The module called `name`, if it is loaded or kept for all sessions.

@@ -206,8 +206,10 @@ package final class SessionContext: TableReader {
   ///   - known: the names that it could be a slip of.
   ///   - standsAlone: it may be that of a column.
   func hint(for name: String, among known: [String], standsAlone: Bool = false) -> String? {
-    catalog.foreignHint(name, standsAlone: standsAlone)
+    let guess =
+      catalog.foreignHint(name, standsAlone: standsAlone)
       ?? Suggestion.nearest(to: name, among: known).map { "did you mean `\($0)`?" }
+    return unreadableNamesHint.map { $0 + (guess.map { "; " + $0 } ?? "") } ?? guess
   }
 
   /// What may be meant by `x.name` where `x` has no such member.

@@ -99,9 +99,13 @@ package final class Database: Sendable {
         // It may have been replaced all the same: the one before takes its place, or else what is there is true.
         var back = state.withLock { $0 }
         back.number = next.number + 1
-        do { try back.write(to: manifest, on: disk) } catch { back = try DatabaseState(reading: manifest, on: disk) }
+        var isUndone = true
+        do { try back.write(to: manifest, on: disk) } catch {
+          back = try DatabaseState(reading: manifest, on: disk)
+          isUndone = back.number < next.number
+        }
         state.withLock { [back] in $0 = back }
-        throw error
+        throw isUndone ? error : KernelError.unknownOutcome(of: error)
       }
       state.withLock { $0 = next }
       return result

@@ -23,8 +23,7 @@ package struct DatabaseBackup {
     var nextFile = 0
   }
 
-  private static let databaseKind: StaticString = "weirbkd1"
-  private static let tableKind: StaticString = "weirbkt1"
+  private static let tableKind: FormatMark = "weirbkt1"
   private static let databaseName = "database.backup"
   /// The file that says how the copies of a directory are made.
   private static let methodName = "method.backup"

@@ -52,7 +52,7 @@ package struct DatabaseColumn: Sendable, Equatable {
     let place = decoder.next
     let raw = try decoder.number(UInt8.self)
     guard let type = ElementType(rawValue: raw), type.storage != .any else {
-      throw place.damaged("there is no type \(raw)")
+      throw place.newer("the unknown type \(raw)")
     }
     self.type = type
     isList = try decoder.number(UInt8.self) == 1
@@ -175,7 +175,7 @@ package struct TableDefinition: Sendable {
     sortColumns = try decoder.names()
     let place = decoder.next
     guard let duplicates = DuplicatePolicy(rawValue: try decoder.number(UInt8.self)) else {
-      throw place.damaged("there is no such rule for duplicates")
+      throw place.newer("an unknown rule for duplicates")
     }
     self.duplicates = duplicates
     comment = try decoder.text()

@@ -19,7 +19,7 @@ struct DatabaseState: Sendable {
   var tables: [String: Int] = [:]
   var nextTable = 1
 
-  private static let kind: StaticString = "weirdb01"
+  private static let kind: FormatMark = "weirdb01"
   private static let defaultGranularity = "TABLE"
 
   init(
@@ -72,7 +72,7 @@ struct DatabaseState: Sendable {
         let code = try decoder.number(UInt8.self)
         let hash = code == DatabaseState.hashCode ? BucketHash.unsignedRemainder : .signedRemainder
         guard let kind = code == DatabaseState.hashCode ? .hash : PartitionScheme.Kind(rawValue: Int(code)) else {
-          throw place.damaged("there is no kind of scheme \(code)")
+          throw place.newer("the unknown partition scheme \(code)")
         }
         levels.append(DatabaseLevel(try PartitionScheme(kind, try decoder.vector(), hash: hash)))
       }

@@ -100,8 +100,7 @@ package final class DatabaseTable: HeapObject, Sendable {
       do {
         try next.write(to: database.manifestPath(of: number), on: database.disk)
       } catch {
-        try takeBack(next.number, to: before, without: added)
-        throw error
+        throw takeBack(next.number, to: before, without: added) ? error : KernelError.unknownOutcome(of: error)
       }
       for file in removed { file.drop() }
       version.withLock { $0 = next }
@@ -112,7 +111,9 @@ package final class DatabaseTable: HeapObject, Sendable {
 
   /// After a manifest that may or may not have been replaced: the one before is put in its place. Where that fails too,
   /// the table goes on with the one that is there.
-  private func takeBack(_ failed: Int, to before: DatabaseTableVersion, without added: [DatabaseFile]) throws {
+  /// - Returns: whether the change is certainly undone, also after a power failure.
+  private func takeBack(_ failed: Int, to before: DatabaseTableVersion, without added: [DatabaseFile]) -> Bool {
+    defer { views.withLock { $0 = nil } }
     do {
       var back = before
       back.number = failed + 1
@@ -120,17 +121,17 @@ package final class DatabaseTable: HeapObject, Sendable {
       version.withLock { $0 = back }
       for file in added { file.drop() }
     } catch {
-      let there = try DatabaseTableVersion(reading: database.manifestPath(of: number), on: database.disk) {
+      let there = try? DatabaseTableVersion(reading: database.manifestPath(of: number), on: database.disk) {
         self.database.filePath($0, table: self.number, column: $1, file: $2)
       }
-      if there.number == before.number {
-        // It was not replaced, as on a full disk: nothing names the new files.
-        for file in added { file.drop() }
-      } else {
-        version.withLock { $0 = there }
+      guard there?.number == before.number else {
+        if let there { version.withLock { $0 = there } }
+        return false
       }
+      // It was not replaced, as on a full disk: nothing names the new files.
+      for file in added { file.drop() }
     }
-    views.withLock { $0 = nil }
+    return true
   }
 
   /// The number of a new file.

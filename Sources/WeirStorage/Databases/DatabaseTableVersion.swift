@@ -11,7 +11,7 @@ struct DatabaseTableVersion: Sendable {
   var partitions: [String: DatabasePartition] = [:]
   var nextFile = 0
 
-  private static let kind: StaticString = "weirtbl1"
+  private static let kind: FormatMark = "weirtbl1"
 
   var files: [DatabaseFile] { partitions.values.flatMap { $0.files } }
 

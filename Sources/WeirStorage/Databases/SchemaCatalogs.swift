@@ -5,7 +5,7 @@ import WeirTables
 
 /// The catalogs of a home directory: names, `catalog.schema`, of its databases. They are kept in one file.
 package final class SchemaCatalogs: Sendable {
-  private static let kind: StaticString = "weircat1"
+  private static let kind: FormatMark = "weircat1"
 
   private let home: DatabaseHome
   /// By catalog the database of each schema; nil before the file is read.
@@ -97,7 +97,11 @@ package final class SchemaCatalogs: Sendable {
         encoder.add(directory)
       }
     }
-    try ManifestFile.replace(path, kind: SchemaCatalogs.kind, with: encoder.bytes, on: home.disk)
+    do { try ManifestFile.replace(path, kind: SchemaCatalogs.kind, with: encoder.bytes, on: home.disk) } catch {
+      // The file may have been replaced before its directory failed to sync.
+      known.withLock { $0 = nil }
+      throw try read() == catalogs ? KernelError.unknownOutcome(of: error) : error
+    }
     known.withLock { $0 = catalogs }
   }
 

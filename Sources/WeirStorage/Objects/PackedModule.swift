@@ -6,7 +6,7 @@ import WeirTables
 /// A mark, the checksum of all behind it, the length of the text, and the text as an LZ4 block; where that would be no
 /// shorter, the length is 0 and the text is plain.
 package enum PackedModule {
-  private static let mark: UInt32 = 0x4D44_5657
+  private static let mark: FormatMark = "WVDM"
 
   package static func encode(_ text: [UInt8]) -> [UInt8] {
     let block = text.withUnsafeBytes { LZ4Block.compress($0) }
@@ -14,7 +14,7 @@ package enum PackedModule {
     content.add(UInt64(block == nil ? 0 : text.count))
     content.add(block ?? text)
     var file = ByteEncoder()
-    file.add(mark)
+    file.add(mark.bytes)
     file.add(content.bytes.withUnsafeBytes { Checksum.of($0) })
     file.add(content.bytes)
     return file.bytes
@@ -24,7 +24,7 @@ package enum PackedModule {
   package static func decode(_ file: [UInt8], in path: String) throws -> [UInt8] {
     try file.withUnsafeBytes { bytes in
       var decoder = ByteDecoder(bytes, at: FilePlace(path))
-      guard try decoder.number(UInt32.self) == mark else {
+      guard try mark.matches(try decoder.run(mark.bytes.count), in: path) else {
         throw FilePlace(path).damaged("there is no module that `saveModule` wrote")
       }
       let sum = try decoder.number(UInt32.self)

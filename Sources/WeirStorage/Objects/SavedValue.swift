@@ -18,7 +18,7 @@ package enum SavedValue {
     case table
   }
 
-  private static let mark: UInt32 = 0x4C41_5657
+  private static let mark: FormatMark = "WVAL"
 
   /// The bytes before those of the value itself.
   package static let headerBytes = 16
@@ -29,7 +29,7 @@ package enum SavedValue {
     var body = ByteEncoder()
     try add(value, to: &body)
     var result = ByteEncoder()
-    result.add(mark)
+    result.add(mark.bytes)
     try Interruption.check()
     result.add(body.bytes.withUnsafeBytes { Checksum.of($0) })
     try Interruption.check()
@@ -47,7 +47,7 @@ package enum SavedValue {
     let place = FilePlace(path, offset)
     return try header.withUnsafeBytes { bytes in
       var decoder = ByteDecoder(bytes, at: place)
-      guard try decoder.number(UInt32.self) == mark else {
+      guard try mark.matches(try decoder.run(mark.bytes.count), in: path) else {
         throw place.damaged("there is no value that `writeObject` wrote")
       }
       _ = try decoder.number(UInt32.self)
@@ -123,7 +123,7 @@ package enum SavedValue {
   private static func value(_ decoder: inout ByteDecoder, level: Int) throws -> Cell {
     try NestingLimit.check(level)
     let start = decoder.next
-    guard let form = Form(rawValue: try decoder.number(UInt8.self)) else { throw start.damaged("no such value") }
+    guard let form = Form(rawValue: try decoder.number(UInt8.self)) else { throw start.newer("an unknown data form") }
     switch form {
     case .null: return .void
     case .scalar:

@@ -64,7 +64,7 @@ struct PreparedRecord {
     switch try decoder.number(UInt8.self) {
     case 0: change = .record(Array(try decoder.rest()))
     case 1: change = .manifest(Array(try decoder.rest()))
-    default: throw place.damaged("it is no change that is prepared")
+    default: throw place.newer("an unknown kind of prepared change")
     }
   }
 }

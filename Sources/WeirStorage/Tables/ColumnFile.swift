@@ -13,7 +13,7 @@ package enum ColumnFile {
   private static let mappedBytesMin = 256 << 10
   /// The bytes written between two checks for an interruption.
   private static let writeBytes = 8 << 20
-  private static let magic = "weircol1"
+  private static let magic: FormatMark = "weircol1"
   private static let trailerBytes = 16
 
   /// Identifies the contents of a file: the checksum of its footer.
@@ -116,13 +116,13 @@ extension ColumnFile {
       encoder.add(UInt32(encoder.bytes.count))
       let identity = Checksum.of(encoder.bytes)
       encoder.add(identity)
-      encoder.add(Array(magic.utf8))
+      encoder.add(magic.bytes)
       return (encoder.bytes, identity)
     }
 
     init(_ bytes: UnsafeRawBufferPointer, _ path: String, _ identity: Identity?) throws {
       let end = FilePlace(path, bytes.count)
-      guard bytes.count >= trailerBytes, bytes.suffix(magic.utf8.count).elementsEqual(magic.utf8) else {
+      guard bytes.count >= trailerBytes, try magic.matches(bytes.suffix(magic.bytes.count), in: path) else {
         throw end.damaged("it does not end as a column does")
       }
       let trailer = bytes.count - trailerBytes

@@ -40,7 +40,7 @@ package struct ColumnLayout: Sendable, Equatable {
     let start = decoder.next
     let number = try decoder.number(UInt8.self)
     guard let type = ElementType(rawValue: number), type.storage != .any else {
-      throw start.damaged("there is no type \(number)")
+      throw start.newer("the unknown type \(number)")
     }
     let flags = try decoder.number(UInt8.self)
     self.type = type

@@ -4,7 +4,7 @@ import WeirTables
 
 /// Columns in a file with a checksum, whose former version is kept beside it.
 package struct StateFile {
-  private static let kind: StaticString = "WEIRSTAT"
+  private static let kind: FormatMark = "WEIRSTAT"
 
   private let path: String
   private let old: String

@@ -117,7 +117,7 @@ extension TableFiles {
         // The manifest that is there may be the new one, and no other file takes the place of one that it names.
         manifest.nextNumber = next.nextNumber
       }
-      throw error
+      throw isUncertain ? KernelError.unknownOutcome(of: error) : error
     }
     isUncertain = false
   }

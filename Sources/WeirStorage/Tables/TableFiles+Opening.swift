@@ -17,6 +17,7 @@ extension TableFiles {
       throw KernelError.value(
         "The MVCC table \(place.name) already exists in \(place.directory). `loadMvccTable` opens it.")
     }
+    try requireNoRows(place, disk)
     do {
       return try createNew(place, on: disk, table, columns, identity: identity, limits)
     } catch {
@@ -25,6 +26,19 @@ extension TableFiles {
         // Most likely it was not there yet; and what hindered the table is the error to tell.
       }
       throw error
+    }
+  }
+
+  /// Refuses to overwrite a table that has lost its manifest. An interrupted `create` leaves only the first log, empty.
+  private static func requireNoRows(_ place: TablePlace, _ disk: any Disk) throws {
+    let names = try onDisk { try disk.status(of: place.folder)?.kind == .directory ? try disk.list(place.folder) : [] }
+    for name in names where TablePlace.isOwn(name) && name.hasSuffix(".log") {
+      let log = FilePath.join(place.folder, name)
+      guard try log != place.log(0) || RecordLog.hasRecords(log, on: disk) else { continue }
+      throw KernelError(
+        .io,
+        "the file '\(place.manifest)' is missing, and '\(place.folder)' holds rows of the MVCC table \(place.name); "
+          + "restore the file, or remove the directory to begin anew")
     }
   }
 

@@ -41,7 +41,7 @@ struct TableManifest: Sendable {
   /// that this table got by it. Without those of the log.
   var decisions: [UInt64: Int] = [:]
 
-  static let kind: StaticString = "weirtbl1"
+  static let kind: FormatMark = "weirtbl1"
 
   var logIdentity: UInt64 { identity &+ logNumber }
 

@@ -8,6 +8,8 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   private let settings: PersistenceSettings
   private let host: Host
   private let isReadOnly: Bool
+  /// The site as the topics of its tables name it.
+  private let publisher: String
   private let notify: @Sendable (String) -> Void
   private let workers: [PersistenceWorker]
   /// Held while a table gets files or loses them.
@@ -19,6 +21,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
     let settings = try PersistenceSettings(site.settings)
     let (host, notify) = (session.host, site.settings.notify)
     (self.settings, self.host, isReadOnly, self.notify) = (settings, host, site.settings.isReadOnly, notify)
+    publisher = StreamHub.publisher(site)
     workers = (0..<settings.workerCount).map {
       PersistenceWorker(number: $0, on: host, queueRowsMax: settings.queueRowsMax, notify: notify)
     }
@@ -47,7 +50,11 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
       guard table.sink == nil, tables[name] == nil else { throw PersistenceBoard.isPersisted }
       let files = try StreamFiles(
         directory, of: name, try table.columnShape(), options, fileBytes: settings.fileBytes, on: host)
+      for loss in files.losses { notify("weir: \(name): \(loss)") }
       let offsets = files.offsets
+      try TopicOffset.cutAll(
+        ofTable: StreamHub.topic(name, "", publisher: publisher), below: offsets.upperBound,
+        in: settings.offsetDirectory, on: host.disk)
       let first = max(offsets.lowerBound, offsets.upperBound - (loadedRows ?? offsets.count))
       let rows = try files.rows(from: first, rowsWanted: .max)
       let queue = options.isAsynchronous ? try worker(for: name).open(files, name) : nil

@@ -42,8 +42,24 @@ final class StreamFiles: @unchecked Sendable {
     log = try SegmentedLog(directory, on: disk, clock: host.clock, identity: 0, segmentBytes: fileBytes)
   }
 
+  /// Whether a directory has a schema, or rows that have lost theirs.
   static func hasTable(_ directory: String, on disk: any Disk) throws -> Bool {
-    try onDisk { try disk.exists(FilePath.join(directory, StreamSchema.fileName)) }
+    try onDisk {
+      if try disk.exists(FilePath.join(directory, StreamSchema.fileName)) { return true }
+      return try disk.status(of: directory)?.kind == .directory
+        && !disk.exists(FilePath.join(directory, droppedName)) && SegmentedLog.hasFiles(in: directory, on: disk)
+    }
+  }
+
+  /// A notice for each run of rows that the index lists and the files do not have.
+  var losses: [String] {
+    monitor.withLock {
+      log.missingOffsets.map {
+        let last = $0.upperBound < log.firstOffset ? "\($0.upperBound)" : "at least \($0.upperBound)"
+        return "the rows from offset \($0.lowerBound) to \(last) are missing: "
+          + "index.log lists them, but a data file in '\(directory)' is gone or cut short"
+      }
+    }
   }
 
   // MARK: Rows
@@ -105,7 +121,12 @@ final class StreamFiles: @unchecked Sendable {
   }
 
   /// Lets another process, or another table, have the files.
-  func close() { monitor.withLock { lock = nil } }
+  func close() {
+    monitor.withLock {
+      if lock != nil { log.markEnd() }
+      lock = nil
+    }
+  }
 
   /// Removes the files.
   /// - Throws: `.io`; then some of them may be there, and no table.
@@ -136,9 +157,9 @@ final class StreamFiles: @unchecked Sendable {
     let place = FilePlace(directory)
     let columns = try entry.bytes.withUnsafeBytes { bytes in
       var decoder = ByteDecoder(bytes, at: place)
-      guard try decoder.number(UInt8.self) == StreamFiles.compressed else {
-        return try decodeColumns(decoder.rest(), place)
-      }
+      let encoding = try decoder.number(UInt8.self)
+      if encoding == StreamFiles.plain { return try decodeColumns(decoder.rest(), place) }
+      guard encoding == StreamFiles.compressed else { throw place.newer("the unknown compression \(encoding)") }
       let count = Int(try decoder.number(UInt32.self))
       let body = try LZ4Block.decompress(try decoder.rest(), count: count, at: place)
       return try body.withUnsafeBytes { try decodeColumns($0, place) }
@@ -161,6 +182,8 @@ final class StreamFiles: @unchecked Sendable {
   // MARK: Directories
 
   private static let lockName = "lock"
+  /// The name of the schema while a table is being removed. Without either, rows have lost their schema.
+  private static let droppedName = "schema.dropped"
 
   /// - Precondition: the directory is there.
   /// - Throws: `.io` when another process has the table.
@@ -186,15 +209,18 @@ final class StreamFiles: @unchecked Sendable {
     try onDisk { try disk.removeTree(directory) }
   }
 
-  /// The schema goes first: what is left without it is no table.
+  /// The schema is renamed first and removed last: what a crash leaves beside it is no table.
   private static func removeContents(_ directory: String, on disk: any Disk) throws {
+    let (schema, dropped) = (FilePath.join(directory, StreamSchema.fileName), FilePath.join(directory, droppedName))
     try onDisk {
-      let schema = FilePath.join(directory, StreamSchema.fileName)
-      if try disk.exists(schema) {
-        try disk.remove(schema)
-        try disk.syncDirectory(directory)
+      guard try disk.list(directory).contains(where: { $0 != lockName }) else { return }
+      if try disk.exists(schema) { try disk.rename(schema, to: dropped) } else { try disk.write([], to: dropped) }
+      try disk.syncDirectory(directory)
+      for name in try disk.list(directory) where name != lockName && name != droppedName {
+        try disk.remove(FilePath.join(directory, name))
       }
-      for name in try disk.list(directory) where name != lockName { try disk.remove(FilePath.join(directory, name)) }
+      try disk.syncDirectory(directory)
+      try disk.remove(dropped)
       try disk.syncDirectory(directory)
     }
   }

@@ -3,7 +3,7 @@ import WeirLog
 import WeirStorage
 import WeirTables
 
-/// The columns of a persisted stream table, in a file of their own: without it the directory holds no table.
+/// The columns of a persisted stream table, in a file of their own.
 struct StreamSchema: Equatable {
   private struct Column: Equatable {
     let name: String
@@ -17,7 +17,7 @@ struct StreamSchema: Equatable {
   private let columns: [Column]
 
   static let fileName = "schema"
-  private static let kind: StaticString = "weirstrm"
+  private static let kind: FormatMark = "weirstrm"
 
   /// - Throws: `.unsupported` for a column that cannot be kept on disk.
   init(_ table: TableSnapshot) throws {
@@ -29,6 +29,13 @@ struct StreamSchema: Equatable {
 
   /// - Throws: `.io`; `.value`, `.shape` and `.type` when `table` has other columns than the one on disk.
   static func requireSame(_ table: TableSnapshot, as name: String, in directory: String, on disk: any Disk) throws {
+    let path = FilePath.join(directory, fileName)
+    guard try onDisk({ try disk.exists(path) }) else {
+      throw KernelError(
+        .io,
+        "The persisted table \(name) has rows on disk, but the file '\(path)' is missing. "
+          + "Restore it, or begin anew with dropStreamTable(\"\(name)\", true).")
+    }
     let (known, given) = (try read(directory, on: disk), try StreamSchema(table))
     guard known.columns.count == given.columns.count else { throw Table.wrongColumnCount(.stream) }
     for (old, new) in zip(known.columns, given.columns) where old != new {
@@ -47,7 +54,7 @@ struct StreamSchema: Equatable {
       for _ in 0..<(try decoder.number(UInt32.self)) {
         let (place, name) = (decoder.next, try decoder.text())
         guard let type = ElementType(rawValue: try decoder.number()) else {
-          throw place.damaged("there is no such type")
+          throw place.newer("an unknown type")
         }
         let isList = try decoder.number(UInt8.self) == 1
         columns.append(Column(name: name, type: type, isList: isList, scale: Int(try decoder.number(Int16.self))))

@@ -30,6 +30,8 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
 
   private static let sectorBytes = 512
   private static let recordBytes = 20
+  /// This version writes no mark. A later one begins the file with it.
+  private static let mark: FormatMark = "weiroff1"
 
   /// - Parameter syncs: whether an offset is to outlive the machine, and not the process alone.
   /// - Throws: `.io`
@@ -74,18 +76,31 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
   /// Removes the offsets of all subscriptions of a table: one that gets its name counts its rows anew.
   /// - Parameter topic: that of a subscription without an action name.
   static func removeAll(ofTable topic: String, in directory: String, on disk: any Disk) throws {
-    let own = fileName(topic)
-    try onDisk {
-      guard try disk.exists(directory) else { return }
-      for file in try disk.list(directory) where file.hasSuffix(fileEnding) {
-        let name = file.dropLast(fileEnding.count)
-        if name == own || name.hasPrefix(own + ",") { try disk.remove(FilePath.join(directory, file)) }
-      }
+    for topic in try topics(ofTable: topic, directory, disk) { try remove(topic, in: directory, on: disk) }
+  }
+
+  /// Lowers the offsets of a table's subscriptions to its last row on disk. A handler may have got rows that a crash
+  /// kept from the disk; new rows take their offsets, and have to be delivered.
+  /// - Parameter end: the offset of the table's next row.
+  static func cutAll(ofTable topic: String, below end: Int, in directory: String, on disk: any Disk) throws {
+    for topic in try topics(ofTable: topic, directory, disk) {
+      guard let offset = try stored(topic, in: directory, on: disk), offset >= end else { continue }
+      // Synced before the first new row is, or another crash would make the old offset look valid.
+      try TopicOffset(topic, in: directory, on: disk, syncs: true).store(end - 1)
     }
+  }
+
+  /// The topics of a table that have a file, with commas in place of slashes.
+  private static func topics(ofTable topic: String, _ directory: String, _ disk: any Disk) throws -> [String] {
+    let own = fileName(topic)
+    let files = try onDisk { try disk.exists(directory) ? try disk.list(directory) : [] }
+    return files.filter { $0.hasSuffix(fileEnding) }.map { String($0.dropLast(fileEnding.count)) }
+      .filter { $0 == own || $0.hasPrefix(own + ",") }
   }
 
   private static func read(_ path: String, _ disk: any Disk) throws -> (offset: Int, writeCount: UInt64)? {
     let bytes = try onDisk { try disk.contents(of: path) }
+    try mark.matches(bytes, in: path)
     let records = [0, sectorBytes].compactMap { start -> (offset: Int, writeCount: UInt64)? in
       guard start + recordBytes <= bytes.count else { return nil }
       let record = Array(bytes[start..<start + recordBytes])
@@ -107,7 +122,7 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
     writeCount += 1
     var encoder = ByteEncoder()
     encoder.add(writeCount)
-    encoder.add(UInt64(offset))
+    encoder.add(Int64(offset))
     encoder.add(Checksum.of(encoder.bytes))
     try onDisk {
       try file.write(encoder.bytes, at: Int(writeCount % 2) * TopicOffset.sectorBytes)

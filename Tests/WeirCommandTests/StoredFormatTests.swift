@@ -1,0 +1,73 @@
+import Testing
+import WeirHost
+
+/// The homes that earlier releases wrote open whole, and files of later releases are refused as such.
+@Suite struct StoredFormatTests {
+  private static let samples = FilePath.parent(of: FilePath.parent(of: #filePath)) + "/StoredFormats"
+  static let formats = ((try? LocalDisk().list(samples)) ?? []).compactMap { Int($0) }
+
+  private static func unpack(_ format: Int) throws -> Sandbox {
+    let sandbox = try Sandbox()
+    #expect(try sandbox.run("mkdir home; tar -C home -xzf '\(samples)/\(format)/home.tar.gz'") == "")
+    return sandbox
+  }
+
+  /// - Returns: the errors and notices; the output is in the file `found.txt`.
+  private static func read(_ format: Int, in sandbox: Sandbox) throws -> String {
+    let folder = "'\(samples)/\(format)'"
+    return try sandbox.run("weir --module-dir home/files \(folder)/read.dos $WEIR_HOME \(folder) >found.txt")
+  }
+
+  @Test func everyFormatHasASample() {
+    #expect(Self.formats.count >= 2 && Self.formats.sorted() == Array(1...Self.formats.count))
+  }
+
+  @Test(arguments: formats) func aHomeOpensWhole(format: Int) throws {
+    let sandbox = try Self.unpack(format)
+    let errors = try Self.read(format, in: sandbox)
+    #expect(!errors.contains("error") && !errors.contains("missing"), "\(errors)")
+    #expect(try sandbox.run("diff '\(Self.samples)/\(format)/expected.txt' found.txt") == "")
+  }
+
+  @Test(arguments: [
+    ("dfs/hash/database.manifest", "weirdb01"), ("dfs/hash/1.manifest", "weirtbl1"),
+    ("dfs/hash/Key1/1.table/c0.0", "weircol1"), ("files/mvcc/a.tbl", "weirtbl1"), ("files/mvcc/a.sym", "weirlog1"),
+    ("files/mvcc/a/4.log", "weirlog1"), ("catalogs", "weircat1"), ("persistence/ticks/schema", "weirstrm"),
+    ("persistence/ticks/data0.log", "weirlog1"), ("files/snapshots/reactive.snapshot", "WEIRSTAT"),
+    ("files/backup/dfs%3A%2F%2Flist/database.backup", "weirdb01"),
+    ("files/backup/dfs%3A%2F%2Flist/t.table", "weirbkt1"),
+    ("files/backup/dfs%3A%2F%2Flist/t.0.rows", "WVAL"), ("files/values.bin", "WVAL"), ("files/packed.dom", "WVDM"),
+    ("functionViews/doubled.dos", "// function view"),
+  ])
+  func aNewerFileIsRefusedAndKept(file: String, mark: String) throws {
+    let sandbox = try Self.unpack(2)
+    let path = sandbox.path + "/home/" + file
+    var bytes = try sandbox.disk.copiedContents(of: path)
+    bytes[try #require(bytes.firstRange(of: mark.utf8)).upperBound - 1] = UInt8(ascii: "9")
+    try sandbox.disk.write(bytes, to: path)
+    let errors = try Self.read(2, in: sandbox)
+    #expect(errors.contains("\(file)' was written by a newer Weir"), "\(errors)")
+    #expect(!errors.contains("damaged") && !errors.contains("isPassing"), "\(errors)")
+    #expect(try sandbox.disk.contents(of: path) == bytes)
+  }
+
+  @Test(arguments: [
+    "select * from market.ranges.t", "use catalog market\ngo\nranges.t", "select * from ranges.t",
+    "drop table market.ranges.t",
+  ])
+  func damagedCatalogsAreReported(script: String) throws {
+    let errors = try Self.unpack(2).weir(script, after: "echo >>home/catalogs;")
+    #expect(errors.contains("catalogs' is damaged"), "\(errors)")
+  }
+
+  @Test func anMVCCTableWithoutItsManifestIsNotOverwritten() throws {
+    let sandbox = try Self.unpack(2)
+    for name in ["a", "types"] {
+      let script = "mvccTable(1:0, [`id], [INT], \"home/files/mvcc\", \"\(name)\")"
+      let errors = try sandbox.weir(script, after: "mv home/files/mvcc/\(name).tbl .;")
+      #expect(errors.contains("\(name).tbl' is missing"), "\(errors)")
+    }
+    let script = "size(loadMvccTable(\"home/files/mvcc\", \"types\"))"
+    #expect(try sandbox.weir(script, after: "mv *.tbl home/files/mvcc;") == "3\n")
+  }
+}
