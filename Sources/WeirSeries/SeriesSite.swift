@@ -103,7 +103,9 @@ package final class SeriesSite: @unchecked Sendable {
   }
 
   /// The zone in which a session reads and shows times.
-  func zone(of session: SessionContext) -> TimeZone { recordedZone ?? session.host.clock.localZone }
+  func zone(of session: SessionContext) -> TimeZone {
+    recordedZone ?? session.timeSeriesZone ?? session.host.clock.localZone
+  }
 
   // MARK: Names
 
@@ -207,7 +209,7 @@ package final class SeriesSite: @unchecked Sendable {
 
   /// Removes a database, and the streams that read or write its tables.
   func remove(_ database: SeriesDatabase) {
-    for stream in streams where stream.sourceDatabase == database.name || stream.targetDatabase == database.name {
+    for stream in streams where stream.depends(on: database.name) {
       network.remove(stream)
     }
     databases.removeAll { $0 === database }

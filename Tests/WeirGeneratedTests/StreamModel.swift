@@ -104,8 +104,19 @@ struct StreamModel {
 
   private func states(_ rows: [Row]) -> [Window] {
     var windows: [[Row]] = []
-    for row in rows where row.value != nil {
-      if windows.last?[0].value == row.value { windows[windows.count - 1].append(row) } else { windows.append([row]) }
+    // Rows without a state count where a window encloses them.
+    var skipped: [Row] = []
+    for row in rows {
+      guard row.value != nil else {
+        skipped.append(row)
+        continue
+      }
+      if windows.last?[0].value == row.value {
+        windows[windows.count - 1] += skipped + [row]
+      } else {
+        windows.append([row])
+      }
+      skipped = []
     }
     return windows.enumerated().map { index, rows in
       var window = plain(rows)

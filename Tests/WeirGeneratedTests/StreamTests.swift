@@ -77,6 +77,11 @@ struct StreamTests {
     let windows = [
       "interval(10s)", "partition by tbname interval(10s)", "partition by g interval(12s) sliding(4s)",
       "partition by tbname interval(1m, 7s)", "session(ts, 2s)", "partition by tbname state_window(a)",
+      "partition by tbname state_window(nullif(a, 0)) extend(1)",
+      "partition by tbname state_window(nullif(a, 0)) extend(2)",
+      "partition by tbname state_window(nullif(a, 0), nullif(b > 0, true)) extend(2)",
+      "partition by tbname state_window(nullif(a, 0), nullif(b > 0, true)) zeroth_state(1, no_zeroth)",
+      "partition by tbname event_window start with a > 0 end with b > 0 true_for(start(count 2), end(count 2))",
     ]
     try session.evaluate(
       "create database f; use f; create stable st (ts timestamp, a int, b double) tags (g int);"

@@ -211,6 +211,7 @@ struct SentenceGenerator {
     "duration": ["3d", "10s", "500ms", "1m", "2XNYS"],
     "temporal": ["2012.06.13", "13:30:10", "2012.06M", "13:30m", "2012.06.13T13:30:10.008", "2012.06.13 13:30:10"],
     "blank": [" "],
+    "path": ["rows.csv", "/tmp/a-1/more.sql"],
   ]
 
   private mutating func sample(_ rule: String) -> String? { Self.samples[rule]?.randomElement(using: &random) }

@@ -8,7 +8,7 @@ extension ParsedUnit {
     guard diagnostics.isEmpty else { return false }
     switch openEnd {
     case .source(let items): return items.contains { $0.expression.namesColumn(isFunction) }
-    case .condition: return true
+    case .condition, .clause: return true
     case nil: return false
     }
   }

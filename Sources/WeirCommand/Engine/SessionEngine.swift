@@ -126,8 +126,14 @@ final class SessionEngine: Engine, @unchecked Sendable {
     }
   }
 
+  private func parse(entry text: String) -> ParsedUnit {
+    var options = ParserOptions()
+    options.timeSeries = session.timeSeriesNames
+    return parseUnit(SourceText(name: "", text: text), options: options)
+  }
+
   func needsMoreInput(_ text: String) -> Bool {
-    let parsed = parseUnit(SourceText(name: "", text: text))
+    let parsed = parse(entry: text)
     return parsed.needsMoreInput || parsed.endsInFunctionHead
       || parsed.awaitsClause {
         session.functions[$0] != nil || session.catalog.function($0) != nil || session.globals.isDefined($0)
@@ -135,12 +141,11 @@ final class SessionEngine: Engine, @unchecked Sendable {
   }
 
   func leavesChangeOpen(_ line: String, below text: String) -> Bool {
-    let above = parseUnit(SourceText(name: "", text: text))
+    let above = parse(entry: text)
     guard above.diagnostics.isEmpty, case .condition? = above.openEnd, !line.drop(while: \.isWhitespace).hasPrefix(";")
     else { return false }
     if let command = DotCommand.split(line), DotCommand.named(command.name) != nil { return true }
-    return parseUnit(SourceText(name: "", text: text + "\n" + line)).unit.statements.count
-      > above.unit.statements.count
+    return parse(entry: text + "\n" + line).unit.statements.count > above.unit.statements.count
   }
 
   func showLast(into output: any UnitOutput) throws -> Bool {

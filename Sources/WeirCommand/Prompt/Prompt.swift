@@ -47,12 +47,15 @@ package struct Prompt {
 
   private func readEntries() {
     while !hasEnded, let entry = readEntry() {
-      guard !entry.isBlank else { continue }
-      editor.remember(entry)
-      history.append(entry)
-      runEntry(entry)
-      reportJobs()
+      if !entry.isBlank { submit(entry) }
     }
+  }
+
+  private func submit(_ entry: String) {
+    editor.remember(entry)
+    history.append(entry)
+    runEntry(entry)
+    reportJobs()
   }
 
   /// Jobs end beside the dialogue: their errors are shown behind the next entry.
@@ -70,6 +73,11 @@ package struct Prompt {
           for lines in [entry, line] { editor.remember(lines) }
           complain("nothing has run: the line above changes all rows; `;` or an empty line behind it says that it shall")
           return ""
+        }
+        // A command ends a statement that only waits for its `;`.
+        if !entry.isEmpty, DotCommand.stands(in: line), !engine.needsMoreInput(entry + "\n") {
+          submit(entry)
+          entry = ""
         }
         entry += entry.isEmpty ? line : "\n" + line
         // An empty line at the end has only told that the statement is whole.

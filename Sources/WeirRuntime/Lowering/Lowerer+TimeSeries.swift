@@ -141,7 +141,7 @@ extension Lowerer {
     switch statement.kind {
     case .createSubtables, .createStream, .pauseStream, .resumeStream, .recalculateStream, .placeNode, .show, .describe:
       return true
-    case .maintainDatabase: return true
+    case .maintainDatabase, .setTimeZone: return true
     case .createNamed(let create):
       return ["view", "topic"].contains(create.kind) || (create.kind == "index" && usesTimeSeries)
     case .createDatabase(let create): return create.partitionedBy.isEmpty && isPlain(create.name)
@@ -212,18 +212,28 @@ extension Lowerer {
     case .constant(.string(let literal)) where literal.style == .closedWord || literal.style == .word:
       parts = [Identifier(literal.text, span: expression.span, isQuoted: true)]
     case .member(let base, let member):
-      guard case .name(let database) = base.kind, !database.isQualified else { return nil }
+      guard let database = timeSeriesWord(qualifying: base) else { return nil }
       let table: Identifier
       switch member {
       case .name(let name): table = name
       case .string(let name): table = Identifier(name, span: expression.span, isQuoted: true)
       default: return nil
       }
-      parts = [Identifier(database.text, span: base.span), table]
+      parts = [database, table]
     default: return nil
     }
     let name = QualifiedName(parts: parts)
     return isTimeSeriesName(name, scope) ? name : nil
+  }
+
+  /// The name of a database before a dot, bare or in backquotes.
+  private func timeSeriesWord(qualifying base: Expression) -> Identifier? {
+    switch base.kind {
+    case .name(let name) where !name.isQualified: Identifier(name.text, span: base.span)
+    case .constant(.string(let literal)) where literal.style == .closedWord:
+      Identifier(literal.text, span: base.span, isQuoted: true)
+    default: nil
+    }
   }
 
   /// A query is one on time-series tables when any of its sources is.

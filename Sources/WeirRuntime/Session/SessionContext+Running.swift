@@ -80,7 +80,20 @@ extension SessionContext {
     let scripted = more.union(functions.keys).union(modules.imported.flatMap { $0.functions.keys })
     // Only this task parses with them, and changes variables.
     nonisolated(unsafe) let globals = globals
-    return ParserOptions(ofTask: { (scripted.contains($0) || catalog.documents($0)) && !globals.isDefined($0) })
+    var options = ParserOptions(ofTask: { (scripted.contains($0) || catalog.documents($0)) && !globals.isDefined($0) })
+    options.timeSeries = timeSeriesNames
+    return options
+  }
+
+  /// The names that tell the lexer which statements are on time-series tables.
+  package var timeSeriesNames: TimeSeriesNames {
+    // Only this task parses with them.
+    nonisolated(unsafe) let session = self
+    var names = TimeSeriesNames()
+    names.isDatabaseInUse = timeSeriesDatabase != nil
+    names.isDatabase = { session.timeSeries?.hasDatabase($0) == true }
+    names.isVariable = { session.globals.isDefined($0) || session.shared.value($0) != nil }
+    return names
   }
 
   /// Registers a source text, for the locations of its errors.

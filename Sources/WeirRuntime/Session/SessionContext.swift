@@ -36,6 +36,8 @@ package final class SessionContext: TableReader {
   package internal(set) var scriptName: String?
   /// The time-series database that `use` has named.
   package var timeSeriesDatabase: String?
+  /// The zone that `set timezone` has named for statements on time-series tables.
+  package var timeSeriesZone: TimeZone?
   /// The catalog whose databases are found by their schemas alone; empty for none.
   package var schemaCatalog = ""
   /// The user name. Users that no script has made have all rights.

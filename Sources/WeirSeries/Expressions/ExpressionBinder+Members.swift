@@ -64,9 +64,12 @@ extension ExpressionBinder {
         tests.append(try comparison(.equal, value, member))
       }
     }
+    let isFloat = comparesAsFloat(value)
+    func rounded(_ number: Scalar) -> Scalar { number.number.map { .real(Double(Float($0))) } ?? number }
     tests += lookups.map { type, known in
-      .scalars([compared(value, as: type)], .bool) {
-        $0[0].isNull ? .null : .integer(known.contains($0[0]) ? 1 : 0)
+      let known = isFloat ? Set(known.map(rounded)) : known
+      return .scalars([compared(value, as: type)], .bool) {
+        $0[0].isNull ? .null : .integer(known.contains(isFloat ? rounded($0[0]) : $0[0]) ? 1 : 0)
       }
     }
     if hasNull { tests.append(.constant(.null, .bool)) }

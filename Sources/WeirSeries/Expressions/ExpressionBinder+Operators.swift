@@ -25,15 +25,22 @@ extension ExpressionBinder {
       forms.contains(.time) ? .timestamp : forms.contains { $0.isFractional || $0 == .text } ? .double : .bigint
     let (first, second) =
       type == .timestamp
-      ? (try moment(left), try moment(right)) : (compared(left, as: type), compared(right, as: type))
+      ? (try moment(left), try moment(right))
+      : (compared(left, as: type), compared(right, as: type))
     let isConstant = left.isConstant && right.isConstant
+    let isFloat = comparesAsFloat(left) || comparesAsFloat(right)
     return VectorExpression(.bool, isConstant: isConstant) { batch in
       let (lefts, rights) = (try first.values(batch), try second.values(batch))
-      return type == .double
-        ? try Self.compare(operation, lefts, rights, Double.self)
-        : try Self.compare(operation, lefts, rights, Int64.self)
+      guard type == .double else { return try Self.compare(operation, lefts, rights) { (number: Int64) in number } }
+      return isFloat
+        ? try Self.compare(operation, lefts, rights) { (number: Double) in Float(number) }
+        : try Self.compare(operation, lefts, rights) { (number: Double) in number }
     }
   }
+
+  /// Whether numbers are rounded to FLOAT before they are compared with an operand, so that `current = 10.3` finds the
+  /// rows into which 10.3 was inserted.
+  func comparesAsFloat(_ operand: VectorExpression) -> Bool { comparesFloatsAsStored && operand.type.kind == .float }
 
   /// An operand in the type in which it is compared. A text counts as 0 unless all of it is a number.
   func compared(_ operand: VectorExpression, as type: DataType) -> VectorExpression {
@@ -80,16 +87,17 @@ extension ExpressionBinder {
     return operand.converted(to: .timestamp, clock)
   }
 
-  private static func compare<Element: Comparable & VectorElement>(
-    _ operation: BinaryOperator, _ left: Vector, _ right: Vector, _ element: Element.Type
+  @inline(__always)
+  private static func compare<Element: VectorElement, Key: Comparable>(
+    _ operation: BinaryOperator, _ left: Vector, _ right: Vector, by key: (Element) -> Key
   ) throws -> Vector {
     let result = try FixedVector(.long, count: left.count)
     let output = result.pointer(Int64.self)
     let (lefts, rights) = (left.pointer(Element.self), right.pointer(Element.self))
-    @inline(__always) func fill(_ holds: (Element, Element) -> Bool) {
+    @inline(__always) func fill(_ holds: (Key, Key) -> Bool) {
       for row in 0..<left.count {
         let (first, second) = (lefts[row], rights[row])
-        output[row] = first.isNull || second.isNull ? .null : holds(first, second) ? 1 : 0
+        output[row] = first.isNull || second.isNull ? .null : holds(key(first), key(second)) ? 1 : 0
       }
     }
     switch operation {

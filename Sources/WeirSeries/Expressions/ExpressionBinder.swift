@@ -43,6 +43,8 @@ struct ExpressionBinder {
   var system: SystemFunctions?
   /// Calls functions of the script language; nil where they have no place.
   var caller: ScriptCaller?
+  /// Whether a number that is compared with a FLOAT is rounded to a FLOAT first.
+  var comparesFloatsAsStored = true
 
   func bind(_ expression: Expression) throws -> VectorExpression {
     do { return try bound(expression) } catch { throw ScriptError(error, at: expression.span) }
@@ -292,6 +294,12 @@ struct ExpressionBinder {
     // `position('a' in b)`
     if name == "position", written.count == 1, case .infix(let first, _, let second) = written[0].kind {
       arguments = [first, second]
+    }
+    if name == "timetruncate", (2...3).contains(written.count), let unit = try? TickSpan(written[1], clock.precision),
+      unit.isCalendar
+    {
+      return try SeriesFunctions.truncated(
+        try bind(written[0]), toMonths: unit, usesZone: try written.dropFirst(2).first.map(bind), clock)
     }
     let bound = try arguments.enumerated().map { index, argument in
       SeriesFunctions.takesUnit(name, at: index) ? try unit(argument) : try bind(argument)

@@ -86,6 +86,18 @@ extension SeriesFunctions {
     }
   }
 
+  /// `timetruncate(time, 1n)`: the start of the month, quarter or year.
+  static func truncated(
+    _ time: VectorExpression, toMonths unit: TickSpan, usesZone: VectorExpression?, _ clock: SeriesClock
+  ) throws -> VectorExpression {
+    guard unit.months > 0 else { throw KernelError.value("`timetruncate` takes a unit of time such as 1h") }
+    let zone = try option(usesZone, of: "timetruncate") ?? true ? clock.zone : .utc
+    let rule = try IntervalRule(
+      length: unit, offset: nil, step: nil, SeriesClock(precision: clock.precision, zone: zone))
+    let limit = clock.precision.ticksMax
+    return .integers([moment(time, clock)], .timestamp) { $0[0].magnitude <= limit ? rule.start(before: $0[0]) : .null }
+  }
+
   /// `to_iso8601(time, '+08:00')`; without a zone in that of the session.
   private static func isoText(_ arguments: [VectorExpression], _ clock: SeriesClock) -> VectorExpression {
     let zones = arguments.dropFirst().map { $0.converted(to: .text, clock) }

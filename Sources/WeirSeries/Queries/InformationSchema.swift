@@ -152,6 +152,7 @@ struct InformationSchema {
     let columns = [
       text("stream_name"), time("create_time"), text("sql"), text("status"), text("source_db"), text("target_db"),
       text("target_table"), number("watermark"), text("trigger"), text("message"), number("late_rows"),
+      text("db_name"),
     ]
     let rows = site.streams.map { stream -> [Scalar] in
       [
@@ -160,6 +161,7 @@ struct InformationSchema {
         .integer(stream.options.watermark), .text(stream.options.trigger.name),
         stream.message.map { .text($0) } ?? .null,
         .integer(Int64(((stream.core as? WindowStreamCore)?.lateRows.count ?? 0) + stream.untreated.count)),
+        .text(stream.database),
       ]
     }
     let lost = site.lostStreams.map { stream -> [Scalar] in
@@ -167,6 +169,7 @@ struct InformationSchema {
         .text(stream.name), moment(stream.definition.now), .text(stream.definition.text), .text("failed"),
       ]
       return known + [Scalar](repeating: .null, count: 5) + [.text(stream.message), .null]
+        + [.text(stream.database ?? stream.definition.database)]
     }
     return (columns, rows + lost)
   }

@@ -56,8 +56,8 @@ extension SeriesSource {
   }
 
   /// Columns of ordinary tables keep their capital letters, however a query writes them.
-  fileprivate func properName(_ expression: Expression) -> String? {
-    guard let name = expression.seriesName, !name.isQuoted, !columns.contains(where: { $0.name == name.seriesText })
+  fileprivate func properName(_ item: SelectItem) -> String? {
+    guard let name = item.columnName, !name.isQuoted, !columns.contains(where: { $0.name == name.seriesText })
     else { return nil }
     return columns.first { $0.name.lowercased() == name.seriesText }?.name
   }
@@ -65,7 +65,7 @@ extension SeriesSource {
   func naming(_ statement: SelectStatement) -> SelectStatement {
     var statement = statement
     statement.items = statement.items.map { item in
-      guard item.aliases.isEmpty, let name = properName(item.expression) else { return item }
+      guard item.aliases.isEmpty, let name = properName(item) else { return item }
       var item = item
       item.aliases = [Identifier(name, span: item.span, isQuoted: true)]
       return item

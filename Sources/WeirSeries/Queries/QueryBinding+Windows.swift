@@ -7,9 +7,9 @@ extension QueryBinding {
   /// - Parameter hidden: expressions to be computed beside the items, such as those of `order by`.
   func windowed(hidden: [Expression] = []) throws -> WindowedQuery {
     let scope = WindowScope(binder, keys: keys, hasWindow: statement.window != nil)
-    let stateFill = try stateFill()
-    let rule = try statement.window.map { try self.rule($0, scope, stateFill) } ?? .whole
-    let items = try windowItems(scope, hidden)
+    let rule = try statement.window.map { try self.rule($0, scope) } ?? .whole
+    if statement.fill != nil { scope.fixedTags = fixedTags }
+    let items = givingValuesToTags(try windowItems(scope, hidden))
     guard statement.window == nil || scope.hasAggregates || !readsRows(items) else {
       throw KernelError.value("a query over windows needs an aggregate among its items")
     }
@@ -17,7 +17,14 @@ extension QueryBinding {
     let inputs = scope.inputs.map(\.expression)
     var program = PartitionProgram(
       rule: rule, inputs: inputs.map(\.type.form), aggregates: scope.aggregates, pool: pool)
-    program.minimum = try minimum()
+    program.minimum = try minimum(statement.trueFor?.window)
+    if let streak = statement.trueFor?.start ?? statement.trueFor?.end {
+      guard case .event = rule else {
+        throw ScriptError(
+          .value, "`start(…)` and `end(…)` belong to `event_window`", at: (streak.length ?? streak.count)?.span ?? .none
+        )
+      }
+    }
     guard let time = source.timeColumn ?? (statement.window == nil ? 0 : nil) else {
       throw KernelError.value("windows need a column of timestamps")
     }
@@ -30,7 +37,6 @@ extension QueryBinding {
       program: program, encoder: encoder,
       values: scope.values, items: items,
       fill: try fill(items.prefix(statement.items.count), isInterval: rule.isInterval))
-    query.stateFill = stateFill
     query.calls = scope.calls
     return query
   }
@@ -41,46 +47,97 @@ extension QueryBinding {
     return zip(items, statement.items).contains { $0.isFilled && !states.contains($1.expression.canonicalText) }
   }
 
-  private func minimum() throws -> WindowMinimum? {
-    guard let clause = statement.trueFor else { return nil }
+  private func minimum(_ limit: TrueForClause.Limit?) throws -> WindowMinimum? {
+    guard let limit else { return nil }
     return WindowMinimum(
-      length: try clause.length.map { try context.length($0) }, rowCount: try context.count(clause.count, "a count"),
-      isEither: clause.isEither)
+      length: try limit.length.map { try context.length($0) }, rowCount: try context.count(limit.count, "a count"),
+      isEither: limit.isEither)
   }
 
-  // MARK: States
+  // MARK: Tags
 
-  /// The states of `state_window` as one value, which is null where one of them is.
-  private func state(_ states: [Expression]) throws -> VectorExpression {
+  /// The tags and `tbname`, if each partition has the rows of one table.
+  private var fixedTags: Set<String> {
+    switch source.kind {
+    case .rows: return []
+    case .family: guard keys.contains(where: { $0.column == SeriesSource.tableName }) else { return [] }
+    case .table: break
+    }
+    return context.owner.isFormat2 ? [] : Set(source.columns[source.valueCount...].map(\.name))
+  }
+
+  /// Tags are filled like other items if `fill(value, …)` has a value for each of them too.
+  private func givingValuesToTags(_ items: [WindowItem]) -> [WindowItem] {
+    guard let fill = statement.fill else { return items }
+    let count = max(fill.values.count, fill.surround.count - 1)
+    guard count == items.prefix(statement.items.count).count(where: { $0.isFilled || $0.readsTag }) else {
+      return items
+    }
+    return items.map { WindowItem(name: $0.name, expression: $0.expression, isFilled: $0.isFilled || $0.readsTag) }
+  }
+
+  // MARK: States and events
+
+  private func stateRule(
+    _ states: [Expression], _ extend: Expression?, _ zeroth: [Expression], _ scope: WindowScope
+  ) throws -> StateRule {
+    guard let number = extend.map(\.wholeNumber) ?? 0, let side = StateRule.Extension(rawValue: number) else {
+      throw ScriptError(.value, "`extend` takes 0, 1 or 2", at: extend?.span ?? .none)
+    }
     let bound = try states.map { try binder.bind($0) }
     for state in bound where state.type.form.isFractional || state.type.form == .time {
       throw KernelError.type("a state is an integer, a truth value or a text, not \(state.type.name)")
     }
-    guard bound.count > 1 else { return bound[0] }
-    return .scalars(bound.map { $0.converted(to: .text, context.clock) }, .text) { values in
-      guard !values.contains(.null) else { return .null }
-      return .text(values.compactMap(\.letters).map { "\($0.utf8.count):\($0)" }.joined())
+    let (clock, isFormat2) = (context.clock, context.owner.isFormat2)
+    func key(_ value: VectorExpression) -> VectorExpression {
+      bound.count > 1 ? value.converted(to: .text, clock) : value
     }
+    let state =
+      bound.count == 1
+      ? bound[0] : .scalars(bound.map(key), .text) { isFormat2 && $0.contains(.null) ? .null : StateRule.joined($0) }
+    let leftOut = try zip(bound, zeroth).map { state, value -> Scalar? in
+      if value.seriesName?.text.lowercased() == "no_zeroth" { return nil }
+      return try key(context.constants.bind(value).converted(to: state.type, clock)).scalar(now: context.now)
+    }
+    // Streams of format 2 have written the windows of the zeroth state.
+    let showsAll = leftOut.allSatisfy { $0 == nil } || (isFormat2 && context.caller?.isLasting == true)
+    scope.stateKeys = states.map(\.canonicalText)
+    return StateRule(
+      input: scope.input(state, of: scope.stateKeys.joined(separator: ",") + " "), keyCount: states.count, side: side,
+      zeroth: showsAll ? [] : leftOut, countsNullRows: !isFormat2 || side != .none)
   }
 
-  private func stateFill() throws -> StateFill? {
-    guard case .state(let states, let written?, _) = statement.window else { return nil }
-    guard let number = written.wholeNumber, let side = StateFill.Extension(rawValue: number) else {
-      throw ScriptError(.value, "`extend` takes 0, 1 or 2", at: written.span)
+  /// With several start conditions a window begins when one of them holds, and also ends when none does.
+  private func eventRule(_ start: Expression, _ end: Expression, _ scope: WindowScope) throws -> EventRule {
+    func either(_ left: Expression, _ right: Expression) -> Expression {
+      Expression(.binary(.or, left, right), span: right.span)
     }
-    // That is how windows are without `extend`.
-    if side == .nowhere { return nil }
-    guard let time = source.timeColumn else { throw KernelError.value("windows need a column of timestamps") }
-    return StateFill(side: side, state: try state(states), keys: keys.map(\.expression), timeColumn: time)
+    func conditions(_ start: Expression) -> [Expression] {
+      guard case .tuple = start.kind else { return [start] }
+      return start.listed.flatMap(conditions)
+    }
+    var (start, end) = (start, end)
+    let starts = conditions(start)
+    if starts.count > 1 {
+      start = starts.dropFirst().reduce(starts[0], either)
+      let none = either(Expression(.unary(.not, start), span: start.span), Expression(.isNull(start, isNegated: false)))
+      end = either(none, end)
+    }
+    return EventRule(
+      start: try scope.condition(start), end: try scope.condition(end),
+      startStreak: try minimum(statement.trueFor?.start),
+      endStreak: try minimum(statement.trueFor?.end))
   }
+
+  // MARK: Items and rules
 
   private func windowItems(_ scope: WindowScope, _ hidden: [Expression]) throws -> [WindowItem] {
     let binder = context.binder(scope)
     func bind(_ expression: Expression, _ name: String) throws -> WindowItem {
-      scope.readsRows = false
+      (scope.readsRows, scope.readsTag) = (false, false)
       var bound = try binder.bind(expression)
       if context.caller?.isLasting == true { bound = bound.storable(context.clock) }
-      return WindowItem(name: name, expression: bound, isFilled: scope.readsRows)
+      return WindowItem(name: name, expression: bound, isFilled: scope.readsRows, readsTag: scope.readsTag)
     }
     var items: [WindowItem] = []
     for item in statement.items {
@@ -109,14 +166,15 @@ extension QueryBinding {
     return TickSpan(ticks: bounds.low - plain.start(before: bounds.low))
   }
 
-  private func rule(_ clause: WindowClause, _ scope: WindowScope, _ stateFill: StateFill?) throws -> WindowRule {
+  private func rule(_ clause: WindowClause, _ scope: WindowScope) throws -> WindowRule {
     let precision = context.clock.precision
     switch clause {
     case .interval(let length, let offset, let sliding):
       let (whole, shift) = (try TickSpan(length, precision), try self.offset(length, offset, sliding))
       do {
         let step = try sliding.map { try TickSpan($0, precision) }
-        return .interval(try IntervalRule(length: whole, offset: shift, step: step, context.clock))
+        return .interval(
+          try IntervalRule(length: whole, offset: shift, step: step, allowsGaps: context.findsEvents, context.clock))
       } catch { throw ScriptError(error, at: (sliding ?? offset ?? length).span) }
     case .session(let column, let tolerance):
       let span = try TickSpan(tolerance, precision)
@@ -127,14 +185,8 @@ extension QueryBinding {
         throw KernelError.value("the tolerance of `session` is a length of time without months and years")
       }
       return .session(tolerance: span.ticks)
-    case .state(let states, _, _):
-      let state = try stateFill.map { .column(source.columns.count, $0.state.type) } ?? self.state(states)
-      let input = scope.input(state, of: states.map(\.canonicalText).joined(separator: ",") + " ")
-      // Beside a window stands its state, also where the row that is shown has none.
-      if stateFill != nil, states.count == 1 { scope.filledState = (states[0].canonicalText, input) }
-      return .state(input: input)
-    case .event(let start, let end):
-      return .event(start: try scope.condition(start), end: try scope.condition(end))
+    case .state(let states, let extend, let zeroth): return .state(try stateRule(states, extend, zeroth, scope))
+    case .event(let start, let end): return .event(try eventRule(start, end, scope))
     case .external: throw KernelError.unsupported("`external_window` belongs to queries, not to streams")
     case .count(let size, let step, _):
       let rows = try context.count(size, "the size of `count_window`") ?? 0

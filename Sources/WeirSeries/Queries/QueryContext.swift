@@ -5,7 +5,7 @@ import WeirTables
 /// What every part of a statement knows: whose it is, when it runs, and how times are read.
 struct QueryContext {
   let site: SeriesSite
-  let owner: QueryOwner
+  var owner: QueryOwner
   let variables: CapturedVariables
   let clock: SeriesClock
   /// The instant of the statement, in ticks.
@@ -39,7 +39,8 @@ struct QueryContext {
     let entropy = site.site.host.entropy
     return ExpressionBinder(
       clock: clock, variables: variables, scope: scope, placeholders: moment?.values ?? [:],
-      random: { entropy.makeRandom(for: "time-series rand") }, system: SystemFunctions(owner: owner), caller: caller)
+      random: { entropy.makeRandom(for: "time-series rand") }, system: SystemFunctions(owner: owner), caller: caller,
+      comparesFloatsAsStored: !owner.isFormat2)
   }
 
   /// The value of an expression without columns, as a timestamp; nil for null.
@@ -77,7 +78,7 @@ struct QueryContext {
   /// outside of quotes.
   func name(of item: SelectItem) -> String {
     if let alias = item.aliases.first { return alias.seriesText }
-    if let name = item.expression.seriesName { return name.seriesText }
+    if let name = item.columnName { return name.seriesText }
     var name = ""
     var quote: Character?
     for letter in owner.text(of: item.expression.span) {
@@ -96,12 +97,22 @@ struct QueryContext {
   }
 }
 
+extension SelectItem {
+  /// The column that the item is called after: `a` for `a` and for `t.a`; nil for any other item.
+  var columnName: Identifier? {
+    guard case .member(_, let member) = expression.kind, !keepsQualifier else { return expression.seriesName }
+    return member.identifier(at: expression.span)
+  }
+}
+
 /// For whom a query runs: a session, or a stream that outlives it.
 struct QueryOwner {
   /// The time-series database in use.
   let database: String?
   let user: String
   private let sources: SourceLibrary
+  /// The statement comes from a journal of format 2, and keeps the meaning that it had there.
+  var isFormat2 = false
 
   init(_ session: SessionContext) {
     self.init(session, database: session.timeSeriesDatabase)

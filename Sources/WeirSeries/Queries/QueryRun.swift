@@ -52,7 +52,7 @@ struct QueryRun {
     guard let written = statement.source else { return try constants(statement) }
     var source = try self.source(written, statement)
     var statement = try source.naming(source.expandingPicks(of: source.countingRows(of: statement)))
-      .withoutZerothState.withSurroundedRange
+      .withSurroundedRange
     if source.columns.last?.name == NearestJoin.driverColumn,
       try statement.computedExpressions.contains(where: context.namesAggregate)
     {

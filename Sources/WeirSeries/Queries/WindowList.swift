@@ -18,15 +18,8 @@ struct WindowList {
       } else {
         for place in 0..<book.windowCount(of: partition) {
           let window = book.window(place, of: partition)
-          if window.isMissing { continue }
+          guard query.program.shows(window) else { continue }
           rows.append(WindowedQuery.Row(partition: partition, start: window.start, end: window.end, place: place))
-        }
-        if let stateFill = query.stateFill { rows.replaceSubrange(first..., with: stateFill.stretch(rows[first...])) }
-        if let minimum = query.program.minimum {
-          rows[first...].removeAll { row in
-            let count = row.place.map { book.window($0, of: partition).rowCount } ?? 0
-            return !minimum.holds(start: row.start, end: row.end, rowCount: count)
-          }
         }
       }
       parts.append(first..<rows.count)

@@ -12,6 +12,10 @@ enum WindowValue: Hashable {
   case script(Int)
   /// What the row that an aggregate has picked has in a column; nil for the only one that picks a row.
   case column(input: Int, pickedBy: Int?)
+  /// A tag of the only table of the partition, which windows without rows have too.
+  case tag(input: Int)
+  /// A key of the state of a state window.
+  case state(Int)
 }
 
 /// Binds the items of a query over windows. Aggregates, partition expressions and plain columns become columns of a
@@ -48,8 +52,12 @@ final class WindowScope: ExpressionScope {
   private(set) var values: [(value: WindowValue, type: DataType)] = []
   /// Items that `having` can name.
   var aliases: [String: Expression] = [:]
-  /// The expression of the windows' states, and the input that has them for all rows.
-  var filledState: (text: String, input: Int)?
+  /// The expressions of `state_window`.
+  var stateKeys: [String] = []
+  /// The tags that have one value in each partition.
+  var fixedTags: Set<String> = []
+  /// Whether one of them was asked for.
+  var readsTag = false
   /// Whether a value was asked for that only the rows of a window give.
   var readsRows = false
   /// Inside `cols(f(x), …)` the aggregate whose row plain columns are taken from.
@@ -91,9 +99,7 @@ final class WindowScope: ExpressionScope {
     if let key = keys.firstIndex(where: { $0.text == text }) {
       return value(.partition(key), keys[key].expression.type)
     }
-    if let filledState, filledState.text == text {
-      return value(.column(input: filledState.input, pickedBy: picking), inputs[filledState.input].expression.type)
-    }
+    if picking == nil, let key = stateKeys.firstIndex(of: text) { return try state(key, expression) }
     if expression.isScript { return expression.isQuery ? nil : try scriptAggregate(expression) }
     guard case .call(let function, let arguments) = expression.kind,
       let name = function.seriesName?.text.lowercased()
@@ -115,6 +121,16 @@ final class WindowScope: ExpressionScope {
       return try scriptAggregate(expression)
     }
     return try aggregate(name, members)
+  }
+
+  /// The state of the window, also where the row that plain columns are taken from has none.
+  private func state(_ key: Int, _ expression: Expression) throws -> VectorExpression {
+    let keys = stateKeys
+    stateKeys = []
+    defer { stateKeys = keys }
+    // Saved rows of streams have the inputs of the expression.
+    let ofRow = try bound(expression)
+    return ofRow.type.sessionElement == nil ? value(.state(key), ofRow.type) : ofRow
   }
 
   /// `med(v)`: a function of the script language that gives one value for all rows; nil for one of single values.
@@ -243,7 +259,9 @@ final class WindowScope: ExpressionScope {
     let written = table.map {
       Expression(.member(Expression(.name(Name($0)), span: name.span), .string(name.seriesText)), span: name.span)
     }
-    return value(.column(input: try input(written ?? word), pickedBy: picking), column.type)
+    let input = try input(written ?? word)
+    return value(
+      fixedTags.contains(name.seriesText) ? .tag(input: input) : .column(input: input, pickedBy: picking), column.type)
   }
 
   /// An item by its alias, which means no other item within.
@@ -259,7 +277,8 @@ final class WindowScope: ExpressionScope {
   /// The column of the batch that holds a value.
   private func value(_ value: WindowValue, _ type: DataType) -> VectorExpression {
     switch value {
-    case .aggregate, .column, .script: readsRows = true
+    case .aggregate, .column, .script, .state: readsRows = true
+    case .tag: readsTag = true
     case .start, .end, .duration, .partition: break
     }
     if let known = values.firstIndex(where: { $0.value == value }) { return .column(known, type) }

@@ -6,7 +6,9 @@ struct WindowItem {
   let name: String
   let expression: VectorExpression
   /// Whether it has no value of its own where a window has no rows.
-  let isFilled: Bool
+  var isFilled: Bool
+  /// Whether it reads a tag that is the same for all rows of the partition.
+  var readsTag = false
 }
 
 /// A query that gives one row for each window of each partition, bound to its source. Queries and streams run the same
@@ -25,8 +27,6 @@ struct WindowedQuery {
   var calls: [Call] = []
   let items: [WindowItem]
   let fill: GapFill?
-  /// Gives rows without a state to the windows beside them; nil where they belong to none.
-  var stateFill: StateFill?
   /// Ticks behind the last row of a session that its `_wend` lies in a stream; 0 in a query.
   var sessionTail: Int64 = 0
 
@@ -69,6 +69,8 @@ struct WindowedQuery {
       case .partition(let index): words = rows.map { keys[$0.partition][index] }
       case .aggregate(let index):
         words = book.values(of: index, in: rows).map { type.form.word($0, program.pool) }
+      case .state(let key): return try states(key, as: type.form, in: rows, book)
+      case .tag(let input): words = book.words(of: input, pickedBy: nil, in: rows.map { rowWithValues($0, book) })
       case .script(let index): return try results(of: calls[index], for: rows, book, now: now)
       case .column(let input, let aggregate): words = book.words(of: input, pickedBy: aggregate, in: rows)
       }
@@ -76,6 +78,25 @@ struct WindowedQuery {
     }
     let batch = RowBatch(columns, count: rows.count, now: now)
     return try items.map { try $0.expression.values(batch) }
+  }
+
+  /// One key of the windows' states.
+  private func states(_ key: Int, as form: ValueForm, in rows: [Row], _ book: any WindowBook) throws -> Vector {
+    let values = rows.map { row -> Scalar in
+      guard case .state(let rule) = program.rule, let place = row.place else { return .null }
+      let value = rule.keys(of: book.window(place, of: row.partition).state, program)[key]
+      guard form != .text, let text = value.letters else { return value }
+      return Int64(text).map { .integer($0) } ?? .null
+    }
+    return try Vector.of(values, form)
+  }
+
+  /// The window itself if it has rows, else the last window of its partition.
+  private func rowWithValues(_ row: Row, _ book: any WindowBook) -> Row {
+    guard row.place == nil, row.partition < book.keys.count, book.windowCount(of: row.partition) > 0 else { return row }
+    let place = book.windowCount(of: row.partition) - 1
+    let window = book.window(place, of: row.partition)
+    return Row(partition: row.partition, start: window.start, end: window.end, place: place)
   }
 
   private func results(of call: Call, for rows: [Row], _ book: any WindowBook, now: Int64) throws -> Vector {
@@ -100,7 +121,6 @@ struct WindowedQuery {
     let book = program.makeBook(encoder, source)
     var rows = rows
     if program.rule.needsTime, case .rows = source.kind { try keepTimed(&rows) }
-    if let stateFill { rows.columns.append(try stateFill.states(of: rows, now: now)) }
     // Rows of tables have different keys; those of other sources may be equal.
     let isTable = if case .rows = source.kind { false } else { true }
     _ = try book.add(rows, Intake(firstCopy: isTable ? nil : 0, now: now))

@@ -59,8 +59,8 @@ struct TickSpan: Sendable, Hashable {
     let unit = unit.lowercased()
     switch unit {
     case "n": months = count
-    case "y":
-      let (months, isOver) = count.multipliedReportingOverflow(by: 12)
+    case "q", "y":
+      let (months, isOver) = count.multipliedReportingOverflow(by: unit == "q" ? 3 : 12)
       guard !isOver else { throw TickSpan.tooLong(count, unit) }
       self.months = months
     default:

@@ -104,7 +104,12 @@ private final class StreamSession {
     (definitions, database) = (Definitions(of: author), author.timeSeriesDatabase)
     site = SeriesSite.of(author)
     let (catalog, output) = (author.catalog, author.output)
-    make = { [unowned site = author.site] in SessionContext(at: site, catalog: catalog, output: output) }
+    let zone = site.zone(of: author)
+    make = { [unowned site = author.site] in
+      let session = SessionContext(at: site, catalog: catalog, output: output)
+      session.timeSeriesZone = zone
+      return session
+    }
   }
 
   /// Runs something that ends with the statement which lets the stream run.

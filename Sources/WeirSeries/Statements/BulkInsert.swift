@@ -11,7 +11,7 @@ struct BulkInsert {
 
   /// - Parameter zone: nil for that of the session's clocks, in which ordinary tables have their times.
   init(_ site: SeriesSite, _ session: SessionContext, zone: TimeZone? = nil) {
-    (self.site, self.session, self.zone) = (site, session, zone ?? session.host.clock.localZone)
+    (self.site, self.session, self.zone) = (site, session, zone ?? site.zone(of: session))
   }
 
   /// - Parameter columns: what the columns of `rows` are for; nil for all columns of the target, or what they are

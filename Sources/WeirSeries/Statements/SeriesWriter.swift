@@ -22,12 +22,12 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   package init(_ name: QualifiedName, in session: SessionContext) throws {
     site = SeriesSite.of(session)
     let own = SessionContext(beside: session, output: NoOutput())
-    own.timeSeriesDatabase = session.timeSeriesDatabase
+    (own.timeSeriesDatabase, own.timeSeriesZone) = (session.timeSeriesDatabase, session.timeSeriesZone)
     (self.session, self.name) = (own, name)
     target = try site.withLock { [site] in try site.tableOrFamily(name, in: own) }
     let columns = SeriesWriter.columns(of: target)
     takesRowsDirectly =
-      own.host.clock.localZone.isUTC
+      (own.timeSeriesZone ?? own.host.clock.localZone).isUTC
       && columns.allSatisfy { column in
         !column.type.hasNormalForm && (column.type.form != .text || column.type.length == DataType.lengthMax)
       }

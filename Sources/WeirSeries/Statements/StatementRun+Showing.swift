@@ -17,14 +17,7 @@ extension StatementRun {
         site.remove(database)
         if session.timeSeriesDatabase == database.name { session.timeSeriesDatabase = nil }
       }
-    case .stream:
-      let lost = Set(site.lostStreams.map(\.name))
-      let names = drop.names.map(\.last)
-      let streams = try names.filter { !lost.contains($0.seriesText) }.compactMap {
-        try stream($0, ifExists: drop.ifExists)
-      }
-      for stream in streams { site.network.remove(stream) }
-      site.lostStreams.removeAll { lost in names.contains { $0.seriesText == lost.name } }
+    case .stream: try dropStreams(drop)
     case .index: break
     case .view: try dropViews(drop)
     case .topic:
@@ -65,12 +58,6 @@ extension StatementRun {
     }
     table.database.remove(table)
     for output in outputs where output.database.table(output.name) === output { try self.drop(output) }
-  }
-
-  func stream(_ name: Identifier, ifExists: Bool) throws -> SeriesStream? {
-    if let stream = site.streams.first(where: { $0.name == name.seriesText }) { return stream }
-    if ifExists { return nil }
-    throw KernelError(.name, "Stream not exist: \(name.text)")
   }
 
   // MARK: Describe
@@ -123,7 +110,16 @@ extension StatementRun {
     case ["table", "tags"]:
       guard let name = show.names.first else { break }
       return try tagTable(of: name)
-    case ["streams"]: return try list("stream_name", site.streams.map(\.name), show)
+    case ["streams"]:
+      let database = show.names.isEmpty ? nil : try shownDatabase(show).name
+      return try list(
+        "stream_name", site.streams.filter { database == nil || $0.database == database }.map(\.name), show)
+    case ["create", "stream"]:
+      guard let name = show.names.first, let stream = try stream(name, ifExists: false) else { break }
+      return .table(
+        try Table(
+          names: ["stream", "create_stream"],
+          columns: [try StringVector([stream.name]), try StringVector([stream.text])]))
     case ["tables"], ["child", "tables"], ["normal", "tables"]:
       let tables = try shownDatabase(show).tables.filter { table in
         show.words[0] == "tables" || (table.family == nil) == (show.words[0] == "normal")

@@ -10,7 +10,14 @@ extension StatementRun {
   }
 
   func createStream(_ create: CreateStreamStatement) throws {
-    if site.streams.contains(where: { $0.name == create.name.seriesText }) {
+    let home = database(of: create)
+    if let written = create.database, create.hasLocalName, site.database(written.seriesText) == nil {
+      throw ScriptError(.name, "Database not exist: \(written.text)", at: written.span)
+    }
+    let isTaken = site.streams.contains { other in
+      other.name == create.name.seriesText && (other.database == home || !(other.hasLocalName || create.hasLocalName))
+    }
+    if isTaken {
       if create.ifNotExists { return }
       throw KernelError(.name, "Stream already exists: \(create.name.text)")
     }
@@ -28,7 +35,7 @@ extension StatementRun {
       if isNew { target.detach() }
       throw error
     }
-    site.lostStreams.removeAll { $0.name == stream.name }
+    site.lostStreams.removeAll { $0.name == stream.name && $0.belongs(to: stream.database) }
   }
 
   func pause(_ control: StreamControl) throws {

@@ -24,9 +24,11 @@ extension StatementRun {
     if old != nil, create.ifNotExists { return }
     guard old == nil || create.replaces else { throw KernelError(.name, "View already exists: \(name)") }
     let context = context(database.precision)
+    var owner = QueryOwner(session, database: database.name)
+    owner.isFormat2 = isFormat2
     let view = SeriesView(
       name: name, definition: try site.definition(text, variables, session),
-      owner: QueryOwner(session, database: database.name), variables: variables,
+      owner: owner, variables: variables,
       caller: ScriptCaller(streamOf: session), query: query.withAliases(context))
     database.setView(view, name)
     // The view was checked before it was written to the journal, which runs again now.

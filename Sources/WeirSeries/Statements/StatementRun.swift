@@ -7,12 +7,24 @@ struct StatementRun {
   let site: SeriesSite
   let session: SessionContext
   let variables: CapturedVariables
+  /// See `QueryOwner.isFormat2`.
+  private(set) var isFormat2 = false
 
   init(_ site: SeriesSite, _ session: SessionContext, _ variables: CapturedVariables) {
     (self.site, self.session, self.variables) = (site, session, variables)
   }
 
-  func context(_ precision: TimePrecision) -> QueryContext { QueryContext(site, session, variables, precision) }
+  func withRules(ofFormat2 isFormat2: Bool) -> StatementRun {
+    var run = self
+    run.isFormat2 = isFormat2
+    return run
+  }
+
+  func context(_ precision: TimePrecision) -> QueryContext {
+    var context = QueryContext(site, session, variables, precision)
+    context.owner.isFormat2 = isFormat2
+    return context
+  }
 
   /// The context of a stream, which outlives the session.
   func streamContext(_ precision: TimePrecision) -> QueryContext {
@@ -23,6 +35,7 @@ struct StatementRun {
 
   /// - Returns: what the statement shows; `.missing` for most.
   func run(_ statement: Statement) throws -> Cell {
+    if statement.isFormat2, !isFormat2 { return try withRules(ofFormat2: true).run(statement) }
     switch statement.kind {
     case .createDatabase(let create): try createDatabase(create)
     case .use(let use): try self.use(use)
@@ -40,6 +53,7 @@ struct StatementRun {
     case .maintainDatabase(let work): try maintain(work)
     // One process has no other nodes.
     case .placeNode: break
+    case .setTimeZone(let name): session.timeSeriesZone = try zone(named: name)
     case .createNamed(let create): try self.create(create, at: statement.span)
     case .describe(let name): return try describe(name)
     case .show(let show): return try self.show(show)

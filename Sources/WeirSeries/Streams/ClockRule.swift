@@ -61,10 +61,11 @@ struct ClockRule {
     }
     guard let interval else { return }
     let tick = precision.ticks(ofNanoseconds: now)
-    while interval.end(of: nextStart) <= tick {
-      if passed.count < ClockRule.passedMax { passed.append(nextStart) }
+    while interval.end(of: nextStart) <= tick, passed.count < ClockRule.passedMax {
+      passed.append(nextStart)
       nextStart = interval.next(after: nextStart)
     }
+    nextStart = max(nextStart, interval.start(before: tick))
   }
 
   mutating func takeDue() -> Set<WindowID> {

@@ -22,7 +22,7 @@ struct EventBuilder {
     let core = EventStreamCore(plan, now: site.now)
     let target = try target(plan)
     if !target.name.isEmpty {
-      try site.requireFree(target, for: plan.source)
+      try site.requireFree(target, for: plan.source, hasTrigger: true)
       try requireOthers(target)
     }
     let definition = try site.definition(run.session.text(of: create.span), run.variables, run.session)
@@ -72,7 +72,10 @@ struct EventBuilder {
     var windows = options.windows
     let trigger = try trigger(source, options, context)
     if case .steps = trigger { windows.ignoresExpired = true }
-    if case .windows(let query) = trigger, query.program.rule.isCount { windows.ignoresExpired = true }
+    // A late row would move the borders of all later count windows, unless each row begins one.
+    if case .windows(let query) = trigger, case .count(_, let step) = query.program.rule, step > 1 || create.isFormat2 {
+      windows.ignoresExpired = true
+    }
     var settled = options
     settled.windows = windows
     let isTimed = if case .windows = trigger { false } else { true }
@@ -136,10 +139,14 @@ struct EventBuilder {
       return .period(
         try PeriodRule(
           length: try TickSpan(length, .nanoseconds), offset: try offset.map { try TickSpan($0, .nanoseconds) },
-          zone: context.clock, created: site.now))
+          zone: context.clock, created: site.now, isFormat2: create.isFormat2))
     case .sliding(let length, let offset):
-      return .steps(
-        try windows(.interval(length: length, offset: offset, sliding: nil), nil, source, options, context))
+      var steps = try windows(.interval(length: length, offset: offset, sliding: nil), nil, source, options, context)
+      // A row at the moment itself belongs to its event, and starts it.
+      if case .interval(let rule) = steps.program.rule, !create.isFormat2 {
+        (steps.program.rule, steps.program.closesWithLastRow) = (.interval(rule.includingEnds), true)
+      }
+      return .steps(steps)
     case .window(let window, let trueFor): return .windows(try windows(window, trueFor, source, options, context))
     }
   }

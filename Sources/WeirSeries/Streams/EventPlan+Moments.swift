@@ -23,10 +23,13 @@ extension EventPlan {
       values["_twend"] = time(occasion.end)
       values["_twduration"] = whole(occasion.end - occasion.start)
       values["_twrownum"] = whole(occasion.rowCount)
-    case .steps:
-      values["_tprev_ts"] = time(occasion.start)
-      values["_tcurrent_ts"] = time(occasion.end)
-      values["_tnext_ts"] = time(occasion.end + occasion.end - occasion.start)
+    case .steps(let steps):
+      let shift = windowShift
+      values["_tprev_ts"] = time(occasion.start - shift)
+      values["_tcurrent_ts"] = time(occasion.end - shift)
+      if case .interval(let rule) = steps.program.rule {
+        values["_tnext_ts"] = time(rule.end(of: occasion.end) - shift)
+      }
     case .period:
       values["_tprev_localtime"] = whole(occasion.start)
       values["_tnext_localtime"] = whole(occasion.next)
@@ -39,9 +42,7 @@ extension EventPlan {
     moment.values = values
     if !key.isEmpty, keys.contains(where: { $0.column == SeriesSource.tableName }) {
       moment.table = { [self] alias in
-        guard var source = table(key) else { return asSource(try self.source.read(RowNumbers())) }
-        if let alias { for index in source.columns.indices { source.columns[index].table = alias } }
-        return source
+        try child(key).map { SeriesSource($0, name: alias) } ?? asSource(try source.read(RowNumbers()))
       }
     }
     return moment
@@ -51,7 +52,8 @@ extension EventPlan {
   private func times(of occasion: StreamOccasion) -> ClosedRange<Int64> {
     if occasion.event == .open { return occasion.start ... .max }
     switch trigger {
-    case .windows(let query) where !query.program.rule.isInterval: return occasion.start...occasion.end
+    case .windows(let query) where !query.program.rule.isInterval:
+      return occasion.start...max(occasion.start, occasion.end)
     default: return occasion.start...max(occasion.start, occasion.end - 1)
     }
   }
@@ -62,8 +64,12 @@ extension EventPlan {
   }
 
   /// The values of a result in the forms that the target was made for.
+  /// - Throws: `.name` if a table that the query reads with `*` has lost a column.
   func converted(_ result: SeriesResult) throws -> [Vector] {
-    try zip(columns, zip(result.columns, result.values)).map { column, found in
+    let given = Array(zip(result.columns, result.values))
+    return try columns.enumerated().map { index, column in
+      guard let found = given.count == columns.count ? given[index] : given.first(where: { $0.0.name == column.name })
+      else { throw KernelError(.name, "the query does not give the column `\(column.name)` any more") }
       let values = found.1
       return try VectorExpression(found.0.type) { _ in values }.converted(to: column.type, clock).values(
         RowBatch([], count: result.count, now: 0))

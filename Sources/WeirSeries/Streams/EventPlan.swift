@@ -26,6 +26,9 @@ struct EventPlan {
   /// Whether the clock's events need the rows that came since the last one.
   let readsRows: Bool
 
+  /// Ticks by which the windows of a `sliding` trigger lie after its moments: a window includes the moment that ends it.
+  var windowShift: Int64 { if case .steps(let steps) = trigger, steps.program.closesWithLastRow { 1 } else { 0 } }
+
   /// The windows of one partition.
   func makeWindows(now: Int64) -> WindowStreamCore? {
     switch trigger {
@@ -50,7 +53,10 @@ struct EventPlan {
 
   /// The rows of a partition in a range of ticks, as far as they count for the trigger.
   func rows(_ key: [Scalar], _ times: ClosedRange<Int64>, now: Int64) throws -> SeriesSource {
-    let child = try table(key).map { try StreamSource($0, used: source.used) }
+    // The child is read with the columns that the table had when the stream was made.
+    let all = source.source.columns.dropLast().map { SeriesColumn(name: $0.name, type: $0.type) }
+    let (values, tags) = (Array(all.prefix(source.source.valueCount)), Array(all.dropFirst(source.source.valueCount)))
+    let child = try child(key).map { try StreamSource(SeriesSource($0, values, tags, name: nil), used: source.used) }
     let rows = try counted((child ?? source).storedRows(times), now: now)
     guard child == nil, !keys.isEmpty else { return asSource(rows) }
     let columns = try keyColumns(rows, now: now)
@@ -83,23 +89,23 @@ struct EventPlan {
   }
 
   /// The child that a partition is; nil where partitions are none.
-  func table(_ key: [Scalar]) -> SeriesSource? {
+  func child(_ key: [Scalar]) -> SeriesTable? {
     guard let place = keys.firstIndex(where: { $0.column == SeriesSource.tableName }), let name = key[place].letters
     else { return nil }
-    let database = source.family?.database ?? source.table?.database
-    return database?.table(name).map { SeriesSource($0, name: nil) }
+    let table = (source.family?.database ?? source.table?.database)?.table(name)
+    return table?.store === source.store ? table : nil
   }
 
   /// The keys of all partitions that the tags of the children make.
   func partitions(now: Int64) throws -> [[Scalar]] {
-    guard !keys.isEmpty, let family = source.family else { return [[]] }
-    let members = family.children
+    guard !keys.isEmpty else { return [[]] }
+    let members = source.table.map { [$0] } ?? source.family?.children ?? []
     var rows = SeriesSource.Rows(
       columns: [Vector](repeating: try Vector.empty(.long), count: source.source.columns.count),
       tables: members.map { Word($0.ordinal) })
     for index in source.source.valueCount..<rows.columns.count {
       let column = source.source.columns[index]
-      let tag = family.tags.index(of: column.name)
+      let tag = source.superTable?.tags.index(of: column.name)
       rows.columns[index] = try Vector.of(
         members.map { member in tag.map { member.tags[$0] } ?? .text(member.name) }, column.type.form)
     }

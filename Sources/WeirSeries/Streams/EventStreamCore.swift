@@ -106,8 +106,11 @@ final class EventStreamCore: StreamCore {
     let group = groups[number]
     var input = input
     if let expiry = plan.options.expiry {
-      input.inserted = try recent(input.inserted, group, expiry)
-      input.stored = try recent(input.stored, group, expiry)
+      // Rows of one statement do not expire each other.
+      let oldest = group.latest.clampedDifference(expiry)
+      input.inserted = try recent(input.inserted, group, since: oldest)
+      input.stored = try recent(input.stored, group, since: oldest)
+      input.replaced = try input.replaced.map { try recent($0, group, since: oldest) }
     }
     guard let windows = group.windows else {
       group.hasRows = group.hasRows || input.inserted.count > 0
@@ -126,15 +129,15 @@ final class EventStreamCore: StreamCore {
     try findEvents(of: group, number, now)
   }
 
-  /// The rows that are not older than `expiry` ticks before the latest one.
-  private func recent(_ rows: SeriesSource.Rows, _ group: Group, _ expiry: Int64) throws -> SeriesSource.Rows {
+  /// The rows at or after a time.
+  private func recent(_ rows: SeriesSource.Rows, _ group: Group, since oldest: Int64) throws -> SeriesSource.Rows {
     guard let column = plan.source.source.timeColumn, rows.count > 0 else { return rows }
     let times = rows.columns[column]
     let ticks = times.pointer(Int64.self)
     var kept: [Int] = []
     for row in 0..<rows.count {
       group.latest = max(group.latest, ticks[row])
-      if ticks[row] >= group.latest.subtractingReportingOverflow(expiry).partialValue { kept.append(row) }
+      if ticks[row] >= oldest { kept.append(row) }
     }
     var recent = rows
     if kept.count < rows.count { try recent.keep(kept) }
@@ -150,7 +153,9 @@ final class EventStreamCore: StreamCore {
     if computes || tells {
       for start in (windows.changes[0] ?? []).sorted() where !group.opened.contains(start) {
         let place = windows.book.place(of: start, in: 0)
-        guard place < windows.book.windowCount(of: 0), windows.book.window(place, of: 0).start == start else {
+        guard place < windows.book.windowCount(of: 0), windows.book.window(place, of: 0).start == start,
+          !windows.book.window(place, of: 0).isLeftOut
+        else {
           continue
         }
         group.opened.insert(start)
@@ -158,14 +163,20 @@ final class EventStreamCore: StreamCore {
         if computes { try run(occasion, number, now) } else { try notify(occasion, group, nil, now) }
       }
     }
-    let known = windows.written.first
+    let (known, changed) = (windows.written.first, windows.changes[0] ?? [])
     for output in try windows.output(now: now) where plan.options.events.contains(.close) {
       for row in output.parts.flatMap(\.rows) {
         let values = output.columns.map { Scalar($0, at: row).tick }
-        // Nothing has changed in a window without rows.
-        if Scalar(output.columns[2], at: row).isNull, known?.contains(values[0]) == true { continue }
+        // Nothing has changed in a window that had no rows before.
+        let isEmpty = Scalar(output.columns[2], at: row).isNull
+        if isEmpty, known?.contains(values[0]) == true, !changed.contains(values[0]) { continue }
         try run(
           StreamOccasion(event: .close, start: values[0], end: values[1], rowCount: values[2]), number, now)
+      }
+      // The first windows of a partition are not filled when they lose their rows.
+      guard windows.fillsTail, case .interval(let rule) = windows.query.program.rule else { continue }
+      for start in output.parts.flatMap(\.removed).map(\.time) where changed.contains(start) {
+        try run(StreamOccasion(event: .close, start: start, end: rule.end(of: start)), number, now)
       }
     }
   }
@@ -194,19 +205,18 @@ final class EventStreamCore: StreamCore {
     }
     guard case .period(let rule) = plan.trigger else { return }
     var passed = 0
-    while times.next <= now {
-      let (time, next) = (times.next, rule.next(after: times.next))
-      if passed < EventStreamCore.passedMax {
-        for key in try plan.partitions(now: time) {
-          let number = group(key, now: time)
-          if plan.options.ignoresEmpty, !groups[number].hasRows { continue }
-          try run(StreamOccasion(event: .time, start: times.last, end: time, next: next), number, time)
-          (groups[number].rows, groups[number].hasRows) = ([], false)
-        }
-      }
+    while times.next <= now, passed < EventStreamCore.passedMax {
       passed += 1
+      let (time, next) = (times.next, rule.next(after: times.next))
+      for key in try plan.partitions(now: time) {
+        let number = group(key, now: time)
+        if plan.options.ignoresEmpty, !groups[number].hasRows { continue }
+        try run(StreamOccasion(event: .time, start: times.last, end: time, next: next), number, time)
+        (groups[number].rows, groups[number].hasRows) = ([], false)
+      }
       times = (time, next)
     }
+    if times.next <= now { times = (now, rule.next(after: now)) }
   }
 
   // MARK: The query
@@ -219,9 +229,15 @@ final class EventStreamCore: StreamCore {
       do {
         var found = try query.run(moment, now: now)
         found.dropHidden()
-        if found.count == 0, plan.options.forcesOutput { try found.append(query.constants(moment, now: now)) }
+        if found.count == 0, plan.options.forcesOutput {
+          try found.append(query.constants(for: found.columns, moment, now: now))
+        }
         if !plan.options.notifiesOnly {
           try found.keep((0..<found.count).filter { !found.values[0].isNull(at: $0) })
+        }
+        if found.count > 0, !plan.options.notifiesOnly {
+          let part = StreamTarget.Part(partition: number, key: group.key, rows: 0..<found.count, replacesTimes: false)
+          waiting.append(StreamOutput(parts: [part], columns: try plan.converted(found)))
         }
         result = found
         failure = nil
@@ -230,13 +246,6 @@ final class EventStreamCore: StreamCore {
         failure = ScriptError(error, at: .none).text
         return
       }
-    }
-    if let result, result.count > 0, !plan.options.notifiesOnly {
-      waiting.append(
-        StreamOutput(
-          parts: [
-            StreamTarget.Part(partition: number, key: group.key, rows: 0..<result.count, replacesTimes: false)
-          ], columns: try plan.converted(result)))
     }
     try notify(occasion, group, result, now)
   }
@@ -251,7 +260,8 @@ final class EventStreamCore: StreamCore {
     messages.add(
       StreamMessages.Message(
         time: now, event: occasion.event, table: plan.tableName(group.key),
-        start: occasion.start, end: occasion.end, result: result?.json(plan.clock) ?? ""))
+        start: occasion.start - plan.windowShift, end: occasion.end - plan.windowShift,
+        result: result?.json(plan.clock) ?? ""))
   }
 
   func output(now: Int64) -> [StreamOutput] {

@@ -2,19 +2,22 @@ import WeirRuntime
 import WeirTables
 
 extension SeriesSite {
-  private func stream(named name: String) throws -> SeriesStream {
-    guard let stream = streams.first(where: { $0.name == name.lowercased() || $0.name == name }) else {
-      throw KernelError(.name, "Stream not exist: \(name)")
+  /// - Parameter name: `s` or `db.s`. A name that only one stream has needs no database.
+  private func stream(named name: String, in session: SessionContext) throws -> SeriesStream {
+    let named = streams.filter { stream in
+      [stream.name, "\(stream.database).\(stream.name)"].contains { $0 == name.lowercased() || $0 == name }
     }
+    guard let stream = try named.count == 1 ? named[0] : StatementRun(self, session, [:]).choose(among: named, in: nil)
+    else { throw KernelError(.name, "Stream not exist: \(name)") }
     return stream
   }
 
   func lateRows(_ name: String, in session: SessionContext) throws -> Table {
     try withLock {
-      let stream = try stream(named: name)
+      let stream = try stream(named: name, in: session)
       let late = Array((stream.core as? WindowStreamCore)?.lateRows.newest ?? []) + Array(stream.untreated.newest)
       let precision = stream.source.source.precision
-      let clock = SeriesClock(precision: precision, zone: session.host.clock.localZone)
+      let clock = SeriesClock(precision: precision, zone: zone(of: session))
       let times = try ValueForm.time.vector(late.map(\.time), TextPool())
       let arrivals = try ValueForm.time.vector(late.map { precision.ticks(ofNanoseconds: $0.arrival) }, TextPool())
       return try Table(
@@ -28,10 +31,10 @@ extension SeriesSite {
 
   func notices(_ name: String, in session: SessionContext) throws -> Table {
     try withLock {
-      let stream = try stream(named: name)
+      let stream = try stream(named: name, in: session)
       let messages = Array((stream.core as? EventStreamCore)?.messages.newest ?? [])
       let precision = stream.source.source.precision
-      let clock = SeriesClock(precision: precision, zone: session.host.clock.localZone)
+      let clock = SeriesClock(precision: precision, zone: zone(of: session))
       // The clock's events have no start and end among the times of rows.
       func times(_ ticks: [Int64?]) throws -> Vector {
         try clock.shown(try ValueForm.time.vector(ticks.map { $0 ?? .null }, TextPool()))
@@ -48,6 +51,6 @@ extension SeriesSite {
   }
 
   func verify(_ name: String, in session: SessionContext) throws -> Table {
-    try withLock { try StreamReferee(try stream(named: name), self, session.host.clock.localZone).differences() }
+    try withLock { try StreamReferee(try stream(named: name, in: session), self, zone(of: session)).differences() }
   }
 }

@@ -12,6 +12,10 @@ final class SeriesStream {
   let source: StreamSource
   let core: any StreamCore
   let target: StreamTarget
+  /// The database that the stream belongs to.
+  var database = ""
+  /// Whether other databases may have a stream of the same name. So it is for streams with a trigger of their own.
+  var hasLocalName = false
   var isPaused = false
   /// What happened to the source during a pause, and when.
   var queue: [(input: StreamInput, time: Int64)] = []
@@ -66,6 +70,11 @@ final class SeriesStream {
       && source.source.columns.indices.contains { index in
         source.source.columns[index].name == column && (source.used.contains(index) || core.reads(index))
       }
+  }
+
+  /// Whether the stream goes when a database is dropped.
+  func depends(on name: String) -> Bool {
+    sourceDatabase == name || targetDatabase == name || (hasLocalName && database == name)
   }
 
   func writes(to store: RowStore) -> Bool { target.store === store }

@@ -10,7 +10,7 @@ struct StreamBuilder {
   private let site: SeriesSite
 
   init(_ run: StatementRun, _ create: CreateStreamStatement) {
-    (self.run, self.create, site) = (run, create, run.site)
+    (self.run, self.create, site) = (run.withRules(ofFormat2: create.isFormat2), create, run.site)
     query = create.query ?? SelectStatement()
   }
 
@@ -24,7 +24,18 @@ struct StreamBuilder {
     var keyPlaces: [Int?] = []
   }
 
-  func build() throws -> SeriesStream {
+  func build() throws -> SeriesStream { placed(try make()) }
+
+  /// Makes a stream of an image again, which was checked when it was first made.
+  func rebuild(_ saved: SavedStream) throws -> SeriesStream { placed(try make(saved)) }
+
+  private func placed(_ stream: SeriesStream) -> SeriesStream {
+    stream.database = run.database(of: create) ?? stream.sourceDatabase
+    stream.hasLocalName = create.hasLocalName
+    return stream
+  }
+
+  private func make() throws -> SeriesStream {
     if let event = create.event { return try EventBuilder(run, create, event).build() }
     guard let name = create.target else { throw StreamChecks.unsupported("a stream needs a target") }
     try QueryClauses.check(query)
@@ -57,8 +68,7 @@ struct StreamBuilder {
       create.name.seriesText, definition, options, streamSource, computation.core, target, created: site.now)
   }
 
-  /// Makes a stream of an image again, which was checked when it was first made.
-  func rebuild(_ saved: SavedStream) throws -> SeriesStream {
+  private func make(_ saved: SavedStream) throws -> SeriesStream {
     if let event = create.event { return try EventBuilder(run, create, event).rebuild(saved) }
     let source = try saved.source(in: site, alias: query.source?.alias?.seriesText)
     return try expanded(source).rebuild(saved, from: source)
@@ -218,9 +228,11 @@ extension SeriesSite {
     } catch { throw ScriptError(error, at: span) }
   }
 
+  /// Streams with triggers of their own may share a super table, because they never remove rows from it.
   /// - Throws: `.value` for a target that another stream writes to, `.unsupported` for one that feeds the source.
-  func requireFree(_ target: StreamTarget, for source: StreamSource) throws {
-    guard !streams.contains(where: { $0.writes(to: target.store) }) else {
+  func requireFree(_ target: StreamTarget, for source: StreamSource, hasTrigger: Bool = false) throws {
+    let mayShare = if case .family = target.destination { hasTrigger } else { false }
+    guard !streams.contains(where: { $0.writes(to: target.store) && !(mayShare && $0.core is EventStreamCore) }) else {
       throw KernelError.value("Cannot write the same stable as other stream: \(target.name)")
     }
     guard !feeds(target.store, source) else {

@@ -67,9 +67,15 @@ struct EventQuery {
   }
 
   /// A row with the constants among the items, and null for all others.
-  func constants(_ moment: StreamMoment, now: Int64) -> [Scalar] {
-    let context = context(moment, now: now)
-    return statement.items.map { (try? context.constants.bind($0.expression).scalar(now: context.now)) ?? .null }
+  func constants(for columns: [SeriesColumn], _ moment: StreamMoment, now: Int64) -> [Scalar] {
+    let (context, items) = (context(moment, now: now), statement.items)
+    return columns.indices.map { index in
+      // `*` stands for several columns.
+      let item =
+        items.count == columns.count
+        ? items[index] : items.first { $0.aliases.first?.seriesText == columns[index].name }
+      return item.flatMap { try? context.constants.bind($0.expression).scalar(now: context.now) } ?? .null
+    }
   }
 
   /// Times of an event, which count ticks of the trigger's database, in those of the query.

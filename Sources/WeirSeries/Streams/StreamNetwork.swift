@@ -14,7 +14,7 @@ final class StreamNetwork {
   private(set) var feeds: [SeriesFeed] = []
   let deliveries = FeedDeliveries()
   /// The streams by the store that they write to.
-  private var writers: [ObjectIdentifier: SeriesStream] = [:]
+  private var writers: [ObjectIdentifier: [SeriesStream]] = [:]
   /// Stores with rows that streams have not been told of.
   @exclusivity(unchecked) private var unannounced: [RowStore] = []
   /// Streams that may have something to write.
@@ -52,7 +52,7 @@ final class StreamNetwork {
     try announceRows(of: store, now: stream.created)
     store.announcedCount = store.count
     streams.append(stream)
-    writers[ObjectIdentifier(stream.target.store)] = stream
+    writers[ObjectIdentifier(stream.target.store), default: []].append(stream)
     update(ObjectIdentifier(store)) { readers in
       if let table = stream.source.table, table.family != nil {
         readers.ofChild[Int32(table.ordinal), default: []].append(stream)
@@ -70,7 +70,8 @@ final class StreamNetwork {
     guard streams.contains(where: { $0 === stream }) else { return }
     streams.removeAll { $0 === stream }
     waiting.removeAll { $0 === stream }
-    writers[ObjectIdentifier(stream.target.store)] = nil
+    let others = writers[ObjectIdentifier(stream.target.store)]?.filter { $0 !== stream } ?? []
+    writers[ObjectIdentifier(stream.target.store)] = others.isEmpty ? nil : others
     let neededStatements = readers[ObjectIdentifier(stream.source.store)]?.needsStatements == true
     update(ObjectIdentifier(stream.source.store)) { readers in
       readers.whole.removeAll { $0 === stream }
@@ -98,10 +99,11 @@ final class StreamNetwork {
 
   /// Notes that each statement is needed. A stream also needs each one where a stream that reads its target does.
   private func noteNeed(of store: ObjectIdentifier) {
-    var next: ObjectIdentifier? = store
-    while let store = next, readers[store]?.needsStatements == false {
+    var open = [store]
+    while let store = open.popLast() {
+      guard readers[store]?.needsStatements == false else { continue }
       readers[store]?.needsStatements = true
-      next = writers[store].map { ObjectIdentifier($0.source.store) }
+      open += (writers[store] ?? []).map { ObjectIdentifier($0.source.store) }
     }
   }
 

@@ -199,7 +199,7 @@ struct StreamReferee {
       return "the stream adds updates as new rows"
     }
     if stream.untreated.mayHave(reach) { return "rows of a pause were not treated" }
-    if let end = windows?.historyEnd, start <= end { return "rows came before the stream" }
+    if let end = windows?.historyEnd, reach.lowerBound <= end { return "rows came before the stream" }
     if let failure = stream.failure { return "the stream could not compute something: \(failure)" }
     if stream.isPaused { return "the stream is paused" }
     if stream.core is PointStreamCore, stream.deviations.contains(.earlierRows) { return "rows came before the stream" }

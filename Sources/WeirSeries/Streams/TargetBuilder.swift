@@ -33,7 +33,8 @@ struct TargetBuilder {
   func target(
     _ destination: StreamTarget.Destination, _ sources: [Int?], _ tags: [StreamTarget.Tag]
   ) throws -> StreamTarget {
-    StreamTarget(
+    guard sources.compactMap({ $0 }).allSatisfy(output.indices.contains) else { throw wrongColumnCount(sources.count) }
+    return StreamTarget(
       destination, sources: sources, types: output.map(\.type), tags: tags,
       tagValues: try (create.tags ?? []).map { tag in
         try tag.value.map(keyValue) ?? { _ in .null }
@@ -195,13 +196,15 @@ struct TargetBuilder {
     let bound = try context.binder(KeyScope(keys)).bind(expression)
     let forms = keys.map(\.expression.type.form)
     return { key in
-      let columns = try zip(key, forms).map { try Vector.repeating($0, $1, count: 1) }
+      let number = Scalar.integer(key.isEmpty ? 0 : StreamTarget.groupNumber(key))
+      let columns = try zip(key + [number], forms + [.integer]).map { try Vector.repeating($0, $1, count: 1) }
       return Scalar(try bound.values(RowBatch(columns, count: 1, now: 0)), at: 0)
     }
   }
 }
 
-/// The names that `subtable(…)` and tags can use: the expressions of `partition by`, also as `%%1` and `%%tbname`.
+/// The names that `subtable(…)` and tags can use: the expressions of `partition by`, also as `%%1` and `%%tbname`,
+/// and `_tgrpid`.
 private final class KeyScope: ExpressionScope {
   private let keys: [WindowScope.Key]
 
@@ -214,6 +217,7 @@ private final class KeyScope: ExpressionScope {
 
   func column(_ name: Identifier, of table: String?) -> VectorExpression? {
     var wanted = name.seriesText
+    if wanted == "_tgrpid" { return .column(keys.count, .bigint) }
     if wanted.hasPrefix("%%") {
       wanted.removeFirst(2)
       if let number = Int(wanted), keys.indices.contains(number - 1) {

@@ -106,12 +106,7 @@ extension WindowStreamCore {
 
   private func visibility(_ place: Int, _ partition: Int, _ limit: Int64, _ due: Set<WindowID>) -> Visibility {
     let window = book.window(place, of: partition)
-    if window.isMissing { return .hidden }
-    if let minimum = query.program.minimum,
-      !minimum.holds(start: window.start, end: window.end, rowCount: window.rowCount)
-    {
-      return .hidden
-    }
+    guard query.program.shows(window) else { return .hidden }
     if options.trigger == .atOnce || isClosed(place, partition, limit) { return .shown }
     closing.push(
       TimedHeap.Entry(time: query.program.closingTick(of: window), partition: partition, start: window.start))
@@ -173,7 +168,7 @@ extension WindowStreamCore {
       if start < limit { unfilledGap = start }
       return
     }
-    while start < end, rule.end(of: start) - 1 < limit {
+    while start < end, query.program.closingTick(of: SeriesWindow(start: start, end: rule.end(of: start))) < limit {
       draft.lines.append(Line(row: emptyRow(start, partition, rule), isWritten: true))
       start = rule.next(after: start)
     }

@@ -7,20 +7,21 @@ struct IntervalRule {
   let length: TickSpan
   let step: TickSpan
   /// In ticks.
-  let offset: Int64
+  private(set) var offset: Int64
   let clock: SeriesClock
   /// Lengths of days begin at midnight in the session's zone.
   private let isLocal: Bool
 
+  /// - Parameter allowsGaps: whether the step may be longer than the windows, as in the trigger of a stream.
   /// - Throws: `.value` for lengths that do not go together.
-  init(length: TickSpan, offset: TickSpan?, step: TickSpan?, _ clock: SeriesClock) throws {
+  init(length: TickSpan, offset: TickSpan?, step: TickSpan?, allowsGaps: Bool = false, _ clock: SeriesClock) throws {
     let step = step ?? length
     let isCalendar = length.isCalendar
     guard isCalendar ? length.months > 0 : length.ticks >= clock.precision.ticksPerSecond / 100 else {
       throw KernelError.value("an interval has 10 ms at least")
     }
     guard step.isCalendar == isCalendar, isCalendar ? step.months > 0 : step.ticks > 0,
-      step.months <= length.months, step.ticks <= length.ticks
+      allowsGaps || (step.months <= length.months && step.ticks <= length.ticks)
     else { throw KernelError.value("`sliding` takes a length up to that of the interval, of the same kind") }
     guard isCalendar || length.ticks / step.ticks <= IntervalRule.windowsPerRowMax else {
       throw KernelError.value("a row can be in \(IntervalRule.windowsPerRowMax) windows at most")
@@ -30,7 +31,7 @@ struct IntervalRule {
       guard isCalendar, offset.months < length.months else { throw IntervalRule.tooFar }
       shift = 0
     }
-    let shortest = isCalendar ? length.months * 28 * clock.precision.ticksPerDay : length.ticks
+    let shortest = isCalendar ? length.months * 28 * clock.precision.ticksPerDay : max(length.ticks, step.ticks)
     guard shift >= 0, shift < shortest else { throw IntervalRule.tooFar }
     self.length = length
     self.step = step
@@ -43,6 +44,13 @@ struct IntervalRule {
 
   private let monthOffset: Int64
   private let hasLocalTime: Bool
+
+  /// The same windows one tick later: each includes its end and excludes its start.
+  var includingEnds: IntervalRule {
+    var rule = self
+    rule.offset += 1
+    return rule
+  }
 
   /// The parts between the borders of windows that overlap.
   var slices: IntervalRule { IntervalRule(slicesOf: self) }

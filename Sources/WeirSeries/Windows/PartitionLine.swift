@@ -8,6 +8,8 @@ struct PartitionLine {
   var windows: [Window] = []
   /// Rows that came between others, with weight 1, and rows that went, with weight -1.
   private var changes: [(stamp: RowStamp, weight: Int)] = []
+  /// Whether there has been a row without a state.
+  private var hasNullRows = false
 
   init(_ program: PartitionProgram) { rows = TimeOrderedRows(inputCount: program.inputs.count) }
 
@@ -31,10 +33,12 @@ struct PartitionLine {
 
   mutating func add(_ row: UnsafePointer<Word>, _ program: PartitionProgram, _ effect: inout Effect) {
     let stamp = RowStamp(row)
-    let isLast = rows.last.map { $0 < stamp } ?? true
+    let previous = rows.last
+    let isLast = previous.map { $0 < stamp } ?? true
     rows.insert(row)
+    if case .state(let rule) = program.rule, !hasState(row, rule, program) { hasNullRows = true }
     if isLast, changes.isEmpty {
-      advance(row, rows.count - 1, program, &effect)
+      advance(row, rows.count - 1, after: previous, program, &effect)
     } else if !changes.isEmpty || !addBetween(row, stamp, program, &effect) {
       changes.append((stamp, 1))
     }
@@ -65,27 +69,23 @@ struct PartitionLine {
   // MARK: Windows that follow from the rows before
 
   /// Lets the last windows see one more row.
-  /// - Parameter number: how many rows of the partition stand before it.
+  /// - Parameters:
+  ///   - number: how many rows of the partition stand before it.
+  ///   - previous: the row before it.
   private mutating func advance(
-    _ row: UnsafePointer<Word>, _ number: Int, _ program: PartitionProgram, _ effect: inout Effect
+    _ row: UnsafePointer<Word>, _ number: Int, after previous: RowStamp?, _ program: PartitionProgram,
+    _ effect: inout Effect
   ) {
     switch program.rule {
     case .interval: return
     case .whole:
       if windows.isEmpty { open(row, number, program) }
       extendLast(row, program, &effect)
-    case .session, .state:
-      guard hasState(row, program) else { return }
+    case .session:
       if begins(row, number, program) { open(row, number, program) }
       extendLast(row, program, &effect)
-    case .event(let start, let end):
-      if begins(row, number, program) {
-        guard row[RowStamp.wordCount + start] == 1 else { return }
-        open(row, number, program)
-        windows[windows.count - 1].isOpen = true
-      }
-      extendLast(row, program, &effect)
-      if row[RowStamp.wordCount + end] == 1 { windows[windows.count - 1].isOpen = false }
+    case .state(let rule): advanceState(row, after: previous, rule, program, &effect)
+    case .event(let rule): advanceEvent(row, rule, program, &effect)
     case .count(let size, _):
       if begins(row, number, program) { open(row, number, program) }
       var index = windows.count - 1
@@ -103,16 +103,95 @@ struct PartitionLine {
     switch program.rule {
     case .whole, .interval: return false
     case .session(let tolerance): return row[0] - last.end > tolerance
-    case .state(let input): return rows.word(input, of: last.first) != row[RowStamp.wordCount + input]
+    case .state(let rule): return rule.state(of: last.state, with: row[RowStamp.wordCount + rule.input], program) == nil
     case .event: return !last.isOpen
     case .count(_, let step): return number % step == 0
     }
   }
 
-  /// A row whose state is null belongs to no window.
-  private func hasState(_ row: UnsafePointer<Word>, _ program: PartitionProgram) -> Bool {
-    guard case .state(let input) = program.rule else { return true }
-    return row[RowStamp.wordCount + input] != program.inputs[input].nullWord
+  private func hasState(_ row: UnsafePointer<Word>, _ rule: StateRule, _ program: PartitionProgram) -> Bool {
+    row[RowStamp.wordCount + rule.input] != program.inputs[rule.input].nullWord
+  }
+
+  private mutating func advanceState(
+    _ row: UnsafePointer<Word>, after previous: RowStamp?, _ rule: StateRule, _ program: PartitionProgram,
+    _ effect: inout Effect
+  ) {
+    guard hasState(row, rule, program) else {
+      // Otherwise the next row with a state decides.
+      if rule.side == .previous, !windows.isEmpty { extendLast(row, program, &effect) }
+      return
+    }
+    let (own, last) = (row[RowStamp.wordCount + rule.input], windows.count - 1)
+    let hasSkipped = hasNullRows && rule.countsNullRows && previous != (last < 0 ? nil : windows[last].last)
+    if last >= 0, let state = rule.state(of: windows[last].state, with: own, program) {
+      if hasSkipped { addSkippedRows(after: windows[last].last, before: row, program, &effect) }
+      extendLast(row, program, &effect)
+      guard state != windows[last].state else { return }
+      windows[last].setState(state, rule, program)
+      // Rows with a null key have turned out to continue the window before them.
+      if rule.side == .next, last > 0, windows[last - 1].state == state {
+        merge(last, program, &effect)
+        effect.add(windows[last - 1].start)
+      }
+      return
+    }
+    open(row, 0, program)
+    windows[last + 1].setState(own, rule, program)
+    if rule.side == .previous, last >= 0 {
+      windows[last].end = max(windows[last].last.time, row[0] - 1)
+      effect.add(windows[last].start)
+    } else if rule.side == .next {
+      let before = last < 0 ? nil : windows[last].last
+      let first = rows.stamp(after: before) ?? RowStamp(row)
+      (windows[last + 1].first, windows[last + 1].last) = (first, first)
+      windows[last + 1].start = min(first.time, before.map { $0.time + 1 } ?? .max)
+      if hasSkipped { addSkippedRows(after: before, before: row, program, &effect) }
+    }
+    extendLast(row, program, &effect)
+  }
+
+  private mutating func advanceEvent(
+    _ row: UnsafePointer<Word>, _ rule: EventRule, _ program: PartitionProgram, _ effect: inout Effect
+  ) {
+    let (starts, ends) = (row[RowStamp.wordCount + rule.start] == 1, row[RowStamp.wordCount + rule.end] == 1)
+    if begins(row, 0, program) {
+      guard starts else { return }
+      open(row, 0, program)
+      (windows[windows.count - 1].isOpen, windows[windows.count - 1].isLeftOut) = (true, rule.startStreak != nil)
+    }
+    let last = windows.count - 1
+    if windows[last].isLeftOut, !starts { return effect.add(windows.removeLast().start) }
+    // Rows that only confirm the end are no part of the window, unless their streak breaks.
+    if windows[last].endStreakCount == 0 {
+      extendLast(row, program, &effect)
+    } else if !ends {
+      addSkippedRows(after: windows[last].last, before: row, program, &effect)
+      extendLast(row, program, &effect)
+    }
+    if windows[last].isLeftOut {
+      guard rule.startStreak?.holds(start: windows[last].start, end: row[0], rowCount: windows[last].rowCount) == true
+      else { return }
+      windows[last].isLeftOut = false
+    }
+    windows[last].endStreakCount = ends ? windows[last].endStreakCount + 1 : 0
+    guard ends,
+      rule.endStreak?.holds(start: windows[last].end, end: row[0], rowCount: windows[last].endStreakCount) != false
+    else { return }
+    windows[last].isOpen = false
+    effect.add(windows[last].start)
+  }
+
+  /// Adds the rows between two rows to the last window.
+  private mutating func addSkippedRows(
+    after first: RowStamp?, before row: UnsafePointer<Word>, _ program: PartitionProgram, _ effect: inout Effect
+  ) {
+    let (rows, end) = (self.rows, RowStamp(row))
+    rows.forEach(from: rows.position(after: first)) { skipped in
+      guard RowStamp(skipped) < end else { return false }
+      extendLast(skipped, program, &effect)
+      return true
+    }
   }
 
   private mutating func open(_ row: UnsafePointer<Word>, _ number: Int, _ program: PartitionProgram) {
@@ -154,14 +233,21 @@ struct PartitionLine {
         }
         if joinsNext { merge(next, program, &effect) }
       }
-    case .state(let input):
-      let state = row[RowStamp.wordCount + input]
-      if state == program.inputs[input].nullWord { return true }
-      func has(_ place: Int) -> Bool { rows.word(input, of: windows[place].first) == state }
+    case .state(let rule):
+      guard rule.side == .none, rule.keyCount == 1 else { return false }
+      guard hasState(row, rule, program) else {
+        if isInside, rule.countsNullRows { extend(next - 1, row, program, &effect) }
+        return true
+      }
+      // A window that grows may enclose rows without a state.
+      guard isInside || !hasNullRows else { return false }
+      let state = row[RowStamp.wordCount + rule.input]
+      func has(_ place: Int) -> Bool { windows[place].state == state }
       guard next > 0, has(next - 1) else {
         // Another state splits the run that it lies in.
         if isInside { return false }
         insert(row, at: next, joinsNext: next < windows.count && has(next), program, &effect)
+        windows[next].setState(state, rule, program)
         return true
       }
     default: return false
@@ -202,12 +288,23 @@ struct PartitionLine {
     // Windows that ended before the change stay; the row behind may still join the last of them.
     var kept = all.firstIndex(sortedBy: { $0.first < first })
     while kept > 0, !(all[kept - 1].last < first) { kept -= 1 }
+    var position = rows.position(of: kept < all.count ? min(all[kept].first, first) : first)
+    if case .event(let rule) = program.rule, rule.hasStreaks {
+      // Rows after the last of them may have confirmed its end, or begun the next start.
+      kept = max(0, kept - 1)
+      position = kept < all.count && all[kept].first < first ? rows.position(of: all[kept].first) : rows.start
+    }
     // The others are put aside, but for those that a new row may belong to.
     let base = max(0, kept - program.rule.overlap)
     windows = Array(all[base..<kept])
-    let position = rows.position(of: kept < all.count ? min(all[kept].first, first) : first)
+    var previous = windows.last?.last
+    if case .state(let rule) = program.rule {
+      position = rows.position(after: previous)
+      if rule.side == .previous, let previous { windows[windows.count - 1].end = previous.time }
+    }
     var (number, weight) = (program.rule.isCount ? rows.rank(position) : 0, 0)
     var (nextChange, nextOld, isSettled) = (index, kept, false)
+    var unchangedCount = 0
     // Another holder of the same rows, so that windows can be changed while they are read.
     let rows = self.rows
     rows.forEach(from: position) { row in
@@ -217,20 +314,42 @@ struct PartitionLine {
         isChanged = isChanged || changes[nextChange].stamp == stamp
         weight += changes[nextChange].weight
         nextChange += 1
+        unchangedCount = 0
       }
       while nextOld < all.count, all[nextOld].first < stamp { nextOld += 1 }
-      if nextChange > index, !isChanged, nextOld < all.count, all[nextOld].first == stamp,
-        holds(all[nextOld], from: row, number, shift: weight, program)
-      {
-        isSettled = true
-        return false
+      if nextChange > index, !isChanged, nextOld < all.count, all[nextOld].first == stamp {
+        if case .count(let size, 1) = program.rule {
+          // Each row begins a window, so the windows that begin after the change have the same rows as before.
+          isSettled = unchangedCount >= size - 1
+          if isSettled {
+            windows.removeLast(size - 1)
+            nextOld -= size - 1
+            let shift = number - (size - 1) - all[nextOld].firstNumber
+            if shift != 0 { for later in nextOld..<all.count { all[later].firstNumber += shift } }
+          }
+        } else if case .state(let rule) = program.rule, rule.side != .none {
+          // The border between two windows depends on both.
+          isSettled =
+            nextOld > 0 && previous == all[nextOld - 1].last && previous == windows.last?.last
+            && windows.last?.state == all[nextOld - 1].state
+          if isSettled { windows[windows.count - 1].end = all[nextOld - 1].end }
+        } else {
+          isSettled = holds(all[nextOld], from: row, number, shift: weight, program)
+        }
+        if isSettled { return false }
       }
-      advance(row, number, program, &effect)
+      advance(row, number, after: previous, program, &effect)
+      previous = stamp
       number += 1
+      if !isChanged { unchangedCount += 1 }
       return true
     }
     let end = isSettled ? nextOld : all.count
     effect.formUnion(all[kept..<end].lazy.map(\.start))
+    // A window that is kept ends elsewhere when the one after it has gone.
+    if kept > 0, windows.indices.contains(kept - 1 - base), windows[kept - 1 - base].end != all[kept - 1].end {
+      effect.add(all[kept - 1].start)
+    }
     all.replaceSubrange(base..<end, with: windows)
     windows = all
     return isSettled ? nextChange : changes.count

@@ -180,7 +180,9 @@ extension PartitionLine {
   fileprivate func forEachRow(of window: Window, _ program: PartitionProgram, _ body: (UnsafePointer<Word>) -> Void) {
     rows.forEach(from: rows.position(of: window.first)) { row in
       guard RowStamp(row) <= window.last else { return false }
-      if case .state(let input) = program.rule, row[RowStamp.wordCount + input] == program.inputs[input].nullWord {
+      if case .state(let rule) = program.rule, !rule.countsNullRows,
+        row[RowStamp.wordCount + rule.input] == program.inputs[rule.input].nullWord
+      {
         return true
       }
       body(row)

@@ -53,6 +53,19 @@ struct TimeOrderedRows {
     return Position(chunk: chunk, row: low)
   }
 
+  /// The first row after a stamp; the first of all for nil.
+  func position(after stamp: RowStamp?) -> Position {
+    guard var next = stamp else { return start }
+    next.copy += 1
+    return position(of: next)
+  }
+
+  /// The stamp of that row; nil if there is none.
+  func stamp(after stamp: RowStamp?) -> RowStamp? {
+    let position = position(after: stamp)
+    return position.chunk < chunks.count ? self.stamp(position.chunk, position.row) : nil
+  }
+
   /// How many rows stand before a position.
   func rank(_ position: Position) -> Int {
     (0..<min(position.chunk, chunks.count)).reduce(position.row) { $0 + rowCount($1) }

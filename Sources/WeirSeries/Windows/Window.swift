@@ -14,12 +14,23 @@ struct Window {
   var firstNumber = 0
   /// Rows were added in another order than theirs.
   var isDisordered = false
+  /// See `SeriesWindow`.
+  var isLeftOut = false
+  var state: Word = 0
+  /// The number of consecutive rows, from the last row of an open event window on, that meet the end condition.
+  var endStreakCount = 0
 
   init(start: Int64, end: Int64, first: RowStamp, states: [AggregateAccumulator]) {
     (self.start, self.end, self.first, self.last, self.states) = (start, end, first, first, states)
   }
 
-  var span: SeriesWindow { SeriesWindow(start: start, end: end, rowCount: rowCount, isMissing: isOpen) }
+  var span: SeriesWindow {
+    SeriesWindow(start: start, end: end, rowCount: rowCount, isMissing: isOpen, isLeftOut: isLeftOut, state: state)
+  }
+
+  mutating func setState(_ state: Word, _ rule: StateRule, _ program: PartitionProgram) {
+    (self.state, isLeftOut) = (state, rule.isZeroth(state, program))
+  }
 
   /// Takes in the rows of a later window.
   mutating func merge(_ later: Window, _ program: PartitionProgram) {

@@ -10,6 +10,10 @@ struct SeriesWindow {
   var rowCount = 0
   /// There is no such window: the end of an event is still to come, or none of the rows at its time counts in it.
   var isMissing = false
+  /// The window has the zeroth state, or its start condition has not held long enough yet.
+  var isLeftOut = false
+  /// The state of a state window.
+  var state: Word = 0
 }
 
 /// How rows are taken in.

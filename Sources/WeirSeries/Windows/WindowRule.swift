@@ -5,15 +5,14 @@ enum WindowRule {
   case interval(IntervalRule)
   /// Rows whose distance is at most `tolerance` ticks.
   case session(tolerance: Int64)
-  /// Rows in a row with one value of an input; null is no value.
-  case state(input: Int)
+  case state(StateRule)
   /// From a row where the first condition holds to one where the second does.
-  case event(start: Int, end: Int)
+  case event(EventRule)
   /// `size` rows, from every `step`th row on.
   case count(size: Int, step: Int)
 
   /// How many of the last windows a new row can belong to.
-  var overlap: Int { if case .count(let size, let step) = self { size / step + 2 } else { 1 } }
+  var overlap: Int { if case .count(let size, let step) = self { size / step + 2 } else { 2 } }
 
   var isInterval: Bool { if case .interval = self { true } else { false } }
   var isCount: Bool { if case .count = self { true } else { false } }
@@ -47,6 +46,12 @@ struct PartitionProgram {
   var closesWithLastRow = false
   /// Of windows that count; nil for all.
   var minimum: WindowMinimum?
+
+  /// Whether `true_for` and `zeroth_state` let a window count.
+  func shows(_ window: SeriesWindow) -> Bool {
+    !window.isMissing && !window.isLeftOut
+      && minimum?.holds(start: window.start, end: window.end, rowCount: window.rowCount) != false
+  }
 
   /// The aggregate whose row the plain columns are taken from; nil for the first row of the window.
   var selecting: Int? {

@@ -48,17 +48,27 @@ extension Lexer {
   }
 
   /// `-- ` opens a comment where an operand cannot be negated twice: at the beginning of a line, and behind `;`, `,`
-  /// and `(`. Elsewhere `a -- 1` stays `a - -1`.
+  /// and `(`. Elsewhere `a -- 1` stays `a - -1`, except in SQL.
   private func startsDashComment() -> Bool {
     guard byte(1) == UInt8(ascii: "-") else { return false }
+    let after = byte(2)
+    let hasBlankAfter = isBlank(after) || after == UInt8(ascii: "\n") || position + 2 >= bytes.count
+    if let sql {
+      if isSQLFile || sql.isTimeSeries || (sql.kind != nil && sql.kind != .query) { return true }
+      if sql.kind == .query, flags.contains(.blankBefore), hasBlankAfter { return true }
+      let isBetweenStatements = tokens.last.map { last in
+        last.kind == .semicolon
+          || flags.contains(.newlineBefore) && !SQLTracker.needsOperand(last) && last.kind != .leftParenthesis
+            && last.kind != .leftBracket
+      }
+      if isBetweenStatements ?? true, !isDigit(after) { return true }
+    }
     let isBehindSign =
       switch tokens.last?.kind {
       case .semicolon, .comma, .leftParenthesis: true
       default: false
       }
-    guard isBehindSign || flags.contains(.newlineBefore) else { return false }
-    let after = byte(2)
-    return isBlank(after) || after == UInt8(ascii: "\n") || position + 2 >= bytes.count
+    return hasBlankAfter && (isBehindSign || flags.contains(.newlineBefore))
   }
 
   /// `#!` at the beginning of a text: the line that tells the shell which program runs the script.

@@ -5,7 +5,13 @@ extension Lexer {
   mutating func scanString(quote: UInt8, kind: TokenKind) {
     let start = position
     position += 1
-    if skipToClosing(quote) {
+    var isClosed = skipToClosing(quote)
+    // In a statement on time-series tables a doubled quote is one quote; elsewhere it begins the next string.
+    while isClosed, byte() == quote, sql?.isTimeSeries == true {
+      position += 1
+      isClosed = skipToClosing(quote)
+    }
+    if isClosed {
       append(kind, from: start)
     } else {
       recoverFromOpenString(start, kind: kind)

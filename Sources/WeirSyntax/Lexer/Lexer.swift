@@ -10,22 +10,29 @@ struct Lexer {
   var tokens: [Token] = []
   var errors: [SyntaxError] = []
   var flags: Token.Flags = []
+  /// Nil for a text of format 2, in which SQL statements have no rules of their own.
+  var sql: SQLTracker?
+  /// In such a file `--` opens a comment everywhere.
+  let isSQLFile: Bool
 
   /// Splits `source` into tokens, the last one `.endOfText`, and collects errors. `isStopped` is asked now and then,
   /// and ends the text early with an error.
-  static func tokenize(_ source: SourceText, isStopped: (() -> Bool)? = nil) -> (tokens: [Token], errors: [SyntaxError])
-  {
+  static func tokenize(_ source: SourceText, _ options: ParserOptions) -> (tokens: [Token], errors: [SyntaxError]) {
     source.bytes.withUnsafeBufferPointer { bytes in
-      var lexer = Lexer(source: source, bytes: bytes)
+      var lexer = Lexer(source: source, bytes: bytes, options)
       lexer.tokens.reserveCapacity(bytes.count / 4 + 8)
-      lexer.run(isStopped)
+      lexer.run(options.isStopped)
       return (lexer.tokens, lexer.errors)
     }
   }
 
-  private init(source: SourceText, bytes: UnsafeBufferPointer<UInt8>) {
+  private init(source: SourceText, bytes: UnsafeBufferPointer<UInt8>, _ options: ParserOptions) {
     self.source = source
     self.bytes = bytes
+    isSQLFile = source.name.lowercased().hasSuffix(".sql")
+    var names = options.timeSeries
+    names.isDatabaseInUse = names.isDatabaseInUse || isSQLFile
+    sql = options.readsFormat2Statements ? nil : SQLTracker(names)
   }
 
   private mutating func run(_ isStopped: (() -> Bool)?) {
@@ -33,7 +40,9 @@ struct Lexer {
     while true {
       skipBlanks()
       guard position < bytes.count else { break }
-      scanToken()
+      if !scanPath() { scanToken() }
+      sql?.note(tokens, bytes, nextByte: position < bytes.count ? bytes[position] : 0)
+      if sql?.isTimeSeries == true { tokens[tokens.count - 1].flags.insert(.timeSeries) }
       flags = []
       if tokens.count & 0xFFFF == 0, let isStopped, isStopped() {
         report("interrupted", from: position)

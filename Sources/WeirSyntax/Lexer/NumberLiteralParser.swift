@@ -7,7 +7,7 @@ package enum NumberLiteralParser {
   /// Units of both flavours: `a`, `u`, `n` are those of time-series statements alone.
   static let units = [
     "y", "M", "w", "d", "B", "H", "m", "s", "ms", "us", "ns", "a", "u", "n", "h", "b", "A", "S", "D", "W", "N", "Y",
-    "U",
+    "U", "q", "Q",
   ]
 
   static func isTypeSuffix(

@@ -1,14 +1,17 @@
 /// Decodes the text between quotes.
 enum StringText {
   /// Resolves `\n \r \t \\ \' \"` (and `` \` ``); any other backslash stays, as patterns need it.
-  static func decode(_ bytes: ArraySlice<UInt8>) -> String {
-    guard bytes.contains(UInt8(ascii: "\\")) else { return String(decoding: bytes, as: UTF8.self) }
+  /// - Parameter quote: the quote around the text. Without a backslash it occurs only doubled, and stands for one.
+  static func decode(_ bytes: ArraySlice<UInt8>, quote: UInt8 = UInt8(ascii: "\"")) -> String {
+    guard bytes.contains(where: { $0 == UInt8(ascii: "\\") || $0 == quote }) else {
+      return String(decoding: bytes, as: UTF8.self)
+    }
     var result: [UInt8] = []
     result.reserveCapacity(bytes.count)
     var index = bytes.startIndex
     while index < bytes.endIndex {
       let byte = bytes[index]
-      index += 1
+      index += byte == quote ? 2 : 1
       guard byte == UInt8(ascii: "\\"), index < bytes.endIndex else {
         result.append(byte)
         continue

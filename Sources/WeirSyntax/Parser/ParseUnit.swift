@@ -25,13 +25,15 @@ package enum OpenEnd: Sendable {
   case source([SelectItem])
   /// `where` behind a `delete` or `update` of all rows.
   case condition
+  /// Any clause or operator after a time-series statement that is stored, deletes rows, or has several lines.
+  case clause
 }
 
 /// Parses a whole text: a file, a cell, an entry at the prompt.
 ///
 /// A statement with a syntax error is reported and left out; parsing continues at the next statement.
 package func parseUnit(_ source: SourceText, options: ParserOptions = ParserOptions()) -> ParsedUnit {
-  let (tokens, errors) = Lexer.tokenize(source, isStopped: options.isStopped)
+  let (tokens, errors) = Lexer.tokenize(source, options)
   var parser = Parser(source: source, tokens: tokens, options: options)
   let (statements, more) = parser.parseStatements()
   let diagnostics = mergeDiagnostics(errors, more, tokens)
@@ -43,7 +45,7 @@ package func parseUnit(_ source: SourceText, options: ParserOptions = ParserOpti
 package func parseExpressionText(
   _ source: SourceText, options: ParserOptions = ParserOptions()
 ) throws(SyntaxError) -> SelectItem {
-  let (tokens, errors) = Lexer.tokenize(source, isStopped: options.isStopped)
+  let (tokens, errors) = Lexer.tokenize(source, options)
   if let error = errors.first { throw error }
   var parser = Parser(source: source, tokens: tokens, options: options)
   parser.mode.newlinesEnd = false
@@ -80,6 +82,7 @@ extension Parser {
       while take(.semicolon) {}
       if isAt(.endOfText) || errors.count >= Self.errorsMax { return (statements, errors) }
       let start = index
+      let isSource = startsSource()
       do throws(SyntaxError) {
         let statement = try parseStatement()
         try expectStatementEnd()
@@ -87,6 +90,8 @@ extension Parser {
           throw SyntaxError("`}` closes nothing", at: span(current))
         }
         statements.append(statement)
+        // The file may make databases and tables, which later statements need when they are bound.
+        if isSource { statements.append(Statement(.go, span: statement.span)) }
       } catch {
         errors.append(explained(error, from: start))
         recover(from: start)

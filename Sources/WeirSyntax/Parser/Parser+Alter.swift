@@ -154,6 +154,8 @@ extension Parser {
       _ = take(.if, .exists)
       names.append(try parseQualifiedName("a name"))
     }
+    // Streams go with their database, with this word and without.
+    if kind == .database, !endsLine(current) { _ = take(.force) }
     return DropStatement(kind: kind, ifExists: ifExists, names: names)
   }
 }

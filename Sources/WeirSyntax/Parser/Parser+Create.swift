@@ -63,7 +63,7 @@ extension Parser {
     var result = [CreateSubtable(ifNotExists: ifNotExists, name: name, clause: try parseSubtableClause())]
     while true {
       // One process keeps no comments, and rows have no end.
-      while isAt(.comment) || isAt(.ttl), !endsLine(current) { _ = try parseWordOption() }
+      while isAt(.comment) || isAt(.ttl), startsWordOption() { _ = try parseWordOption() }
       guard startsSubtable() else { return result }
       let ifNotExists = takeIfNotExists()
       let name = try parseQualifiedName("a table's name")

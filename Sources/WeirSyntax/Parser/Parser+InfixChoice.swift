@@ -15,6 +15,7 @@ extension Parser {
   /// Inside a query a line may begin with what begins no statement.
   private func continuesOverNewline(_ token: Token) -> Bool {
     guard mode.isQuery else { return false }
+    if continuesTimeSeries(token) { return true }
     switch token.kind {
     case .andSign, .orSign, .equal, .notEqual, .greater, .greaterOrEqual, .lessOrEqual, .add, .multiply, .divide:
       return true
@@ -24,7 +25,7 @@ extension Parser {
   }
 
   private func signInfix() -> Infix? {
-    guard let operation = BinaryOperator(current.kind) else { return nil }
+    guard let operation = BinaryOperator(current.kind), !(mode.isQuery && startsExport()) else { return nil }
     if mode.isMetacode, current.kind == .greater, closesMetacode() { return nil }
     if isTemplate(1), startsOperand(1 + templatesLength(1)) { return .operatorTemplate }
     return operation.level == .comparison ? .comparison : .binary(operation)

@@ -17,8 +17,16 @@ extension Parser {
     enterQueryStatement()
     defer { mode = saved }
     var targets = [try parseInsertTarget()]
-    while startsInsertTarget() { targets.append(try parseInsertTarget()) }
+    while startsInsertTarget() || takeTargetComma() { targets.append(try parseInsertTarget()) }
     return InsertStatement(targets: targets)
+  }
+
+  /// Takes a comma that stands between two tables.
+  private mutating func takeTargetComma() -> Bool {
+    guard take(.comma) else { return false }
+    if startsInsertTarget() { return true }
+    index -= 1
+    return false
   }
 
   /// A further table goes on the statement, also on the next line: `t2 values`, `t2 using`, `t2 (columns) values`. A

@@ -24,7 +24,8 @@ extension Parser {
     let start = Int(token.start)
     let end = Int(token.end)
     switch token.kind {
-    case .doubleQuoted, .singleQuoted: return StringText.decode(source.bytes[start + 1..<end - 1])
+    case .doubleQuoted, .singleQuoted:
+      return StringText.decode(source.bytes[start + 1..<end - 1], quote: source.bytes[start])
     case .quotedColumn: return StringText.decode(source.bytes[start + 2..<end - 1])
     case .closedWord: return String(decoding: source.bytes[start + 1..<end - 1], as: UTF8.self)
     case .word: return String(decoding: source.bytes[start + 1..<end], as: UTF8.self)

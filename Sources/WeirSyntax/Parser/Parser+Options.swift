@@ -35,7 +35,7 @@ extension Parser {
       if isAt(.comma), isAssignedOption(1) { advance() }
       if isAssignedOption(0), !endsLine(current) || Self.tableOptions.contains(text(current)) {
         options.append(try parseAssignedOption())
-      } else if isAt(.identifier), !endsLine(current) {
+      } else if startsWordOption() {
         options += try parseWordOptions()
       } else {
         return options
@@ -54,7 +54,7 @@ extension Parser {
   /// grammar: wordOptions
   mutating func parseWordOptions() throws(SyntaxError) -> [Argument] {
     var options: [Argument] = []
-    while isAt(.identifier), !endsLine(current), !isAssignedOption(0) { options.append(try parseWordOption()) }
+    while startsWordOption(), !isAssignedOption(0) { options.append(try parseWordOption()) }
     return options
   }
 

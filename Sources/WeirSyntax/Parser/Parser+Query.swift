@@ -68,6 +68,7 @@ extension Parser {
     mode.isArgument = false
     let firstItem = index
     query.items = try parseSelectItems()
+    markQualifiedItems(&query.items)
     mode.isArgument = isArgument
     if take(.from) {
       query.source = try parseTableSource()

@@ -6,6 +6,26 @@ extension Parser {
     return items
   }
 
+  /// Sets `keepsQualifier` of the items `t.a`.
+  func markQualifiedItems(_ items: inout [SelectItem]) {
+    guard items.contains(where: { if case .member = $0.expression.kind { true } else { false } }) else { return }
+    var keepsAll = options.readsFormat2Statements
+    let names = items.map { item -> String? in
+      if let alias = item.aliases.first { return alias.text.lowercased() }
+      switch item.expression.kind {
+      case .member(_, .name(let name)): return name.text.lowercased()
+      case .member(_, .string(let name)), .quotedColumn(let name): return name.lowercased()
+      case .name(let name): return name.text.lowercased()
+      case .constant(.string(let literal)): return literal.text.lowercased()
+      case .star, .starOf: keepsAll = true
+      default: break
+      }
+      return nil
+    }
+    let counts = Dictionary(names.map { ($0, 1) }, uniquingKeysWith: +)
+    for index in items.indices { items[index].keepsQualifier = keepsAll || counts[names[index]] != 1 }
+  }
+
   /// A comma with another item behind it.
   mutating func takeItemComma() throws(SyntaxError) -> Bool {
     guard takeListComma() else { return false }

@@ -10,7 +10,9 @@ extension Parser {
   func startsShow() -> Bool {
     if endsLine(peek(1)) { return false }
     if Self.showWords.contains(peek(1).keyword) { return !isFollowedByOperator(2) }
-    return isName(peek(1)) && peek(2).kind == .dot && Self.showWords.contains(peek(3).keyword) && endsLine(peek(4))
+    return (isName(peek(1)) || peek(1).kind == .closedWord) && peek(2).kind == .dot
+      && Self.showWords.contains(peek(3).keyword)
+      && (endsLine(peek(4)) || isNext(.like, 4) || peek(4).kind == .rightBrace)
   }
 
   private func isFollowedByOperator(_ distance: Int) -> Bool {
@@ -29,18 +31,21 @@ extension Parser {
     enterQueryStatement()
     defer { mode = saved }
     var statement = ShowStatement(words: [])
-    if isName(current), peek(1).kind == .dot, !endsLine(peek(1)) {
+    if isName(current) || isAt(.closedWord), peek(1).kind == .dot, !endsLine(peek(1)) {
       statement.names.append(QualifiedName(parts: [try parseIdentifier("a database's name")]))
       advance()
     }
-    while isAt(.identifier), !endsLine(current) || statement.words.isEmpty { try parseShowPart(&statement) }
+    while isAt(.identifier) || isAt(.closedWord) && peek(1).kind == .dot, !endsLine(current) || statement.words.isEmpty
+    {
+      try parseShowPart(&statement)
+    }
     if identifierHere() != nil, !endsLine(current) { statement.names.append(try parseQualifiedName("a name")) }
     return statement
   }
 
   private mutating func parseShowPart(_ statement: inout ShowStatement) throws(SyntaxError) {
     let isLast = statement.words.first == "create" && statement.words.count == 2
-    if isName(current), peek(1).kind == .dot, !isLast {
+    if isName(current) || isAt(.closedWord), peek(1).kind == .dot, !isLast {
       statement.names.append(QualifiedName(parts: [try parseIdentifier("a database's name")]))
       advance()
     } else if take(.from) || isLast {

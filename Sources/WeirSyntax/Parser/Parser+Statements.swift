@@ -8,7 +8,10 @@ extension Parser {
     let start = current.start
     firstOfStatement = index
     let kind = try parseStatementKind()
-    return Statement(kind, span: span(from: start))
+    var statement = Statement(kind, span: span(from: start))
+    statement.isFormat2 = options.readsFormat2Statements
+    if isAt(.endOfText), openEnd == nil, awaitsSemicolon(statement) { noteOpenEnd(.clause) }
+    return statement
   }
 
   private mutating func parseStatementKind() throws(SyntaxError) -> Statement.Kind {
@@ -66,7 +69,7 @@ extension Parser {
   /// grammar: tableStatement
   private mutating func parseTableStatement() throws(SyntaxError) -> Statement.Kind? {
     switch current.keyword {
-    case .select, .exec: return .expression(try parseQueryExpression())
+    case .select, .exec: return .expression(parseExport(of: try parseQueryExpression()))
     case .with where startsCommonTables(): return .expression(try parseQueryExpression())
     case .insert where isNext(.into), .import where isNext(.into): return .insert(try parseInsert())
     case .update where isNextTable(): return .update(try parseUpdate())
@@ -86,6 +89,8 @@ extension Parser {
     case .drop where isNext(.snode): return .placeNode(try parseNodePlacement())
     case .explain where isNext(.create) && peek(2).keyword == .stream: return try parseExplainedStream()
     case .use where isNextTable() && endsLine(peek(2)): return .use(try parseUse())
+    case .source where startsSource(): return .expression(parseSource())
+    case .set where isNext(.timezone) && !endsLine(peek(2)) && startsConstant(2): return try parseTimeZone()
     default: return nil
     }
   }

@@ -37,7 +37,7 @@ extension Parser {
     }
     var query = SelectStatement()
     repeat {
-      try parseWindowClause(&query)
+      if isAt(.sliding) { try parseSliding(&query, takesOffset: true) } else { try parseWindowClause(&query) }
     } while [.sliding, .extend, .zerothState, .trueFor].contains(current.keyword)
     guard let window = query.window else { throw expected("a window") }
     return .window(window, query.trueFor)

@@ -5,7 +5,9 @@ extension Parser {
   mutating func parseCreateStream(from start: UInt32) throws(SyntaxError) -> CreateStreamStatement {
     advance()
     let ifNotExists = takeIfNotExists()
-    var statement = CreateStreamStatement(ifNotExists: ifNotExists, name: try parseStreamName())
+    let name = try parseStreamName()
+    var statement = CreateStreamStatement(ifNotExists: ifNotExists, name: name.last)
+    (statement.database, statement.isFormat2) = (name.qualifiers.last, options.readsFormat2Statements)
     if startsStreamEvent() {
       statement.event = try parseStreamEvent()
     } else {
@@ -28,10 +30,8 @@ extension Parser {
     return statement
   }
 
-  /// `s`, `db.s`: streams of all databases have different names.
-  mutating func parseStreamName() throws(SyntaxError) -> Identifier {
-    try parseQualifiedName("the stream's name").last
-  }
+  /// `s`, `db.s`
+  mutating func parseStreamName() throws(SyntaxError) -> QualifiedName { try parseQualifiedName("the stream's name") }
 
   /// `explain create stream …`
   ///

@@ -62,15 +62,19 @@ extension Parser {
     return .interval(length: arguments[0], offset: arguments.count > 1 ? arguments[1] : nil, sliding: nil)
   }
 
-  /// `sliding(step)`, behind `interval`.
+  /// `sliding(step)`, behind `interval`. In the trigger of a stream the offset may stand here: `sliding(step, offset)`.
   ///
   /// grammar: sliding
-  private mutating func parseSliding(_ query: inout SelectStatement) throws(SyntaxError) {
+  mutating func parseSliding(_ query: inout SelectStatement, takesOffset: Bool = false) throws(SyntaxError) {
     let place = span(current)
     guard case .interval(let length, let offset, nil) = query.window else {
       throw SyntaxError("`sliding` belongs behind `interval(…)`", at: place)
     }
-    query.window = .interval(length: length, offset: offset, sliding: try parseOneArgument())
+    let arguments = try parseClauseArguments(1...(takesOffset ? 2 : 1))
+    guard arguments.count == 1 || offset == nil else {
+      throw SyntaxError("the offset stands in `interval` or in `sliding`, not in both", at: arguments[1].span)
+    }
+    query.window = .interval(length: length, offset: offset ?? arguments.dropFirst().first, sliding: arguments[0])
   }
 
   /// grammar: session
@@ -101,7 +105,7 @@ extension Parser {
     }
   }
 
-  /// `true_for(3s)`, `true_for(count 100)`, `true_for(3s or count 100)`
+  /// `true_for(3s)`, `true_for(count 100)`, `true_for(3s or count 100)`, `true_for(3s, start(count 2), end(1s))`
   ///
   /// grammar: trueFor
   private mutating func parseTrueFor() throws(SyntaxError) -> TrueForClause {
@@ -111,18 +115,34 @@ extension Parser {
     enterBracket()
     defer { mode = saved }
     var clause = TrueForClause()
+    repeat {
+      let word = current
+      let isStreak = take(.start) || take(.end)
+      let part: WritableKeyPath<TrueForClause, TrueForClause.Limit?> =
+        !isStreak ? \.window : word.keyword == .start ? \.start : \.end
+      guard clause[keyPath: part] == nil else { throw SyntaxError("`true_for` has this part already", at: span(word)) }
+      let inner = isStreak ? try expect(.leftParenthesis) : nil
+      clause[keyPath: part] = try parseTrueForLimit()
+      if let inner { try expectClosing(.rightParenthesis, for: inner) }
+    } while take(.comma)
+    try expectClosing(.rightParenthesis, for: opening)
+    return clause
+  }
+
+  /// grammar: trueForLimit
+  private mutating func parseTrueForLimit() throws(SyntaxError) -> TrueForClause.Limit {
+    var limit = TrueForClause.Limit()
     if !isAt(.count) {
       guard startsConstant() else { throw expected("a length of time or `count`") }
       let start = current.start
-      clause.length = Expression(.constant(try parseConstant()), span: span(from: start))
-      clause.isEither = isAt(.or)
+      limit.length = Expression(.constant(try parseConstant()), span: span(from: start))
+      limit.isEither = isAt(.or)
     }
-    if clause.length == nil || take(.and) || take(.or) {
+    if limit.length == nil || take(.and) || take(.or) {
       try expect(.count, "and a number of rows")
-      clause.count = try parseOperand()
+      limit.count = try parseOperand()
     }
-    try expectClosing(.rightParenthesis, for: opening)
-    return clause
+    return limit
   }
 
   /// `surround(10s, 0)`, behind `fill`.
@@ -148,10 +168,15 @@ extension Parser {
     try expect(.with, "after `start`")
     mode.isCase = true
     let start = try parseExpression()
-    try expect(.end, "and when the window ends")
-    try expect(.with, "after `end`")
-    mode = inner
-    let end = try parseExpression()
+    var end = Expression(.constant(.bool(false)), span: start.span)
+    // A window with several start conditions also ends when none of them holds.
+    let hasSeveralStarts = if case .tuple(let starts) = start.kind { starts.count > 1 } else { false }
+    if isAt(.end) || !hasSeveralStarts {
+      try expect(.end, "and when the window ends")
+      try expect(.with, "after `end`")
+      mode = inner
+      end = try parseExpression()
+    }
     if let opening { try expectClosing(.rightParenthesis, for: opening) }
     return .event(start: start, end: end)
   }

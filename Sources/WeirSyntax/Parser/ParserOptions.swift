@@ -13,6 +13,11 @@ package struct ParserOptions: Sendable {
   package var isStopped: (@Sendable () -> Bool)?
   /// Asked at each level whether the thread's stack ends before `nestingMax` is reached.
   package var isNearStackEnd: (@Sendable () -> Bool)?
+  /// Tells statements on time-series tables from those on other tables.
+  package var timeSeries = TimeSeriesNames()
+  /// Reads the text by the rules of the release that wrote time-series journals of format 2. The statements are marked
+  /// (`Statement.isFormat2`), so that they also run by those rules.
+  package var readsFormat2Statements = false
 
   package init(
     isFunction: (@Sendable (String) -> Bool)? = nil, nestingMax: Int = 160, isStopped: (@Sendable () -> Bool)? = nil,
@@ -23,4 +28,14 @@ package struct ParserOptions: Sendable {
     self.isStopped = isStopped
     self.isNearStackEnd = isNearStackEnd
   }
+}
+
+/// The names of a session that decide whether a statement is one on time-series tables.
+package struct TimeSeriesNames: Sendable {
+  package var isDatabaseInUse = false
+  package var isDatabase: @Sendable (String) -> Bool = { _ in false }
+  /// A variable or shared table hides a time-series table of its name.
+  package var isVariable: @Sendable (String) -> Bool = { _ in false }
+
+  package init() {}
 }

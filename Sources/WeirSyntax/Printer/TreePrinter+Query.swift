@@ -126,8 +126,14 @@ extension TreePrinter {
   }
 
   func text(_ clause: TrueForClause) -> String {
-    let parts = [clause.length.map { text($0) }, clause.count.map { "count \(text($0))" }]
-    return parts.compactMap { $0 }.joined(separator: clause.isEither ? " or " : " and ")
+    func limit(_ limit: TrueForClause.Limit) -> String {
+      let parts = [limit.length.map { text($0) }, limit.count.map { "count \(text($0))" }]
+      return parts.compactMap { $0 }.joined(separator: limit.isEither ? " or " : " and ")
+    }
+    let parts = [
+      clause.window.map(limit), clause.start.map { "start(\(limit($0)))" }, clause.end.map { "end(\(limit($0)))" },
+    ]
+    return parts.compactMap { $0 }.joined(separator: ", ")
   }
 
   func text(_ window: WindowClause) -> String {

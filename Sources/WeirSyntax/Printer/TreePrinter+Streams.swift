@@ -2,15 +2,16 @@ extension TreePrinter {
   func streamText(_ statement: Statement) -> String {
     switch statement.kind {
     case .createStream(let create): text(create)
-    case .pauseStream(let control): "pause stream \(control.ifExists ? "if exists " : "")\(control.name.text)"
+    case .pauseStream(let control): "pause stream \(control.ifExists ? "if exists " : "")\(text(control.name))"
     case .resumeStream(let control):
-      "resume stream \(control.ifExists ? "if exists " : "")\(control.ignoreUntreated ? "ignore untreated " : "")\(control.name.text)"
+      "resume stream \(control.ifExists ? "if exists " : "")\(control.ignoreUntreated ? "ignore untreated " : "")\(text(control.name))"
     case .recalculateStream(let again):
-      "recalculate stream \(again.name.text) from \(text(again.start))" + (again.end.map { " to \(text($0))" } ?? "")
+      "recalculate stream \(text(again.name)) from \(text(again.start))" + (again.end.map { " to \(text($0))" } ?? "")
     case .maintainDatabase(let work):
       "\(work.work.rawValue) database \(work.database.text)"
         + (work.options.isEmpty ? "" : " " + text(work.options))
     case .placeNode(let isCreated): "\(isCreated ? "create" : "drop") snode on dnode 1"
+    case .setTimeZone(let name): "set timezone \(quoted(name.text))"
     default: ""
     }
   }
@@ -49,7 +50,7 @@ extension TreePrinter {
   private func text(_ create: CreateStreamStatement) -> String {
     var parts = [create.isExplained ? "explain create stream" : "create stream"]
     if create.ifNotExists { parts.append("if not exists") }
-    parts.append(create.name.text)
+    parts.append((create.database.map { $0.text + "." } ?? "") + create.name.text)
     parts += create.options.map(text)
     if let event = create.event { parts.append(text(event)) }
     if let target = create.target { parts.append("into \(text(target))") }

@@ -23,6 +23,12 @@ package struct StatementSplitter: Sendable {
   private var firstLine = 1
   /// Where the text behind the last sign of a comment begins: `/*/` is still open.
   private var signsFrom = 0
+  /// The pending bytes before this offset were searched for the words of SQL statements.
+  private var searchedCount = 0
+  private var hasQuery = false
+  private var hasDefinition = false
+  /// Whether a statement began with `use`, which may have named a time-series database.
+  private var hasUse = false
 
   package init() {}
 
@@ -44,7 +50,9 @@ package struct StatementSplitter: Sendable {
   }
 
   private mutating func cut() -> Piece {
+    hasUse = hasUse || pending.drop { $0 <= 0x20 }.prefix(4).lazy.map(lowered).elementsEqual("use ".utf8)
     defer {
+      (searchedCount, hasQuery, hasDefinition) = (0, false, false)
       pending = []
       firstLine = line
       state = .plain
@@ -76,6 +84,10 @@ package struct StatementSplitter: Sendable {
   }
 
   private mutating func stepPlain(_ byte: UInt8) -> Bool {
+    if previous == UInt8(ascii: "-"), followsDashComment(byte) {
+      if byte != UInt8(ascii: "\n") { state = .lineComment }
+      return false
+    }
     switch byte {
     case UInt8(ascii: ";"): return depth == 0
     case UInt8(ascii: "\""), UInt8(ascii: "'"): state = .string(quote: byte)
@@ -84,21 +96,24 @@ package struct StatementSplitter: Sendable {
     case UInt8(ascii: "/") where previous == UInt8(ascii: "/"): state = .lineComment
     case UInt8(ascii: "*") where previous == UInt8(ascii: "/"): enter(.blockComment)
     case UInt8(ascii: "!") where line == 1 && pending == Array("#!".utf8): state = .lineComment
-    case UInt8(ascii: " "), UInt8(ascii: "\t"): if isDashComment() { state = .lineComment }
     default: break
     }
     return false
   }
 
-  /// `-- ` as the first characters of a line's text.
-  private func isDashComment() -> Bool {
-    guard pending.count >= 3, pending[pending.count - 2] == UInt8(ascii: "-"),
-      pending[pending.count - 3] == UInt8(ascii: "-")
-    else { return false }
-    for byte in pending.dropLast(3).reversed() {
-      if byte == UInt8(ascii: "\n") { return true }
-      if !isBlank(byte) { return false }
+  /// Whether `byte` follows a `--` that opens a comment. The rules are those of the lexer, without its knowledge of the
+  /// session.
+  private mutating func followsDashComment(_ byte: UInt8) -> Bool {
+    guard pending.count >= signsFrom + 3, pending[pending.count - 3] == UInt8(ascii: "-") else { return false }
+    let before = pending.dropLast(3)
+    for word in before[min(searchedCount, before.count)...].split(whereSeparator: { !isNamePart($0) }) {
+      let word = String(decoding: word, as: UTF8.self).lowercased()
+      hasQuery = hasQuery || ["select", "exec", "insert", "delete", "alter", "drop"].contains(word)
+      hasDefinition = hasDefinition || word == "create"
     }
-    return true
+    searchedCount = before.count
+    if hasDefinition || (hasQuery && hasUse) { return true }
+    guard let last = before.last(where: { !isBlank($0) }), last != UInt8(ascii: "\n") else { return !isDigit(byte) }
+    return isBlank(byte) && (",(".utf8.contains(last) || hasQuery && before.last.map(isBlank) == true)
   }
 }

@@ -17,6 +17,10 @@ package struct Token: Sendable {
     package static let blankBefore = Flags(rawValue: 2)
     /// A keyword written in lower case.
     package static let lowerCase = Flags(rawValue: 4)
+    /// The token is part of a statement on time-series tables, as far as `SQLTracker` can tell.
+    package static let timeSeries = Flags(rawValue: 8)
+    /// An identifier that is a file path without quotes.
+    package static let path = Flags(rawValue: 16)
   }
 
   package var hasNewlineBefore: Bool { flags.contains(.newlineBefore) }

@@ -80,6 +80,8 @@ package struct SelectItem: Sendable {
   /// `last price` before a comma, a clause or the end: a name and an alias without `as`, or, when binding finds that
   /// the first word is a function and no column, a prefix call.
   package var isBareAlias = false
+  /// In a query on time-series tables the column of `t.a` is called `t.a`, not `a`: another item may have that name.
+  package var keepsQualifier = false
   package var span: SourceSpan
 
   package init(
@@ -258,10 +260,18 @@ package enum WindowClause: Sendable {
 /// `true_for(3s)`, `true_for(count 100)`, `true_for(3s and count 100)`: windows that are long enough, have enough rows,
 /// or both.
 package struct TrueForClause: Sendable {
-  package var length: Expression?
-  package var count: Expression?
-  /// `or` stands between the two.
-  package var isEither = false
+  package struct Limit: Sendable {
+    package var length: Expression?
+    package var count: Expression?
+    /// `or` stands between the two.
+    package var isEither = false
+  }
+
+  /// The minimum size of a window.
+  package var window: Limit?
+  /// `start(…)`, `end(…)`: how long the conditions of an event window must hold.
+  package var start: Limit?
+  package var end: Limit?
 
   package init() {}
 }

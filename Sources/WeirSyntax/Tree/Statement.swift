@@ -2,6 +2,8 @@
 package struct Statement: Sendable {
   package var kind: Kind
   package var span: SourceSpan
+  /// See `ParserOptions.readsFormat2Statements`.
+  package var isFormat2 = false
 
   package init(_ kind: Kind, span: SourceSpan = .none) {
     self.kind = kind
@@ -68,6 +70,8 @@ package struct Statement: Sendable {
     case maintainDatabase(MaintenanceStatement)
     /// `create snode on dnode 1`; false for `drop`.
     case placeNode(Bool)
+    /// `set timezone 'Asia/Shanghai'`.
+    case setTimeZone(Identifier)
   }
 }
 

@@ -3,6 +3,10 @@
 package struct CreateStreamStatement: Sendable {
   package var ifNotExists: Bool
   package var name: Identifier
+  /// The database before the name.
+  package var database: Identifier?
+  /// See `ParserOptions.readsFormat2Statements`.
+  package var isFormat2 = false
   package var options: [StreamOption]
   package var event: StreamEvent?
   /// Nil for an event that only notifies.
@@ -120,11 +124,11 @@ package struct StreamTag: Sendable {
 
 /// `recalculate stream s from a [to b]`.
 package struct RecalculateStreamStatement: Sendable {
-  package var name: Identifier
+  package var name: QualifiedName
   package var start: Expression
   package var end: Expression?
 
-  package init(name: Identifier, start: Expression, end: Expression?) {
+  package init(name: QualifiedName, start: Expression, end: Expression?) {
     self.name = name
     self.start = start
     self.end = end
@@ -135,9 +139,9 @@ package struct RecalculateStreamStatement: Sendable {
 package struct StreamControl: Sendable {
   package var ifExists: Bool
   package var ignoreUntreated: Bool
-  package var name: Identifier
+  package var name: QualifiedName
 
-  package init(ifExists: Bool, ignoreUntreated: Bool, name: Identifier) {
+  package init(ifExists: Bool, ignoreUntreated: Bool, name: QualifiedName) {
     self.ifExists = ifExists
     self.ignoreUntreated = ignoreUntreated
     self.name = name
