@@ -57,7 +57,7 @@ let package = Package(
       name: "WeirCommand",
       dependencies: [
         "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
-        "CEditLine",
+        "WeirSeries", "CEditLine",
       ]),
     .executableTarget(
       name: "WeirBench",
@@ -75,7 +75,8 @@ let package = Package(
         "WeirAnalytics", "WeirLog", "WeirStorage", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
       ]),
     .testTarget(
-      name: "WeirScriptTests", dependencies: ["Weir", "WeirStreams", "WeirRuntime", "WeirBuiltins", "WeirSyntax"]),
+      name: "WeirScriptTests",
+      dependencies: ["Weir", "WeirStreams", "WeirSeries", "WeirRuntime", "WeirBuiltins", "WeirSyntax"]),
     .testTarget(
       name: "WeirGeneratedTests",
       dependencies: ["WeirCommand", "Weir", "WeirTables", "WeirBuiltins", "WeirRuntime", "WeirHost"]),

@@ -138,6 +138,21 @@ import WeirHost
     #expect(try terminal.waitForExit() == 0)
   }
 
+  @Test func aStreamWaitsForItsSemicolon() throws {
+    let terminal = try Executable.prompt()
+    terminal.type("create database d; use d; create table t (ts timestamp, v int);\n")
+    try terminal.expect("weir> ")
+    terminal.type("CREATE STREAM s INTO o AS\n SELECT ts, v FROM t\n WHERE v > 230;\n")
+    terminal.type("insert into t values (1, 220) (2, 240) (3, 250)\nexec v from o\n")
+    try terminal.expect("\n[240,250]\r\n")
+    // A command ends the statement, too.
+    terminal.type("delete from t where ts < 3\n.help csum\n")
+    try terminal.expect("The cumulative sum.")
+    terminal.type("exec v from o\nPARTITION BY tbname\n")
+    try terminal.expect("\n[250]\r\n")
+    try terminal.expect("`partition by` belongs to a query")
+  }
+
   /// Also where the stack's limit cannot be raised, so that the session has to run on a thread of its own.
   @Test(arguments: ["unlimited", "1024"]) func ctrlCWhileAScriptIsReadEndsTheProcess(stackKiB: String) throws {
     let terminal = try PseudoTerminal()

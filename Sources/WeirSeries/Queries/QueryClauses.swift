@@ -90,10 +90,5 @@ enum QueryClauses {
     return ![.inner, .left, .leftSemi, .right, .full, .cross].contains(kind)
   }
 
-  static func isKnown(_ function: String) -> Bool {
-    SeriesFunctions.knows(function) || AggregateFunction.names.contains(function)
-      || SequenceFunction.names.contains(function) || function == "_group_key"
-      || ["interp", "cols", "rand"].contains(function)
-      || SystemFunctions.names.contains(function)
-  }
+  static func isKnown(_ function: String) -> Bool { SeriesFunctionDeclaration.names.contains(function) }
 }

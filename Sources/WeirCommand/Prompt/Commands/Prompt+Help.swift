@@ -10,7 +10,8 @@ extension Prompt {
       return say(paragraphs([command.usage, "  " + command.summary]))
     }
     let functions = engine.inspection.functions()
-    let topic = LanguageTopic.named(name).map(help)
+    let topics = [LanguageTopic.named(name), LanguageTopic.seriesFunction(named: name)].compactMap { $0 }
+    let topic = topics.isEmpty ? nil : topics.map(help).joined(separator: "\n\n")
     if let entry = functions.first(where: { $0.name == name }) {
       return say(([help(entry)] + (topic.map { [$0] } ?? [])).joined(separator: "\n\n"))
     }
@@ -67,7 +68,7 @@ extension Prompt {
   func search(_ text: String) {
     let search = FunctionSearch(text)
     guard !search.isEmpty else { return complain(".search needs a word") }
-    let topics = LanguageTopic.all.map {
+    let topics = (LanguageTopic.all + LanguageTopic.seriesFunctions).map {
       FunctionEntry(
         name: $0.name, signature: $0.form, summary: $0.summary, example: nil, isBuiltIn: true,
         foreignNames: $0.otherNames)
