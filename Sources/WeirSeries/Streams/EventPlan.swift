@@ -26,7 +26,7 @@ struct EventPlan {
   /// Whether the clock's events need the rows that came since the last one.
   let readsRows: Bool
 
-  /// Ticks by which the windows of a `sliding` trigger lie after its moments: a window includes the moment that ends it.
+  /// Ticks by which the windows of a `sliding` trigger lie after its moments, so that each includes its end.
   var windowShift: Int64 { if case .steps(let steps) = trigger, steps.program.closesWithLastRow { 1 } else { 0 } }
 
   /// The windows of one partition.
