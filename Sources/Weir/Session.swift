@@ -44,8 +44,8 @@ public final class Session {
   private init(workspace: Workspace, output: @escaping (String) -> Void) {
     self.workspace = workspace
     collector = LastValueSink(output: output)
-    context = SessionContext(at: workspace.site, catalog: LanguageCatalog.functions, output: collector)
-    context.modules.directories = workspace.moduleDirectories
+    context = SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: workspace.moduleDirectories)
+      .makeSession(at: workspace.site, output: collector)
   }
 
   /// Runs a script and gives the value of its last expression statement; nil when there is none.

@@ -49,7 +49,8 @@ private struct SeriesLoad {
     }
 
   func rate(_ count: Int) throws -> Double {
-    let session = SessionContext(at: Site(on: host), catalog: LanguageCatalog.functions, output: NoDisplay())
+    let session = SessionFactory(catalog: LanguageCatalog.functions)
+      .makeSession(at: Site(on: host), output: NoDisplay())
     try session.run(definitions, name: "bench")
     let family = QualifiedName(parts: [Identifier("d", span: .none), Identifier("st", span: .none)])
     let writer = try SeriesWriter(family, in: session)

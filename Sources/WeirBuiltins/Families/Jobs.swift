@@ -35,7 +35,12 @@ extension StandardCatalog {
         gives: "[\"three\"]")
     ) { call in
       let session = call.session
-      return .table(try board(call).withJob(try call.string(0)) { try statusTable([$0], session) })
+      return .table(
+        try board(call).withJob(try call.string(0)) { job in
+          // Scripts wait for a job by asking for its status in a loop.
+          job.handOverRows()
+          return try statusTable([job], session)
+        })
     },
     Builtin(
       "getRecentJobs([top|n])",
@@ -98,7 +103,6 @@ extension StandardCatalog {
     try call.session.checkArgumentCount(function, arguments.count)
     let target = try PortableCall(function, arguments, from: call.session)
     var request = JobRequest(target, description: description.isEmpty ? function.name : description)
-    request.user = call.session.user
     change(&request)
     return .string(try call.session.site.jobs.submit(request, id: try call.string(0), at: call.session.site))
   }

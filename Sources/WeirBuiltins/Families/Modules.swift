@@ -93,7 +93,7 @@ extension StandardCatalog {
         if try call.bool(2, default: false) { call.session.globals.forgetAll() }
         return .missing
       }
-      try SessionContext(beside: call.session, output: call.session.output).run(text, name: path)
+      try SessionFactory.isolatedHelper(of: call.session, output: call.session.output).run(text, name: path)
       return .missing
     },
   ]
@@ -109,7 +109,7 @@ extension StandardCatalog {
         try isDirectory(path) ? disk.list(path).sorted().filter(isScript).map { FilePath.join(path, $0) } : [path]
       for file in files where try !isDirectory(file) {
         let text = try disk.text(of: file)
-        report.add(try SessionContext(beside: session, output: session.output).test(text, name: file))
+        report.add(try SessionFactory.isolatedHelper(of: session, output: session.output).test(text, name: file))
       }
     }
     // Scripts of build servers look for this line.

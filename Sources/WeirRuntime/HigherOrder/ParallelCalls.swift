@@ -121,7 +121,7 @@ final class ParallelWorker: @unchecked Sendable {
 
   init(for session: SessionContext) {
     output = CollectedOutput()
-    self.session = SessionContext(beside: session, output: output)
+    self.session = SessionFactory.helper(of: session, output: output)
     self.session.canSpread = false
   }
 
@@ -160,7 +160,8 @@ final class ParallelWorker: @unchecked Sendable {
     _ function: Parcel, _ constants: [Parcel], _ definitions: Definitions, for caller: SessionContext
   ) throws -> Bool {
     session.globals.origin = caller.globals
-    (session.user, session.viewOwner) = (caller.user, caller.viewOwner)
+    SessionFactory(inheriting: caller).configure(session)
+    session.viewOwner = caller.viewOwner
     do {
       try session.receive(definitions)
       callee = try function.copy().unpack(in: session).function

@@ -20,7 +20,7 @@ package final class Connection: Function, @unchecked Sendable {
   package convenience init(to address: String, from session: SessionContext) throws {
     let output = ConnectionOutput()
     if session.site.names.contains(address) {
-      self.init(to: address, SessionContext(beside: session, output: output), output, isBeside: true)
+      self.init(to: address, SessionFactory.isolatedHelper(of: session, output: output), output, isBeside: true)
     } else if let remote = try session.site.network?.makeSession(at: address, for: session, output: output) {
       self.init(to: address, remote, output)
     } else {

@@ -22,6 +22,7 @@ package final class Job: @unchecked Sendable {
   fileprivate(set) package var messages: [String] = []
   fileprivate let cancellation = Cancellation()
   fileprivate let request: JobRequest
+  private let rowOrigin = RowOrigin()
   /// Of the task that submitted it.
   private let inherited = InheritedValues()
   /// Threads of the job that wait: while there is one, another job takes this one's place among those at work.
@@ -47,7 +48,7 @@ package final class Job: @unchecked Sendable {
   package var description: String { request.description }
   package var priority: Int { request.priority }
   package var parallelism: Int { request.parallelism }
-  package var user: String { request.user }
+  package var user: String { request.call.factory.user }
 
   package var isOver: Bool {
     switch state {
@@ -58,6 +59,9 @@ package final class Job: @unchecked Sendable {
 
   /// Marks the error of a finished job as seen by a script.
   package func see() { isSeen = isSeen || isOver }
+
+  /// Lets the calling task wait for the rows of the job as for its own, if the job is over.
+  package func handOverRows() { if isOver { rowOrigin.handOver() } }
 
   /// Whether following the jobs that wait for each other leads from this one to `other`.
   fileprivate func waits(for other: Job) -> Bool {
@@ -72,7 +76,7 @@ package final class Job: @unchecked Sendable {
   /// Asks the job to stop.
   package func cancel() { cancellation.request() }
 
-  fileprivate func run(on board: JobBoard) -> State { inherited.whileAdopted { begin(on: board) } }
+  fileprivate func run(on board: JobBoard) -> State { inherited.whileAdopted { rowOrigin.acting { begin(on: board) } } }
 
   private func begin(on board: JobBoard) -> State {
     board.add("Start the job [\(id)]: \(description)", to: self)
@@ -86,10 +90,8 @@ package final class Job: @unchecked Sendable {
   }
 
   private func call(on board: JobBoard) -> State {
-    let session = SessionContext(
-      at: board.site ?? Site(on: host), catalog: request.call.catalog, output: JobOutput(self, board),
-      cancellation: cancellation)
-    session.user = user
+    let session = request.call.factory.makeSession(
+      at: board.site ?? Site(on: host), output: JobOutput(self, board), cancellation: cancellation)
     session.job = self
     let state: State
     do {
@@ -138,8 +140,6 @@ package struct JobRequest: Sendable {
   package var description: String
   package var priority = 4
   package var parallelism = 2
-  /// The name of the user that submitted the job.
-  package var user = "admin"
   /// Called at the end of the job with its id, description, success, and its value or error.
   package var whenOver: Parcel?
 
@@ -402,6 +402,7 @@ package final class JobBoard: @unchecked Sendable {
       try session.checkCancellation()
       let parcel: Parcel? = try withJob(id) { job in
         job.see()
+        job.handOverRows()
         switch job.state {
         case .done(let parcel): return parcel
         case .failed(var error):

@@ -8,7 +8,8 @@ package struct PortableCall: @unchecked Sendable {
   private var arguments: [Parcel]
   private let definitions: Definitions
   let host: Host
-  let catalog: FunctionCatalog
+  /// Makes the session of a job that runs the call.
+  let factory: SessionFactory
 
   /// - Parameter host: whose threads a job takes; nil for that of the session.
   /// - Throws: `.type` when the function or an argument cannot leave the session.
@@ -19,7 +20,7 @@ package struct PortableCall: @unchecked Sendable {
     self.arguments = try arguments.map { try Parcel($0.cell) }
     definitions = Definitions(of: session)
     self.host = host ?? session.host
-    catalog = session.catalog
+    factory = SessionFactory(inheriting: session)
   }
 
   /// A function that is called beside the session, and whose fixed arguments stay the session's own.
@@ -29,7 +30,7 @@ package struct PortableCall: @unchecked Sendable {
     arguments = []
     definitions = Definitions(of: session)
     host = session.host
-    catalog = session.catalog
+    factory = SessionFactory(inheriting: session)
   }
 
   /// The same call for other sites: it uses what they have under the names of shared objects and engines of `site`.
@@ -73,7 +74,7 @@ extension Parcel {
   /// A function whose fixed arguments stay the session's own objects: tables, dictionaries, and vectors that the
   /// function may change.
   /// - Throws: `.type` for a function that cannot leave the session.
-  fileprivate init(sharing function: Function, of session: SessionContext) throws {
+  init(sharing function: Function, of session: SessionContext) throws {
     try NestingLimit.checkStack()
     switch function {
     case let partial as PartialFunction:

@@ -22,7 +22,7 @@ enum PartitionCalls {
   fileprivate static func lowered(
     _ function: PartitionFunction, beside running: SessionContext
   ) throws -> (Function, SessionContext) {
-    let session = SessionContext(beside: running, output: running.output)
+    let session = SessionFactory.isolatedHelper(of: running, output: running.output)
     session.measureStack()
     session.receive(
       definitions: function.definitions.joined(separator: "\n"), of: Set(function.definedNames), calledAs: function.call)

@@ -33,8 +33,10 @@ extension SessionContext {
   /// Runs `body`, which may wait, as a task of the session's host; `cancellation` stops it.
   package func asTask<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
     try host.threads.asTask {
-      try SessionContext.ofTask.withValue(self) {
-        try TradingCalendars.ofTask.withValue(site.calendars) { try StopFlag.watching(cancellation.flag, body) }
+      try rowOrigin.actingByDefault {
+        try SessionContext.ofTask.withValue(self) {
+          try TradingCalendars.ofTask.withValue(site.calendars) { try StopFlag.watching(cancellation.flag, body) }
+        }
       }
     }
   }

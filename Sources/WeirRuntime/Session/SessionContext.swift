@@ -69,6 +69,10 @@ package final class SessionContext: TableReader {
   private var ownsVectors = true
   /// The job that runs in this session, or for which the session works.
   package internal(set) var job: Job?
+  /// Owns the rows that statements of this session append to streams.
+  let rowOrigin = RowOrigin()
+  /// Whether `withoutUserFunctions` has refused a call.
+  var hasRefusedCall = false
   /// Functions sent along with a function from another session, and not named by any script here yet.
   var received: [String: FunctionDefinition] = [:]
   /// The same for classes.
@@ -88,6 +92,7 @@ package final class SessionContext: TableReader {
     self.init(at: Site(on: host), catalog: catalog, output: output)
   }
 
+  /// For `SessionFactory`, which all sessions come from.
   package init(
     at site: Site, catalog: FunctionCatalog, output: any OutputSink, cancellation: Cancellation = Cancellation()
   ) {
@@ -104,17 +109,17 @@ package final class SessionContext: TableReader {
     state.initialize(to: ExecutionState(session: self, cancellation: cancellation))
   }
 
-  /// A session for work beside `session`, in the same process and for the same user.
-  /// - Parameter cancellation: nil for work that belongs to the job of `session` and stops with it.
-  package convenience init(beside session: SessionContext, output: any OutputSink, cancellation: Cancellation? = nil) {
-    self.init(
-      at: session.site, catalog: session.catalog, output: output, cancellation: cancellation ?? session.cancellation)
-    user = session.user
-    modules.directories = session.modules.directories
-    if cancellation == nil {
-      job = session.job
-      (exchangedVectors, ownsVectors) = (session.exchangedVectors, false)
-    }
+  /// Equal to `SessionFactory.isolatedHelper(of:output:)`.
+  package convenience init(beside session: SessionContext, output: any OutputSink) {
+    self.init(at: session.site, catalog: session.catalog, output: output, cancellation: session.cancellation)
+    SessionFactory(forClient: session).configure(self)
+    work(for: session)
+  }
+
+  /// Makes a new session a part of the job of `parent`.
+  func work(for parent: SessionContext) {
+    job = parent.job
+    (exchangedVectors, ownsVectors) = (parent.exchangedVectors, false)
   }
 
   /// Takes over what functions beside this session have made of its vectors.
@@ -209,7 +214,7 @@ package final class SessionContext: TableReader {
   ///   - standsAlone: it may be that of a column.
   func hint(for name: String, among known: [String], standsAlone: Bool = false) -> String? {
     let guess =
-      catalog.foreignHint(name, standsAlone: standsAlone)
+      site.network?.hint(forUnknownName: name) ?? catalog.foreignHint(name, standsAlone: standsAlone)
       ?? Suggestion.nearest(to: name, among: known).map { "did you mean `\($0)`?" }
     return unreadableNamesHint.map { $0 + (guess.map { "; " + $0 } ?? "") } ?? guess
   }

@@ -14,4 +14,12 @@ package protocol SiteNetwork: AnyObject, Sendable {
   /// - Returns: nil for a name that no node has.
   /// - Throws: `.io` for a node that cannot be reached.
   func makeSession(at name: String, for session: SessionContext, output: any OutputSink) throws -> SessionContext?
+
+  /// Says which nodes have a shared object that a script here does not find; nil when none has.
+  func hint(forUnknownName name: String) -> String?
+
+  /// Sleeps in a way that lets a cluster with its own simulated time go on.
+  /// - Returns: false, with nothing done, when an ordinary sleep is right for `session`.
+  /// - Throws: `.interrupted`
+  func sleep(nanoseconds: Int64, in session: SessionContext) throws -> Bool
 }

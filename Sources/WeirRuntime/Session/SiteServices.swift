@@ -13,8 +13,8 @@ package protocol SiteService: AnyObject, Sendable {
   /// Called when a shared object has lost its name.
   func didRemove(_ name: String)
 
-  /// Called before each statement at the top level of a script: waits until what earlier statements did has had its
-  /// effects.
+  /// Called before each statement at the top level of a script: waits until the rows of `RowOrigin.current` have had
+  /// their effects.
   /// - Throws: `.interrupted`
   func settle() throws
 

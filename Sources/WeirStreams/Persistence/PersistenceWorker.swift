@@ -37,6 +37,8 @@ final class PersistenceWorker: @unchecked Sendable {
   private struct Entry {
     let queue: WriteQueue
     var blocks = BlockQueue<MessageBlock>()
+    /// By the first offsets of the blocks.
+    var origins = PendingOrigins()
     /// Why the first blocks could not be written. Nothing is tried again before somebody asks for it.
     var failure: KernelError?
   }
@@ -98,7 +100,10 @@ final class PersistenceWorker: @unchecked Sendable {
         let isWritten = entry.blocks.waiting.first.map { $0.offsets.lowerBound >= offset } ?? true
         return isWritten && entry.blocks.rowCount < queueRowsMax
       }
-      if let place = place(of: queue) { entries[place].blocks.append(rows) }
+      if let place = place(of: queue) {
+        entries[place].blocks.append(rows)
+        entries[place].origins.add(RowOrigin.current, at: rows.offsets.lowerBound)
+      }
       monitor.wakeAll()
     }
   }
@@ -107,10 +112,11 @@ final class PersistenceWorker: @unchecked Sendable {
     try monitor.withLock { try wait(for: queue) { $0.blocks.isEmpty } }
   }
 
-  /// Waits until all queues are empty, or refused, or the time is over.
+  /// Waits until the rows of the calling session are written, or refused, or the time is over.
   func settle(until deadline: Deadline) throws {
+    guard let owner = RowOrigin.current else { return }
     try monitor.withLock {
-      while entries.contains(where: { !$0.blocks.isEmpty && $0.failure == nil }), !deadline.isOver {
+      while entries.contains(where: { $0.failure == nil && $0.origins.positions(of: owner) != nil }), !deadline.isOver {
         try Interruption.explaining { () throws(WaitFailure) in
           try monitor.waitInterruptibly(for: "the disk", until: deadline)
         }
@@ -194,6 +200,7 @@ final class PersistenceWorker: @unchecked Sendable {
     monitor.withLock {
       guard let place = place(of: queue) else { return }
       if failure == nil { _ = entries[place].blocks.take(blocks.count) }
+      entries[place].origins.remove(before: entries[place].blocks.waiting.first?.offsets.lowerBound ?? .max)
       entries[place].failure = failure
       monitor.wakeAll()
     }

@@ -26,8 +26,8 @@ final class HandlerRunner: @unchecked Sendable {
     _ notify: @escaping @Sendable (String) -> Void
   ) {
     (handler, filter, options) = (request.handler, request.filter, request.options)
-    self.session = SessionContext(
-      beside: session, output: HandlerOutput(topic, subscriber: session, notify), cancellation: cancellation)
+    self.session = SessionFactory(inheriting: session).makeSession(
+      at: session.site, output: HandlerOutput(topic, subscriber: session, notify), cancellation: cancellation)
   }
 
   var hasFilter: Bool { filter != nil }

@@ -31,6 +31,10 @@ package protocol PublishingNetwork: SiteNetwork {
   /// nobody.
   func subscribers(of site: Site) -> [TableSubscriber]
 
+  /// Stops sending the rows of a table of `site` to a subscriber.
+  /// - Returns: false when there is no such subscription.
+  func stopPublishing(_ table: String, _ action: String, to address: String, at site: Site) -> Bool
+
   /// Where a group keeps the offset of such a subscription; nil for any other one.
   func offsetStore(_ table: String, _ action: String, at site: Site) -> (any OffsetStore)?
 }
@@ -78,9 +82,10 @@ extension Table {
   package var areRowsSynced: Bool { (sink as? TablePersistence)?.options.syncsWrites ?? false }
 
   /// Adds rows that have come from another site. Does not wait for subscriptions.
+  /// - Parameter origin: whose statements wait for the rows; nil for none.
   /// - Returns: whether their queues have room for more.
-  package func receive(_ columns: [Vector]) throws -> Bool {
-    let waits = try PostponedWaits().collecting { _ = try append(columns) }
+  package func receive(_ columns: [Vector], for origin: RowOrigin?) throws -> Bool {
+    let waits = try PostponedWaits().collecting { _ = try origin.acting { try append(columns) } }
     return waits.subscriptions.allSatisfy(\.hasRoom)
   }
 }

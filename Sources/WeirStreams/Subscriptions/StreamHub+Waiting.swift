@@ -19,21 +19,20 @@ extension StreamHub {
     }
   }
 
-  /// Waits until the handlers have got the rows that earlier statements appended, also those that handlers have
-  /// appended. Not waited for: rows that wait for others, and a handler that takes longer than a second.
+  /// Waits until the handlers have got the rows that the calling session appended, also those that handlers have
+  /// appended for them. Not waited for: rows of other sessions and of running jobs, rows that wait for others, and a
+  /// handler that takes longer than a second.
   package func settle() throws {
-    guard monitor.withLock({ !isSettled && !lanes.contains(where: \.isThisTask) }), StreamWorker.current.value == nil
+    guard let owner = RowOrigin.current, StreamWorker.current.value == nil,
+      monitor.withLock({ !isSettled(for: owner) && !lanes.contains(where: \.isThisTask) })
     else { return }
-    try wait(looksAtClock: true) { isSettled }
+    try wait(looksAtClock: true) { isSettled(for: owner) }
   }
 
-  private var isSettled: Bool {
-    let now = now
-    return areLanesSettled
-      && workers.allSatisfy { worker in
-        if let start = worker.busySince { return now - start >= StreamHub.patienceNanoseconds }
-        return !subscriptions.contains { $0.worker === worker && $0.hasWork(isFlushing: false) }
-      }
+  private func isSettled(for owner: RowOrigin) -> Bool {
+    func isSlow(since start: Int64?) -> Bool { start.map { now - $0 >= StreamHub.patienceNanoseconds } ?? false }
+    return lanes.allSatisfy { !$0.hasRows(of: owner) || isSlow(since: $0.busySince) }
+      && subscriptions.allSatisfy { !$0.hasWork(for: owner) || isSlow(since: ($0.server ?? $0.worker).busySince) }
   }
 
   /// Hands over all rows, also those that wait for others, and returns when the handlers have returned.

@@ -6,14 +6,15 @@ import WeirTables
 // handler, on the thread of a worker.
 extension StreamHub {
   func deliver(_ rows: WaitingRows, to subscription: Subscription) {
+    let scope = RowOrigin.scope
     monitor.withLock {
       let isFirst = subscription.queueDepth() == 0
       let hadWork = subscription.hasWork(isFlushing: flusherCount > 0)
-      subscription.add(rows)
+      subscription.add(rows, from: scope?.origin)
       if subscription.queueDepth() >= limits.queueRowsMax { subscription.isCrowded.store(true, ordering: .relaxed) }
       // The first rows begin a time in which others may come. A subscription that had work before has woken its worker.
       if isFirst || !hadWork && subscription.hasWork(isFlushing: flusherCount > 0) { monitor.wakeAll() }
-      subscription.openQueue(upTo: limits.queueRowsMax)
+      if let scope, scope.isCurrent { subscription.openQueue(upTo: limits.queueRowsMax, for: scope) }
     }
   }
 
@@ -164,7 +165,12 @@ extension StreamHub {
 
   // MARK: Steps
 
+  /// Rows that the handler appends have the origin of the rows that it gets.
   private func carryOut(_ step: Subscription.Step, for subscription: Subscription) -> Subscription.Outcome {
+    subscription.stepOrigin.acting { run(step, for: subscription) }
+  }
+
+  private func run(_ step: Subscription.Step, for subscription: Subscription) -> Subscription.Outcome {
     if case .load(let history) = step { return load(history, for: subscription) }
     var rows = Subscription.HandledRows()
     do {

@@ -167,7 +167,9 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     }
     monitor.withLock {
       if first < table.firstOffset { subscription.begin(with: RowHistory(files, first..<table.firstOffset)) }
-      if let rows = MessageBlock(table, from: max(first, table.firstOffset)) { subscription.add(WaitingRows(rows)) }
+      if let rows = MessageBlock(table, from: max(first, table.firstOffset)) {
+        subscription.add(WaitingRows(rows), from: RowOrigin.current)
+      }
       monitor.wakeAll()
     }
     return first

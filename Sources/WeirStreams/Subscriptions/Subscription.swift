@@ -76,6 +76,17 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   private let openEnd = Atomic(-1)
   /// The greatest `openEnd` at which the queue is not full.
   private let openEndMax = Atomic(0)
+  /// The scope whose task may add rows without the monitor. The table calls its observers one at a time, and only
+  /// these calls use it.
+  private var openScope: RowOrigin.Scope?
+  /// `openScope` without reference counting, for each append.
+  @exclusivity(unchecked) private var openScopeReference: Unmanaged<RowOrigin.Scope>?
+  /// By arrival number. Rows from before the subscription have the number 0 while they come from disk.
+  @exclusivity(unchecked) private var origins = PendingOrigins()
+  /// The arrival numbers of the rows of the running step.
+  @exclusivity(unchecked) private var stepArrivals = 0..<0
+  /// The origin of the rows of the running step. Only who is at work for the subscription reads it.
+  @exclusivity(unchecked) private(set) var stepOrigin: RowOrigin?
   /// Whether the queue may have no room. Also read without the monitor.
   let isCrowded = Atomic(false)
   private(set) var isActive = true
@@ -122,6 +133,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   /// - Returns: false, with nothing done, where that is not possible.
   private func addToOpenRows(_ rows: AddedRows) -> Bool {
     rows.offsets.upperBound <= openEndMax.load(ordering: .relaxed)
+      && openScopeReference?._withUnsafeGuaranteedRef({ $0.isCurrent }) == true
       && openEnd.compareExchange(
         expected: rows.offsets.lowerBound, desired: rows.offsets.upperBound, ordering: .acquiringAndReleasing
       ).exchanged
@@ -146,11 +158,11 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     return later.rowCount + arrived.rowCount + ready.rowCount
   }
 
-  /// Lets threads add rows to the last ones without the monitor. Only where the worker has been woken for these: then
-  /// it finds the others, too.
-  func openQueue(upTo rowsMax: Int) {
+  /// Lets the task of a scope add rows to its last ones without the monitor. Only where the worker has been woken for
+  /// these: then it finds the others, too.
+  func openQueue(upTo rowsMax: Int, for scope: RowOrigin.Scope) {
     guard options.batchRows > 0, isDue(isLate: false), let last = ready.waiting.last?.tableRows else { return }
-    openRows = last
+    (openRows, openScope, openScopeReference) = (last, scope, .passUnretained(scope))
     openEndMax.store(last.offsets.upperBound + rowsMax - 1 - ready.rowCount, ordering: .relaxed)
     openEnd.store(last.offsets.upperBound, ordering: .releasing)
   }
@@ -166,12 +178,16 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   var hasRoom: Bool { hub.hasRoom(for: self) }
 
   /// - Precondition: no rows have come yet.
-  func begin(with history: RowHistory?) { self.history = history }
+  func begin(with history: RowHistory?) {
+    self.history = history
+    if history != nil { origins.add(RowOrigin.current, at: 0) }
+  }
 
-  func add(_ rows: WaitingRows) {
+  func add(_ rows: WaitingRows, from origin: RowOrigin?) {
     guard isActive else { return }
     var rows = rows
     rows.arrival = hub.nextArrival()
+    origins.add(origin, at: rows.arrival)
     if history != nil { later.append(rows) } else { receive(rows) }
   }
 
@@ -209,7 +225,25 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   func nextStep(for worker: StreamWorker, at now: Int64, isFlushing: Bool) -> Step? {
     let step = step(at: now, isFlushing: isFlushing)
     server = step == nil ? nil : worker
+    guard let step else { return nil }
+    switch step {
+    case .load: stepArrivals = 0..<1
+    case .filter(let block): stepArrivals = block.arrival..<max(block.arrival + 1, arrived.firstArrival ?? .max)
+    case .handle(let blocks): stepArrivals = blocks[0].arrival..<max(blocks[0].arrival + 1, firstWaiting)
+    case .tick: stepArrivals = 0..<0
+    }
+    stepOrigin = origins.origin(before: stepArrivals.upperBound)
     return step
+  }
+
+  /// The arrival number of the oldest rows that wait; `Int.max` when none do.
+  private var firstWaiting: Int { ready.firstArrival ?? arrived.firstArrival ?? (history == nil ? .max : 0) }
+
+  /// Whether rows of `owner` are being handled, or are due whatever the time is.
+  func hasWork(for owner: RowOrigin) -> Bool {
+    guard let own = origins.positions(of: owner) else { return false }
+    if isBusy, stepArrivals.overlaps(own) { return true }
+    return history != nil || isDue(isLate: false) || (arrived.firstArrival ?? .max) <= own.upperBound
   }
 
   /// Whether no rows that the filter has let pass wait for the handler.
@@ -255,7 +289,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   }
 
   func endStep(with outcome: Outcome) {
-    server = nil
+    (server, stepOrigin) = (nil, nil)
+    defer { origins.remove(before: firstWaiting) }
     switch outcome {
     case .loaded(let block):
       guard isActive else { return }

@@ -9,6 +9,7 @@ final class DispatchLane: @unchecked Sendable {
     let columns: [Vector]
     /// When the engine got the rows, on the monotonic clock.
     let start: Int64
+    let origin: RowOrigin?
   }
 
   let engine: String
@@ -23,6 +24,9 @@ final class DispatchLane: @unchecked Sendable {
   /// Since when rows are being written; nil while none are.
   private(set) var busySince: Int64?
   private var task: TaskID?
+  /// By the numbers of the blocks, which count from 0.
+  private var origins = PendingOrigins()
+  private var (addedCount, writtenCount) = (0, 0)
 
   init(_ target: EmbeddedValue, of engine: String, isTimed: Bool, rowsMax: Int) {
     (self.target, self.engine, self.isTimed, self.rowsMax) = (target, engine, isTimed, rowsMax)
@@ -31,9 +35,13 @@ final class DispatchLane: @unchecked Sendable {
   var isIdle: Bool { blocks.isEmpty && busySince == nil }
   var isThisTask: Bool { task == TaskID.current }
 
+  func hasRows(of owner: RowOrigin) -> Bool { origins.positions(of: owner) != nil }
+
   func begin() { task = TaskID.current }
 
   func add(_ block: Block) {
+    origins.add(block.origin, at: addedCount)
+    addedCount += 1
     blocks.append(block)
     rowCount += block.columns.first?.count ?? 0
   }
@@ -47,7 +55,11 @@ final class DispatchLane: @unchecked Sendable {
     return block
   }
 
-  func endBlock() { busySince = nil }
+  func endBlock() {
+    busySince = nil
+    writtenCount += 1
+    origins.remove(before: writtenCount)
+  }
 
   /// Called without the monitor.
   func write(_ block: Block, _ clock: any Clock) throws {
@@ -88,7 +100,7 @@ extension StreamHub {
 
   func deliver(_ columns: [Vector], since start: Int64, to lane: DispatchLane) {
     let isFull = monitor.withLock {
-      lane.add(DispatchLane.Block(columns: columns, start: start))
+      lane.add(DispatchLane.Block(columns: columns, start: start, origin: RowOrigin.current))
       monitor.wakeAll()
       return lane.rowCount >= lane.rowsMax
     }
@@ -122,7 +134,9 @@ extension StreamHub {
 
   private func write(_ block: DispatchLane.Block, _ lane: DispatchLane) {
     var failure: ScriptError?
-    do { try lane.write(block, host.clock) } catch { failure = ScriptError(error, at: .none) }
+    do { try block.origin.acting { try lane.write(block, host.clock) } } catch {
+      failure = ScriptError(error, at: .none)
+    }
     let isFirst = monitor.withLock {
       lane.endBlock()
       monitor.wakeAll()
@@ -130,11 +144,5 @@ extension StreamHub {
       return !lane.hasFailed
     }
     if let failure, isFirst { notify("weir: a receiver of the engine \(lane.engine) failed: \(failure.text)") }
-  }
-
-  /// Whether the receivers of dispatch engines have got all rows. Those that take longer than a second do not count.
-  var areLanesSettled: Bool {
-    let now = now
-    return lanes.allSatisfy { $0.isIdle || $0.busySince.map { now - $0 >= StreamHub.patienceNanoseconds } == true }
   }
 }

@@ -1,0 +1,80 @@
+import WeirHost
+import WeirTables
+
+/// Makes all sessions, and defines what each inherits from its parent.
+///
+/// | made by | used for | user | modules | database | cancellation |
+/// |---|---|---|---|---|---|
+/// | `init(catalog:)` | the command, the library, internal work | admin | none | none | own |
+/// | `init(inheriting:)` | jobs, handlers of subscriptions | yes | yes | yes | own |
+/// | `init(forClient:)` | sessions on other nodes | yes | yes | none | own |
+/// | `helper(of:)` | `peach`, metrics and output handlers of engines | yes | yes | yes | shared |
+/// | `isolatedHelper(of:)` | `run`, `test`, `xdb`, partition functions | yes | yes | none | shared |
+///
+/// "Modules" are the search directories. "Database" is the time-series database in use, its zone, and the schema catalog.
+/// Variables are never inherited; functions travel as `Definitions`.
+package struct SessionFactory: Sendable {
+  private let catalog: FunctionCatalog
+  private(set) var user = "admin"
+  private var moduleDirectories: [String]
+  private var timeSeriesDatabase: String?
+  private var timeSeriesZone: TimeZone?
+  private var schemaCatalog = ""
+
+  /// A factory of sessions without a parent.
+  package init(catalog: FunctionCatalog, moduleDirectories: [String] = []) {
+    (self.catalog, self.moduleDirectories) = (catalog, moduleDirectories)
+  }
+
+  /// A factory of sessions that serve `client` as a new connection does. It keeps no reference to the client.
+  package init(forClient client: SessionContext) {
+    self.init(catalog: client.catalog, moduleDirectories: client.modules.directories)
+    user = client.user
+  }
+
+  /// A factory of sessions that run functions of `parent`, with the settings that the parent has now.
+  package init(inheriting parent: SessionContext) {
+    self.init(forClient: parent)
+    (timeSeriesDatabase, schemaCatalog) = (parent.timeSeriesDatabase, parent.schemaCatalog)
+    timeSeriesZone = parent.timeSeriesZone
+  }
+
+  /// - Parameter output: by default the session is silent.
+  package func makeSession(
+    at site: Site, output: any OutputSink = SilentOutput(), cancellation: Cancellation = Cancellation()
+  ) -> SessionContext {
+    let session = SessionContext(at: site, catalog: catalog, output: output, cancellation: cancellation)
+    configure(session)
+    return session
+  }
+
+  /// A session that runs functions of `parent`, belongs to its job, and stops with it.
+  package static func helper(of parent: SessionContext, output: any OutputSink) -> SessionContext {
+    SessionFactory(inheriting: parent).makeHelper(of: parent, output)
+  }
+
+  /// A helper for code that must not depend on the database that `parent` uses.
+  package static func isolatedHelper(of parent: SessionContext, output: any OutputSink) -> SessionContext {
+    SessionFactory(forClient: parent).makeHelper(of: parent, output)
+  }
+
+  private func makeHelper(of parent: SessionContext, _ output: any OutputSink) -> SessionContext {
+    let session = makeSession(at: parent.site, output: output, cancellation: parent.cancellation)
+    session.work(for: parent)
+    return session
+  }
+
+  /// Gives a session the inherited settings; also one that is reused.
+  func configure(_ session: SessionContext) {
+    (session.user, session.modules.directories) = (user, moduleDirectories)
+    (session.timeSeriesDatabase, session.schemaCatalog) = (timeSeriesDatabase, schemaCatalog)
+    session.timeSeriesZone = timeSeriesZone
+  }
+}
+
+/// Discards all output.
+package final class SilentOutput: OutputSink {
+  package init() {}
+  package func show(_ value: borrowing Cell, in session: SessionContext) {}
+  package func print(_ text: String, value: borrowing Cell, in session: SessionContext) {}
+}
