@@ -24,6 +24,7 @@ extension Session {
       throw WeirError(kind: "syntax", message: "`\(signature)` is no signature, as in `name(x, [y])`")
     }
     let declaration = Builtin(signature, summary: "A function of the host.") { call in
+      try call.session.checkUserFunction()
       let arguments = (0..<call.count).map { call.has($0) ? Value(call[$0].deepCopy()) : Value.null }
       let leftOut = Array(repeating: Value.null, count: max(0, parsed.parameterCount - arguments.count))
       do {

@@ -17,6 +17,8 @@ struct ExecutionState {
   /// Those of the session's cancellation, which the session keeps.
   private let flag: UnsafeMutablePointer<Atomic<Bool>>
   private let attention: UnsafeMutablePointer<Atomic<Bool>>
+  /// Set by `SessionContext.withoutUserFunctions`.
+  var refusesUserFunctions = false
   /// Turns of loops so far.
   private var turnCount: UInt32 = 0
 

@@ -115,6 +115,7 @@ package final class ScriptFunction: Function, @unchecked Sendable {
   @inline(__always)
   func run(_ frame: Frame, isComplete: Bool = false) throws -> Cell {
     try frame.state.pointee.check()
+    if frame.state.pointee.refusesUserFunctions { try frame.session.checkUserFunction() }
     if !isComplete {
       if code.hasOptionalParameters { try fillDefaults(frame) }
       try checkRequired(frame)

@@ -9,6 +9,8 @@ final class ObjectStates {
   private let arguments: [EmbeddedValue?]
   private let session: SessionContext
   private var objects: [Int: InstanceObject] = [:]
+  /// An empty vector of the type of the results; nil until the method has returned a value.
+  private var model: Vector?
   /// What `check` has computed for the batch that `step` gets next.
   private var prepared: (values: Vector, objects: [Int: InstanceObject])?
 
@@ -25,28 +27,15 @@ final class ObjectStates {
     self.method = method
   }
 
-  /// - Parameter columns: samples of the columns that the method gets.
-  func function(over columns: [Vector]) throws -> RunningFunction {
-    let model = try model(columns)
-    return RunningFunction(
+  func function() -> RunningFunction {
+    RunningFunction(
       step: { [self] columns, rows in
-        let (values, changed) = try prepared ?? compute(columns, rows, model)
+        let (values, changed) = try prepared ?? compute(columns, rows)
         prepared = nil
         objects.merge(changed) { $1 }
         return values
-      }, check: { [self] columns, rows in prepared = try compute(columns, rows, model) },
+      }, check: { [self] columns, rows in prepared = try compute(columns, rows) },
       remove: { [self] group in objects[group] = nil }, encode: encode, decode: decode)
-  }
-
-  /// An empty vector of the type that the values have. What a script computes from integers may be a fraction.
-  private func model(_ columns: [Vector]) throws -> Vector {
-    let object = try makeObject()
-    let row = try TrialRows.columns(like: columns, count: 1)
-    guard let value = try? call(object, row, 0) else { return try Vector.empty(.double) }
-    guard value.isScalar else { throw notScalar(value) }
-    let isNumber = value.isVoid || value.elementType.isNumeric && value.elementType != .long
-    return try isNumber && !value.elementType.isDecimal
-      ? Vector.empty(.double) : Vector.empty(value.elementType, scale: value.scale)
   }
 
   private func notScalar(_ value: borrowing Cell) -> KernelError {
@@ -78,16 +67,20 @@ final class ObjectStates {
 
   /// - Returns: a value for each row, and the objects after the last one. Those of the states stay as they are.
   private func compute(
-    _ columns: [Vector], _ rows: BatchGroups, _ model: Vector
+    _ columns: [Vector], _ rows: BatchGroups
   ) throws -> (values: Vector, objects: [Int: InstanceObject]) {
-    let values = try model.emptyLike(capacity: rows.rowCount)
+    var values = try (model ?? Vector.empty(.double)).emptyLike(capacity: rows.rowCount)
     var changed: [Int: InstanceObject] = [:]
     for (index, group) in rows.groups.enumerated() where rows.offsets[index] < rows.offsets[index + 1] {
       let object = try objects[group].map { try InstanceObject(copying: $0, session) } ?? makeObject()
       for place in rows.offsets[index]..<rows.offsets[index + 1] {
         let value = try call(object, columns, rows.row(place))
         guard value.isScalar else { throw notScalar(value) }
-        guard model.type != .long || value.isNull || value.elementType.category != .floating else {
+        if model == nil, !value.isVoid {
+          let first = try Vector.repeating(value, count: 0).modelForLaterRows()
+          (model, values) = (first, try first.followed(by: first.nulls(values.count)))
+        }
+        guard values.type != .long || value.isNull || value.elementType.category != .floating else {
           throw KernelError.type("\(method.name) returns a LONG for some rows and a fraction for others")
         }
         try values.append(value)

@@ -3,7 +3,8 @@ import WeirSyntax
 import WeirTables
 
 /// The session in which the expressions of a stream engine run, on the thread that appends rows. It has the functions
-/// of the session that created the engine, and copies of the variables in the expressions.
+/// of the session that created the engine, and copies of the variables in the expressions. Tables and dictionaries are
+/// not copied, as for the handler of a subscription.
 final class ProgramSession {
   let session: SessionContext
   private let author: SessionContext
@@ -11,16 +12,18 @@ final class ProgramSession {
   /// - Throws: `ScriptError` when a module of the author cannot be taken along.
   init(author: SessionContext) throws {
     self.author = author
-    session = SessionContext(beside: author, output: ProgramOutput(author.output))
+    session = SessionFactory.helper(of: author, output: ProgramOutput(author.output))
     try session.receive(Definitions(of: author))
   }
 
   /// A value of the author as a part of an expression.
   /// - Throws: `ScriptError` for a value that cannot leave its session.
   func embedded(_ value: borrowing Cell, at span: SourceSpan) throws -> Expression {
-    do { return Expression(.embedded(EmbeddedValue(try Parcel(value).unpack(in: session))), span: span) } catch {
-      throw ScriptError(error, at: span)
-    }
+    do {
+      value.dictionary?.beginSharing()
+      let parcel = try value.function.map { try Parcel(sharing: $0, of: author) } ?? Parcel(value)
+      return Expression(.embedded(EmbeddedValue(try parcel.unpack(in: session))), span: span)
+    } catch { throw ScriptError(error, at: span) }
   }
 
   /// The value of a name in metacode: a variable captured by the metacode, else a variable of the author; else nil.
@@ -33,7 +36,7 @@ final class ProgramSession {
   }
 }
 
-/// Marks the tasks in which an engine learns from made-up rows what its metrics give.
+/// Marks the tasks in which an engine infers the types of its metrics.
 package final class TrialRun: Sendable {
   private static let current = TaskLocal<TrialRun>(isInherited: true)
 

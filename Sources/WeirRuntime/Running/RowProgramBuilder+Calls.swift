@@ -386,9 +386,18 @@ extension RowProgramBuilder {
 
   /// An expression that is computed once, however often it is used.
   func settled(_ expression: Expression) throws -> Expression {
-    if let value = try constant(expression) {
-      return Expression(.embedded(EmbeddedValue(value)), span: expression.span)
-    }
-    return try computed(expression)
+    guard let value = try constant(expression) else { return try computed(expression) }
+    // The entries of a dictionary may change between two batches.
+    if try readsDictionary(expression) { return expression }
+    return Expression(.embedded(EmbeddedValue(value)), span: expression.span)
+  }
+
+  private func readsDictionary(_ expression: Expression) throws -> Bool {
+    var isFound = false
+    _ = try TreeRewriter(replace: { part in
+      if case .embedded(let value as EmbeddedValue) = part.kind, value.cell.dictionary != nil { isFound = true }
+      return nil
+    }).rewrite(expression)
+    return isFound
   }
 }

@@ -31,8 +31,8 @@ extension RowProgramBuilder {
     let embedded = constants.map { Argument(value: Expression(.embedded($0))) }
     let call = Expression(
       .methodCall(Expression(.call(callee, embedded)), method: method, columns.map { Argument(value: $0) }), span: span)
-    return try running(call, over: columns) { samples in
-      try ObjectStates(of: classObject, constants, method: method.text, values, in: session).function(over: samples)
+    return try running(call, over: columns, hasKnownType: false) { [session] _ in
+      try ObjectStates(of: classObject, constants, method: method.text, values, in: session).function()
     }
   }
 }

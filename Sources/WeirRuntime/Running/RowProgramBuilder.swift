@@ -24,6 +24,8 @@ package final class RowProgramBuilder {
   /// The values of the slots for an empty batch: they tell the types.
   private var samples: [EmbeddedValue]
   private var isStateful: [Bool]
+  /// Slots whose types only real rows can tell. Their samples have assumed types.
+  private var unknownSlots: Set<Int> = []
   private var steps: [RowProgram.Step] = []
   /// Slots by the text of their expression. The text contains addresses of embedded values: the expressions are kept
   /// alive so that no other value gets the same address.
@@ -45,13 +47,16 @@ package final class RowProgramBuilder {
     columnCount = source.names.count
     names = source.names
     qualifiers = source.qualifiers
-    samples = source.columns.map { EmbeddedValue(.vector($0.slice(0, 0))) }
+    samples = try source.columns.map {
+      EmbeddedValue(.vector(try $0.type == .void ? Vector.empty(.double) : $0.slice(0, 0)))
+    }
+    unknownSlots = Set(source.columns.indices.filter { source.columns[$0].type == .void })
     isStateful = source.names.map { _ in false }
   }
 
   /// Adds the expressions of metacode, whose names are columns, then variables that it holds, then those of the
   /// session.
-  /// - Returns: for each a vector of the type that its values have.
+  /// - Returns: for each a vector of the type that its values have; VOID where only real rows can tell.
   /// - Throws: `ScriptError` for what cannot be computed row by row.
   package func add(_ code: CodeObject) throws -> [Vector] {
     try code.items.flatMap { item in
@@ -59,7 +64,7 @@ package final class RowProgramBuilder {
       return try values(of: expression).map { value in
         let slot = try slot(of: value)
         results.append(slot)
-        return try sample(slot)
+        return try unknownSlots.contains(slot) ? Vector.empty(.void) : sample(slot)
       }
     }
   }
@@ -100,8 +105,15 @@ package final class RowProgramBuilder {
     return try slots(of: expression, binder) {
       let bound = try binder.bind(expression)
       read.formUnion(bound.columns.filter { $0 < columnCount })
-      let value = try sample(of: bound.node)
       let isStateful = bound.columns.contains { self.isStateful[$0] }
+      let readsUnknown = !unknownSlots.isDisjoint(with: bound.columns)
+      guard let value = try sample(of: bound, readsUnknown: readsUnknown)?.cell.copy() else {
+        let count = declaredValueCount(of: expression)
+        markNextUnknown(count)
+        let assumed = try (0..<count).map { _ in EmbeddedValue(.vector(try .empty(.double))) }
+        return (.value(bound.node), assumed, isStateful)
+      }
+      if readsUnknown { markNextUnknown(value.tuple.flatMap(RowProgramBuilder.members)?.count ?? 1) }
       if value.isScalar || value.vector?.count == 0 { return (.value(bound.node), [EmbeddedValue(value)], isStateful) }
       if bound.columns.isEmpty, let list = value.vector, list.storage != .any, list.storage != .array {
         return (.list(list), [EmbeddedValue(.vector(ArrayVector(offsets: [0], values: list.slice(0, 0))))], false)
@@ -120,23 +132,43 @@ package final class RowProgramBuilder {
     return cells.allSatisfy { $0.cell.isScalar || $0.cell.vector?.count == 0 } ? cells : nil
   }
 
-  /// The value of an expression for an empty batch. Functions that refuse empty columns, or give no type for them, are
-  /// tried on some rows.
-  private func sample(of node: Node) throws -> Cell {
-    do {
-      let value = try evaluate(node)
-      guard value.tuple?.count == 0, let sample = trialSample(of: node) else { return value }
-      return sample
-    } catch {
-      guard let sample = trialSample(of: node) else { throw error }
-      return sample
+  /// The value of an expression for an empty batch. Built-in functions that refuse empty columns, or give no type for
+  /// them, are tried on some rows.
+  /// - Returns: nil when only real rows can tell.
+  private func sample(of bound: BoundExpression, readsUnknown: Bool) throws -> EmbeddedValue? {
+    let empty = Result { EmbeddedValue(try evaluate(bound.node)) }
+    if case .success(let value) = empty, value.cell.tuple?.count != 0 { return value }
+    guard !bound.columns.isEmpty else { return try empty.get() }
+    let trial = try session.withoutUserFunctions { trialSample(of: bound.node) }
+    if let trial, let trial { return trial }
+    guard trial == nil || readsUnknown else { return try empty.get() }
+    if case .failure(let error) = empty,
+      [.name, .arguments, .depth, .interrupted, .memory].contains(ScriptError(error, at: .none).kind)
+    {
+      throw error
     }
+    return nil
   }
 
-  private func trialSample(of node: Node) -> Cell? {
-    guard let value = try? evaluate(node, over: try trialRows()) else { return nil }
-    return RowProgramBuilder.withoutRows(value)
+  private func trialSample(of node: Node) -> EmbeddedValue? {
+    guard let value = try? evaluate(node, over: try trialRows()), let sample = RowProgramBuilder.withoutRows(value)
+    else { return nil }
+    return EmbeddedValue(sample)
   }
+
+  /// The number of values in the last `return` of the function that an expression calls; 1 for other expressions.
+  private func declaredValueCount(of expression: Expression, callers: Set<String> = []) -> Int {
+    if case .tuple(let values) = expression.kind, !callers.isEmpty { return max(values.count, 1) }
+    guard let name = PlainCall(expression)?.name, !callers.contains(name),
+      let function = session.function(named: name) as? ScriptFunction,
+      case .block(let statements) = function.definition.body,
+      case .returnValues(let values)? = statements.last?.kind
+    else { return 1 }
+    return values.count == 1 ? declaredValueCount(of: values[0], callers: callers.union([name])) : max(values.count, 1)
+  }
+
+  /// Marks the slots that are about to be added.
+  private func markNextUnknown(_ count: Int) { unknownSlots.formUnion(names.count..<names.count + count) }
 
   private func trialRows() throws -> [EmbeddedValue] {
     var columns = try TrialRows.columns(like: samples.compactMap { $0.cell.vector })[...]
@@ -237,47 +269,71 @@ package final class RowProgramBuilder {
         Expression(.name(Name(function.name))),
         (chosenRows.map { arguments + [$0] } ?? arguments).map { Argument(value: $0) }), span: span)
     let slots = try slots(of: call, binder()) {
-      let cells = ArgumentList(capacity: arguments.count)
       var columns: [Int] = []
+      var parameters: [RunningArgument] = []
       for (index, argument) in arguments.enumerated() {
         guard let argument else {
-          cells.push(.missing)
+          parameters.append(.constant(EmbeddedValue(.missing)))
           continue
         }
         if form.columns.contains(index) {
-          guard !argument.isEmptyList else {
-            cells.push(.vector(AnyVector(vectors: [])))
-            continue
-          }
-          let members = severalValues(argument)
+          let members = argument.isEmptyList ? [] : severalValues(argument)
           let slots = try (members ?? [argument]).map { try slot(of: $0) }
-          let samples = try slots.map { try sample($0) }
-          cells.push(.vector(members == nil ? samples[0] : AnyVector(vectors: samples)))
+          parameters.append(.columns(columns.count..<columns.count + slots.count, isTuple: members != nil))
           columns += slots
           for slot in slots where slot < columnCount { read.insert(slot) }
         } else if let value = try constant(argument) {
-          cells.push(value)
+          parameters.append(.constant(EmbeddedValue(value)))
         } else {
           throw ScriptError(
             .value, "\(function.name): `\(function.parameters.list[index].name)` must be the same for all rows",
             at: argument.span)
         }
       }
-      do {
-        guard var running = try function.running(cells, in: session) else {
+      if let chosenRows { columns.append(try slot(of: chosenRows)) }
+      return try step(over: columns, at: span) { [session, parameters] samples in
+        let cells = ArgumentList(capacity: parameters.count)
+        for parameter in parameters { cells.push(parameter.value(samples)) }
+        guard let running = try function.running(cells, in: session) else {
           throw KernelError.unsupported("\(function.name) does not run along rows")
         }
-        if let chosenRows {
-          running = running.ofChosenRows()
-          columns.append(try slot(of: chosenRows))
-        }
-        let sample = try running.step(try columns.map { try self.sample($0) }, BatchGroups([], groupCount: 0))
-        let samples = running.partCount.map { RowProgram.parts(of: sample, count: $0) } ?? [sample]
-        return (.running(running, arguments: columns), samples.map { EmbeddedValue(.vector($0)) }, true)
-      } catch { throw ScriptError(error, at: span) }
+        return chosenRows == nil ? running : running.ofChosenRows()
+      }
     }
     let values = slots.map { reference($0, at: span) }
     return values.count == 1 ? values[0] : Expression(.tuple(values), span: span)
+  }
+
+  /// The step of a running function over some slots.
+  /// - Parameter make: gets samples of these slots.
+  private func step(
+    over columns: [Int], hasKnownType: Bool = true, at span: SourceSpan,
+    _ make: @escaping (_ samples: [Vector]) throws -> RunningFunction
+  ) throws -> (RowProgram.Operation, samples: [EmbeddedValue], isStateful: Bool) {
+    do {
+      let (inputs, isUnknown) = (try columns.map { try sample($0) }, columns.map(unknownSlots.contains))
+      let late = isUnknown.contains(true) ? try LateTypedFunction(inputs, isUnknown: isUnknown, make) : nil
+      let function = try late?.running ?? make(inputs)
+      let result = try late?.sample ?? function.step(inputs, BatchGroups([], groupCount: 0))
+      let parts = function.partCount.map { RowProgram.parts(of: result, count: $0) } ?? [result]
+      if late != nil || !hasKnownType { markNextUnknown(parts.count) }
+      return (.running(function, arguments: columns), parts.map { EmbeddedValue(.vector($0)) }, true)
+    } catch { throw ScriptError(error, at: span) }
+  }
+}
+
+/// An argument of a running function.
+private enum RunningArgument {
+  case constant(EmbeddedValue)
+  /// Indices among the columns that the function gets.
+  case columns(Range<Int>, isTuple: Bool)
+
+  func value(_ samples: [Vector]) -> Cell {
+    switch self {
+    case .constant(let value): value.cell.copy()
+    case .columns(let range, isTuple: true): .vector(AnyVector(vectors: Array(samples[range])))
+    case .columns(let range, isTuple: false): .vector(samples[range.lowerBound])
+    }
   }
 }
 
@@ -287,17 +343,13 @@ extension RowProgramBuilder {
   ///   - call: tells it from others.
   ///   - make: gets samples of the columns.
   func running(
-    _ call: Expression, over columns: [Expression], _ make: (_ samples: [Vector]) throws -> RunningFunction
+    _ call: Expression, over columns: [Expression], hasKnownType: Bool = true,
+    _ make: @escaping (_ samples: [Vector]) throws -> RunningFunction
   ) throws -> Expression {
     let slots = try slots(of: call, binder()) {
       let slots = try columns.map { try slot(of: $0) }
       for slot in slots where slot < columnCount { read.insert(slot) }
-      do {
-        let samples = try slots.map { try sample($0) }
-        let function = try make(samples)
-        let values = try function.step(samples, BatchGroups([], groupCount: 0))
-        return (.running(function, arguments: slots), [EmbeddedValue(.vector(values))], true)
-      } catch { throw ScriptError(error, at: call.span) }
+      return try step(over: slots, hasKnownType: hasKnownType, at: call.span, make)
     }
     return reference(slots.lowerBound, at: call.span)
   }

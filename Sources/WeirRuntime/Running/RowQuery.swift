@@ -69,14 +69,19 @@ package final class RowQuery {
     return result.snapshot
   }
 
-  /// A column without rows for each result, of the type of its values; VOID where only real rows can tell.
+  /// A column without rows for each result, of the type of its values; VOID where only real rows can tell, as in
+  /// every query that calls a user's function.
   /// - Throws: an error that does not depend on the rows.
   package func samples() throws -> [Vector] {
+    if let known = try home.session.withoutUserFunctions(inferredSamples), let known { return known }
+    let keyColumns = keys.map { source.snapshot.columns[$0].slice(0, 0) }
+    return try keyColumns + (keys.count..<resultCount).map { _ in try Vector.empty(.void) }
+  }
+
+  private func inferredSamples() throws -> [Vector]? {
     let shape = try source.snapshot.columns.map { try $0.emptyLike(capacity: 0) }
     func empty() throws -> [Vector] { try results(of: shape) }
-    guard let samples = try TrialRows.result({ try results(of: try trialRows(shape)) }, or: empty) else {
-      return try (0..<resultCount).map { _ in try Vector.empty(.void) }
-    }
+    guard let samples = try TrialRows.result({ try results(of: try trialRows(shape)) }, or: empty) else { return nil }
     guard samples.contains(where: { $0.type == .void || $0.storage == .any }), let others = try? empty() else {
       return samples
     }

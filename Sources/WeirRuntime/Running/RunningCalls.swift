@@ -70,7 +70,11 @@ extension RunningFunction {
     let initial = call.has(2) && !call[2].isVoid ? EmbeddedValue(call[2].copy()) : nil
     guard initial != nil || columns.count == 1 else { throw call.invalid(2, "is missing") }
     let nulls = columns.map { EmbeddedValue(.null($0.type, scale: $0.scale)) }
-    let model = try function.resultModel([initial ?? nulls[0]] + nulls, in: session)
+    let first = initial ?? nulls[0]
+    let model =
+      try session.withoutUserFunctions { try function.resultModel([first] + nulls, in: session) }
+      ?? (first.cell.isScalar && !first.cell.elementType.isNumeric
+        ? Vector.repeating(first.cell, count: 0).modelForLaterRows() : Vector.empty(.double))
     return .recurring(like: model, kept: { _ in 1 }) { results, columns in
       let row = results.count
       guard row > 0 || initial != nil else { return columns[0].cell(at: 0) }

@@ -1,7 +1,7 @@
 import WeirTables
 
 /// Made-up rows for expressions whose type is to be known before the first real row. Some functions, such as
-/// regressions, refuse columns without rows.
+/// regressions, refuse columns without rows. Only built-in functions may see these rows: see `withoutUserFunctions`.
 enum TrialRows {
   static let count = 12
 
@@ -48,6 +48,27 @@ enum TrialRows {
         return nil
       }
     }
+  }
+}
+
+extension SessionContext {
+  /// Runs `body`, in which no function of a script or of the host program runs: it could have side effects.
+  /// - Returns: nil when `body` has tried to call one.
+  func withoutUserFunctions<Result>(_ body: () throws -> Result) throws -> Result? {
+    let outer = (state.pointee.refusesUserFunctions, hasRefusedCall, canSpread)
+    (state.pointee.refusesUserFunctions, hasRefusedCall, canSpread) = (true, false, false)
+    defer { (state.pointee.refusesUserFunctions, hasRefusedCall, canSpread) = outer }
+    let result = Swift.Result(catching: body)
+    return hasRefusedCall ? nil : try result.get()
+  }
+
+  /// Called before a function of a script or of the host program runs.
+  /// - Throws: `.unsupported` inside `withoutUserFunctions`.
+  @inline(never)
+  package func checkUserFunction() throws {
+    guard state.pointee.refusesUserFunctions else { return }
+    hasRefusedCall = true
+    throw KernelError.unsupported("a user's function runs on real rows only")
   }
 }
 

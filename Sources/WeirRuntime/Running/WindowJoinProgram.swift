@@ -20,9 +20,11 @@ package final class WindowJoinProgram {
     case single
     /// One value per row of the window.
     case forEachRow
+    /// Only real rows can tell.
+    case unknown
   }
 
-  /// An empty vector per expression, of the type of its values.
+  /// An empty vector per expression, of the type of its values; VOID where only real rows can tell.
   package private(set) var samples: [Vector] = []
   /// Whether each expression gives one value per row of the window.
   package var isForEachRow: [Bool] { metrics.map { $0.form == .forEachRow } }
@@ -74,10 +76,12 @@ package final class WindowJoinProgram {
   /// Learns from trials what the values of the last expression are.
   private func addSample(of source: JoinedColumns, _ binder: QueryBinder) throws {
     let metric = metrics[metrics.count - 1]
-    let learned = try TrialRows.result(
-      { try sample(metric, try TrialRows.columns(like: source.columns), binder) },
-      or: { try sample(metric, try source.columns.map { try $0.nulls(TrialRows.count) }, binder) })
-    metrics[metrics.count - 1].form = learned?.form ?? .value
+    let learned = try home.session.withoutUserFunctions {
+      try TrialRows.result(
+        { try sample(metric, try TrialRows.columns(like: source.columns), binder) },
+        or: { try sample(metric, try source.columns.map { try $0.nulls(TrialRows.count) }, binder) })
+    }.flatMap { $0 }
+    metrics[metrics.count - 1].form = learned?.form ?? (isAggregate(metric, binder) ? .value : .unknown)
     samples.append(try learned?.values ?? Vector.empty(.void))
   }
 
@@ -86,11 +90,18 @@ package final class WindowJoinProgram {
   {
     let sample = try values(
       metric, left: Array(rows[..<leftCount]), right: Array(rows[leftCount...]), starts: [0], ends: [TrialRows.count])
-    let callee = PlainCall(metric.expression).flatMap { binder.lowerer.function(named: $0.name) }
-    guard let lists = sample as? ArrayVector, callee?.isAggregate != true else { return (.value, sample.slice(0, 0)) }
-    let readsLeftLists = metric.bound.columns.contains { $0 < leftCount && rows[$0].storage == .array }
-    guard readsLeftLists, lists.values.count == 1 else { return (.forEachRow, sample.slice(0, 0)) }
-    return (.single, lists.values.slice(0, 0))
+    guard let lists = sample as? ArrayVector, !isAggregate(metric, binder) else { return (.value, sample.slice(0, 0)) }
+    return isSingle(metric, lists, left: rows) ? (.single, lists.values.slice(0, 0)) : (.forEachRow, sample.slice(0, 0))
+  }
+
+  private func isAggregate(_ metric: Metric, _ binder: QueryBinder) -> Bool {
+    PlainCall(metric.expression).flatMap { binder.lowerer.function(named: $0.name) }?.isAggregate == true
+  }
+
+  /// Whether the lists that a metric gave have the form `single`.
+  private func isSingle(_ metric: Metric, _ lists: ArrayVector, left: [Vector]) -> Bool {
+    metric.bound.columns.contains { $0 < leftCount && left[$0].storage == .array }
+      && (0..<lists.count).allSatisfy { lists.offsets[$0 + 1] - lists.offsets[$0] == 1 }
   }
 
   /// - Parameters:
@@ -101,8 +112,12 @@ package final class WindowJoinProgram {
   /// - Returns: for each expression a value per left row: a scalar, or a list as an array vector.
   package func values(left: [Vector], right: [Vector], starts: [Int], ends: [Int]) throws -> [Vector] {
     home.session.measureStack()
-    return try zip(metrics, samples).map { metric, sample in
-      let values = try values(metric, left: left, right: right, starts: starts, ends: ends)
+    return try samples.enumerated().map { index, sample in
+      let values = try values(metrics[index], left: left, right: right, starts: starts, ends: ends)
+      if metrics[index].form == .unknown, let lists = values as? ArrayVector {
+        if isSingle(metrics[index], lists, left: left) { return lists.values }
+        metrics[index].form = .forEachRow
+      }
       guard values.type != sample.type, sample.type != .void, sample.storage != .array, sample.storage != .any,
         values.storage != .any
       else {

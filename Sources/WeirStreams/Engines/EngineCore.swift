@@ -6,7 +6,7 @@ import WeirTables
 ///
 /// A `StreamEngine` has one, and calls it from one task at a time.
 protocol EngineCore: AnyObject {
-  /// The columns of the rows that go out, without rows.
+  /// The columns of the rows that go out, without rows; VOID where only real rows can tell the type.
   var resultColumns: [Vector] { get }
   /// How many of these columns, such as times and keys, stand before the metrics.
   var leadingColumnCount: Int { get }
@@ -116,7 +116,10 @@ final class EngineResults {
       }
       isOwn = true
     }
-    for (column, values) in zip(columns, rows) { try column.append(contentsOf: values) }
+    for (index, values) in zip(columns.indices, rows) {
+      if columns[index].type != values.type { columns[index] = try columns[index].widened(for: values) }
+      try columns[index].append(contentsOf: values)
+    }
   }
 
   func removeAll() {

@@ -39,7 +39,8 @@ final class NarrowStateCore: SavedCore {
     let values = states.samples.suffix(metrics.count)
     let first = states.samples[states.samples.count - metrics.count]
     // Numbers of several types stand in one column.
-    let value = try values.allSatisfy { $0.type == first.type } ? first : Vector.empty(.double)
+    let isUnknown = values.contains { $0.type == .void }
+    let value = try values.allSatisfy { $0.type == first.type } ? first : Vector.empty(isUnknown ? .void : .double)
     resultColumns =
       keyColumns.map { shape.columns[$0] } + states.samples.dropLast(metrics.count) + [
         try Vector.empty(.string), value,
@@ -86,7 +87,9 @@ final class NarrowStateCore: SavedCore {
     let repeated = rows.flatMap { [Int](repeating: $0, count: count) }
     let plain = try columns.dropLast(count).map { try $0.gather(repeated) }
     let values = columns.suffix(count)
-    let column = try resultColumns[resultColumns.count - 1].emptyLike(capacity: repeated.count)
+    var model = resultColumns[resultColumns.count - 1]
+    if model.type == .void { for value in values { model = try model.widened(for: value) } }
+    let column = try model.emptyLike(capacity: repeated.count)
     for row in rows { for value in values { try column.append(value.cell(at: row)) } }
     return plain + [try StringVector(rows.flatMap { _ in metrics.map(\.name) }), column]
   }

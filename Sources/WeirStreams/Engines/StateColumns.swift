@@ -54,6 +54,11 @@ struct StateReader {
     return column
   }
 
+  /// Reads results of metrics. A VOID model stands for any type.
+  mutating func results(like model: Vector) throws -> Vector {
+    try model.type == .void ? column() : column(like: model)
+  }
+
   mutating func columns(like models: [Vector]) throws -> [Vector] { try models.map { try column(like: $0) } }
 
   mutating func group() throws -> [Vector] {

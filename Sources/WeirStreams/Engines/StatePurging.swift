@@ -7,6 +7,8 @@ final class StatePurging {
   private let condition: RowProgram
   /// The last results of the group in each slot.
   private var latest: [Vector]
+  /// The indices of the results whose types only real rows can tell.
+  private let unknown: [Int]
 
   /// - Parameters:
   ///   - results: the columns of the results, without rows, under the names of the output table.
@@ -16,10 +18,12 @@ final class StatePurging {
     guard try builder.add(filter).count == 1 else { throw KernelError.value("a filter must be one condition") }
     condition = builder.program()
     latest = try results.columns.map { try $0.emptyLike(capacity: 16) }
+    unknown = results.columns.indices.filter { results.columns[$0].type == .void }
   }
 
   /// Remembers the last row of each group.
   func take(_ results: [Vector], _ rows: BatchGroups) throws {
+    for index in unknown where index < results.count { latest[index] = try latest[index].widened(for: results[index]) }
     for (index, slot) in rows.groups.enumerated() {
       let row = rows.row(rows.offsets[index + 1] - 1)
       for (own, column) in zip(latest, results) {
@@ -40,9 +44,9 @@ final class StatePurging {
   func encode() -> [Vector] { latest }
 
   func decode(_ columns: [Vector]) throws {
-    guard columns.count == latest.count, zip(columns, latest).allSatisfy({ $0.type == $1.type }) else {
-      throw RunningFunction.damaged
-    }
+    guard columns.count == latest.count,
+      latest.indices.allSatisfy({ unknown.contains($0) || columns[$0].type == latest[$0].type })
+    else { throw RunningFunction.damaged }
     latest = columns
   }
 }

@@ -61,6 +61,11 @@ struct EnginePipeline {
     return function.declaration.running == nil ? .either : .alongRows
   }
 
+  /// The input of the next engine. Results of user functions whose types are unknown are passed on as DOUBLE.
+  private static func input(_ names: [String], behind core: any EngineCore) throws -> TableSnapshot {
+    try TableSnapshot(names: names, columns: core.resultColumns.map { try $0.type == .void ? .empty(.double) : $0 })
+  }
+
   // MARK: Along rows and across keys
 
   /// - Parameter isLast: whether nothing comes behind these metrics.
@@ -88,7 +93,7 @@ struct EnginePipeline {
         : try states(items, over: input, isLast: isLast && isEnd, names: names, call)
       add(core, stage.isAcrossKeys ? .crossSectional : .reactiveState, over: input, items)
       guard !(isLast && isEnd) else { break }
-      input = try TableSnapshot(names: names, columns: core.resultColumns)
+      input = try EnginePipeline.input(names, behind: core)
     }
     return input
   }
@@ -168,7 +173,7 @@ struct EnginePipeline {
     add(core, isDaily ? .dailyTimeSeries : .timeSeries, over: input, stage.items)
     let names = stage.items.indices.map { WindowStage.name($0) }
     carried = []
-    return try TableSnapshot(names: timeNames + keys + names, columns: core.resultColumns)
+    return try EnginePipeline.input(timeNames + keys + names, behind: core)
   }
 
   private mutating func add(_ core: any SavedCore, _ kind: EngineKind, over input: TableSnapshot, _ items: [CodeObject])

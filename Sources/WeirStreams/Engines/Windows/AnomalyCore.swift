@@ -74,7 +74,7 @@ final class AnomalyCore: SavedCore {
   func decode(_ columns: [Vector]) throws {
     var reader = StateReader(columns)
     try groups.restore(try reader.columns(like: groups.keys))
-    known = try reader.columns(like: known)
+    known = try (states?.metrics[0].samples ?? []).map { try reader.results(like: $0) }
     hasWindow = try reader.flags()
     try states?.decode(&reader)
     for program in [rowProgram, windowProgram].compactMap(\.self) { try program.decode(try reader.group()) }
@@ -199,6 +199,7 @@ final class AnomalyCore: SavedCore {
       window += 1
     }
     let all = try known.enumerated().map { index, column in
+      let column = batch.closed.count > 0 ? try column.widened(for: batch.values[index]) : column
       let all = try column.emptyLike(capacity: column.count + batch.closed.count)
       try all.append(contentsOf: column)
       if batch.closed.count > 0 { try all.append(contentsOf: batch.values[index]) }

@@ -18,11 +18,13 @@ final class EmbeddedFill {
 final class FilledColumn {
   private let fill: EmptyWindowFill
   /// For each group the last value that it had; for `previous` alone.
-  private let known: Vector
+  private var known: Vector
+  /// Of the type of the results; VOID where it is unknown.
+  let sample: Vector
 
   /// - Parameter sample: of the type of the results.
   init(_ fill: EmptyWindowFill, like sample: Vector) throws {
-    self.fill = fill
+    (self.fill, self.sample) = (fill, sample)
     known = try sample.emptyLike(capacity: 0)
   }
 
@@ -34,11 +36,13 @@ final class FilledColumn {
     switch fill {
     case .null: return try values.gather(places)
     case .value(let value):
-      let column = try values.gather(places)
+      let isTyped = sample.type != .void || !value.cell.isScalar
+      let column = try (isTyped ? values : values.widened(for: .repeating(value.cell, count: 0))).gather(places)
       for (row, place) in places.enumerated() where place < 0 { try column.set(row, value.cell) }
       return column
     case .previous:
-      let column = try values.emptyLike(capacity: places.count)
+      if sample.type == .void { known = try known.widened(for: values) }
+      let column = try (sample.type == .void ? known : values).emptyLike(capacity: places.count)
       for (row, place) in places.enumerated() {
         while known.count <= groups[row] { try known.append(.null(known.rowType)) }
         if place >= 0 { try known.set(groups[row], values.cell(at: place)) }
@@ -50,7 +54,7 @@ final class FilledColumn {
 
   var savedColumn: Vector { known }
 
-  func restore(_ column: Vector) { known.become(column) }
+  func restore(_ column: Vector) { known = column }
 
   /// Forgets all groups but these, which get the numbers from 0 on.
   func keep(_ groups: [Int]) throws { known.become(try known.gather(groups)) }

@@ -243,7 +243,7 @@ final class WindowCore: SavedCore {
     var reader = StateReader(columns)
     try groups.restore(try reader.columns(like: groups.keys))
     try states.decode(&reader)
-    for fill in fills.joined() { fill.restore(try reader.column(like: fill.savedColumn)) }
+    for fill in fills.joined() { fill.restore(try reader.results(like: fill.sample)) }
     firstClockTime = try reader.numbers().first
   }
 
