@@ -127,8 +127,8 @@ private struct ObjectListing {
 
   mutating func add(_ name: String, _ value: borrowing Cell, isShared: Bool) throws {
     names.append(name)
-    types.append(
-      value.segmentedTable != nil ? "SEGMENTED" : value.heapKind == .table ? "BASIC" : value.elementType.name)
+    let tableType = value.table.map { $0.kind.isStream ? "REALTIME" : "BASIC" }
+    types.append(value.segmentedTable != nil ? "SEGMENTED" : tableType ?? value.elementType.name)
     forms.append(value.segmentedTable != nil ? "TABLE" : "\(value.form)".uppercased())
     let size = try ObjectListing.size(value)
     counts.push(.int(size.rows))

@@ -104,10 +104,11 @@ extension StandardCatalog {
     ) { call in .bool(try call.string(0) == call.session.user) },
     Builtin(
       "getConfig([key])", aliases: ["getConfigure"],
-      summary: "The value that the configuration gives to a name, or all names and values as a dictionary.",
+      summary:
+        "The value that the configuration gives to a name, or all names and values as a dictionary. `home`, `persistenceDir` and `persistenceOffsetDir` are the directories in use.",
       example: Example("isNull(getConfig(\"dataSync\"))", gives: "true")
     ) { call in
-      let values = call.session.site.settings.configuration.values
+      let values = call.session.site.settings.effectiveValues
       if call.has(0), !call[0].isVoid { return values[try call.string(0)].map { .string($0) } ?? .null(.string) }
       let names = values.keys.sorted()
       return .dictionary(

@@ -22,6 +22,28 @@ package struct SiteSettings: Sendable {
   /// The home directory, with the default resolved.
   package var directory: String { FilePath.normalized(home ?? HomeDirectory.path) }
 
+  /// The directory of persisted stream tables: `persistenceDir`, else `persistence` in the home directory; nil where
+  /// the configuration leaves it empty.
+  package var persistenceDirectory: String? {
+    let name = configuration.values["persistenceDir"] ?? "persistence"
+    return name.isEmpty ? nil : FilePath.join(directory, name)
+  }
+
+  /// The directory of the offsets of subscriptions: `persistenceOffsetDir`, else `persistenceDir`, else `streamlog` in
+  /// the home directory.
+  package var offsetDirectory: String {
+    let own = ["persistenceOffsetDir", "persistenceDir"].compactMap { configuration.values[$0] }.first { $0 != "" }
+    return FilePath.join(directory, own ?? "streamlog")
+  }
+
+  /// The configuration as scripts see it, with the directories that are in use.
+  package var effectiveValues: [String: String] {
+    var values = configuration.values
+    (values["home"], values["persistenceOffsetDir"]) = (directory, offsetDirectory)
+    values["persistenceDir"] = persistenceDirectory ?? ""
+    return values
+  }
+
   func databases(on disk: any Disk) -> DatabaseCatalog {
     .shared(
       DatabaseHome(

@@ -44,6 +44,31 @@ extension StreamCatalog {
       return .missing
     },
     Builtin(
+      "stopPublishTable(host, port, tableName, [actionName], [removeOffset=true])",
+      summary:
+        "Stops sending the rows of a stream table to the subscriber at `host` and `port`, as `getStreamingStat().pubTables` lists it. `actionName` may be a list in brackets, as there.",
+      example: Example(
+        "share streamTable(10:0, [`a], [INT]) as stoppedExample\nsubscribeTable(, `stoppedExample, `count, handler=size)\n"
+          + "stopPublishTable(\"localhost\", 8848, `stoppedExample, `count)\nexistsSubscriptionTopic(, `stoppedExample, `count)",
+        gives: "false")
+    ) { call in
+      let (site, hub) = (call.session.site, try StreamHub.of(call.session))
+      let (address, table) = ("\(try call.string(0)):\(try call.int(1))", try call.string(2))
+      let network = site.network as? any PublishingNetwork
+      let actions = try call.string(3, default: "")
+      let isList = actions.hasPrefix("[") && actions.hasSuffix("]")
+      let names = actions.dropFirst().dropLast().split(separator: ",", omittingEmptySubsequences: false)
+      for action in isList ? names.map(String.init) : [actions] {
+        let topic = hub.topic(table, action, at: nil, site)
+        if site.names.contains(address), try hub.unsubscribe(topic) {
+          if try call.bool(4, default: true) { _ = try hub.removeOffset(of: topic) }
+        } else if network?.stopPublishing(table, action, to: address, at: site) != true {
+          throw KernelError.value("The subscription of \(address) to \(table)/\(action) doesn't exist.")
+        }
+      }
+      return .missing
+    },
+    Builtin(
       "existsSubscriptionTopic([server], tableName, [actionName])", aliases: ["existSubscriptionTopic"],
       summary: "Whether there is a subscription of a stream table under a name.",
       example: Example("existsSubscriptionTopic(, `trades, `agg)", gives: "false")

@@ -3,10 +3,9 @@ import WeirRuntime
 
 /// What the configuration says about persisted stream tables.
 struct PersistenceSettings {
-  /// `persistenceDir`, else `persistence` in the home directory; nil where the configuration leaves it empty.
+  /// See `SiteSettings.persistenceDirectory`.
   let directory: String?
-  /// Where the offsets of subscriptions are kept: `persistenceOffsetDir`, else `persistenceDir`, else `streamlog` in
-  /// the home directory.
+  /// See `SiteSettings.offsetDirectory`.
   let offsetDirectory: String
   /// Threads that write for tables that do not wait for it: `persistenceWorkerNum`.
   let workerCount: Int
@@ -20,13 +19,7 @@ struct PersistenceSettings {
   /// - Throws: `.value` for what is no such number.
   init(_ site: SiteSettings) throws {
     let configuration = site.configuration
-    switch configuration.values["persistenceDir"] {
-    case "": directory = nil
-    case let own?: directory = FilePath.join(site.directory, own)
-    case nil: directory = FilePath.join(site.directory, "persistence")
-    }
-    let own = ["persistenceOffsetDir", "persistenceDir"].lazy.compactMap { configuration.values[$0] }.first { $0 != "" }
-    offsetDirectory = FilePath.join(site.directory, own ?? "streamlog")
+    (directory, offsetDirectory) = (site.persistenceDirectory, site.offsetDirectory)
     let workers = try configuration.number("persistenceWorkerNum", default: 1, least: 0)
     workerCount = min(max(1, workers), PersistenceSettings.workersMax)
     queueRowsMax = try configuration.number("maxPersistenceQueueDepth", default: 10_000_000)
