@@ -1,5 +1,6 @@
 import Synchronization
 import WeirCommand
+import WeirRuntime
 
 /// An interpreter of nine words, to drive the command without the real one.
 ///
@@ -27,6 +28,10 @@ final class StubEngine: Engine {
   }
 
   func interrupt() { isInterrupted.store(true, ordering: .relaxed) }
+
+  func startCluster(_ configuration: Configuration, seed: UInt64) {}
+  func chooseNode(_ name: String?) -> Bool { false }
+  var node: String? { nil }
 
   func stay() {}
   func finish(isWanted: Bool) -> [ScriptFailure] { [] }

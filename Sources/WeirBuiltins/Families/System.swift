@@ -31,7 +31,10 @@ extension StandardCatalog {
       guard milliseconds >= 0 else { throw call.invalid(0, "must not be negative") }
       let session = call.session
       try session.site.jobs.whileSleeping(session) {
-        session.host.clock.sleep(nanoseconds: Int64(exactly: (milliseconds * 1e6).rounded()) ?? .max)
+        let nanoseconds = Int64(exactly: (milliseconds * 1e6).rounded()) ?? .max
+        if try session.site.network?.sleep(nanoseconds: nanoseconds, in: session) != true {
+          session.host.clock.sleep(nanoseconds: nanoseconds)
+        }
         try session.checkCancellation()
       }
       return .missing

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRaft
 import WeirRuntime
 import WeirStreams
@@ -39,7 +40,7 @@ struct ClusterConfiguration {
       try configuration.number("raftElectionTick", default: 100),
       try configuration.number("raftHeartbeatTick", default: 10)
     )
-    guard election <= 1_000_000, heartbeat * 3 < election else {
+    guard election <= 1_000_000, heartbeat < election, heartbeat * 3 < election else {
       throw KernelError.value(
         "raftHeartbeatTick must be less than a third of raftElectionTick, got \(heartbeat) and \(election)")
     }
@@ -53,7 +54,8 @@ struct ClusterConfiguration {
     }
     let versioned = "mvccTableRaftGroups"
     try addGroups(configuration.values[versioned] ?? "", versioned, of: .versionedTables)
-    checkpointInterval = Int64(try configuration.number("mvccTableCheckpointInterval", default: 60)) * 1_000_000_000
+    let seconds = try configuration.number("mvccTableCheckpointInterval", default: 60)
+    checkpointInterval = Int64(seconds).clampedProduct(1_000_000_000)
     try addLearners(configuration.values["streamingRaftLearners"] ?? "")
     try addAliases(configuration.values["streamingRaftGroupAliases"] ?? "")
     groups.sort { $0.id < $1.id }
@@ -88,6 +90,14 @@ struct ClusterConfiguration {
   }
 
   // MARK: Groups
+
+  /// The members and learners of all groups, in the order in which they are first named.
+  static func nodesOfGroups(in configuration: Configuration) -> [String] {
+    var seen: Set<String> = []
+    return ["streamingRaftGroups", "streamingRaftGroup", "mvccTableRaftGroups", "streamingRaftLearners"]
+      .flatMap { configuration.values[$0]?.split(separator: ",") ?? [] }
+      .flatMap { words($0).dropFirst() }.filter { seen.insert($0).inserted }
+  }
 
   private static func words(_ text: Substring) -> [String] {
     text.split(separator: ":", omittingEmptySubsequences: false).map { String($0.filter { $0 != " " }) }

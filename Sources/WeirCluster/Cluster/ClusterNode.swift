@@ -6,7 +6,7 @@ import WeirTables
 
 /// A node of a cluster: a site with a clock and a disk of its own. What its sessions share goes when it stops.
 final class ClusterNode: @unchecked Sendable {
-  // Unchecked: what changes does so while nobody else uses the node: at its start and its end.
+  // Unchecked: what changes does so while nobody else uses the node: when it is named, at its start and its end.
 
   /// What a node has from its start to its end.
   struct Life {
@@ -37,13 +37,14 @@ final class ClusterNode: @unchecked Sendable {
   }
 
   let id: NodeID
-  let alias: String
+  /// Empty for a spare node.
+  private(set) var alias = ""
   let host: Host
   let disk = MemoryDisk()
   /// Of the disk, also after the node has crashed.
   var diskFaults = DiskFaults()
   let clock: NodeClock
-  private let settings: SiteSettings
+  private var settings: SiteSettings
   private let catalog: FunctionCatalog
   private(set) var life: Life?
   /// Gets what scripts print here.
@@ -55,12 +56,24 @@ final class ClusterNode: @unchecked Sendable {
 
   /// - Parameters:
   ///   - base: whose threads and time the node uses.
-  ///   - settings: for the configuration of the node.
-  init(_ id: NodeID, _ alias: String, on base: Host, seed: UInt64, _ settings: SiteSettings, _ catalog: FunctionCatalog)
-  {
-    (self.id, self.alias, self.settings, self.catalog) = (id, alias, settings, catalog)
+  ///   - settings: without the configuration, which comes with the name.
+  init(_ id: NodeID, on base: Host, seed: UInt64, _ settings: SiteSettings, _ catalog: FunctionCatalog) {
+    (self.id, self.settings, self.catalog) = (id, settings, catalog)
     clock = NodeClock(base.clock)
     host = Host(clock: clock, disk: disk, entropy: SeededEntropy(seed: seed), threads: base.threads)
+  }
+
+  /// Gives the node its alias and its part of the configuration, before its first start.
+  /// - Throws: `.value` for a setting of this node that is invalid.
+  func name(_ alias: String, in configuration: ClusterConfiguration) throws {
+    let site = "localSite=localhost:\(Self.port(of: id)):\(alias)"
+    settings.configuration = try Configuration(configuration.text(for: alias) + "\n" + site, path: alias)
+    self.alias = alias
+  }
+
+  /// Whether a text can be the alias of a node: letters, digits and `_`.
+  static func isAlias(_ name: String) -> Bool {
+    !name.isEmpty && name.allSatisfy { $0.isASCII && ($0 == "_" || $0.isLetter || $0.isNumber) }
   }
 
   static func port(of id: NodeID) -> Int { 8901 + id }
@@ -83,14 +96,14 @@ final class ClusterNode: @unchecked Sendable {
     let life = try requireLife()
     return life.consoles.connection(of: user.cancellation) {
       let output = ConnectionOutput(print: print)
-      return Connection(to: alias, SessionContext(at: life.site, catalog: catalog, output: output), output)
+      return Connection(to: alias, SessionFactory(forClient: user).makeSession(at: life.site, output: output), output)
     }
   }
 
   /// Runs `body` in a session of its own, for which no script waits.
   /// - Throws: `.io` when the node stops meanwhile; what `body` throws.
   func run(_ life: Life, _ body: (SessionContext) throws -> Void) throws {
-    let session = SessionContext(at: life.site, catalog: catalog, output: ConnectionOutput())
+    let session = SessionFactory(catalog: catalog).makeSession(at: life.site)
     try life.site.serve(session, for: Cancellation()) { try body(session) }
   }
 
@@ -112,7 +125,10 @@ final class ClusterNode: @unchecked Sendable {
   /// - Throws: `.io` when it is down, or stands still.
   func requireLife() throws -> Life {
     guard let life, !isPaused else {
-      throw KernelError(.io, "The node \(alias) \(isPaused ? "stands still" : "is not running").")
+      throw KernelError(
+        .io, "The node \(alias) \(isPaused ? "stands still" : "is not running").",
+        hint:
+          "call `\(isPaused ? "resumeDataNode" : "startDataNode")(\"\(alias)\")` elsewhere; at the prompt, `.node` leaves a node")
     }
     return life
   }

@@ -80,6 +80,9 @@ final class EventLoop: @unchecked Sendable {
 
   func add(at moment: Int64, _ event: @escaping () -> Void) { queue.add(event, at: moment) }
 
+  /// An event beyond the range of the clock never takes place.
+  func add(after nanoseconds: Int64, _ event: @escaping () -> Void) { add(at: time.clampedSum(nanoseconds), event) }
+
   /// Lets scripts look whether what they wait for has happened.
   func announce() { hasNews = true }
 
@@ -123,7 +126,7 @@ final class EventLoop: @unchecked Sendable {
 
   private static let lookInterval: Int64 = 10_000_000
 
-  /// Lets exactly `count` events happen.
+  /// Lets exactly `count` events happen, or all that are planned when these are fewer.
   /// - Throws: `.interrupted`
   func step(_ count: Int) throws {
     let end = monitor.withLock {
@@ -138,7 +141,9 @@ final class EventLoop: @unchecked Sendable {
         monitor.wakeAll()
       }
     }
-    _ = try wait(for: "the next event", atMost: .max) { eventCount == end ? true : nil }
+    _ = try wait(for: "the next event", atMost: .max) {
+      eventCount == end || (queue.nextTime ?? .max) == .max ? true : nil
+    }
   }
 
   /// The last lines of the trace.

@@ -30,8 +30,8 @@ final class Nemesis {
   }
 
   private func planNext(_ rate: Rate) {
-    let pause = Int64(random.nextUnit() * 2e9 / rate.perSecond)
-    cluster.loop.add(at: cluster.loop.time + pause) { [self] in
+    let pause = Int64(exactly: (random.nextUnit() * 2e9 / rate.perSecond).rounded(.down)) ?? .max
+    cluster.loop.add(after: pause) { [self] in
       guard isActive else { return }
       begin(rate.kind)
       planNext(rate)
@@ -51,11 +51,11 @@ final class Nemesis {
     faultCount += 1
     let tag = Self.firstTag + faultCount
     begin(fault, victims, tag)
-    cluster.loop.add(at: fault.time + fault.duration) { [self] in end(fault, victims, tag) }
+    cluster.loop.add(after: fault.duration) { [self] in end(fault, victims, tag) }
   }
 
   private func victims(of fault: Fault) -> [ClusterNode] {
-    if fault.kind == .powerFailure { return cluster.nodes }
+    if fault.kind == .powerFailure { return Array(cluster.nodes) }
     // The leader has most to lose.
     if fault.choice & 1 == 0, let leader = cluster.groups.lazy.compactMap(\.currentLeader).first {
       return [cluster.nodes[leader]]

@@ -1,11 +1,20 @@
 import Synchronization
 import WeirHost
-import WeirRaft
 
 /// The clock of a node. Its wall clock may be wrong, and run too fast or too slow.
 final class NodeClock: Clock {
   private let base: any Clock
-  private let error = Mutex(SimulatedClock(offset: 0, driftMillionths: 0))
+  private let error = Mutex(Skew())
+
+  /// How far the clock is ahead, in nanoseconds.
+  private struct Skew {
+    var offset: Int64 = 0
+    var driftMillionths: Int64 = 0
+
+    /// - Parameter passed: nanoseconds since the clock was made.
+    func value(at passed: Int64) -> Int64 { offset.clampedSum(passed / 1_000_000 * driftMillionths) }
+  }
+
   private let start: Int64
 
   init(_ base: any Clock) {
@@ -15,7 +24,7 @@ final class NodeClock: Clock {
 
   func wallNanoseconds() -> Int64 {
     let passed = base.monotonicNanoseconds() - start
-    return base.wallNanoseconds() + error.withLock { $0.time(at: passed) } - passed
+    return base.wallNanoseconds().clampedSum(error.withLock { $0.value(at: passed) })
   }
 
   func monotonicNanoseconds() -> Int64 { base.monotonicNanoseconds() }
@@ -25,15 +34,16 @@ final class NodeClock: Clock {
   /// - Parameter nanoseconds: as this clock shows them.
   func sleep(nanoseconds: Int64) {
     let drift = error.withLock { $0.driftMillionths }
-    base.sleep(nanoseconds: nanoseconds - nanoseconds / (1_000_000 + drift) * drift)
+    base.sleep(nanoseconds: nanoseconds.clampedDifference(nanoseconds / (1_000_000 + drift) * drift))
   }
 
   /// - Parameters: nil for what stays as it is.
   func set(wallOffset: Int64?, driftMillionths: Int64?) {
     let passed = base.monotonicNanoseconds() - start
     error.withLock { error in
-      if let driftMillionths { error.setDrift(driftMillionths, at: passed) }
-      if let wallOffset { error.offset += wallOffset - (error.time(at: passed) - passed) }
+      let value = wallOffset ?? error.value(at: passed)
+      error.driftMillionths = driftMillionths ?? error.driftMillionths
+      error.offset = value.clampedDifference(passed / 1_000_000 * error.driftMillionths)
     }
   }
 }

@@ -70,7 +70,7 @@ extension SimulatedCluster {
   func setDisk(of node: ClusterNode, _ trouble: DiskTrouble) {
     loop.perform {
       loop.note("the disk of \(node.alias) changes")
-      node.diskFaults = DiskFaults(capacityBytes: trouble.freeBytes.map { node.disk.usedBytes + $0 })
+      node.diskFaults = DiskFaults(capacityBytes: trouble.freeBytes.map { node.disk.usedBytes + min($0, .max / 2) })
       node.diskFaults.errors = trouble.errors(entropy.makeRandom(for: "disk " + node.alias))
       node.disk.inject(node.diskFaults)
       for group in groups {

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirRaft
 import WeirRuntime
@@ -12,7 +13,12 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   let configuration: ClusterConfiguration
   /// Shows the client what scripts print on the nodes.
   private let print: (String) -> Void
-  private(set) var nodes: [ClusterNode] = []
+  /// The nodes, then spare ones that `addNode` can start. Groups and networks have room for all of them.
+  private var slots: [ClusterNode] = []
+  private let nodeCount = Atomic(0)
+  var nodes: ArraySlice<ClusterNode> { slots[..<nodeCount.load(ordering: .acquiring)] }
+  /// Whether time passes only while a script waits for the cluster, though its client runs in real time.
+  let usesOwnTime: Bool
   /// Ascending by number.
   private(set) var groups: [ReplicationGroup] = []
   let seed: UInt64
@@ -25,31 +31,37 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   var nemesis: Nemesis?
 
   /// Starts the nodes.
-  /// - Parameter session: the client of the cluster. When it runs in simulated time, the cluster does in the same.
+  /// - Parameters:
+  ///   - session: the client of the cluster. When it runs in simulated time, the cluster does in the same.
+  ///   - spareCount: how many nodes can be added later.
   /// - Throws: `.io` when the system refuses a thread.
-  init(_ configuration: ClusterConfiguration, seed: UInt64, isSimulated: Bool, for session: SessionContext) throws {
+  init(
+    _ configuration: ClusterConfiguration, seed: UInt64, isSimulated: Bool, spareCount: Int = 0,
+    for session: SessionContext
+  ) throws {
     (self.configuration, self.seed) = (configuration, seed)
     print = { [weak session] text in
       if let session { session.output.print(text, value: .string(text), in: session) }
     }
-    let usesOwnTime = isSimulated && !session.host.isSimulated
+    usesOwnTime = isSimulated && !session.host.isSimulated
     host = usesOwnTime ? .simulated(seed: seed, startingAt: Self.firstMoment) : session.host
     loop = EventLoop(on: host)
     let databases = MemoryDisk()
     entropy = SeededEntropy(seed: seed)
     network = SimulatedNetwork(
-      serverCount: configuration.nodes.count, NetworkQuality(), lateMax: configuration.raft.electionTimeout,
-      entropy.makeRandom(for: "network"))
-    for (id, alias) in configuration.nodes.enumerated() {
-      var settings = SiteSettings(home: "/weir", configuration: try Self.configuration(of: alias, id, configuration))
-      settings.databaseDisk = databases
-      settings.notify = session.site.settings.notify
-      let seed = entropy.nextSeed(for: "node " + alias)
-      nodes.append(ClusterNode(id, alias, on: host, seed: seed, settings, session.catalog))
+      serverCount: configuration.nodes.count + spareCount, NetworkQuality(),
+      lateMax: configuration.raft.electionTimeout, entropy.makeRandom(for: "network"))
+    var settings = SiteSettings(home: "/weir")
+    (settings.databaseDisk, settings.notify) = (databases, session.site.settings.notify)
+    for (id, alias) in (configuration.nodes + Array(repeating: "", count: spareCount)).enumerated() {
+      let node = ClusterNode(id, on: host, seed: entropy.nextSeed(for: "node " + alias), settings, session.catalog)
+      if !alias.isEmpty { try node.name(alias, in: configuration) }
+      slots.append(node)
     }
+    nodeCount.store(configuration.nodes.count, ordering: .releasing)
     for definition in configuration.groups {
       let seed = entropy.nextSeed(for: "group \(definition.id)")
-      groups.append(try ReplicationGroup(definition, configuration, nodes, loop, seed: seed))
+      groups.append(try ReplicationGroup(definition, configuration, slots, loop, seed: seed))
     }
     if !isSimulated, !host.isSimulated { try openLogs() }
     for group in groups {
@@ -72,12 +84,26 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   /// 2000.01.01T00:00:00
   private static let firstMoment: Int64 = 946_684_800_000_000_000
 
-  private static func configuration(
-    of alias: String, _ id: NodeID, _ configuration: ClusterConfiguration
-  ) throws -> Configuration {
-    let site = "localSite=localhost:\(ClusterNode.port(of: id)):\(alias)"
-    return try Configuration(configuration.text(for: alias) + "\n" + site, path: alias)
+  /// Starts a spare node, which belongs to no group.
+  /// - Throws: `.value` when there is no spare node, or the name is no alias.
+  func addNode(_ alias: String) throws -> ClusterNode {
+    guard ClusterNode.isAlias(alias) else {
+      throw KernelError.value("the name of a node has letters, digits and `_` only, got `\(alias)`")
+    }
+    return try loop.perform {
+      guard nodes.count < slots.count else {
+        throw KernelError.value("There is no node `\(alias)` in the cluster, and no room for more: only \(nodeList)")
+      }
+      let node = slots[nodes.count]
+      try node.name(alias, in: configuration)
+      nodeCount.add(1, ordering: .releasing)
+      start(node)
+      return node
+    }
   }
+
+  var nodeNames: [String] { nodes.map(\.alias) }
+  private var nodeList: String { nodeNames.joined(separator: ", ") }
 
   /// - Returns: false for a node that runs already.
   @discardableResult
@@ -115,7 +141,7 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   /// Lets `action` happen when a message has arrived. Called by events.
   func send(from: NodeID?, to: NodeID?, _ action: @escaping () -> Void) {
     guard reaches(from, to), let delay = network.delay() else { return }
-    loop.add(at: loop.time + delay) { [self] in
+    loop.add(after: delay) { [self] in
       if to.map({ !nodes[$0].isPaused }) ?? true { action() }
     }
   }
@@ -130,8 +156,7 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   /// - Throws: `.name` where there is no such node.
   func node(_ name: String) throws -> ClusterNode {
     guard let node = findNode(name) else {
-      throw KernelError(
-        .name, "There is no node `\(name)` in the cluster: only \(configuration.nodes.joined(separator: ", "))")
+      throw KernelError(.name, "There is no node `\(name)` in the cluster: only \(nodeList)")
     }
     return node
   }
@@ -155,7 +180,7 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   static func noGroup(_ name: String) -> KernelError { .value("\(name) is not a raft group of this cluster.") }
 
   func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
-  var displayText: String { "cluster of \(configuration.nodes.joined(separator: ", "))" }
+  var displayText: String { "cluster of \(nodeList)" }
 }
 
 /// The cluster as its nodes and its client know it.
@@ -164,9 +189,12 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
 final class ClusterLink: PublishingNetwork, @unchecked Sendable {
   // Unchecked: the reference is written at the end of the cluster alone.
   private weak var target: SimulatedCluster?
-  let nodeNames: [String]
+  /// The number of the session that has chosen the cluster; nil on nodes.
+  private let client: Int?
 
-  init(_ cluster: SimulatedCluster) { (target, nodeNames) = (cluster, cluster.configuration.nodes) }
+  init(_ cluster: SimulatedCluster, client: SessionContext? = nil) { (target, self.client) = (cluster, client?.number) }
+
+  var nodeNames: [String] { target?.nodeNames ?? [] }
 
   /// - Throws: `.value` when the cluster was dropped.
   func cluster() throws -> SimulatedCluster {
@@ -186,6 +214,40 @@ final class ClusterLink: PublishingNetwork, @unchecked Sendable {
     guard cluster.loop.perform({ cluster.reaches(cluster.node(of: session)?.id, node.id) }) else {
       throw KernelError(.io, "The node \(node.alias) cannot be reached.")
     }
-    return SessionContext(at: try node.requireLife().site, catalog: session.catalog, output: output)
+    return SessionFactory(forClient: session).makeSession(at: try node.requireLife().site, output: output)
   }
+
+  func hint(forUnknownName name: String) -> String? {
+    guard let cluster = target else { return nil }
+    let owners = cluster.loop.perform {
+      cluster.nodes.filter { $0.life?.site.shared.names.contains(name) == true }.map(\.alias)
+    }
+    return owners.isEmpty ? nil : "`\(name)` is on \(ClusterLink.directions(to: owners))"
+  }
+
+  /// Names some nodes, and says how to run a script on the first one.
+  /// - Precondition: there is a node.
+  static func directions(to nodes: [String]) -> String {
+    "\(nodes.joined(separator: ", ")): use `runScriptOnNode(\"\(nodes[0])\", …)`, or `.node \(nodes[0])` at the prompt"
+  }
+
+  /// Only the session that has chosen the cluster moves its time: jobs and handlers sleep on real threads, in an order
+  /// that no seed decides.
+  func sleep(nanoseconds: Int64, in session: SessionContext) throws -> Bool {
+    guard let cluster = target, cluster.usesOwnTime, session.number == client else { return false }
+    let clock = session.host.clock
+    let start = clock.monotonicNanoseconds()
+    var passed: Int64 = 0
+    while passed < nanoseconds {
+      let step = min(nanoseconds - passed, ClusterLink.sleepStep)
+      passed += step
+      try cluster.advance(by: step)
+      let left = passed - (clock.monotonicNanoseconds() - start)
+      if left > 0 { clock.sleep(nanoseconds: left) }
+    }
+    return true
+  }
+
+  /// The cluster runs at most so many nanoseconds ahead of a sleeping client.
+  private static let sleepStep: Int64 = 100_000_000
 }

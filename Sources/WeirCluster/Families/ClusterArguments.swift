@@ -9,7 +9,9 @@ extension Call {
   /// - Throws: `.value` where there is none.
   func cluster() throws -> SimulatedCluster {
     guard let link = session.site.network as? ClusterLink else {
-      throw KernelError.value("\(name): there is no cluster; `createSimCluster` makes one")
+      throw KernelError(
+        .value, "\(name): there is no cluster; `createSimCluster` makes one",
+        hint: "or start one with `weir --cluster cluster.cfg`")
     }
     return try link.cluster()
   }
@@ -41,9 +43,7 @@ extension Call {
   func member(of group: ReplicationGroup, in cluster: SimulatedCluster) throws -> ClusterNode {
     guard let node = cluster.node(of: session),
       group.loop.perform({ group.membership.members.contains(node.id) })
-    else {
-      throw KernelError.value("The node \(session.site.alias) is not a member of raft group \(group.id).")
-    }
+    else { throw group.notMember(session.site.alias) }
     return node
   }
 

@@ -26,7 +26,7 @@ extension ClusterCatalog {
         configuration, seed: UInt64(bitPattern: Int64(try call.int(2, default: 1))), isSimulated: mode == "sim",
         for: call.session)
       ClusterBoard.of(call.session).add(cluster)
-      call.session.site.network = ClusterLink(cluster)
+      call.session.site.network = ClusterLink(cluster, client: call.session)
       return Cell(object: cluster, kind: .resource)
     },
     Builtin(
@@ -40,7 +40,7 @@ extension ClusterCatalog {
       try requireClient(call)
       let cluster = try handle(call)
       guard !cluster.isClosed else { throw ClusterLink.dropped }
-      call.session.site.network = ClusterLink(cluster)
+      call.session.site.network = ClusterLink(cluster, client: call.session)
       return .missing
     },
     Builtin(
@@ -148,14 +148,8 @@ extension ClusterCatalog {
     guard 1...most ~= names.count, Set(names).count == names.count else {
       throw call.invalid(0, "must be 1 to \(most) different names")
     }
-    for name in names {
-      let isWord = name.utf8.allSatisfy { byte in
-        byte == UInt8(ascii: "_") || UInt8(ascii: "0")...UInt8(ascii: "9") ~= byte
-          || UInt8(ascii: "a")...UInt8(ascii: "z") ~= byte | 0x20
-      }
-      guard isWord, !name.isEmpty else {
-        throw call.invalid(0, "must be names of letters, digits and `_`, got '\(name)'")
-      }
+    for name in names where !ClusterNode.isAlias(name) {
+      throw call.invalid(0, "must be names of letters, digits and `_`, got '\(name)'")
     }
     return names
   }

@@ -22,7 +22,7 @@ extension ClusterCatalog {
       let cluster = try call.cluster()
       let (group, node) = (try call.group(0, in: cluster), try cluster.node(try call.string(1)))
       guard group.loop.perform({ group.membership.voters.contains(node.id) }) else {
-        throw group.notMember(node)
+        throw group.notMember(node.alias)
       }
       let timeout = try call.nanoseconds(2, default: group.settings.electionTimeout * 2)
       guard try cluster.whileTaken({ try group.transferLeadership(to: node.id, atMost: timeout) }) else {
@@ -154,7 +154,7 @@ extension ClusterCatalog {
   private static func change(_ call: borrowing Call, _ change: (NodeID) -> MembershipChange) throws -> Cell {
     let cluster = try call.cluster()
     let (group, node) = (try call.group(0, in: cluster), try cluster.node(try call.string(1)))
-    guard group.loop.perform({ group.membership.members.contains(node.id) }) else { throw group.notMember(node) }
+    guard group.loop.perform({ group.membership.members.contains(node.id) }) else { throw group.notMember(node.alias) }
     let change = change(node.id)
     try cluster.whileTaken { try group.change(change) }
     return .missing

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRaft
 import WeirRuntime
 import WeirTables
@@ -81,7 +82,7 @@ extension ClusterCatalog {
       let cluster = try call.cluster()
       let node = try cluster.node(try call.string(0))
       var trouble = DiskTrouble()
-      trouble.syncDelay = call.has(1) && !call[1].isVoid ? try call.nanoseconds(1) : nil
+      trouble.syncDelay = call.has(1) && !call[1].isVoid ? min(try call.nanoseconds(1), syncDelayMax) : nil
       (trouble.syncErrorRate, trouble.writeErrorRate) = (try call.rate(2), try call.rate(3))
       trouble.damageRate = try call.rate(4)
       guard trouble.damageRate == 0 || node.life == nil else { throw call.invalid(4, "needs a node that is down") }
@@ -110,11 +111,19 @@ extension ClusterCatalog {
       guard -100_000...100_000 ~= drift ?? 0 else { throw call.invalid(2, "must be within 100000 millionths") }
       var offset = call.has(1) && !call[1].isVoid ? try call.nanoseconds(1, mayBeNegative: true) : nil
       if call.has(3) {
-        let present = node.clock.wallNanoseconds() - cluster.host.clock.wallNanoseconds()
-        offset = (offset ?? present) + (try call.nanoseconds(3, mayBeNegative: true))
+        let present = node.clock.wallNanoseconds().clampedDifference(cluster.host.clock.wallNanoseconds())
+        offset = (offset ?? present).clampedSum(try call.nanoseconds(3, mayBeNegative: true))
+      }
+      guard -skewMax...skewMax ~= offset ?? 0 else {
+        throw KernelError.value("\(call.name): a clock can be wrong by 250 years at most")
       }
       cluster.setClock(of: node, wallOffset: offset, driftMillionths: drift.map { Int64($0) })
       return .missing
     },
   ]
+
+  private static let year: Int64 = 365 * 86_400 * 1_000_000_000
+  /// Longer writes do not end in any run either, and their ends would lie beyond the range of the clock.
+  private static let syncDelayMax = 30 * year
+  private static let skewMax = 250 * year
 }

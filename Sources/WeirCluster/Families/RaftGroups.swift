@@ -94,7 +94,7 @@ extension ClusterCatalog {
   ) throws -> String {
     let member = try cluster.node(of: call.session).map { _ in try call.member(of: group, in: cluster).id }
     let leader = group.loop.perform { member.map { group.servers[$0].node.leader } ?? group.currentLeader }
-    guard let leader else { throw notElected }
+    guard let leader else { throw group.notElected }
     return cluster.nodes[leader].alias
   }
 
@@ -108,7 +108,7 @@ extension ClusterCatalog {
   }
 
   private static func learnerTable(_ group: ReplicationGroup, _ cluster: SimulatedCluster) throws -> Table {
-    guard let leader = group.currentLeader else { throw notElected }
+    guard let leader = group.currentLeader else { throw group.notElected }
     let node = group.servers[leader].node
     var status = StatusColumns(Array(node.membership.learners))
     try status.text("nodeName") { cluster.nodes[$0].alias }
@@ -135,8 +135,6 @@ extension ClusterCatalog {
     try status.number("seq") { $0.entry.content.sequence }
     return try status.table()
   }
-
-  static let notElected = KernelError.value("The leader has not been elected. Try again later. RefId: S03020")
 
   private static func statusTable(_ servers: [ServerStatus], _ cluster: SimulatedCluster) throws -> Table {
     var status = StatusColumns(servers)

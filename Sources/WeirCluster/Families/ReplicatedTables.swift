@@ -23,8 +23,9 @@ extension ClusterCatalog {
         throw KernelError(
           .value,
           "Failed to create the HA stream table \(definition.name). The feature of HA streaming has not been enabled. RefId: S03021",
-          hint:
-            "Raft groups live in a cluster, such as `createSimCluster(3, \"cluster.cfg\")` makes with `streamingHAMode=raft`"
+          hint: call.session.site.network != nil
+            ? "add `streamingHAMode=raft` to the configuration of the cluster"
+            : "write `streamingHAMode=raft` and `streamingRaftGroups=11:NODE1:NODE2:NODE3` into cluster.cfg, start `weir --cluster cluster.cfg`, and enter `.node NODE1`; in a script, use `createSimCluster(3, \"cluster.cfg\")`"
         )
       }
       let cluster = try link.cluster()

@@ -8,7 +8,7 @@ import WeirTables
 extension ClusterCatalog {
   static let simulations: [Builtin] = [
     Builtin(
-      "stepSim([n=1])", summary: "Lets the next `n` events of the cluster happen, and answers when they have.",
+      "stepSim([n=1])", summary: "Lets the next `n` events of the cluster happen, or all that are planned.",
       example: Example(
         "c = createSimCluster(3, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
           + "stepSim(5)\nisLater = getSimTime() > 2000.01.01T00:00:00.000\ndropSimCluster(c)\nisLater",
@@ -43,7 +43,7 @@ extension ClusterCatalog {
       let path = try call.string(0)
       guard path.hasSuffix(".svg") else { throw call.invalid(0, "must end with .svg, got '\(path)'") }
       let chart = cluster.loop.perform {
-        TimelineChart(timeline: cluster.loop.timeline, nodeNames: cluster.configuration.nodes, end: cluster.loop.time)
+        TimelineChart(timeline: cluster.loop.timeline, nodeNames: cluster.nodeNames, end: cluster.loop.time)
           .svg
       }
       try onDisk { try call.session.host.disk.write(Array(chart.utf8), to: path) }
@@ -58,7 +58,7 @@ extension ClusterCatalog {
       let cluster = try call.cluster()
       return .table(
         try cluster.loop.perform {
-          var status = StatusColumns(cluster.nodes)
+          var status = StatusColumns(Array(cluster.nodes))
           try status.text("node", \.alias)
           try status.text("site", \.address)
           try status.text("state") { $0.life == nil ? "down" : $0.isPaused ? "paused" : "running" }

@@ -11,12 +11,32 @@ extension ReplicationGroup {
 
   /// The documented text, from which clients learn where to go.
   func notLeader(_ leader: NodeID?) -> KernelError {
-    guard let leader else { return .value("<UnknownLeader>leader is temporarily unavailable") }
-    return .value("<NotLeader>\(nodes[leader].address)")
+    guard let leader else {
+      return KernelError(.value, "<UnknownLeader>leader is temporarily unavailable", hint: electionHint)
+    }
+    return KernelError(
+      .value, "<NotLeader>\(nodes[leader].address)",
+      hint: "raft group \(id) is led by \(ClusterLink.directions(to: [nodes[leader].alias]))")
   }
 
-  func notMember(_ node: ClusterNode) -> KernelError {
-    .value("The node \(node.alias) is not a member of raft group \(id).")
+  var notElected: KernelError {
+    KernelError(.value, "The leader has not been elected. Try again later. RefId: S03020", hint: electionHint)
+  }
+
+  private var electionHint: String {
+    let seconds = (patience + 999_999_999) / 1_000_000_000
+    let wait =
+      nodes[0].host.isSimulated
+      ? "simulated time stands still until a script waits: `advanceSimTime(\(seconds)s)`"
+      : "wait for the election: `sleep(\(seconds * 1000))`"
+    return wait + "; most members must be running: see `getRaftStatus(\(id))`"
+  }
+
+  func notMember(_ alias: String) -> KernelError {
+    let members = loop.perform { membership.members.map { nodes[$0].alias } }
+    return KernelError(
+      .value, "The node \(alias) is not a member of raft group \(id).",
+      hint: members.isEmpty ? nil : "its members are \(ClusterLink.directions(to: members))")
   }
 
   // MARK: On one node
@@ -25,7 +45,7 @@ extension ReplicationGroup {
   /// - Throws: `<NotLeader>…` where another node leads; what the command was refused for; `.value` for an outcome that
   ///   is unknown, and for a node outside of the group.
   func commit(_ command: GroupCommand, on node: NodeID) throws -> CommandResult {
-    guard loop.perform({ membership.members.contains(node) }) else { throw notMember(nodes[node]) }
+    guard loop.perform({ membership.members.contains(node) }) else { throw notMember(nodes[node].alias) }
     let bytes = try command.encoded()
     let answer = try ask(node, atMost: patience) { .propose(.command(session: 0, sequence: 0, bytes), ticket: $0) }
     switch answer {

@@ -40,7 +40,7 @@ extension ReplicationGroup {
   /// Does so again and again.
   /// - Parameter interval: in nanoseconds.
   func writeSnapshots(each interval: Int64) {
-    loop.add(at: time + interval) { [unowned self] in
+    loop.add(after: interval) { [unowned self] in
       writeSnapshots()
       writeSnapshots(each: interval)
     }

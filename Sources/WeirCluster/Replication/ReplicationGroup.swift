@@ -92,7 +92,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   /// - Precondition: no server has started.
   /// - Throws: `.io`
   func openLogs(_ configuration: ClusterConfiguration, on host: Host) throws {
-    for node in nodes {
+    for node in nodes where !node.alias.isEmpty {
       guard let directory = configuration.logDirectory(of: content, on: node.alias) else { continue }
       logs[node.id] = try ServerLog(
         FilePath.join(directory, "\(node.alias).\(id)"), servers[node.id].disk.durable.log.membership, on: host)

@@ -40,6 +40,19 @@ extension ClusterLink {
       return cluster.feeds.compactMap { $0.feed?.subscriber(at: node.id) }
     }
   }
+
+  func stopPublishing(_ table: String, _ action: String, to address: String, at site: Site) -> Bool {
+    guard let cluster = try? cluster() else { return false }
+    return cluster.loop.perform {
+      guard let node = cluster.nodes.first(where: { $0.life?.site === site }) else { return false }
+      let feed = cluster.feeds.compactMap(\.feed).first { feed in
+        guard let subscriber = feed.subscriber(at: node.id) else { return false }
+        return (subscriber.tableName, subscriber.actionName, subscriber.address) == (table, action, address)
+      }
+      feed?.end(.value("\(node.alias) has stopped publishing it"))
+      return feed != nil
+    }
+  }
 }
 
 // Subscriptions of groups.

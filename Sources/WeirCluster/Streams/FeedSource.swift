@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRaft
 import WeirStreams
 import WeirTables
@@ -88,7 +89,7 @@ enum FeedSource {
   /// Calls `action` when a node may have new rows, and at `end` at the latest.
   func whenRowsCome(to node: NodeID, before end: Int64, _ loop: EventLoop, _ action: @escaping () -> Void) {
     guard case .group(let group) = self else {
-      return loop.add(at: min(end, loop.time + Self.lookInterval), action)
+      return loop.add(at: min(end, loop.time.clampedSum(Self.lookInterval)), action)
     }
     group.whenApplied(on: node, before: end, action)
   }

@@ -32,6 +32,9 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
   private let subscriber: NodeID?
   private let notify: @Sendable (String) -> Void
   private let reconnects: Bool
+  /// The subscriber, where rows come only while it lets the time of the cluster pass: its next statement waits for
+  /// them. Else nil.
+  private let origin: RowOrigin?
   /// The node that the subscription was made with. It names the subscription also when it has left the group.
   private let firstServer: NodeID
   private var server: NodeID
@@ -61,6 +64,7 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
     (self.action, address) = (action, "\(session.site.address.host):\(session.site.address.port)")
     (self.name, self.source, self.server, self.reconnects, self.cluster) = (name, source, server, reconnects, cluster)
     firstServer = server
+    origin = cluster.usesOwnTime && !session.host.isSimulated ? RowOrigin.current : nil
     subscriber = cluster.node(of: session)?.id
     filterColumn = source.filterColumn(of: name, on: server)
     areRowsSynced = source.areRowsSynced(of: name, in: cluster)
@@ -139,7 +143,7 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
     question += 1
     let (question, server, offset) = (question, server, nextOffset)
     cluster.send(from: subscriber, to: server) { [self] in serve(question, from: offset, on: server, since: loop.time) }
-    loop.add(at: loop.time + heartbeat * 3) { [weak self] in
+    loop.add(after: heartbeat * 3) { [weak self] in
       if let self, question == self.question { lookElsewhere(nil) }
     }
   }
@@ -165,15 +169,15 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
   private func take(_ columns: [Vector]) {
     failures = 0
     do {
-      let hasRoom = try table.receive(columns)
+      let hasRoom = try table.receive(columns, for: origin)
       nextOffset += columns.first?.count ?? 0
       if hasRoom { return ask() }
       question += 1
-      loop.add(at: loop.time + Self.roomInterval) { [weak self] in self?.ask() }
+      loop.add(after: Self.roomInterval) { [weak self] in self?.ask() }
     } catch { end(KernelError(.value, ScriptError(error, at: .none).text)) }
   }
 
-  private func end(_ error: KernelError) {
+  func end(_ error: KernelError) {
     isActive = false
     notify("weir: the subscription of \(name) gets no more rows: \(error.text)")
   }
@@ -182,11 +186,11 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
   private func lookElsewhere(_ node: NodeID?) {
     guard reconnects else { return end(KernelError(.io, "the connection to \(cluster.nodes[server].alias) is lost")) }
     question += 1
-    if node == nil { silent = (server, loop.time + cluster.configuration.raft.electionTimeout * 2) }
+    if node == nil { silent = (server, loop.time.clampedSum(cluster.configuration.raft.electionTimeout * 2)) }
     if let node, let silent, silent.node == node, loop.time < silent.until {
       // The node that names it will soon know the next leader.
       failures = 0
-      return loop.add(at: loop.time + heartbeat) { [weak self] in self?.ask() }
+      return loop.add(after: heartbeat) { [weak self] in self?.ask() }
     }
     if let node, node != server {
       server = node
@@ -195,7 +199,7 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
     failures += 1
     if failures > 1 { server = source.member(behind: server) }
     let pause = min(Self.pauseMax, Self.pauseMin << Int64(min(failures - 1, 10)))
-    loop.add(at: loop.time + pause) { [weak self] in self?.ask() }
+    loop.add(after: pause) { [weak self] in self?.ask() }
   }
 
   // MARK: The publisher
@@ -207,7 +211,7 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
       let again = { [weak self] in
         if let self { serve(question, from: offset, on: server, since: start) }
       }
-      source.whenRowsCome(to: server, before: start + heartbeat, loop, again)
+      source.whenRowsCome(to: server, before: start.clampedSum(heartbeat), loop, again)
       return
     }
     cluster.send(from: server, to: subscriber) { [weak self] in self?.receive(answer, to: question) }

@@ -3,7 +3,7 @@
 package struct CommandOption: Sendable {
   package enum Kind: Sendable {
     case text, json, mode, check, moduleDirectory, home, readOnly, stay, simulate, configuration, noInit, completions,
-      manual,
+      manual, cluster,
       version, help
   }
 
@@ -75,6 +75,11 @@ package struct CommandOption: Sendable {
     CommandOption(
       kind: .configuration, names: ["--config"], operand: .file,
       summary: "read lines name=value, such as newValuePartitionPolicy=skip or localSite=HOST:PORT:ALIAS, from FILE"),
+    CommandOption(
+      kind: .cluster, names: ["--cluster"], operand: .file,
+      summary:
+        "start the nodes of the Raft groups in FILE, such as streamingRaftGroups=11:NODE1:NODE2:NODE3, within this process and with their data in memory; the line .node NODE1 goes to one"
+    ),
     CommandOption(
       kind: .noInit, names: ["--no-init"], operand: .none, summary: "start the prompt without the init file"),
     CommandOption(

@@ -20,7 +20,7 @@ extension Invocation {
       case .json: format = .json
       case .noInit: readsInit = false
       // These are taken out before.
-      case .moduleDirectory, .home, .readOnly, .stay, .simulate, .configuration, .mode:
+      case .moduleDirectory, .home, .readOnly, .stay, .simulate, .configuration, .mode, .cluster:
         throw UsageError(description: "'\(word)' stands too late")
       case .text: self = try Self.runText(&reader, format); return
       case .check: self = try Self.checkFiles(&reader, format); return

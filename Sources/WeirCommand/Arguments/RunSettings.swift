@@ -8,6 +8,8 @@ package struct RunSettings: Equatable, Sendable {
   /// What a script has started goes on until Ctrl-C.
   package var stays = false
   package var configurationPath: String?
+  /// The configuration of the cluster that starts with the run.
+  package var clusterPath: String?
   /// What decides the run in simulated time; nil for the time of the machine.
   package var simulationSeed: UInt64?
   /// How values are shown; nil for the way of the product.
@@ -40,7 +42,7 @@ package struct RunSettings: Equatable, Sendable {
   }
 
   private static let kinds: Set<CommandOption.Kind> = [
-    .moduleDirectory, .home, .readOnly, .stay, .simulate, .configuration, .mode,
+    .moduleDirectory, .home, .readOnly, .stay, .simulate, .configuration, .mode, .cluster,
   ]
 
   private static let usualSeed: UInt64 = 1
@@ -67,6 +69,7 @@ package struct RunSettings: Equatable, Sendable {
     switch kind {
     case .home: home = word
     case .configuration: configurationPath = word
+    case .cluster: clusterPath = word
     case .mode:
       guard let known = ValueView.Mode(rawValue: word) else {
         throw UsageError(

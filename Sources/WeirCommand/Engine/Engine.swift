@@ -1,3 +1,5 @@
+import WeirRuntime
+
 /// The interpreter, as the command uses it.
 ///
 /// One session: variables and functions stay defined from one `run` to the next. All calls come from one thread, except
@@ -39,6 +41,17 @@ package protocol Engine: AnyObject, Sendable {
   /// - Returns: the offset of the row that comes next.
   /// - Throws: when there is no such table.
   func showRows(of table: String, from offset: Int?, into output: any UnitOutput) throws -> Int
+
+  /// Starts the nodes of the Raft groups in a configuration.
+  func startCluster(_ configuration: Configuration, seed: UInt64) throws
+
+  /// Lets later units run on a node of the cluster.
+  /// - Parameter name: nil for the session outside of the nodes.
+  /// - Returns: whether the node was started for this.
+  func chooseNode(_ name: String?) throws -> Bool
+
+  /// The node that units run on; nil outside of the nodes.
+  var node: String? { get }
 
   /// Information about the session.
   var inspection: any Inspection { get }

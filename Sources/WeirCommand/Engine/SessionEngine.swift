@@ -1,4 +1,5 @@
 import Weir
+import WeirCluster
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -9,27 +10,31 @@ let makeEngine: EngineFactory = { SessionEngine($0) }
 /// A session behind the command's interface.
 final class SessionEngine: Engine, @unchecked Sendable {
   // Unchecked: one thread runs units; `interrupt` touches the cancellation only, which is atomic.
-  let session: SessionContext
+  /// The session outside of any node. Its cancellation stops units on nodes, too.
+  private let client: SessionContext
+  private let nodes: NodeSessions
+  /// The session that runs units.
+  var session: SessionContext { nodes.current }
   private let sink = UnitSink()
   private let errorStyle: @Sendable () -> DiagnosticStyle
 
   init(_ settings: EngineSettings) {
-    session = SessionContext(
-      at: Site(on: settings.host, settings: settings.site), catalog: LanguageCatalog.functions, output: sink)
-    session.scriptArguments = settings.arguments
-    session.modules.directories = settings.moduleDirectories
+    client = SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: settings.moduleDirectories)
+      .makeSession(at: Site(on: settings.host, settings: settings.site), output: sink)
+    client.scriptArguments = settings.arguments
+    nodes = NodeSessions(of: client)
     errorStyle = settings.errorStyle
   }
 
   func run(_ unit: SourceUnit, into output: any UnitOutput) -> Outcome {
     sink.output = output
-    session.cancellation.reset()
+    client.cancellation.reset()
     do {
-      try session.run(unit.text, name: unit.name)
+      try nodes.run { try $0.run(unit.text, name: unit.name) }
       return .completed
     } catch {
       let errors = ScriptError.list(error)
-      if let status = session.cancellation.exitStatus { return .ended(ExitCode(rawValue: status)) }
+      if let status = client.cancellation.exitStatus { return .ended(ExitCode(rawValue: status)) }
       if errors[0].kind == .interrupted {
         // A job that computes without end would never give its turn back.
         if session.host.isSimulated { session.site.jobs.cancelAll() }
@@ -39,42 +44,57 @@ final class SessionEngine: Engine, @unchecked Sendable {
     }
   }
 
-  func interrupt() { session.cancellation.request() }
+  func interrupt() { client.cancellation.request() }
+
+  func startCluster(_ configuration: Configuration, seed: UInt64) throws {
+    try nodes.startCluster(configuration, seed: seed)
+  }
+
+  func chooseNode(_ name: String?) throws -> Bool { try nodes.choose(name) }
+  var node: String? { nodes.node }
+
+  /// The nodes come first: they end with the services of the client.
+  private var sessions: [SessionContext] { nodes.running + [client] }
 
   func stay() {
-    session.cancellation.reset()
-    session.asTask {
-      while !session.cancellation.isRequested { session.host.clock.sleep(nanoseconds: SessionEngine.napNanoseconds) }
+    client.cancellation.reset()
+    client.asTask {
+      while !client.cancellation.isRequested { client.host.clock.sleep(nanoseconds: SessionEngine.napNanoseconds) }
     }
-    session.site.jobs.cancelAll()
+    for session in sessions { session.site.jobs.cancelAll() }
   }
 
   private static let napNanoseconds: Int64 = 60_000_000_000
 
-  func finish(isWanted: Bool) -> [ScriptFailure] { session.asTask { end(isWanted: isWanted) } }
-
-  private func end(isWanted: Bool) -> [ScriptFailure] {
-    let jobs = session.site.jobs
-    var deadlock: [ScriptFailure] = []
-    if isWanted {
-      session.cancellation.reset()
-      let notify = session.site.settings.notify
-      do {
-        try jobs.drain(watchedOn: .system) { names in
-          let which = names.count == 1 ? "the job `\(names[0])`" : "\(names.count) jobs"
-          notify("weir: waiting for \(which) to end; Ctrl-C stops it")
-        }
-      } catch {
-        let error = ScriptError(error, at: .none)
-        if error.kind != .interrupted {
-          deadlock = [ending(error)]
-        }
+  func finish(isWanted: Bool) -> [ScriptFailure] {
+    if isWanted { client.cancellation.reset() }
+    // Jobs may use any node, so all of them end before the first service does.
+    let sessions = sessions
+    let deadlocks = isWanted ? sessions.flatMap { session in inTask(of: session) { drainJobs(of: session) } } : []
+    let endings = sessions.flatMap { session in
+      inTask(of: session) {
+        defer { session.site.jobs.cancelAll() }
+        return session.site.services.finish(isWanted: isWanted && !client.cancellation.isRequested)
       }
     }
-    let streams = session.site.services.finish(isWanted: isWanted && !session.cancellation.isRequested)
-    jobs.cancelAll()
-    let endings = streams.map(ending)
-    return deadlock + endings + takeJobFailures()
+    return (deadlocks + endings).map(ending) + sessions.flatMap(takeJobFailures)
+  }
+
+  /// Runs `body` in the time of a session; `interrupt` stops it.
+  private func inTask(of session: SessionContext, _ body: () -> [ScriptError]) -> [ScriptError] {
+    client.asTask { session.host.threads.asTask(body) }
+  }
+
+  /// - Returns: the error of a deadlock in a simulation.
+  private func drainJobs(of session: SessionContext) -> [ScriptError] {
+    let notify = session.site.settings.notify
+    do {
+      try session.site.jobs.drain(watchedOn: .system) { names in
+        let which = names.count == 1 ? "the job `\(names[0])`" : "\(names.count) jobs"
+        notify("weir: waiting for \(which) to end; Ctrl-C stops it")
+      }
+      return []
+    } catch { return [ScriptError(error, at: .none)].filter { $0.kind != .interrupted } }
   }
 
   /// An error at the end of a run, which has no source location.
@@ -83,13 +103,15 @@ final class SessionEngine: Engine, @unchecked Sendable {
     return ScriptFailure(code: error.code, message: error.text, line: 0, rendered: rendered)
   }
 
-  func takeJobFailures() -> [ScriptFailure] {
+  func takeJobFailures() -> [ScriptFailure] { sessions.flatMap(takeJobFailures) }
+
+  private func takeJobFailures(of session: SessionContext) -> [ScriptFailure] {
     session.site.jobs.takeUnseenFailures().map { id, error in
       var failure = ScriptFailure(
         code: error.code, message: "The job [\(id)] failed: \(error.text)", line: 0, hint: error.hint,
         rendered:
           "weir: the job `\(ControlCharacters.escaped(id))` failed:\n\(DiagnosticRenderer.render(error, in: session.sources, style: errorStyle()))")
-      (failure.place, failure.callers) = (place(of: error.span), callers(of: error))
+      (failure.place, failure.callers) = (place(of: error.span, in: session), callers(of: error, in: session))
       return failure
     }
   }
@@ -104,25 +126,28 @@ final class SessionEngine: Engine, @unchecked Sendable {
     var failure = ScriptFailure(
       code: error.code, message: prefix + error.text, line: line, range: range, hint: error.hint,
       rendered: DiagnosticRenderer.render(error, in: session.sources, severity: severity, style: errorStyle()))
-    (failure.place, failure.callers) = (range == nil ? place(of: error.span) : nil, callers(of: error))
+    failure.place = range == nil ? place(of: error.span, in: session) : nil
+    failure.callers = callers(of: error, in: session)
     return failure
   }
 
   private func range(of span: SourceSpan, in unit: SourceUnit) -> TextRange? {
-    guard let place = place(of: span), place.file == unit.name else { return nil }
+    guard let place = place(of: span, in: session), place.file == unit.name else { return nil }
     return place.range
   }
 
-  private func place(of span: SourceSpan) -> FailurePlace? {
+  private func place(of span: SourceSpan, in session: SessionContext) -> FailurePlace? {
     guard let source = session.sources[span] else { return nil }
     return FailurePlace(
       file: source.name,
       range: TextRange(start: source.position(of: span.start), end: source.position(of: max(span.start, span.end))))
   }
 
-  private func callers(of error: ScriptError) -> [FailureCaller] {
+  private func callers(of error: ScriptError, in session: SessionContext) -> [FailureCaller] {
     error.calls.entries.compactMap { call in
-      place(of: call.span).map { FailureCaller(function: call.function, file: $0.file, line: $0.range.start.line) }
+      place(of: call.span, in: session).map {
+        FailureCaller(function: call.function, file: $0.file, line: $0.range.start.line)
+      }
     }
   }
 

@@ -4,9 +4,13 @@ extension CommandLineTool {
   /// A dialogue at the terminal.
   func prompt(readsInit: Bool) -> ExitCode {
     let engine = engine()
+    if let failure = startCluster(on: engine) { return failure }
     let completer = Completer(engine: engine, disk: host.disk)
     let editor = EditLineEditor(input: streams.input, completions: { completer.completions(of: $0) })
     if streams.output.isTerminal { streams.output.writeLine("weir \(version). .help lists commands, Ctrl-D leaves.") }
+    if streams.output.isTerminal, settings.clusterPath != nil {
+      streams.output.writeLine("The cluster runs. .nodes lists its nodes, .node NAME goes to one.")
+    }
     if editor == nil, !EditLineEditor.hasUTF8Locale {
       streams.report("weir: this system has no UTF-8 locale, such as C.UTF-8, so lines cannot be edited")
     } else if editor == nil, let terminal = PromptEnvironment.unknownTerminal {

@@ -4,8 +4,8 @@ import WeirTables
 
 /// The dialogue at a terminal: reads entries, runs them, and goes on after errors.
 package struct Prompt {
-  private static let first = "weir> "
-  private static let further = "  ... "
+  private var first: String { "\(engine.node ?? "weir")> " }
+  private var further: String { String(repeating: " ", count: max(0, first.count - 4)) + "... " }
 
   let tool: CommandLineTool
   let engine: any Engine
@@ -65,7 +65,7 @@ package struct Prompt {
   private func readEntry() -> String? {
     var entry = ""
     while true {
-      switch editor.readLine(prompt: entry.isEmpty ? Self.first : Self.further, behind: entry) {
+      switch editor.readLine(prompt: entry.isEmpty ? first : further, behind: entry) {
       case .interrupted: return ""
       case .end: return entry.isEmpty ? nil : ""
       case .line(let line):

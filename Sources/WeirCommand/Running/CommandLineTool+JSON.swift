@@ -10,6 +10,7 @@ extension CommandLineTool {
       let run = JSONRun(
         tool: tool, engine: tool.engine(of: source, arguments: arguments), output: JSONOutput(streams.output),
         name: source.name)
+      if let failure = startCluster(on: run.engine) { return failure }
       let status: ExitCode
       if let unit { status = run.runWhole(unit.text) } else { status = try run.runInput() }
       return finish(run.engine, after: status) { run.output.fail($0) }

@@ -12,7 +12,10 @@ extension CommandLineTool {
       return .inputOutput
     }
     let engine = inTime(of: unit).engine(of: source, arguments: arguments)
-    if source == .standardInput, DotCommand.stands(in: unit.text) { return runEntries(of: unit, on: engine) }
+    if let failure = startCluster(on: engine) { return failure }
+    if source == .standardInput || settings.clusterPath != nil, DotCommand.stands(in: unit.text) {
+      return runEntries(of: unit, on: engine)
+    }
     let outcome = run(
       unit, on: engine, into: ConsoleOutput(streams.output, view: settings.mode.map(ValueView.whole) ?? .standard))
     report(outcome)
@@ -41,7 +44,9 @@ extension CommandLineTool {
   private func runEntries(of unit: SourceUnit, on engine: any Engine) -> ExitCode {
     let prompt = Prompt(
       tool: self, engine: engine, editor: PlainLineEditor(streams.input), history: History(disk: host.disk, path: nil))
-    return finish(engine, after: prompt.runEntries(of: unit, isScript: true))
+    let status = prompt.runEntries(of: unit, isScript: true)
+    if settings.stays, status == .success, !prompt.state.hasQuit, !interrupts.isEnding { stay(engine) }
+    return finish(engine, after: status)
   }
 
   /// Parses scripts and reports what is wrong with them, all files in one run.

@@ -51,8 +51,7 @@ package struct CommandLineTool: Sendable {
     }
     guard let path = settings.configurationPath else { return nil }
     do {
-      site.configuration = try Configuration(try host.disk.text(of: path), path: path)
-      for warning in site.configuration.warnings { streams.report("weir: \(warning)") }
+      site.configuration = try configuration(at: path)
       if let size = site.configuration.memoryMax { try MemoryLimit.set(gigabytes: size) }
       return nil
     } catch let error as KernelError {
@@ -62,6 +61,13 @@ package struct CommandLineTool: Sendable {
       streams.report("weir: \(error)")
       return .inputOutput
     }
+  }
+
+  /// Reads a configuration file, and reports its warnings.
+  func configuration(at path: String) throws -> Configuration {
+    let configuration = try Configuration(try host.disk.text(of: path), path: path)
+    for warning in configuration.warnings { streams.report("weir: \(warning)") }
+    return configuration
   }
 
   private func run(_ invocation: Invocation) -> ExitCode {

@@ -55,8 +55,12 @@ struct DotCommand: Sendable {
     ) { prompt, _ in prompt.listSubscriptions() },
     DotCommand(
       name: "nodes", arguments: "", operand: .none,
-      summary: "the nodes of the simulated cluster, and which Raft groups they lead"
+      summary: "the nodes of the cluster, and which Raft groups they lead"
     ) { prompt, _ in prompt.listNodes() },
+    DotCommand(
+      name: "node", arguments: "[NAME]", operand: .text,
+      summary: "run what follows on a node of the cluster; with --cluster a new name starts one. Without a name, leave"
+    ) { $0.chooseNode($1) },
     DotCommand(
       name: "tail", arguments: "TABLE", operand: .table, summary: "the rows of a table as they come, until Ctrl-C"
     ) { $0.tail($1) },

@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirRuntime
 
 // Commands that run something.
 extension Prompt {
@@ -32,6 +33,18 @@ extension Prompt {
   }
 
   func listNodes() { show("getSimNodes()") }
+
+  func chooseNode(_ operand: String) {
+    // Scripts write the names of nodes in quotes.
+    let name = operand.filter { !"\"'`".contains($0) }
+    do {
+      let isNew = try engine.chooseNode(name.isEmpty ? nil : name)
+      if isNew, tool.streams.input.isTerminal { say("started the node \(name), which belongs to no Raft group") }
+    } catch {
+      let error = ScriptError.list(error)[0]
+      complain(error.text + (error.hint.map { (error.text.hasSuffix(".") ? " " : "; ") + $0 } ?? ""))
+    }
+  }
 
   /// Of an error only the message counts: the person has not written the query.
   private func show(_ query: String) {
