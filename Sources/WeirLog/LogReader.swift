@@ -91,6 +91,7 @@ struct LogReader {
     else {
       throw place.damaged("there is no record where one is expected")
     }
+    guard start + fragment.length <= bytes.count else { throw place.damaged("it ends within a record") }
     let checked = UnsafeRawBufferPointer(rebasing: bytes[offset + 4..<start + fragment.length])
     guard Checksum.of(checked, start: chain.checksum) == fragment.checksum else {
       throw place.damaged("the checksum of a record differs")

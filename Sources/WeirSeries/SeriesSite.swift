@@ -1,4 +1,5 @@
 import WeirHost
+import WeirLog
 import WeirRuntime
 import WeirSyntax
 import WeirTables

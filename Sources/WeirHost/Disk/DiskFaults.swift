@@ -13,6 +13,8 @@ package struct DiskFaults: Sendable {
   package var capacityBytes: Int?
   /// Errors that come by chance; nil for none.
   package var errors: DiskErrors?
+  /// The next `count` calls of `map` for paths with this suffix fail with `EIO`.
+  package var failingReads = (suffix: "", count: 0)
 
   package init(failingChange: Int? = nil, failingCount: Int = 1, lastChange: Int? = nil, capacityBytes: Int? = nil) {
     self.failingChange = failingChange

@@ -71,6 +71,10 @@ package final class MemoryDisk: Disk {
   package func map(_ path: String) throws(HostError) -> MappedFile {
     let content = try run { state throws(HostError) in
       try state.requirePower("read", path)
+      if state.faults.failingReads.count > 0, path.hasSuffix(state.faults.failingReads.suffix) {
+        state.faults.failingReads.count -= 1
+        throw HostError("read", path: path, code: EIO)
+      }
       switch state.visible[Self.normal(path)] {
       case .file(let file): return file
       case .directory: throw HostError("read", path: path, code: EISDIR)

@@ -1,8 +1,7 @@
 import WeirHost
-import WeirTables
 
 /// A thread that lets the journal reach the disk some time after a statement, so that statements need not wait.
-final class JournalSyncing: @unchecked Sendable {
+package final class JournalSyncing: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the monitor.
   private let host: Host
   private let monitor = Monitor()
@@ -11,12 +10,12 @@ final class JournalSyncing: @unchecked Sendable {
   private var isRunning = false
   private var isStopped = false
 
-  init(_ host: Host) { self.host = host }
+  package init(_ host: Host) { self.host = host }
 
   private static let stackBytes = 1 << 20
 
   /// Lets `sync` be called after `delay` nanoseconds at most.
-  func sync(within delay: Int64, _ sync: @escaping @Sendable () -> Void) throws {
+  package func sync(within delay: Int64, _ sync: @escaping @Sendable () -> Void) throws {
     let isNeeded = monitor.withLock {
       deadline = min(deadline ?? .max, host.clock.monotonicNanoseconds() + delay)
       isStopped = false
@@ -53,7 +52,7 @@ final class JournalSyncing: @unchecked Sendable {
     }
   }
 
-  func stop() {
+  package func stop() {
     monitor.withLock {
       isStopped = true
       monitor.wakeAll()
