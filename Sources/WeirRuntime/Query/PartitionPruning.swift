@@ -6,6 +6,11 @@ enum PartitionPruning {
   /// - Parameter query: over the columns of the view, without rows.
   /// - Returns: the partitions, ascending; all when the conditions say nothing.
   static func partitions(_ view: any PartitionView, _ query: QueryExecution) throws -> [Int] {
+    try partitions(view, try tests(view, query), query.session)
+  }
+
+  /// The tests of single columns that hold for every row of the result.
+  static func tests(_ view: any PartitionView, _ query: QueryExecution) throws -> [PreparedSource.Test] {
     var tests = try query.plan.partitionChoices.map { choice in
       guard let test = ColumnTests([choice], query.binder, query.frame)?.conjuncts.first?.test,
         isLevel(test.target.column, view)
@@ -24,7 +29,21 @@ enum PartitionPruning {
         }
       }
     }
-    return try partitions(view, tests, query.session)
+    return tests
+  }
+
+  /// Hands the tests to a source that can skip rows by them.
+  static func narrowed(_ view: any PartitionView, _ tests: [PreparedSource.Test]) throws -> any PartitionView {
+    guard view.takesBounds else { return view }
+    let bounds = tests.compactMap { target, test -> ColumnBound? in
+      guard target.function == nil else { return nil }
+      switch test {
+      case .equal(let values), .isIn(let values): return ColumnBound(column: target.column, .among(values))
+      case .range(let low, let high, _): return ColumnBound(column: target.column, .between(low: low, high: high))
+      case .partition, .sample: return nil
+      }
+    }
+    return try view.narrowed(to: bounds)
   }
 
   private static func isLevel(_ column: Int, _ view: any PartitionView) -> Bool {

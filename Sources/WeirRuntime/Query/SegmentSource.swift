@@ -10,16 +10,17 @@ struct SegmentSource {
 
   /// - Parameter query: over the columns of the partitions, without rows.
   init(_ view: any PartitionView, name: String?, _ query: QueryExecution) throws {
-    self.view = view
+    let tests = try PartitionPruning.tests(view, query)
+    self.view = try PartitionPruning.narrowed(view, tests)
     self.name = name
-    chosen = try PartitionPruning.partitions(view, query)
+    chosen = try PartitionPruning.partitions(view, tests, query.session)
     query.session.access?.partitionsScanned = chosen.count
     query.session.access?.partitionsTotal = view.count
   }
 
   /// One of several tables of a query.
   init(_ view: any PartitionView, name: String?, _ tests: [PreparedSource.Test], _ session: SessionContext) throws {
-    self.view = view
+    self.view = try PartitionPruning.narrowed(view, tests)
     self.name = name
     chosen = try PartitionPruning.partitions(view, tests, session)
     session.access?.partitionsScanned += chosen.count

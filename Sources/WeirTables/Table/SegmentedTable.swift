@@ -40,7 +40,7 @@ extension SegmentedTable {
 package protocol PartitionView: Sendable {
   /// The columns, without rows.
   var shape: TableSnapshot { get }
-  /// At least one.
+  /// Empty when no scheme tells the partitions.
   var levels: [PartitionLevel] { get }
   /// Of the partitions that there are. Results come in their order.
   var count: Int { get }
@@ -55,6 +55,25 @@ package protocol PartitionView: Sendable {
   func rowCount(of partition: Int) -> Int
   /// The rows of a partition. Several threads may open partitions at once.
   func open(_ partition: Int) throws -> any PartitionRows
+
+  /// Whether `narrowed(to:)` can leave rows out, because the rows are ordered by a key.
+  var takesBounds: Bool { get }
+  /// A view of the same partitions, with at least the rows that lie within all bounds. The query still tests each row.
+  func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView
+}
+
+/// A condition on one column that holds for all rows that a query selects.
+package struct ColumnBound {
+  package enum Values {
+    case among(Vector)
+    /// Each limit has one element and is included; nil for no limit.
+    case between(low: Vector?, high: Vector?)
+  }
+
+  package let column: Int
+  package let values: Values
+
+  package init(column: Int, _ values: Values) { (self.column, self.values) = (column, values) }
 }
 
 /// The rows of one partition, unchanged for as long as they are open.
@@ -80,6 +99,8 @@ package struct KeyedRows: Sendable {
 extension PartitionView {
   package var rowCount: Int { (0..<count).reduce(0) { $0 + rowCount(of: $1) } }
   package var all: [Int] { Array(0..<count) }
+  package var takesBounds: Bool { false }
+  package func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView { self }
 }
 
 extension KernelError {
