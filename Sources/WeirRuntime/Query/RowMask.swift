@@ -31,6 +31,10 @@ struct RowMask {
   /// Leaves out the rows where a condition does not hold.
   /// - Throws: `.type` when the value is no condition, `.shape` when it has another number of rows.
   mutating func narrow(by value: borrowing Cell) throws {
+    // A comparison with a column of the type ANY gives a tuple.
+    if let tuple = value.tuple, ResultAssembly.commonScalarType(tuple)?.type == .bool {
+      return try narrow(by: .vector(try ResultAssembly.collapsed(tuple)))
+    }
     if let isTrue = try RowMask.single(value, rowCount) {
       if !isTrue { try narrow(byFlags: try Vector.repeating(.bool(false), count: rowCount)) }
       return
