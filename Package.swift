@@ -47,17 +47,20 @@ let package = Package(
         "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels",
       ]),
     .target(
+      name: "WeirWide",
+      dependencies: ["WeirRuntime", "WeirAnalytics", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
+    .target(
       name: "Weir",
       dependencies: [
         "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables",
-        "WeirHost",
+        "WeirHost", "WeirWide",
       ]),
     .target(name: "CEditLine", linkerSettings: [.linkedLibrary("edit")]),
     .executableTarget(
       name: "WeirCommand",
       dependencies: [
         "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
-        "WeirSeries", "CEditLine",
+        "WeirSeries", "CEditLine", "WeirWide",
       ]),
     .executableTarget(
       name: "WeirBench",
@@ -82,6 +85,9 @@ let package = Package(
       dependencies: ["WeirCommand", "Weir", "WeirTables", "WeirBuiltins", "WeirRuntime", "WeirHost"]),
     .testTarget(
       name: "WeirDocsTests", dependencies: ["WeirCommand", "Weir", "WeirBuiltins", "WeirRuntime", "WeirHost"]),
+    .testTarget(
+      name: "WeirWideTests", dependencies: ["Weir", "WeirWide", "WeirRuntime", "WeirLog", "WeirTables", "WeirHost"],
+      exclude: ["Homes"]),
     .testTarget(name: "WeirTests", dependencies: ["Weir", "WeirHost"]),
     .testTarget(name: "WeirTidyTests", dependencies: ["WeirHost"]),
   ]

@@ -11,6 +11,9 @@ extension LanguageCatalog {
 
     flushStreaming lateRows seriesTable setStreamingMode streamNotices verifyStream
 
+    createWideTable deleteRow dropWideTable getWideTableChangelog loadWideTable putRow runDataxJob setChangelogHours
+    updateRow
+
     cumimax cumimin explainAccess getMvccStat isDict isMatrix isPair isSet isTuple saveChart scriptDirectory
     """.split(whereSeparator: \.isWhitespace).map(String.init))
 }

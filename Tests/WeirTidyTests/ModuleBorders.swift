@@ -14,8 +14,9 @@ enum ModuleBorders {
     "WeirBuiltins": ["WeirRuntime", "WeirAnalytics"],
     "WeirStreams": ["WeirRuntime"],
     "WeirSeries": ["WeirRuntime", "WeirAnalytics"],
+    "WeirWide": ["WeirRuntime", "WeirAnalytics"],
     "WeirCluster": ["WeirStreams", "WeirRaft"],
-    "Weir": ["WeirBuiltins", "WeirCluster", "WeirSeries"],
+    "Weir": ["WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide"],
     "WeirCommand": ["Weir", "CEditLine"],
     "WeirBench": ["Weir"],
   ]

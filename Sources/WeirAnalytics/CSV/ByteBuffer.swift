@@ -1,35 +1,48 @@
 import WeirTables
 
 /// A growing byte buffer: the strings that one thread has parsed, or the records that it has written.
-struct ByteBuffer {
-  private(set) var base: UnsafeMutablePointer<UInt8>
+package struct ByteBuffer {
+  package private(set) var base: UnsafeMutablePointer<UInt8>
   private var capacity: Int
-  private(set) var count = 0
+  package private(set) var count = 0
 
-  init() {
+  package init() {
     capacity = 64
     base = .allocate(capacity: capacity)
   }
 
-  func deallocate() { base.deallocate() }
+  package func deallocate() { base.deallocate() }
 
-  mutating func removeAll() { count = 0 }
+  package mutating func removeAll() { count = 0 }
 
   @inline(__always)
-  mutating func append(_ bytes: UnsafeBufferPointer<UInt8>) {
+  package mutating func append(_ bytes: UnsafeBufferPointer<UInt8>) {
     guard let source = bytes.baseAddress else { return }
     if count + bytes.count > capacity { grow(toHold: count + bytes.count) }
     (base + count).update(from: source, count: bytes.count)
     count += bytes.count
   }
 
-  mutating func append(_ text: StaticString) {
+  package mutating func append(_ text: StaticString) {
     append(UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
   }
 
   mutating func append(_ text: String) {
     var text = text
     text.withUTF8 { append($0) }
+  }
+
+  /// Appends a field of CSV, in quotes if it contains the delimiter, a quote or a line break.
+  package mutating func appendField(_ bytes: UnsafeBufferPointer<UInt8>, delimiter: UInt8) {
+    guard bytes.contains(where: { $0 == FieldScanner.quote || $0 == 10 || $0 == 13 || $0 == delimiter }) else {
+      return append(bytes)
+    }
+    append("\"")
+    for part in bytes.split(separator: FieldScanner.quote, omittingEmptySubsequences: false).enumerated() {
+      if part.offset > 0 { append("\"\"") }
+      append(UnsafeBufferPointer(rebasing: part.element))
+    }
+    append("\"")
   }
 
   /// Lets `write` fill memory behind the last byte. It returns the number of bytes written.

@@ -117,16 +117,6 @@ struct CellWriter {
 
   /// Writes a text, in quotes if it contains a delimiter, a quote or a line break.
   private func append(_ own: TextBytes, to text: inout ByteBuffer) {
-    ForeignBytes.withBytes(of: own) { own in
-      guard own.contains(where: { $0 == FieldScanner.quote || $0 == 10 || $0 == 13 || $0 == delimiter }) else {
-        return text.append(own)
-      }
-      text.append("\"")
-      for part in own.split(separator: FieldScanner.quote, omittingEmptySubsequences: false).enumerated() {
-        if part.offset > 0 { text.append("\"\"") }
-        text.append(UnsafeBufferPointer(rebasing: part.element))
-      }
-      text.append("\"")
-    }
+    ForeignBytes.withBytes(of: own) { text.appendField($0, delimiter: delimiter) }
   }
 }

@@ -7,6 +7,15 @@ package struct JSONParser {
   private let path: String?
   private var index: Int
   private var depth = 0
+  /// Whether `//` begins a comment, and a comma may stand before `}` and `]`.
+  private var isRelaxed = false
+
+  /// An error in a relaxed document.
+  package struct Failure: Error {
+    /// In bytes, from 0.
+    package let offset: Int
+    package let reason: String
+  }
 
   /// Deeper documents are refused: each level takes stack.
   private static let depthMax = 200
@@ -17,9 +26,11 @@ package struct JSONParser {
   }
 
   /// Parses a text with one document.
-  /// - Throws: `.value` for invalid JSON.
-  package static func document(_ text: String) throws -> JSONValue {
+  /// - Parameter isRelaxed: allows comments after `//`, and a comma before `}` and `]`.
+  /// - Throws: `.value` for invalid JSON; `Failure` instead when `isRelaxed`.
+  package static func document(_ text: String, isRelaxed: Bool = false) throws -> JSONValue {
     var parser = JSONParser(Array(text.utf8))
+    parser.isRelaxed = isRelaxed
     let value = try parser.value()
     parser.skipBlanks()
     guard parser.index == parser.bytes.count else { throw parser.error("one value is expected") }
@@ -42,15 +53,32 @@ package struct JSONParser {
     }
   }
 
-  private func error(_ what: String) -> KernelError {
-    guard let path else { return .value("the text is no JSON at byte \(index + 1): \(what)") }
-    return .value("'\(path)', line \(bytes[..<index].count { $0 == 10 } + 1): invalid JSON: \(what)")
+  private func error(_ what: String) -> any Error {
+    if isRelaxed { return Failure(offset: index, reason: what) }
+    guard let path else { return KernelError.value("the text is no JSON at byte \(index + 1): \(what)") }
+    return KernelError.value("'\(path)', line \(bytes[..<index].count { $0 == 10 } + 1): invalid JSON: \(what)")
   }
 
   private mutating func skipBlanks() {
-    while index < bytes.count, bytes[index] == 32 || (9...10).contains(bytes[index]) || bytes[index] == 13 {
-      index += 1
-    }
+    repeat {
+      while index < bytes.count, bytes[index] == 32 || (9...10).contains(bytes[index]) || bytes[index] == 13 {
+        index += 1
+      }
+    } while isRelaxed && skipComment()
+  }
+
+  private mutating func skipComment() -> Bool {
+    guard bytes[index...].starts(with: "//".utf8) else { return false }
+    index = bytes[index...].firstIndex { $0 == 10 || $0 == 13 } ?? bytes.count
+    return true
+  }
+
+  /// Takes a comma that has another member or element after it.
+  private mutating func takeComma(before end: Unicode.Scalar) -> Bool {
+    guard take(",") else { return false }
+    guard isRelaxed else { return true }
+    skipBlanks()
+    return bytes[index...].first != UInt8(ascii: end)
   }
 
   private mutating func take(_ scalar: Unicode.Scalar) -> Bool {
@@ -96,7 +124,7 @@ package struct JSONParser {
       try Interruption.check(atRow: members.count)
       members.append(JSONValue.Member(name: name, value: try value()))
       skipBlanks()
-    } while take(",")
+    } while takeComma(before: "}")
     try expect("}")
     return .object(members)
   }
@@ -109,7 +137,7 @@ package struct JSONParser {
       try Interruption.check(atRow: elements.count)
       elements.append(try value())
       skipBlanks()
-    } while take(",")
+    } while takeComma(before: "]")
     try expect("]")
     return .array(elements)
   }

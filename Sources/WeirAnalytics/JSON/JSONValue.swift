@@ -14,6 +14,8 @@ package indirect enum JSONValue: Sendable {
   package struct Member: Sendable {
     package let name: String
     package let value: JSONValue
+
+    package init(name: String, value: JSONValue) { (self.name, self.value) = (name, value) }
   }
 }
 

@@ -20,7 +20,7 @@ extension StandardCatalog {
       let texts = try call.strings(0)
       return try naming(call.name) {
         guard call[0].vector != nil else { return try StandardJSON.value(try JSONParser.document(texts[0])) }
-        return .vector(try StandardJSON.vector(try texts.map(JSONParser.document)))
+        return .vector(try StandardJSON.vector(try texts.map { try JSONParser.document($0) }))
       }
     },
     Builtin(

@@ -12,6 +12,8 @@ package final class FunctionCatalog: Sendable {
   package let unbuilt: UnbuiltNames
   /// The statements on time-series databases of a session's site; nil where there are none.
   package let timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)?
+  /// Finds the stream table with the changes of a wide table, by its `publishedName`.
+  package let wideFeed: (@Sendable (String, SessionContext) throws -> Table?)?
   /// What other languages call the functions; asked for by errors and `.search` only.
   private let foreign: @Sendable () -> [ForeignName]
   /// Where the declaration of a name or alias stands.
@@ -24,11 +26,13 @@ package final class FunctionCatalog: Sendable {
   package init(
     _ declarations: [Builtin], unbuilt: UnbuiltNames = UnbuiltNames(),
     foreignNames: @escaping @Sendable () -> [ForeignName] = { [] },
-    timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)? = nil
+    timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)? = nil,
+    wideFeed: (@Sendable (String, SessionContext) throws -> Table?)? = nil
   ) {
     self.declarations = declarations
     self.unbuilt = unbuilt
     self.timeSeries = timeSeries
+    self.wideFeed = wideFeed
     foreign = foreignNames
     var positions: [String: Int] = [:]
     positions.reserveCapacity(declarations.count * 2)

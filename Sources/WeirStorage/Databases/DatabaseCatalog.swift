@@ -275,7 +275,7 @@ package final class DatabaseCatalog: Sendable {
     KernelError(.name, "The table \(name) already exists in \(database.directory).")
   }
 
-  private static func requireTableName(_ name: String) throws {
+  package static func requireTableName(_ name: String) throws {
     let isWord = name.unicodeScalars.allSatisfy { $0.properties.isAlphabetic || $0 == "_" || ("0"..."9").contains($0) }
     guard let first = name.unicodeScalars.first, first.properties.isAlphabetic, isWord else {
       throw KernelError(

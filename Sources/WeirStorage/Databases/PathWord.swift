@@ -1,13 +1,13 @@
 import WeirTables
 
 /// Words as names of files and directories.
-enum PathWord {
+package enum PathWord {
   /// Longer names would not fit beside what file systems add to them.
   private static let lengthMax = 120
 
   /// Encodes a word for a path: letters, digits, `_` and `-` stay, other ASCII bytes become `%2E`; the end of a long
   /// word is replaced by its hash. Different words get different names, without a point.
-  static func encoded(_ word: String) -> String {
+  package static func encoded(_ word: String) -> String {
     guard !word.isEmpty else { return "%" }
     var name: [UInt8] = []
     for byte in word.utf8 {

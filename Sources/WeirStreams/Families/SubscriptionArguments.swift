@@ -28,7 +28,7 @@ enum SubscriptionArguments {
     if try call.bool(Place.multicast, default: false) {
       throw KernelError.unsupported("\(call.name): there is no `udpMulticast`, because rows stay in this process")
     }
-    let name = try call.string(Place.tableName)
+    let name = try call.publisherName(Place.tableName)
     let remote = try remoteStream(name, call)
     let hasRemoved = try call.bool(Place.changes, default: false)
     let table = try remote?.table ?? streamTable(name, call.session, hasRemoved: hasRemoved)
@@ -37,8 +37,9 @@ enum SubscriptionArguments {
     let offset = try offset(call)
     let isTimeSeries = remote == nil && call.session.shared.value(name) == nil
     guard !isTimeSeries || (offset != 0 && offset != MessageBlock.earliest) else {
+      let kind = try call.session.catalog.wideFeed?(name, call.session) === table ? "wide" : "time-series"
       throw call.invalid(
-        Place.offset, "has no meaning for a time-series table, which hands on new rows: read the others first")
+        Place.offset, "has no meaning for a \(kind) table, which hands on new rows: read the others first")
     }
     return SubscriptionRequest(
       tableName: name, table: table, actionName: try actionName(call), offset: offset,
@@ -54,14 +55,14 @@ enum SubscriptionArguments {
       in: call.session)
   }
 
-  /// The stream table that is shared under a name, or that follows a time-series table.
+  /// The stream table that is shared under a name, or that follows a time-series or wide table.
   /// - Parameter hasRemoved: whether a time-series table also tells which rows are no more.
   /// - Throws: `.value` when there is no such table.
   static func streamTable(_ name: String, _ session: SessionContext, hasRemoved: Bool = false) throws -> Table {
     if session.shared.value(name) == nil, let table = try session.timeSeries?.feed(name, hasRemoved, in: session) {
       return table
     }
-    let shared = session.shared.value(name)?.table
+    let shared = try session.shared.value(name)?.table ?? session.catalog.wideFeed?(name, session)
     guard let table = shared, table.kind.isStream else {
       throw KernelError(
         .value, "Cannot subscribe to the table \(name). Share this table before subscribing. RefId: S03007",

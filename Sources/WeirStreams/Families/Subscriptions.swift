@@ -9,7 +9,7 @@ extension StreamCatalog {
         + "[hash=-1], [reconnect=false], [filter], [persistOffset=false], [timeTrigger=false], [handlerNeedMsgId=false], [raftGroup], "
         + "[userId=\"\"], [password=\"\"], [udpMulticast=false], [changes=false])",
       summary:
-        "Hands rows that are added to a shared stream table to `handler`, a function or a table. Answers the topic of the subscription. Of a time-series table it hands on new and changed rows, with `changes` also those that are no more, and a column `weight` of 1 or -1.",
+        "Hands rows that are added to a shared stream table to `handler`, a function or a table. Answers the topic of the subscription. Of a time-series table it hands on new and changed rows, with `changes` also those that are no more, and a column `weight` of 1 or -1. Of a wide table, given as it is or as `instance.table`, it hands on the lines of the change log.",
       example: Example(
         "share streamTable(10:0, `a`b, [INT, INT]) as subscribedExample\nshare table(10:0, `a`b, [INT, INT]) as receivedExample\n"
           + "subscribeTable(tableName=`subscribedExample, actionName=`copy, handler=receivedExample)\n"
@@ -34,7 +34,7 @@ extension StreamCatalog {
         try network.unsubscribe(call, byGroupAt: 4)
         return .missing
       }
-      let (table, action) = (try call.string(1), try call.string(2, default: ""))
+      let (table, action) = (try call.publisherName(1), try call.string(2, default: ""))
       let hub = try StreamHub.of(call.session)
       let topic = hub.topic(table, action, at: try SubscriptionArguments.server(call, 0), call.session.site)
       guard try hub.unsubscribe(topic) else {
@@ -75,7 +75,7 @@ extension StreamCatalog {
     ) { call in
       let hub = try StreamHub.of(call.session)
       let server = try SubscriptionArguments.server(call, 0)
-      let topic = hub.topic(try call.string(1), try call.string(2, default: ""), at: server, call.session.site)
+      let topic = hub.topic(try call.publisherName(1), try call.string(2, default: ""), at: server, call.session.site)
       return .bool(hub.hasSubscription(topic))
     },
     Builtin(
@@ -86,7 +86,7 @@ extension StreamCatalog {
         "share streamTable(10:0, `a`b, [INT, INT]) as topicExample\ngetSubscriptionTopic(`topicExample, `agg)[1]",
         gives: "[\"a\",\"b\"]")
     ) { call in
-      let name = try call.string(0)
+      let name = try call.publisherName(0)
       let table = try SubscriptionArguments.streamTable(name, call.session)
       let topic = AnyVector(capacity: 2)
       let hub = try StreamHub.of(call.session)

@@ -18,6 +18,16 @@ extension Table {
     return try update(.insert) { snapshot in try addRows(columns, to: &snapshot) }
   }
 
+  /// Calls `produce` under the table's lock and appends its rows, so that they arrive in the order of the calls. Rows
+  /// that were produced are appended even when the task is asked to stop.
+  /// - Precondition: the table has no key.
+  package func append(producing produce: () throws -> [Vector]) throws {
+    try holdForChange {
+      let columns = try produce()
+      _ = try StopFlag.watching(nil) { try publishChange(.insert) { try addRows(columns, to: &$0) } }
+    }
+  }
+
   /// - Returns: how many rows came in.
   func addRows(_ columns: [Vector], to snapshot: inout TableSnapshot) throws -> Int {
     guard let complete = try snapshot.completed(columns) else { throw Table.wrongColumnCount(kind) }

@@ -1,0 +1,134 @@
+import WeirHost
+import WeirLog
+import WeirRuntime
+import WeirTables
+
+/// The rows of a status table: one for each finished job, under the stream id and the job's end time.
+struct JobStatus {
+  private let options: ReaderOptions
+  private let session: SessionContext
+  /// Nil until the table is made.
+  private var table: WideTable?
+
+  private static let keyNames = ["StreamId", "StatusType", "StatusValue"]
+  private static let statusType = "DataxJobDesc"
+  private static let checkpointVersion: UInt32 = 1
+  private static let keptMilliseconds: Int64 = 30 * 86_400_000
+
+  /// - Throws: `StatusTableMismatch` for a table with another key.
+  init(_ options: ReaderOptions, in session: SessionContext) throws {
+    (self.options, self.session) = (options, session)
+    table = try node.reporting(as: .readFailed) {
+      try WideSite.of(session).find(options.statusTable.text, in: options.instance)
+    }
+    try checkKey()
+  }
+
+  private var node: JobNode { options.statusTable.node }
+
+  private func checkKey() throws {
+    guard let schema = table?.schema,
+      schema.keyNames != Self.keyNames || schema.keyTypes.contains(where: { $0 != .string })
+    else { return }
+    let key = zip(schema.keyNames, schema.keyTypes).map { "\($0) \($1.name)" }.joined(separator: ", ")
+    throw node.error(
+      .statusTableMismatch,
+      "`\(schema.name)` has the key (\(key)), a status table has StreamId, StatusType and StatusValue, all STRING")
+  }
+
+  /// Makes the table if it is missing.
+  mutating func make() throws {
+    let schema = WideSchema(
+      instance: options.instance, name: options.statusTable.text, keyNames: Self.keyNames,
+      keyTypes: [.string, .string, .string], versionsMax: 1)
+    table = try node.reporting(as: .writeFailed) { try WideSite.of(session).make(schema, logHours: 0).table }
+    try checkKey()
+  }
+
+  private static func key(_ streamID: String, _ time: Int64) -> [String] {
+    let digits = String(time)
+    return [streamID, statusType, String(repeating: " ", count: max(0, 16 - digits.count)) + digits]
+  }
+
+  /// The partitions' rows whose leading columns have these values.
+  private func rows(_ values: [String]) throws -> [any PartitionRows] {
+    guard let table else { return [] }
+    let bounds = try values.enumerated().map { ColumnBound(column: $0, .among(try StringVector([$1]))) }
+    let view = try table.partitions().narrowed(to: bounds)
+    return try view.all.map(view.open).filter { $0.rowCount > 0 }
+  }
+
+  // MARK: Checkpoints
+
+  /// The positions that the job which ended at this job's start has stored; nil when there was no such job.
+  func positions(of streamID: String) throws -> [ChangePosition]? {
+    let text = try node.reporting(as: .readFailed) {
+      try rows(Self.key(streamID, options.start.time) + ["Checkpoint"]).first?.column(5).cell(at: 0).text
+    }
+    return try text.map(positions(in:))
+  }
+
+  /// A checkpoint is the format's version, then `time` or `time:offset:checksum` for each partition, with `;` between.
+  private static func checkpoint(_ positions: [ChangePosition]) -> String {
+    positions.reduce(String(checkpointVersion)) { text, position in
+      text + ";\(position.time)" + (position.start.map { ":\($0.byteOffset):\($0.checksum)" } ?? "")
+    }
+  }
+
+  private func positions(in checkpoint: String) throws -> [ChangePosition] {
+    let parts = checkpoint.split(separator: ";")
+    let mismatch = { (reason: String) in
+      node.error(.statusTableMismatch, "the Checkpoint of the job that ended at \(options.start.time) \(reason)")
+    }
+    guard let version = parts.first.flatMap({ UInt32($0) }), parts.count > 1 else { throw mismatch("is damaged") }
+    guard version <= Self.checkpointVersion else { throw mismatch("was written by a newer Weir") }
+    return try parts.dropFirst().map { part in
+      let fields = part.split(separator: ":", omittingEmptySubsequences: false)
+      guard let time = Int64(fields[0]), time >= 0 else { throw mismatch("is damaged") }
+      guard fields.count > 1 else { return ChangePosition(time: time) }
+      guard fields.count == 3, let offset = UInt32(fields[1]), let checksum = UInt32(fields[2]) else {
+        throw mismatch("is damaged")
+      }
+      return ChangePosition(time: time, start: LogPosition(byteOffset: offset, checksum: checksum))
+    }
+  }
+
+  // MARK: Writing
+
+  /// Deletes the rows of old jobs, and stores this job's row durably.
+  func store(_ positions: [ChangePosition], of streamID: String, sentCount: Int) throws {
+    guard let table else { return }
+    try node.reporting(as: .writeFailed) {
+      for key in try expiredKeys() {
+        var record = record(.delete, key)
+        try table.write(&record, in: session)
+      }
+      var record = record(.put, Self.key(streamID, options.end.time))
+      let add = { (name: String, value: ColumnValue) in name.withOriginalBytes { record.addCell($0, value) } }
+      options.dataTable.text.withOriginalBytes { add("TableName", .text($0)) }
+      add("StartTime", .integer(max(options.start.time, .min + 1)))
+      add("EndTime", .integer(options.end.time))
+      add("SendRecordCount", .integer(Int64(sentCount)))
+      Self.checkpoint(positions).withOriginalBytes { add("Checkpoint", .text($0)) }
+      try table.write(&record, in: session)
+      try table.sync()
+    }
+  }
+
+  private func record(_ kind: WriteRecord.Kind, _ key: [String]) -> WriteBuilder {
+    var record = WriteBuilder(kind, session.host.clock)
+    for value in key { value.withOriginalBytes { record.bytes.add(.text($0)) } }
+    return record
+  }
+
+  private func expiredKeys() throws -> [[String]] {
+    let limit = session.host.clock.wallMicroseconds() / 1000 - Self.keptMilliseconds
+    return try rows([]).flatMap { rows -> [[String]] in
+      let versions = try rows.column(4)
+      return try (0..<rows.rowCount).filter { versions.cell(at: $0).rawInteger < limit }.compactMap { row in
+        let fields = try (0..<4).map { try rows.column($0).text(at: row) }
+        return fields[1] == Self.statusType && fields[3] == "Checkpoint" ? Array(fields[..<3]) : nil
+      }
+    }
+  }
+}

@@ -1,0 +1,90 @@
+import WeirHost
+import WeirLog
+
+/// The files of one partition, as they were at one moment.
+///
+/// `<time>.log` has the records after that time, and the time is that of the last record in the file before it.
+/// `<time>.rows` is a snapshot of the rows after the record of that time. Both are `SharedLog`s whose first record is
+/// the version mark.
+struct ShardFiles: Sendable {
+  enum Kind: String {
+    case log, rows
+
+    var mark: FormatMark { self == .log ? "weirwlg1" : "weirwrw1" }
+  }
+
+  let directory: String
+  let disk: any Disk
+  /// The times in the names of the log files, ascending. Unless it is empty, it contains `snapshotTime`.
+  var logTimes: [Int64] = []
+  /// 0 without a snapshot.
+  var snapshotTime: Int64 = 0
+  /// The time of the last record; 0 without records.
+  var lastTime: Int64 = 0
+
+  func path(_ kind: Kind, _ time: Int64) -> String { FilePath.join(directory, "\(time).\(kind.rawValue)") }
+
+  static func times(of kind: Kind, in names: [String]) -> [Int64] {
+    names.compactMap { name in
+      Int64(name.prefix { $0 != "." }).flatMap { $0 >= 0 && name == "\($0).\(kind.rawValue)" ? $0 : nil }
+    }.sorted()
+  }
+
+  /// Lists the files, and reads the last log file to find its last record.
+  /// - Throws: `HostError` when the disk fails, `.io` for missing or damaged files.
+  mutating func refresh() throws {
+    let names = try disk.exists(directory) ? try disk.list(directory) : []
+    logTimes = Self.times(of: .log, in: names)
+    snapshotTime = Self.times(of: .rows, in: names).last ?? 0
+    lastTime = logTimes.last ?? 0
+    if logTimes.isEmpty, snapshotTime == 0 { return }
+    guard logTimes.contains(snapshotTime) else {
+      throw KernelError(.io, "the file '\(path(.log, snapshotTime))' is missing, or a snapshot that replaces it")
+    }
+    let file = try open(.log, lastTime)
+    while let bytes = try file.next() { lastTime = try WriteRecord(bytes).time }
+  }
+
+  /// Opens a file for reading, after its version mark.
+  func open(_ kind: Kind, _ time: Int64) throws -> SharedLogCursor {
+    let file = try SharedLogCursor(path(kind, time), on: disk, identity: UInt64(time))
+    let place = file.place
+    guard let mark = try file.next(), try kind.mark.matches(mark, in: place.path) else {
+      throw place.damaged("its version mark is missing")
+    }
+    return file
+  }
+
+  /// Makes a durable file. It gets its name only when it is complete.
+  func create(_ kind: Kind, _ time: Int64, _ fill: (SharedLog) throws -> Void = { _ in }) throws -> SharedLog {
+    let temporary = FilePath.join(directory, "\(kind.rawValue).tmp")
+    try disk.makeDurableDirectories(directory)
+    do {
+      let log = try SharedLog.create(temporary, on: disk, identity: UInt64(time))
+      try kind.mark.bytes.withUnsafeBytes { try log.append($0) }
+      try fill(log)
+      try log.sync()
+      try disk.rename(temporary, to: path(kind, time))
+      log.path = path(kind, time)
+      try disk.syncDirectory(directory)
+      return log
+    } catch {
+      // The first error is the one to report. A file that stays is overwritten by the next attempt.
+      try? disk.remove(temporary)
+      throw error
+    }
+  }
+
+  /// Gives the disk back the zeros that a log has reserved after its records.
+  /// - Precondition: the log gets no more records.
+  func trim(_ log: SharedLog) throws {
+    let sector = LogFragment.sectorBytes
+    try disk.open(log.path, .existing).truncate(to: (log.byteCount + sector - 1) / sector * sector)
+  }
+
+  func remove(_ kind: Kind, _ time: Int64) throws {
+    try disk.remove(path(kind, time))
+    // Files go in their order, also when the power fails: a gap would look like damage.
+    try disk.syncDirectory(directory)
+  }
+}

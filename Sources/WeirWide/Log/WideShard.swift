@@ -1,0 +1,184 @@
+import WeirHost
+import WeirLog
+import WeirTables
+
+/// One partition of a wide table. The table's lock guards it.
+///
+/// A write only appends to the log. The rows are computed from the snapshot and the log when a query or the next
+/// snapshot needs them, so a job loads no rows.
+final class WideShard {
+  private var known: ShardFiles
+  /// Whether `known` describes the files on the disk.
+  private var isCurrent = false
+  /// The last log file, from the first write on.
+  private var log: SharedLog?
+  /// A failed sync, which may have lost records: no more writes are accepted.
+  private var failure: (any Error)?
+  private var cells = SortedCells()
+  /// The last record that `cells` contains; nil until the snapshot is loaded.
+  private var applied: ChangePosition?
+
+  /// A snapshot is written after at least this many log files.
+  private static let filesPerSnapshotMin = 4
+
+  init(_ directory: String, on disk: any Disk) { known = ShardFiles(directory: directory, disk: disk) }
+
+  /// The present files.
+  @discardableResult
+  func files() throws -> ShardFiles {
+    if !isCurrent {
+      try known.refresh()
+      isCurrent = true
+    }
+    return known
+  }
+
+  /// Makes the next access list the files again, because another process writes them.
+  func invalidate() { isCurrent = false }
+
+  /// Releases the file and the rows of a dropped table.
+  func discard() { (log, cells, applied) = (nil, SortedCells(), nil) }
+
+  // MARK: Writing
+
+  /// Appends a record, and sets its time: `earliest`, but later than that of the last record.
+  /// - Throws: `.io`; then nothing was appended.
+  func append(_ record: inout [UInt8], earliest: Int64) throws {
+    let log = try log ?? openLog()
+    let time = max(earliest, known.lastTime + 1)
+    do {
+      try record.withUnsafeMutableBytes { bytes in
+        bytes.storeBytes(of: time.littleEndian, as: Int64.self)
+        try log.append(UnsafeRawBufferPointer(bytes))
+      }
+    } catch {
+      // The next write opens the file again, so it succeeds when the disk has room again.
+      (self.log, isCurrent) = (nil, false)
+      try? known.trim(log)
+      throw error
+    }
+    known.lastTime = time
+  }
+
+  private func openLog() throws -> SharedLog {
+    if let failure { throw failure }
+    guard let time = try files().logTimes.last else { return try startFile() }
+    let opened = try syncing {
+      // An earlier process may have ended between naming the file and syncing the name.
+      try known.disk.syncDirectory(known.directory)
+      return try SharedLog.open(known.path(.log, time), on: known.disk, identity: UInt64(time)) { _, _ in }
+    }
+    log = opened
+    return opened
+  }
+
+  /// Whether the last log file has reached a size.
+  func isFull(fileBytes: Int) throws -> Bool {
+    try (log ?? openLog()).byteCount >= fileBytes && known.logTimes.last != known.lastTime
+  }
+
+  /// Ends the last log file, and begins the next one.
+  @discardableResult
+  func startFile() throws -> SharedLog {
+    try closeLog()
+    // After an error the new file may exist all the same.
+    isCurrent = false
+    let next = try known.create(.log, known.lastTime)
+    known.logTimes.append(known.lastTime)
+    (log, isCurrent) = (next, true)
+    return next
+  }
+
+  private func syncing<Value>(_ body: () throws -> Value) throws -> Value {
+    do { return try onDisk(body) } catch let error as KernelError {
+      if !error.isDiskFull { failure = error }
+      throw error
+    }
+  }
+
+  /// Makes all records durable, also those that an earlier process or a failed write has left unsynced.
+  func sync() throws {
+    if let log { return try syncing { try log.sync() } }
+    guard !known.logTimes.isEmpty, let time = try files().logTimes.last else { return }
+    try syncing { try known.disk.sync([known.path(.log, time)]) }
+  }
+
+  /// Syncs and closes the log file. The next write opens it again.
+  func closeLog() throws {
+    guard let log else { return }
+    try sync()
+    self.log = nil
+    try known.trim(log)
+  }
+
+  // MARK: Rows
+
+  /// The rows after the last write.
+  /// - Throws: `.io`, `.interrupted`
+  func rows(_ schema: WideSchema) throws -> SortedCells {
+    let files = try files()
+    if applied?.time ?? -1 < files.logTimes.first ?? 0 { try loadSnapshot() }
+    let cursor = ChangeCursor(files, after: applied ?? ChangePosition())
+    var count = 0
+    while let record = try cursor.next() {
+      applied = nil
+      try cells.apply(record, schema)
+      applied = cursor.position
+      count += 1
+      try Interruption.check(atRow: count)
+    }
+    return cells
+  }
+
+  /// A snapshot has one record for each chunk of entries, and an empty record at its end.
+  private func loadSnapshot() throws {
+    (cells, applied) = (SortedCells(), nil)
+    if known.snapshotTime > 0 {
+      let file = try known.open(.rows, known.snapshotTime)
+      while true {
+        guard let bytes = try file.next() else { throw file.place.damaged("its end is missing") }
+        if bytes.isEmpty { break }
+        var reader = FieldReader(bytes)
+        while !reader.isAtEnd { cells.append(CellEntry(try reader.run())) }
+        try Interruption.check()
+      }
+    }
+    applied = ChangePosition(time: known.snapshotTime)
+  }
+
+  /// Whether the log after the snapshot has outgrown the snapshot. So snapshots cost a constant share of each write.
+  func needsSnapshot(fileBytes: Int) throws -> Bool {
+    let count = known.logTimes.count { $0 > known.snapshotTime }
+    guard count >= Self.filesPerSnapshotMin else { return false }
+    return try count * fileBytes >= known.disk.status(of: known.path(.rows, known.snapshotTime))?.size ?? 0
+  }
+
+  /// Writes the rows to a new snapshot, and removes older snapshots.
+  func writeSnapshot(_ schema: WideSchema) throws {
+    guard try files().lastTime > known.snapshotTime else { return }
+    if try isFull(fileBytes: 0) { try startFile() }
+    let rows = try rows(schema)
+    var record: [UInt8] = []
+    let file = try known.create(.rows, known.lastTime) { file in
+      for chunk in rows.chunks + [[]] {
+        record.removeAll(keepingCapacity: true)
+        for entry in chunk { entry.withUnsafeBufferPointer { record.add(run: $0) } }
+        try record.withUnsafeBytes { try file.append($0) }
+        try Interruption.check()
+      }
+    }
+    known.snapshotTime = known.lastTime
+    try known.trim(file)
+    for time in ShardFiles.times(of: .rows, in: try known.disk.list(known.directory)).dropLast() {
+      try known.remove(.rows, time)
+    }
+  }
+
+  /// Removes the log files whose records are all in the snapshot and older than a time.
+  func dropFiles(before time: Int64) throws {
+    try files()
+    while known.logTimes.count > 1, known.logTimes[1] <= known.snapshotTime, known.logTimes[1] < time {
+      try known.remove(.log, known.logTimes.removeFirst())
+    }
+  }
+}

@@ -1,0 +1,147 @@
+import CKernels
+import WeirTables
+
+/// The rows of one partition in memory: its entries in ascending order, in chunks, like the leaves of a B-tree.
+///
+/// A copy shares the chunks, so a query takes its snapshot in constant time.
+struct SortedCells: Sendable {
+  /// No chunk is empty.
+  private(set) var chunks: [[CellEntry]] = []
+
+  /// An insertion moves half a chunk, and a split moves the list of chunks: this size keeps both below a microsecond.
+  private static let chunkEntriesMax = 256
+
+  /// The position of an entry; the end has `chunk == chunks.count`.
+  private typealias Index = (chunk: Int, offset: Int)
+
+  // MARK: Searching
+
+  /// Negative when the entry sorts before all entries with the prefix, 0 when it has the prefix.
+  private static func compare(_ entry: CellEntry, _ prefix: [UInt8]) -> Int32 {
+    let order = memcmp(entry, prefix, min(entry.count, prefix.count))
+    return order == 0 && entry.count < prefix.count ? -1 : order
+  }
+
+  /// The first entry that has the prefix or sorts after it; with `isAfter`, the first that sorts after it.
+  private func bound(_ prefix: [UInt8], isAfter: Bool = false) -> Index {
+    let limit: Int32 = isAfter ? 0 : -1
+    let chunk = Self.count(of: chunks.count) { Self.compare(chunks[$0][chunks[$0].count - 1], prefix) <= limit }
+    guard chunk < chunks.count else { return (chunk, 0) }
+    return (chunk, Self.count(of: chunks[chunk].count) { Self.compare(chunks[chunk][$0], prefix) <= limit })
+  }
+
+  /// A binary search: the number of leading indices for which `isBefore` holds.
+  static func count(of total: Int, while isBefore: (Int) -> Bool) -> Int {
+    var (low, high) = (0, total)
+    while low < high {
+      let middle = (low + high) / 2
+      if isBefore(middle) { low = middle + 1 } else { high = middle }
+    }
+    return low
+  }
+
+  private func has(_ prefix: [UInt8], at index: Index) -> Bool {
+    index.chunk < chunks.count && Self.compare(chunks[index.chunk][index.offset], prefix) == 0
+  }
+
+  /// The entries from the first with the prefix `low` to the last with the prefix `high`.
+  func entries(from low: [UInt8], through high: [UInt8]) -> [ArraySlice<CellEntry>] {
+    let (first, end) = (bound(low), bound(high, isAfter: true))
+    guard first < end else { return [] }
+    return (first.chunk...min(end.chunk, chunks.count - 1)).map { chunk in
+      chunks[chunk][(chunk == first.chunk ? first.offset : 0)..<(chunk == end.chunk ? end.offset : chunks[chunk].count)]
+    }
+  }
+
+  // MARK: Changes
+
+  /// Appends an entry of a snapshot.
+  /// - Precondition: it sorts after all others.
+  mutating func append(_ entry: CellEntry) {
+    if chunks.last?.count ?? .max >= Self.chunkEntriesMax { chunks.append([]) }
+    chunks[chunks.count - 1].append(entry)
+  }
+
+  private mutating func insert(_ entry: CellEntry, at index: Index) {
+    guard index.chunk < chunks.count else { return append(entry) }
+    chunks[index.chunk].insert(entry, at: index.offset)
+    guard chunks[index.chunk].count > Self.chunkEntriesMax else { return }
+    let upper = Array(chunks[index.chunk][(Self.chunkEntriesMax / 2)...])
+    chunks[index.chunk].removeLast(upper.count)
+    chunks.insert(upper, at: index.chunk + 1)
+  }
+
+  /// Removes the entries with a prefix, except the first `kept` of them.
+  private mutating func remove(_ prefix: [UInt8], keeping kept: Int = 0) {
+    var index = bound(prefix)
+    index.offset += kept
+    while index.chunk < chunks.count, index.offset >= chunks[index.chunk].count {
+      index = (index.chunk + 1, index.offset - chunks[index.chunk].count)
+      guard has(prefix, at: (index.chunk, 0)) else { return }
+    }
+    while has(prefix, at: index) {
+      var end = index.offset + 1
+      while end < chunks[index.chunk].count, has(prefix, at: (index.chunk, end)) { end += 1 }
+      chunks[index.chunk].removeSubrange(index.offset..<end)
+      if chunks[index.chunk].isEmpty {
+        chunks.remove(at: index.chunk)
+      } else if index.offset == chunks[index.chunk].count {
+        index = (index.chunk + 1, 0)
+      }
+    }
+  }
+
+  /// Applies one write.
+  mutating func apply(_ record: WriteRecord, _ schema: WideSchema) throws {
+    var fields = record.fields
+    var key: [UInt8] = []
+    key.reserveCapacity(fields.bytes.count + 16)
+    for _ in schema.keyTypes { key.add(ordered: try fields.value()) }
+    let keyLength = key.count
+    let emptyName = ColumnValue("")
+    // An update that only deletes makes no new row.
+    var isRowKept = record.kind == .put
+    if record.kind != .update {
+      remove(key)
+    } else if has(key, at: bound(key)) {
+      isRowKept = true
+      key.add(ordered: emptyName)
+      remove(key)
+      key.removeLast(key.count - keyLength)
+    }
+    var endsWithValue = false
+    while !fields.isAtEnd {
+      let change = try CellChange(&fields)
+      apply(change, to: &key, versionsMax: schema.versionsMax)
+      key.removeLast(key.count - keyLength)
+      endsWithValue = change.operation == .update
+      isRowKept = isRowKept || endsWithValue
+    }
+    guard isRowKept, !endsWithValue else { return }
+    let index = bound(key)
+    guard !has(key, at: index) else { return }
+    key.add(ordered: emptyName)
+    insert(key, at: index)
+  }
+
+  /// - Parameter prefix: the row's key; it is used as a buffer, and keeps the key at its beginning.
+  private mutating func apply(_ change: CellChange, to prefix: inout [UInt8], versionsMax: Int) {
+    prefix.add(ordered: .text(change.name))
+    guard change.operation != .deleteAll else { return remove(prefix) }
+    let columnLength = prefix.count
+    prefix.add(ordered: .integer(~change.version))
+    guard change.operation == .update else { return remove(prefix) }
+    let index = bound(prefix)
+    let isReplaced = has(prefix, at: index)
+    prefix.add(change.value)
+    // A copy of the exact size, which does not share the buffer.
+    let entry = prefix.withUnsafeBufferPointer { CellEntry($0) }
+    if isReplaced {
+      chunks[index.chunk][index.offset] = entry
+    } else {
+      insert(entry, at: index)
+      prefix.removeLast(prefix.count - columnLength)
+      remove(prefix, keeping: versionsMax)
+    }
+  }
+}

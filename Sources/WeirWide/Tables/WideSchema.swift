@@ -1,0 +1,104 @@
+import WeirHost
+import WeirLog
+import WeirTables
+
+/// The part of a wide table's definition that never changes.
+struct WideSchema: Sendable, Equatable {
+  let instance: String
+  let name: String
+  let keyNames: [String]
+  /// STRING, LONG or BLOB.
+  let keyTypes: [ElementType]
+  let versionsMax: Int
+  /// The first value of each partition but the first, encoded as in a `CellEntry`, ascending.
+  var splitPoints: [[UInt8]] = []
+  /// Tells the table from an earlier one with the same name.
+  var identity: UInt64 = 0
+
+  /// The columns of `select *`.
+  var columnNames: [String] { keyNames + ["columnName", "version", "columnValue"] }
+  var columnTypes: [ElementType] { keyTypes + [.string, .long, .any] }
+
+  static func shardName(_ index: Int) -> String {
+    let digits = String(index + 1)
+    return "shard_" + String(repeating: "0", count: 8 - digits.count) + digits
+  }
+
+  /// The index of the partition that a record belongs to.
+  func shard(of record: [UInt8]) throws -> Int {
+    guard !splitPoints.isEmpty else { return 0 }
+    var key: [UInt8] = []
+    try record.withUnsafeBytes { bytes in
+      var fields = try WriteRecord(bytes).fields
+      key.add(ordered: try fields.value())
+    }
+    return SortedCells.count(of: splitPoints.count) { !key.lexicographicallyPrecedes(splitPoints[$0]) }
+  }
+}
+
+/// Says which records of the log belong to the change log. Times are microseconds since 1970 UTC.
+///
+/// Every write is logged, because the log is the durable form of the table. A change log that is off shows no records.
+struct ChangelogSettings: Sendable {
+  /// 0 when the change log is off.
+  var hours = 0
+  /// When it was last switched on. Earlier records are older than this, and later ones are not.
+  var startTime: Int64 = 0
+  /// Older records had expired when `hours` changed, and stay expired.
+  var keptFrom: Int64 = 0
+
+  static let hoursMax = 168
+
+  /// The time of the oldest record that has not expired.
+  func cutoff(at now: Int64) -> Int64 { hours == 0 ? .max : max(keptFrom, now - Int64(hours) * 3_600_000_000) }
+}
+
+/// The file `table` in the directory of a wide table. The table exists while this file does.
+struct WideManifest {
+  let schema: WideSchema
+  var changelog: ChangelogSettings
+
+  static func path(in directory: String) -> String { FilePath.join(directory, "table") }
+
+  func write(in directory: String, on disk: any Disk) throws {
+    var encoder = ByteEncoder()
+    encoder.add(schema.instance)
+    encoder.add(schema.name)
+    encoder.add(UInt8(schema.keyNames.count))
+    for name in schema.keyNames { encoder.add(name) }
+    for type in schema.keyTypes { encoder.add(type.rawValue) }
+    encoder.add(UInt32(schema.versionsMax))
+    encoder.add(UInt32(schema.splitPoints.count))
+    for point in schema.splitPoints {
+      encoder.add(UInt64(point.count))
+      encoder.add(point)
+    }
+    encoder.add(schema.identity)
+    encoder.add(UInt8(changelog.hours))
+    encoder.add(changelog.startTime)
+    encoder.add(changelog.keptFrom)
+    try ManifestFile.replace(Self.path(in: directory), kind: "weirwid1", with: encoder.bytes, on: disk)
+  }
+
+  /// Nil when there is no table in the directory.
+  /// - Throws: `.io` for a damaged file, or one of a newer format.
+  static func read(in directory: String, on disk: any Disk) throws -> WideManifest? {
+    guard try disk.exists(path(in: directory)) else { return nil }
+    return try ManifestFile.read(path(in: directory), kind: "weirwid1", on: disk) { decoder in
+      let (instance, name, keys) = (try decoder.text(), try decoder.text(), 0..<(try decoder.number(UInt8.self)))
+      let names = try keys.map { _ in try decoder.text() }
+      let types = try keys.map { _ -> ElementType in
+        guard let type = ElementType(rawValue: try decoder.number()) else { throw decoder.next.damaged("no key type") }
+        return type
+      }
+      let versionsMax = Int(try decoder.number(UInt32.self))
+      let points = try (0..<(try decoder.number(UInt32.self))).map { _ in Array(try decoder.run(try decoder.count())) }
+      let schema = WideSchema(
+        instance: instance, name: name, keyNames: names, keyTypes: types, versionsMax: versionsMax,
+        splitPoints: points, identity: try decoder.number())
+      let changelog = ChangelogSettings(
+        hours: Int(try decoder.number(UInt8.self)), startTime: try decoder.number(), keptFrom: try decoder.number())
+      return WideManifest(schema: schema, changelog: changelog)
+    }
+  }
+}

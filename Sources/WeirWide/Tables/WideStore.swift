@@ -1,0 +1,85 @@
+import Synchronization
+import WeirHost
+import WeirStorage
+
+/// The wide tables of one home directory, in `wide/<instance>/<table>`. Sites with the same home share one store.
+final class WideStore: @unchecked Sendable {
+  // Unchecked: `tables` is read and written under the lock.
+  let home: DatabaseHome
+  private let lock = RecursiveLock()
+  /// The open tables, by directory.
+  private var tables: [String: WideTable] = [:]
+
+  private init(_ home: DatabaseHome) { self.home = home }
+
+  private struct Weak { weak var store: WideStore? }
+  private static let known = Mutex<[Weak]>([])
+
+  static func shared(_ home: DatabaseHome) -> WideStore {
+    known.withLock { known in
+      if let store = known.lazy.compactMap(\.store).first(where: { $0.home === home }) { return store }
+      let store = WideStore(home)
+      known = known.filter { $0.store != nil } + [Weak(store: store)]
+      return store
+    }
+  }
+
+  static func requireWritable(_ home: DatabaseHome) throws {
+    guard home.isReadOnly else { return }
+    throw KernelError(.immutable, "wide tables cannot be changed: the home directory is only read (--read-only)")
+  }
+
+  private func directory(_ words: String...) -> String {
+    words.reduce(FilePath.join(home.directory, "wide")) { FilePath.join($0, PathWord.encoded($1)) }
+  }
+
+  /// Opens a table; nil when there is none.
+  /// - Throws: `.io` when its manifest is damaged, or another process has the home directory.
+  func table(_ name: String, in instance: String, fileBytes: Int) throws -> WideTable? {
+    try lock.withLock {
+      let directory = directory(instance, name)
+      if let table = tables[directory], table.exists { return table }
+      guard try home.disk.exists(directory) else { return nil }
+      _ = try home.open()
+      guard let manifest = try WideManifest.read(in: directory, on: home.disk) else { return nil }
+      let table = WideTable(manifest, in: directory, of: home, fileBytes: fileBytes)
+      // The process that writes a read-only home may replace the table.
+      if !home.isReadOnly { tables[directory] = table }
+      return table
+    }
+  }
+
+  /// Makes a table unless it exists.
+  func make(_ manifest: WideManifest, fileBytes: Int) throws -> (table: WideTable, isNew: Bool) {
+    try Self.requireWritable(home)
+    return try lock.withLock {
+      let schema = manifest.schema
+      _ = try home.open()
+      if let table = try table(schema.name, in: schema.instance, fileBytes: fileBytes) { return (table, false) }
+      let directory = directory(schema.instance, schema.name)
+      // A drop that was cut short may have left files.
+      try home.disk.removeTree(directory)
+      try home.disk.makeDurableDirectories(directory)
+      try manifest.write(in: directory, on: home.disk)
+      let table = WideTable(manifest, in: directory, of: home, fileBytes: fileBytes)
+      tables[directory] = table
+      return (table, true)
+    }
+  }
+
+  func drop(_ table: WideTable) throws { try lock.withLock { try table.drop() } }
+
+  /// Says that a table is missing, and lists the tables of its instance.
+  func missingText(_ name: String, in instance: String) throws -> String {
+    let parent = directory(instance)
+    let words = try home.disk.exists(parent) ? try home.disk.list(parent) : []
+    // A damaged table is listed by the name of its directory; opening it reports the damage.
+    let names = words.compactMap { word -> String? in
+      do { return try WideManifest.read(in: FilePath.join(parent, word), on: home.disk)?.schema.name } catch {
+        return word
+      }
+    }
+    return "the instance `\(instance)` in '\(directory())' has no wide table `\(name)`"
+      + (names.isEmpty ? ", and no others" : ", only \(names.map { "`\($0)`" }.joined(separator: ", "))")
+  }
+}

@@ -1,0 +1,245 @@
+import WeirHost
+import WeirRuntime
+import WeirStorage
+import WeirTables
+
+/// A wide table in a home directory. All sessions of a process share one object for each table.
+final class WideTable: @unchecked Sendable {
+  // Unchecked: everything that changes is read and written under `lock`.
+  let schema: WideSchema
+  private let directory: String
+  private let home: DatabaseHome
+  private let fileBytes: Int
+  private let lock = RecursiveLock()
+  private let shards: [WideShard]
+  private var changelog: ChangelogSettings
+  private var isDropped = false
+  /// The partitions with records that are not synced yet.
+  private var unsynced: Set<Int> = []
+  /// The number of jobs and functions that read the log. No file is dropped meanwhile.
+  private var readerCount = 0
+  /// The stream table for subscriptions, from the first subscription on. Its lock guards `lines`, and is taken before
+  /// `lock`.
+  private var feed: (table: Table, lines: ChangeLines)?
+
+  /// - Parameter fileBytes: the size at which a log file ends.
+  init(_ manifest: WideManifest, in directory: String, of home: DatabaseHome, fileBytes: Int) {
+    (schema, changelog) = (manifest.schema, manifest.changelog)
+    (self.directory, self.home, self.fileBytes) = (directory, home, fileBytes)
+    shards = (0...manifest.schema.splitPoints.count).map {
+      WideShard(FilePath.join(directory, WideSchema.shardName($0)), on: home.disk)
+    }
+  }
+
+  /// Runs `body` under the lock. In a read-only home it first takes in the writes of the other process.
+  private func reading<Value>(_ body: () throws -> Value) throws -> Value {
+    try lock.withLock {
+      guard home.isReadOnly else { return try changing(body) }
+      // The other process may replace a file during the read.
+      return try KernelError.rereading({ $0 is HostError || ($0 as? KernelError)?.kind == .io }) {
+        guard let manifest = try WideManifest.read(in: directory, on: home.disk), manifest.schema == schema else {
+          throw dropped
+        }
+        changelog = manifest.changelog
+        for shard in shards { shard.invalidate() }
+        return try body()
+      }
+    }
+  }
+
+  private func changing<Value>(_ body: () throws -> Value) throws -> Value {
+    try WideStore.requireWritable(home)
+    return try lock.withLock {
+      guard !isDropped else { throw dropped }
+      return try body()
+    }
+  }
+
+  private var dropped: KernelError { KernelError(.name, "the wide table `\(publishedName)` was dropped") }
+
+  /// The rows of each partition at one moment.
+  func rows() throws -> [SortedCells] { try reading { try shards.map { try $0.rows(schema) } } }
+
+  // MARK: Writing
+
+  /// Appends a write to the log of its partition. It outlives the process at once, and the machine after `sync`.
+  /// - Throws: `.io`, `.immutable`, `.interrupted`; then nothing was written.
+  func write(_ record: inout WriteBuilder, in session: SessionContext) throws {
+    guard let feed = lock.withLock({ feed }) else {
+      _ = try log(&record, in: session)
+      return
+    }
+    try feed.table.append(producing: {
+      let columns = try LineColumns(feed.lines)
+      guard let shard = try log(&record, in: session) else { return columns.columns }
+      // The write has happened, so its subscribers must get it.
+      try StopFlag.watching(nil) {
+        try record.bytes.withUnsafeBytes { try feed.lines.lines(of: try WriteRecord($0), shard: shard, columns.add) }
+      }
+      return columns.columns
+    })
+  }
+
+  /// - Returns: the index of the record's partition; nil when the change log is off.
+  private func log(_ record: inout WriteBuilder, in session: SessionContext) throws -> Int? {
+    let index = try schema.shard(of: record.bytes)
+    let (needsSync, isLogged) = try changing {
+      let shard = shards[index]
+      if try shard.isFull(fileBytes: fileBytes) { try startFile(of: shard, in: session) }
+      try shard.append(&record.bytes, earliest: max(record.now, changelog.startTime))
+      defer { unsynced.insert(index) }
+      return (unsynced.isEmpty, changelog.hours > 0)
+    }
+    if needsSync { try WideSite.of(session).syncSoon(self) }
+    return isLogged ? index : nil
+  }
+
+  private func startFile(of shard: WideShard, in session: SessionContext) throws {
+    try shard.startFile()
+    try tidying(in: session) {
+      if try shard.needsSnapshot(fileBytes: fileBytes) { try shard.writeSnapshot(schema) }
+      try dropExpiredFiles(of: [shard], session)
+    }
+  }
+
+  /// Runs work that only saves space and time. When the disk refuses it, the user gets a notice instead of an error.
+  private func tidying(in session: SessionContext, _ body: () throws -> Void) throws {
+    do { try onDisk(body) } catch let error as KernelError where error.kind == .io {
+      session.site.settings.notify("weir: the log of the wide table `\(publishedName)` stays long: \(error.text)")
+    }
+  }
+
+  private func dropExpiredFiles(of shards: [WideShard], _ session: SessionContext) throws {
+    guard readerCount == 0 else { return }
+    for shard in shards { try shard.dropFiles(before: changelog.cutoff(at: session.host.clock.wallMicroseconds())) }
+  }
+
+  /// Removes the log files that have expired, if a snapshot has their records.
+  func dropExpiredFiles(in session: SessionContext) throws {
+    try changing { try tidying(in: session) { try dropExpiredFiles(of: shards, session) } }
+  }
+
+  /// Makes the writes of this process durable; with `includesOlder` also those that a killed process has left.
+  func sync(includesOlder: Bool = false) throws {
+    try lock.withLock {
+      let indices = includesOlder ? Array(shards.indices) : unsynced.sorted()
+      unsynced = []
+      try forEachShard(indices) { try $0.sync() }
+    }
+  }
+
+  /// Syncs and closes the files. The table can still be used.
+  func close() throws {
+    try lock.withLock {
+      try sync()
+      try forEachShard(Array(shards.indices)) { try $0.closeLog() }
+    }
+  }
+
+  /// Calls `body` for all these partitions, even after an error, and throws the first error.
+  private func forEachShard(_ indices: [Int], _ body: (WideShard) throws -> Void) throws {
+    guard !isDropped else { return }
+    for result in indices.map({ index in Result { try body(shards[index]) } }) { try result.get() }
+  }
+
+  /// Removes the table and its files.
+  func drop() throws {
+    try changing {
+      guard readerCount == 0 else {
+        throw KernelError.value("the wide table `\(publishedName)` cannot be dropped while its change log is read")
+      }
+      try home.disk.remove(WideManifest.path(in: directory))
+      isDropped = true
+      for shard in shards { shard.discard() }
+      try home.disk.syncDirectory(directory)
+      try home.disk.removeTree(directory)
+    }
+  }
+
+  var exists: Bool { lock.withLock { !isDropped } }
+
+  // MARK: Change log
+
+  /// The hours for which the change log keeps records; 0 when it is off.
+  var changelogHours: Int { get throws { try reading { changelog.hours } } }
+
+  func setChangelogHours(_ hours: Int, in session: SessionContext) throws {
+    try changing {
+      guard hours != changelog.hours else { return }
+      let now = session.host.clock.wallMicroseconds()
+      var next = changelog
+      if changelog.hours == 0 {
+        next.startTime = max(now, try shards.reduce(changelog.startTime) { max($0, try $1.files().lastTime) } + 1)
+      }
+      (next.hours, next.keptFrom) = (hours, changelog.hours == 0 ? next.startTime : changelog.cutoff(at: now))
+      try WideManifest(schema: schema, changelog: next).write(in: directory, on: home.disk)
+      changelog = next
+      try tidying(in: session) {
+        if hours == 0 { for shard in shards { try shard.writeSnapshot(schema) } }
+        try dropExpiredFiles(of: shards, session)
+      }
+      try close()
+    }
+  }
+
+  /// The log at this moment. Its files stay until `endReading`.
+  func beginReading() throws -> (settings: ChangelogSettings, shards: [ShardFiles]) {
+    try reading {
+      let files = try shards.map { try $0.files() }
+      readerCount += 1
+      return (changelog, files)
+    }
+  }
+
+  func endReading() { lock.withLock { readerCount -= 1 } }
+
+  /// The lines of the records in a range of microseconds, partition after partition.
+  func changes(from start: Int64, before end: Int64, now: Int64) throws -> TableSnapshot {
+    let log = try beginReading()
+    defer { endReading() }
+    let lines = ChangeLines(schema, hasSequence: true)
+    let columns = try LineColumns(lines)
+    let first = max(start, log.settings.cutoff(at: now))
+    for (index, files) in log.shards.enumerated() where first < end {
+      let cursor = ChangeCursor(files, earliest: first)
+      while let record = try cursor.next(before: end) {
+        if record.time >= first { try lines.lines(of: record, shard: index, columns.add) }
+        try Interruption.check()
+      }
+    }
+    return try columns.snapshot()
+  }
+
+  /// The advice for a table whose change log is off.
+  var switchOnHint: String {
+    "setChangelogHours(loadWideTable(\(schema.instance.debugDescription), \(schema.name.debugDescription)), 24)"
+  }
+
+  /// The stream table that gets the lines of all later writes.
+  /// - Throws: `.value` when the change log is off, `.immutable` in a read-only home.
+  func feedTable() throws -> Table {
+    guard !home.isReadOnly else {
+      throw KernelError(.immutable, "a subscription gets only the writes of its own process, and this one only reads")
+    }
+    return try changing {
+      if let feed { return feed.table }
+      guard changelog.hours > 0 else {
+        throw KernelError(.value, "the change log of `\(publishedName)` is off", hint: "write `\(switchOnHint)`")
+      }
+      let lines = ChangeLines(schema, hasSequence: false)
+      let table = Table(try LineColumns(lines).snapshot(), kind: .stream)
+      table.allowConcurrentUse()
+      try table.purgeCache(by: CachePurge(rowsMax: Self.feedRowsMax, ageRule: nil))
+      feed = (table, lines)
+      return table
+    }
+  }
+
+  /// The stream table keeps about this many lines in memory, for slow handlers.
+  private static let feedRowsMax = 1_000_000
+}
+
+extension WideTable: NamedPublisher, TextRepresentable {
+  var publishedName: String { schema.instance + "." + schema.name }
+  var displayText: String { typeName + " " + publishedName }
+}
