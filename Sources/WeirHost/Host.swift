@@ -24,10 +24,11 @@ package struct Host: Sendable {
   /// A simulated host with a virtual clock, where one task runs at a time; see `Simulation`. `seed` determines the
   /// schedule and all random numbers.
   package static func simulated(
-    seed: UInt64, startingAt nanoseconds: Int64 = Simulation.usualStart, disk: any Disk = MemoryDisk()
+    seed: UInt64, startingAt nanoseconds: Int64 = Simulation.usualStart, zone: TimeZone = .utc,
+    disk: any Disk = MemoryDisk()
   ) -> Host {
     let entropy = SeededEntropy(seed: seed)
-    let simulation = Simulation(seed: entropy.nextSeed(for: "order"), startingAt: nanoseconds)
+    let simulation = Simulation(seed: entropy.nextSeed(for: "order"), startingAt: nanoseconds, zone: zone)
     return Host(clock: simulation, disk: disk, entropy: entropy, threads: simulation)
   }
 }

@@ -4,7 +4,7 @@ package struct CommandOption: Sendable {
   package enum Kind: Sendable {
     case text, json, mode, check, moduleDirectory, home, readOnly, stay, simulate, configuration, noInit, completions,
       manual, cluster,
-      version, help
+      version, help, simulateAt
   }
 
   /// What follows an option on the command line.
@@ -14,6 +14,7 @@ package struct CommandOption: Sendable {
     case files
     case directory
     case file
+    case moment
     /// One of the words, which the usage line calls by a name.
     case oneOf([String], name: String)
     /// A number behind a `=`; it may be missing.
@@ -27,6 +28,7 @@ package struct CommandOption: Sendable {
       case .files: " FILE..."
       case .directory: " DIR"
       case .file: " FILE"
+      case .moment: " MOMENT"
       case .oneOf(_, let name): " \(name)"
       case .number(let name): "[=\(name)]"
       }
@@ -72,6 +74,10 @@ package struct CommandOption: Sendable {
       summary:
         "run in simulated time, which starts at 2024.01.01T00:00:00: waiting takes no time, and the same SEED, otherwise 1, gives the same run; a script with the first line `// simulate: SEED` runs so without it"
     ),
+    CommandOption(
+      kind: .simulateAt, names: ["--simulate-at"], operand: .moment,
+      summary:
+        "as --simulate, but in the local time zone and from MOMENT on: 2015.11.11T08:00:00, or milliseconds since 1970"),
     CommandOption(
       kind: .configuration, names: ["--config"], operand: .file,
       summary: "read lines name=value, such as newValuePartitionPolicy=skip or localSite=HOST:PORT:ALIAS, from FILE"),

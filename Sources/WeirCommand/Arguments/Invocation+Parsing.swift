@@ -10,7 +10,8 @@ extension Invocation {
   /// and brings FoundationEssentials, for a handful of options.
   ///
   /// - Parameter words: the command line without the program's name.
-  package init(parsing words: [String]) throws(UsageError) {
+  /// - Parameter isScript: whether the word of a subcommand is also the name of a script, which then runs.
+  package init(parsing words: [String], isScript: (String) -> Bool = { _ in false }) throws(UsageError) {
     var reader = WordReader(words)
     var format = OutputFormat.console
     var readsInit = true
@@ -20,7 +21,7 @@ extension Invocation {
       case .json: format = .json
       case .noInit: readsInit = false
       // These are taken out before.
-      case .moduleDirectory, .home, .readOnly, .stay, .simulate, .configuration, .mode, .cluster:
+      case .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster:
         throw UsageError(description: "'\(word)' stands too late")
       case .text: self = try Self.runText(&reader, format); return
       case .check: self = try Self.checkFiles(&reader, format); return
@@ -36,6 +37,8 @@ extension Invocation {
     }
     if script == GroupSimulation.word {
       self = .simulateGroup(try GroupSimulation(parsing: reader.takeRest()))
+    } else if script == DataxRequest.word, !isScript(script) {
+      self = .datax(try DataxRequest(parsing: reader.takeRest()))
     } else {
       self = .run(Self.source(script), arguments: reader.takeRest(), format: format)
     }

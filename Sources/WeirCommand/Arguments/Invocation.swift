@@ -6,6 +6,7 @@ package enum Invocation: Equatable, Sendable {
   /// Parse only.
   case check([ScriptSource], format: OutputFormat)
   case simulateGroup(GroupSimulation)
+  case datax(DataxRequest)
   case completions(Shell)
   case manual
   case version

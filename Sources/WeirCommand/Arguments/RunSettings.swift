@@ -12,6 +12,8 @@ package struct RunSettings: Equatable, Sendable {
   package var clusterPath: String?
   /// What decides the run in simulated time; nil for the time of the machine.
   package var simulationSeed: UInt64?
+  /// The start of simulated time; nil for the usual one, in UTC.
+  package var simulationStart: SimulationStart?
   /// How values are shown; nil for the way of the product.
   package var mode: ValueView.Mode?
 
@@ -42,10 +44,10 @@ package struct RunSettings: Equatable, Sendable {
   }
 
   private static let kinds: Set<CommandOption.Kind> = [
-    .moduleDirectory, .home, .readOnly, .stay, .simulate, .configuration, .mode, .cluster,
+    .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster,
   ]
 
-  private static let usualSeed: UInt64 = 1
+  static let usualSeed: UInt64 = 1
 
   /// The value after the `=` of an option.
   private static func number(of word: String) throws(UsageError) -> UInt64 {
@@ -60,6 +62,7 @@ package struct RunSettings: Equatable, Sendable {
   private static func noun(_ operand: CommandOption.Operand) -> String {
     switch operand {
     case .file: "file"
+    case .moment: "moment"
     case .oneOf(_, let name): name.lowercased()
     default: "directory"
     }
@@ -68,6 +71,7 @@ package struct RunSettings: Equatable, Sendable {
   private mutating func take(_ word: String, for kind: CommandOption.Kind) throws(UsageError) {
     switch kind {
     case .home: home = word
+    case .simulateAt: simulationStart = try SimulationStart(parsing: word)
     case .configuration: configurationPath = word
     case .cluster: clusterPath = word
     case .mode:

@@ -15,13 +15,14 @@ package enum ShellCompletions {
       return
         "    \(option.names.joined(separator: "|"))) COMPREPLY=($(compgen -W \"\(words.joined(separator: " "))\" -- \"$word\")); return ;;"
     }
-    let texts = CommandOption.all.filter { $0.operand == .script }.flatMap(\.names).joined(separator: "|")
+    let texts = CommandOption.all.filter { [.script, .moment].contains($0.operand) }.flatMap(\.names)
+      .joined(separator: "|")
     let directories = CommandOption.all.filter { $0.operand == .directory }.flatMap(\.names).joined(separator: "|")
     let files = CommandOption.all.filter { $0.operand == .file }.flatMap(\.names).joined(separator: "|")
     // Those before the script whose next word belongs to them.
     let withOperand = CommandOption.all.filter { option in
       switch option.operand {
-      case .directory, .file, .oneOf: true
+      case .directory, .file, .oneOf, .moment: true
       default: false
       }
     }.flatMap(\.names).joined(separator: "|")
@@ -48,7 +49,7 @@ package enum ShellCompletions {
         if [[ $word == -* ]]; then
           COMPREPLY=($(compgen -W "\(CommandOption.all.flatMap(\.names).joined(separator: " "))" -- "$word"))
         else
-          COMPREPLY=($(compgen -W \(GroupSimulation.word) -- "$word") $(compgen -d -- "$word") $(compgen -f -X '!*.dos' -- "$word"))
+          COMPREPLY=($(compgen -W "\(GroupSimulation.word) \(DataxRequest.word)" -- "$word") $(compgen -d -- "$word") $(compgen -f -X '!*.dos' -- "$word"))
         fi
       }
       complete -o filenames -F _weir weir
@@ -65,7 +66,7 @@ package enum ShellCompletions {
       #compdef weir
       _arguments \\
       \(options.joined(separator: " \\\n")) \\
-        '1:script:{ compadd \(GroupSimulation.word); _files -g "*.dos" }' \\
+        '1:script:{ compadd \(GroupSimulation.word) \(DataxRequest.word); _files -g "*.dos" }' \\
         '*:argument:_files'
 
       """
@@ -75,6 +76,7 @@ package enum ShellCompletions {
     switch operand {
     case .none, .number: ""
     case .script: ":script:"
+    case .moment: ":moment:"
     case .files: ":file:_files -g \"*.dos\""
     case .directory: ":directory:_files -/"
     case .file: ":file:_files"
@@ -92,14 +94,14 @@ package enum ShellCompletions {
     let simulation = GroupSimulation.options.map {
       "complete -c weir -n '__fish_seen_subcommand_from \(GroupSimulation.word)' -x -l \($0.dropFirst(2))"
     }
-    let scripts = "complete -c weir -k -a '(__fish_complete_suffix .dos) \(GroupSimulation.word)'"
+    let scripts = "complete -c weir -k -a '(__fish_complete_suffix .dos) \(GroupSimulation.word) \(DataxRequest.word)'"
     return ([scripts] + options + simulation).joined(separator: "\n") + "\n"
   }
 
   private static func fishOperand(_ operand: CommandOption.Operand) -> String {
     switch operand {
     case .none, .number: ""
-    case .script: " -x"
+    case .script, .moment: " -x"
     case .files, .file: " -r"
     case .directory: " -x -a '(__fish_complete_directories)'"
     case .oneOf(let words, _): " -x -a '\(words.joined(separator: " "))'"

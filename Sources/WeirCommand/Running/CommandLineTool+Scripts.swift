@@ -30,7 +30,7 @@ extension CommandLineTool {
       let seed = UInt64(unit.text.dropFirst(mark.count).prefix { $0.isNumber })
     else { return self }
     var tool = self
-    tool.host = .simulated(seed: seed, disk: host.disk)
+    tool.host = simulatedHost(seed: seed)
     return tool
   }
 

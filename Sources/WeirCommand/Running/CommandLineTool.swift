@@ -11,7 +11,7 @@ package struct CommandLineTool: Sendable {
   package let version: String
   package let makeEngine: EngineFactory
   private(set) var settings = RunSettings()
-  private var site = SiteSettings()
+  private(set) var site = SiteSettings()
   let notices: Notices
 
   package init(
@@ -31,8 +31,10 @@ package struct CommandLineTool: Sendable {
     do throws(UsageError) {
       var (tool, rest) = (self, words)
       tool.settings = try RunSettings(taking: &rest)
-      if let seed = tool.settings.simulationSeed { tool.host = .simulated(seed: seed, disk: host.disk) }
-      let invocation = try Invocation(parsing: rest)
+      if tool.settings.simulationSeed != nil || tool.settings.simulationStart != nil {
+        tool.host = tool.simulatedHost(seed: tool.settings.simulationSeed ?? RunSettings.usualSeed)
+      }
+      let invocation = try Invocation(parsing: rest, isScript: isScript)
       status = tool.readConfiguration() ?? tool.run(invocation)
     } catch {
       streams.report("weir: \(error)\nTry 'weir --help'.")
@@ -40,6 +42,12 @@ package struct CommandLineTool: Sendable {
     }
     let code = finish(status)
     return code == .interrupted ? ExitCode(rawValue: interrupts.exitStatus) : code
+  }
+
+  func simulatedHost(seed: UInt64) -> Host {
+    guard let start = settings.simulationStart else { return .simulated(seed: seed, disk: host.disk) }
+    return .simulated(
+      seed: seed, startingAt: start.nanoseconds(by: host.clock), zone: host.clock.localZone, disk: host.disk)
   }
 
   /// - Returns: the end, where the configuration cannot be read.
@@ -76,6 +84,7 @@ package struct CommandLineTool: Sendable {
     case .help: write(helpText)
     case .check(let sources, let format): check(sources, format)
     case .simulateGroup(let request): simulate(request)
+    case .datax(let request): runJob(request)
     case .completions(let shell): write(ShellCompletions.script(for: shell))
     case .manual: write(ManualPage.text(version: version))
     case .interactive(let readsInit):

@@ -11,6 +11,7 @@ package final class Simulation: @unchecked Sendable {
   // `@unchecked`: everything that changes is read and written under the gate, or atomic.
   private let gate = SystemLock()
   private let wallAtStart: Int64
+  package let localZone: TimeZone
   private let elapsed = Atomic<Int64>(0)
   /// In the order in which they began.
   private var tasks: [SimulatedTask] = []
@@ -23,8 +24,9 @@ package final class Simulation: @unchecked Sendable {
   /// 2024.01.01T00:00:00, a Monday.
   package static let usualStart: Int64 = 1_704_067_200_000_000_000
 
-  package init(seed: UInt64, startingAt wallNanoseconds: Int64 = Simulation.usualStart) {
+  package init(seed: UInt64, startingAt wallNanoseconds: Int64 = Simulation.usualStart, zone: TimeZone = .utc) {
     random = SeededRandom(seed: seed)
+    localZone = zone
     wallAtStart = wallNanoseconds
   }
 
@@ -195,7 +197,6 @@ extension Simulation: Clock {
   package func wallNanoseconds() -> Int64 { wallAtStart.clampedSum(monotonicNanoseconds()) }
   package func monotonicNanoseconds() -> Int64 { elapsed.load(ordering: .acquiring) }
   package var canBeSet: Bool { false }
-  package var localZone: TimeZone { .utc }
 
   /// Waits in virtual time.
   package func sleep(nanoseconds: Int64) {

@@ -1,0 +1,45 @@
+import WeirHost
+import WeirRuntime
+import WeirWide
+
+extension CommandLineTool {
+  /// Whether the word of a subcommand names a script instead: a regular file, unless it is one for the shell.
+  func isScript(_ word: String) -> Bool {
+    guard let status = try? host.disk.status(of: word), status.kind == .file else { return false }
+    // A file that cannot be read is reported when it runs as a script.
+    guard let file = try? host.disk.map(word) else { return true }
+    return withExtendedLifetime(file) { !file.bytes.starts(with: "#!/bin/sh".utf8) }
+  }
+
+  /// Runs a DataX job. Standard output gets the lines of `streamwriter` and the summary, and nothing else.
+  func runJob(_ request: DataxRequest) -> ExitCode {
+    let engine = SessionEngine(EngineSettings(host: host, arguments: [], site: site))
+    let session = engine.session
+    let console = DataxConsole(blockBytes: 1 << 16) { [output = streams.output] lines in
+      output.writeLine(Array(lines))
+      // The job must not store its status when lines were lost.
+      output.flush()
+      if let failure = output.failure { throw KernelError(.io, "cannot write the output: \(failure)") }
+    }
+    var status = ExitCode.success
+    do {
+      let outcome = try interrupts.whileCalling({ engine.interrupt() }) {
+        Result {
+          try session.asTask {
+            let file = try JobFile(path: request.path, request.parameters, on: host.disk)
+            return try DataxJob(file, in: session, console: console, isStrict: request.isStrict).run()
+          }
+        }
+      }.get()
+      for line in outcome.summary(in: host.clock.localZone) { streams.output.writeLine(line) }
+    } catch let error as DataxError {
+      streams.report(error.description)
+      status = .scriptError
+    } catch {
+      let failure = ScriptError(error, at: .none)
+      streams.report("weir: \(failure.text)")
+      status = failure.kind == .interrupted ? .interrupted : failure.kind == .io ? .inputOutput : .scriptError
+    }
+    return finish(engine, after: status)
+  }
+}
