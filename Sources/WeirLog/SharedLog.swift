@@ -21,14 +21,17 @@ package final class SharedLog: @unchecked Sendable {
   private typealias End = (chain: LogChain, byteCount: Int)
   private var unsyncedCount = 0
   /// An earlier write or sync failed.
-  private var isBroken = false
+  package var isBroken: Bool { failure != nil }
+  private var failure: HostError?
+  /// The digit at the end of the file's mark, which tells the owner's format.
+  package let version: Int
   /// One fragment.
   private let scratch = UnsafeMutableRawBufferPointer.allocate(byteCount: LogFragment.sectorBytes, alignment: 64)
 
   private static let commitBytes = 8
 
-  private init(_ path: String, _ file: any OpenFile, _ chain: LogChain, byteCount: Int) {
-    (self.path, self.file, self.chain, self.byteCount) = (path, file, chain, byteCount)
+  private init(_ path: String, _ file: any OpenFile, _ chain: LogChain, byteCount: Int, version: Int) {
+    (self.path, self.file, self.chain, self.byteCount, self.version) = (path, file, chain, byteCount, version)
   }
 
   deinit { scratch.deallocate() }
@@ -37,78 +40,94 @@ package final class SharedLog: @unchecked Sendable {
 
   /// Makes a log without records; a file that is there is overwritten.
   /// - Throws: `.io`
-  package static func create(_ path: String, on disk: any Disk, identity: UInt64) throws -> SharedLog {
+  package static func create(
+    _ path: String, on disk: any Disk, identity: UInt64, version: Int = 1
+  ) throws -> SharedLog {
     try onDisk { try disk.open(path, .truncate).truncate(to: 0) }
-    let log = SharedLog(path, try onDisk { try disk.openShared(path) }, LogChain(), byteCount: 0)
-    try header(identity).withUnsafeBytes { try log.append($0, .header) }
+    let log = SharedLog(path, try onDisk { try disk.openShared(path) }, LogChain(), byteCount: 0, version: version)
+    try header(identity, version).withUnsafeBytes { try log.append($0, .header) }
     log.before = nil
     return log
   }
 
-  private static func header(_ identity: UInt64) -> [UInt8] {
+  private static let markStem = "weirmap"
+
+  private static func header(_ identity: UInt64, _ version: Int) -> [UInt8] {
     var encoder = ByteEncoder()
-    encoder.add(Array("weirmap1".utf8))
+    encoder.add(Array("\(markStem)\(version)".utf8))
     encoder.add(identity)
     return encoder.bytes
+  }
+
+  /// The version in the mark of a log; `newest` for a file without a mark, which `open` refuses.
+  /// - Throws: `.io` for a version above `newest`.
+  package static func version(of path: String, on disk: any Disk, newest: Int) throws -> Int {
+    var mark = [UInt8](repeating: 0, count: markStem.utf8.count + 1)
+    _ = try onDisk {
+      let file = try disk.open(path, .read)
+      return try mark.withUnsafeMutableBytes { try file.read(into: $0, at: LogFragment.headerBytes) }
+    }
+    if let older = (1..<newest).first(where: { mark.elementsEqual("\(markStem)\($0)".utf8) }) { return older }
+    try FormatMark(stringLiteral: "\(markStem)\(newest)").matches(mark, in: path)
+    return newest
   }
 
   /// Opens a log and reads its records. A record that was being written when the process ended is cut off.
   /// - Parameters:
   ///   - identity: what it was made with.
+  ///   - afterReading: called with the end of the last record, before the file is changed.
   ///   - record: called with each record in turn.
   /// - Throws: `.io` for a log that is missing or damaged, naming file and byte; what `record` throws.
   package static func open(
-    _ path: String, on disk: any Disk, identity: UInt64,
-    _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
+    _ path: String, on disk: any Disk, identity: UInt64, version: Int = 1,
+    afterReading: (FilePlace) throws -> Void = { _ in }, _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
   ) throws -> SharedLog {
-    let (end, before) = try read(path, on: disk, identity: identity, record)
+    let (end, before) = try read(path, on: disk, header: header(identity, version), record)
+    try afterReading(FilePlace(path, end.byteCount))
     try cut(path, end.byteCount, on: disk)
-    let log = SharedLog(path, try onDisk { try disk.openShared(path) }, end.chain, byteCount: end.byteCount)
+    let file = try onDisk { try disk.openShared(path) }
+    let log = SharedLog(path, file, end.chain, byteCount: end.byteCount, version: version)
     log.before = before
     return log
   }
 
   /// Reads records without changing the file, which another process may be writing to.
-  ///
-  /// That process may still take its last record back. So one for which `record` throws stays unread as long as no
-  /// other follows it.
   /// - Parameter position: behind the last record that was read; nil to begin with the first.
   /// - Throws: as `open`.
   package static func look(
-    _ path: String, on disk: any Disk, identity: UInt64, from position: inout LogPosition?,
+    _ path: String, on disk: any Disk, identity: UInt64, version: Int = 1, from position: inout LogPosition?,
     _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
   ) throws {
     let contents = try onDisk { try disk.map(path) }
+    // A writer that opens the log cuts off the bytes after the last record. They then read as zeros.
+    contents.watch()
     try withExtendedLifetime(contents) {
       var reader = position.map { LogReader(contents.bytes, path, from: $0) } ?? LogReader(contents.bytes, path)
       reader.isShared = true
-      if position == nil { try requireHeader(&reader, identity) }
+      if position == nil { try require(header(identity, version), &reader) }
       position = reader.position
       while let found = try reader.next() {
-        do { try found.bytes.withUnsafeBytes { try record($0, found.place) } } catch {
-          guard try reader.next() == nil else { throw error }
-          return
-        }
+        try found.bytes.withUnsafeBytes { try record($0, found.place) }
         position = reader.position
       }
     }
   }
 
-  private static func requireHeader(_ reader: inout LogReader, _ identity: UInt64) throws {
-    guard let first = try reader.next(), first.kind == .header, first.bytes == header(identity) else {
+  private static func require(_ header: [UInt8], _ reader: inout LogReader) throws {
+    guard let first = try reader.next(), first.kind == .header, first.bytes == header else {
       throw reader.place.damaged("it does not begin as the log that is expected")
     }
   }
 
   private static func read(
-    _ path: String, on disk: any Disk, identity: UInt64,
+    _ path: String, on disk: any Disk, header: [UInt8],
     _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
   ) throws -> (end: End, beforeLast: End?) {
     let contents = try onDisk { try disk.map(path) }
     return try withExtendedLifetime(contents) {
       var reader = LogReader(contents.bytes, path)
       reader.isShared = true
-      try requireHeader(&reader, identity)
+      try require(header, &reader)
       var before: End?
       var end = (reader.chain, reader.end)
       while let found = try reader.next() {
@@ -144,10 +163,10 @@ package final class SharedLog: @unchecked Sendable {
   private func append(_ record: UnsafeRawBufferPointer, _ kind: LogFragment.Kind) throws {
     guard !isBroken else { throw broken }
     let last = (chain, byteCount)
-    do { try onDisk { try write(record, kind) } } catch {
+    do { try write(record, kind) } catch {
       takeBack(to: last.1)
       (chain, byteCount) = last
-      throw error
+      throw KernelError(error.naming(path, for: file.path))
     }
     before = last
   }
@@ -179,41 +198,41 @@ package final class SharedLog: @unchecked Sendable {
   /// - Precondition: it is the only one that is taken back, and was added since the log was made or opened.
   /// - Throws: `.io`; then nothing can be added any more, and the record is there or not.
   package func removeLast() throws {
-    guard !isBroken, let before else { throw broken }
+    guard !isBroken else { throw broken }
+    guard let before else { preconditionFailure("there is no record to take back") }
     takeBack(to: before.byteCount)
     if isBroken { throw broken }
     (chain, byteCount, self.before) = (before.chain, before.byteCount, nil)
     unsyncedCount = max(0, unsyncedCount - 1)
   }
 
-  /// Writes zeros from `end` on, the beginning of the record first.
+  /// Writes zeros from `end` on, the beginning of the record first. The file does not grow, so a full disk allows it.
   private func takeBack(to end: Int) {
-    isBroken = true
     let start = LogFragment.start(behind: end)
-    // A write that failed may have reached the sector behind the last one that is known.
-    let last = LogFragment.roundedUp(max(byteCount, start) + 1) + LogFragment.sectorBytes
     do {
-      try file.write([UInt8](repeating: 0, count: Self.commitBytes), at: start)
-      try file.write([UInt8](repeating: 0, count: last - start - Self.commitBytes), at: start + Self.commitBytes)
-      isBroken = false
-    } catch {
-      // The error of the write is the one to tell, and `isBroken` says the rest.
-    }
+      // A write that failed may have reached the sector behind the last one that is known.
+      let last = min(LogFragment.roundedUp(max(byteCount, start) + 1) + LogFragment.sectorBytes, try file.size())
+      let commitEnd = min(start + Self.commitBytes, last)
+      for (from, to) in [(start, commitEnd), (commitEnd, last)] where from < to {
+        try file.write([UInt8](repeating: 0, count: to - from), at: from)
+      }
+    } catch { failure = error }
   }
 
   /// Returns when all records have reached the disk.
   /// - Throws: `.io`; then nothing can be added any more.
   package func sync() throws {
-    guard !isBroken else { throw broken }
     guard unsyncedCount > 0 else { return }
+    guard !isBroken else { throw broken }
     do { try file.sync() } catch {
-      isBroken = true
-      throw KernelError(error)
+      failure = error
+      throw KernelError(error.naming(path, for: file.path))
     }
     unsyncedCount = 0
   }
 
   private var broken: KernelError {
-    KernelError(.io, "the file '\(path)' cannot be written any more, because an earlier write failed")
+    KernelError(
+      .io, "the file '\(path)' cannot be written any more, because an earlier write failed: \(failure?.reason ?? "")")
   }
 }

@@ -34,9 +34,14 @@ extension SeriesSite: TimeSeriesStatements {
     return try withLock(reads: !isInsert) {
       if !statement.onlyReads { try requireNoCall() }
       guard statement.changesDatabases else { return try StatementRun(self, session, variables).run(statement) }
-      return try recording(statement, variables, in: session) { variables in
+      try journalForWriting()
+      func run(_ variables: CapturedVariables) throws -> Cell {
         try StatementRun(self, session, variables).run(statement)
       }
+      let result = try statement.isStored ? withStoredVariables(statement, variables, in: session, run) : run(variables)
+      releaseStreams()
+      try finishRecord(databases)
+      return result
     }
   }
 
@@ -172,7 +177,7 @@ extension SeriesSite: TimeSeriesStatements {
 }
 
 extension Statement {
-  /// Whether it changes databases in a way that its text tells. Inserted rows are recorded by themselves.
+  /// Whether it changes databases in another way than by inserting rows.
   fileprivate var changesDatabases: Bool {
     switch kind {
     case .createStream(let create): !create.isExplained
@@ -195,10 +200,10 @@ extension Statement {
     }
   }
 
-  /// Whether functions of the script may be called for it.
-  var callsFunctions: Bool {
+  /// Whether the journal stores its text.
+  fileprivate var isStored: Bool {
     switch kind {
-    case .createStream, .createNamed, .delete: true
+    case .createStream, .createNamed: true
     default: false
     }
   }

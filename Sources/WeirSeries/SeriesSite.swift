@@ -38,8 +38,20 @@ package final class SeriesSite: @unchecked Sendable {
   var reading = SeriesJournal.Reading()
   /// Why the journal cannot be used.
   var failure: (any Error)?
-  /// That of the statement of the journal that runs again.
+  /// The time zone of the stored statement being bound; nil otherwise.
   var recordedZone: TimeZone?
+  /// The version of the rules by which the present statement is read.
+  var rules = JournalStatement.currentRules
+  var format2 = Format2Replay()
+  var attempts: RecoveryAttempts?
+  /// Whether streams have input from the journal for which they have written nothing yet.
+  var awaitsFirstOutput = false
+  /// With `--read-only`: the stores that streams of this process have written to.
+  var locallyWritten: Set<ObjectIdentifier> = []
+  /// Grows when a table or database is dropped.
+  @exclusivity(unchecked) var dropCount = 0
+  /// Whether the script has ended without an interrupt.
+  private var endsNormally = false
   let syncing: JournalSyncing
   let images: ImageWriting
 
@@ -47,6 +59,7 @@ package final class SeriesSite: @unchecked Sendable {
     (site, catalog) = (session.site, session.catalog)
     syncing = JournalSyncing(session.host)
     images = ImageWriting(session.host)
+    network.didPublish = { [unowned self] in recordOutput(of: $0, $1, childCount: $2) }
   }
 
   /// Those of the session's site, made when they are first asked for.
@@ -72,16 +85,20 @@ package final class SeriesSite: @unchecked Sendable {
   }
 
   private func settle(reads: Bool) throws {
-    do { try journal?.append(JournalRecord.settled(now: now, reads: reads).encoded()) } catch {
-      // When streams write decides about no value, so a later opening does without this record.
-    }
+    guard awaitsFirstOutput else { return try letStreamsWrite(reads: reads) }
+    attempts?.begin(.output)
+    defer { attempts?.end(.output) }
+    awaitsFirstOutput = !reads
     try letStreamsWrite(reads: reads)
   }
 
   func letStreamsWrite(reads: Bool) throws {
     try SeriesSite.whole {
       // What the clock owes in a home that is only read comes with the next statement of the other process.
-      if network.nextWake <= now, isRepeating || !reading.hasBegun { try network.wake(now: now) }
+      if network.nextWake <= now, isRepeating || !reading.hasBegun {
+        recordApplied([.wake])
+        try network.wake(now: now)
+      }
       if reads { try network.publish(now: now) }
     }
   }
@@ -202,11 +219,19 @@ package final class SeriesSite: @unchecked Sendable {
   func add(_ database: SeriesDatabase) { databases.append(database) }
 
   func add(_ stream: SeriesStream) throws {
+    try limitLateRows(of: stream)
+    stream.isHeld = isRepeating && attempts?.holdsStreams == true
+    try network.add(stream)
+    network.note(stream)
+  }
+
+  func limitLateRows(of stream: SeriesStream) throws {
     let lateRowsMax = try site.settings.configuration.number("lateRowsMax", default: 100_000)
     stream.untreated.entriesMax = lateRowsMax
     (stream.core as? WindowStreamCore)?.lateRows.entriesMax = lateRowsMax
-    try network.add(stream)
   }
+
+  var nextStreamNumber: Int { ((streams.map(\.number) + lostStreams.map(\.number)).max() ?? 0) + 1 }
 
   /// Removes a database, and the streams that read or write its tables.
   func remove(_ database: SeriesDatabase) {
@@ -215,6 +240,7 @@ package final class SeriesSite: @unchecked Sendable {
     }
     databases.removeAll { $0 === database }
     database.removeAll()
+    dropCount += 1
   }
 
   func removeAll() {
@@ -229,9 +255,17 @@ package final class SeriesSite: @unchecked Sendable {
 extension SeriesSite: SiteService {
   package func checkRemoval(of name: String) {}
   package func settle() {}
-  package func finish(isWanted: Bool) -> [ScriptError] { [] }
+  package func finish(isWanted: Bool) -> [ScriptError] {
+    lock.withLock { endsNormally = isWanted }
+    return []
+  }
+
   package func close() -> [ScriptError] {
+    var errors: [ScriptError] = []
+    do { try lock.withLock { if endsNormally { try checkpointStreams() } } } catch {
+      errors.append(ScriptError(error, at: .none))
+    }
     images.wait()
-    return lock.withLock { closeJournal() }
+    return errors + lock.withLock { closeJournal() }
   }
 }

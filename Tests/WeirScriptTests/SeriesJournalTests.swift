@@ -39,19 +39,23 @@ import WeirTables
   ]
 
   /// One life of a process, which ends with this object.
-  private final class Life {
+  final class Life {
     private let session: SessionContext
     private let shown = Shown()
 
-    init(_ disk: MemoryDisk?, journalBytes: Int = 1 << 30) throws {
+    init(_ disk: MemoryDisk?, journalBytes: Int = 1 << 30, isReadOnly: Bool = false) throws {
       let configuration = try Configuration("timeSeriesJournalSize=\(journalBytes)", path: "")
-      let settings = SiteSettings(home: disk.map { _ in "/home" }, configuration: configuration)
+      var settings = SiteSettings(home: disk.map { _ in "/home" }, isReadOnly: isReadOnly, configuration: configuration)
+      settings.notify = { _ in }
       let host = Host.simulated(seed: 1, disk: disk ?? MemoryDisk())
       session = SessionContext(
         at: Site(on: host, settings: settings), catalog: LanguageCatalog.functions, output: shown)
     }
 
-    deinit { _ = session.asTask { session.site.services.finish(isWanted: true) } }
+    /// False for a process that ends without its last steps.
+    var endsNormally = true
+
+    deinit { _ = session.asTask { session.site.services.finish(isWanted: endsNormally) } }
 
     func run(_ script: String) throws { try session.run(script, name: "run") }
 

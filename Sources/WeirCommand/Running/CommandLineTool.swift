@@ -54,6 +54,7 @@ package struct CommandLineTool: Sendable {
   private mutating func readConfiguration() -> ExitCode? {
     (site.home, site.isReadOnly) = (settings.home ?? HomeDirectory.named, settings.isReadOnly)
     site.notify = { [notices] in notices.show($0) }
+    site.isAtTerminal = streams.errors.isTerminal
     if let zone = SystemProcess.environment("TZ"), TimeZone.described(by: zone, on: LocalDisk()) == nil {
       streams.report("weir: TZ=\(zone) is no time zone that this machine knows, so local time is UTC")
     }

@@ -45,8 +45,12 @@ final class LocalSharedFile: OpenFile, @unchecked Sendable {
     unmap()
     let start = offset / Self.alignment * Self.alignment
     let end = (offset + byteCount + Self.alignment - 1) / Self.alignment * Self.alignment
-    let count = max(end - start, Self.windowBytes)
-    try reserve(start + count)
+    var count = max(end - start, Self.windowBytes)
+    do { try reserve(start + count) } catch {
+      // On a full disk the window ends with the file.
+      count = try file.size() - start
+      guard error.isDiskFull, start + count >= offset + byteCount else { throw error }
+    }
     let region = mmap(nil, count, PROT_READ | PROT_WRITE, MAP_SHARED, file.descriptor, off_t(start))
     guard let region, region != MAP_FAILED else { throw .last("map", path) }
     (window, windowStart) = (UnsafeMutableRawBufferPointer(start: region, count: count), start)

@@ -14,6 +14,8 @@ package struct SiteSettings: Sendable {
   package var databaseDisk: (any Disk)?
   /// Prints lines that belong to no statement, such as the output of a subscription's handler.
   package var notify: @Sendable (String) -> Void = { print($0) }
+  /// Whether a person reads those lines at a terminal, so that advice is wanted.
+  package var isAtTerminal = false
 
   package init(home: String? = nil, isReadOnly: Bool = false, configuration: Configuration = Configuration()) {
     (self.home, self.isReadOnly, self.configuration) = (home, isReadOnly, configuration)

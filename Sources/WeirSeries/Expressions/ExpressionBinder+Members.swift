@@ -9,7 +9,7 @@ extension ExpressionBinder {
     if expression.isQuery { return try members(ofQuery: expression) }
     guard let caller, needsScript(expression), !readsRows(expression) else { return [try bind(expression)] }
     let code = CodeObject(.expression(expression), variables: variables)
-    let value = try caller.session.evaluate(code)
+    let value = try caller.constant("in \(expression.canonicalText)") { try caller.session.evaluate(code) }
     // Single values are calculated by the rules of this dialect.
     return value.isScalar && !expression.isScript ? [try bind(expression)] : try constants(value)
   }

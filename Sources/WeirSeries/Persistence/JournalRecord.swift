@@ -7,33 +7,26 @@ enum JournalRecord {
   /// A part of the image: see `SiteImage`.
   case image([UInt8], FilePlace)
   case imageEnd
-  /// A statement that is run again.
+  /// Effects that take place together, and their time in nanoseconds since 1970.
+  case effects([SeriesEffect], now: Int64)
+  /// Format 2: a statement that is run again.
   case statement(JournalStatement)
-  case rows([JournalRows], now: Int64)
-  /// Streams handed on and wrote what they owed.
+  /// Format 2: streams handed on and wrote what they owed.
   case settled(now: Int64, reads: Bool)
 
-  enum Kind: UInt8 { case image = 1, imageEnd, statement, rows, settled }
+  /// `rows` is a short form of effects that are all inserts.
+  enum Kind: UInt8 { case image = 1, imageEnd, statement, rows, settled, effects }
 
-  func encoded() throws -> [UInt8] {
+  /// - Precondition: it is no record that only format 2 has, and no part of an image.
+  func encoded() -> [UInt8] {
     var encoder = ByteEncoder()
     switch self {
-    case .image(let bytes, _):
-      encoder.add(Kind.image.rawValue)
-      encoder.add(bytes)
     case .imageEnd: encoder.add(Kind.imageEnd.rawValue)
-    case .statement(let statement):
-      encoder.add(Kind.statement.rawValue)
-      statement.encode(into: &encoder)
-    case .rows(let parts, let now):
-      encoder.add(Kind.rows.rawValue)
+    case .effects(let effects, let now):
+      encoder.add(Kind.effects.rawValue)
       encoder.add(now)
-      encoder.add(UInt32(parts.count))
-      for part in parts { part.encode(into: &encoder) }
-    case .settled(let now, let reads):
-      encoder.add(Kind.settled.rawValue)
-      encoder.add(now)
-      encoder.add(UInt8(reads ? 1 : 0))
+      encoder.add(effects)
+    case .image, .statement, .settled: preconditionFailure("such a record is only read")
     }
     return encoder.bytes
   }
@@ -50,7 +43,10 @@ enum JournalRecord {
     case .rows:
       let now = try decoder.number(Int64.self)
       let count = try decoder.number(UInt32.self)
-      self = .rows(try (0..<count).map { _ in try JournalRows(&decoder) }, now: now)
+      self = .effects(try (0..<count).map { _ in .insert(try JournalRows(&decoder)) }, now: now)
+    case .effects:
+      let now = try decoder.number(Int64.self)
+      self = .effects(try decoder.states(), now: now)
     case .settled: self = .settled(now: try decoder.number(), reads: try decoder.number(UInt8.self) == 1)
     case nil: throw place.damaged("there is no such record")
     }
@@ -69,6 +65,10 @@ struct JournalStatement {
   var database: String
   /// The variables of the script that it names: vectors of one element.
   var variables: [(name: String, value: Vector)]
+  /// The format whose syntax and meaning the text has.
+  var rules: UInt8 = 2
+
+  static let currentRules: UInt8 = 3
 
   func encode(into encoder: inout ByteEncoder) {
     encoder.add(now)
@@ -81,8 +81,11 @@ struct JournalStatement {
     }
   }
 
-  init(text: String, now: Int64, zone: String, database: String, variables: [(name: String, value: Vector)]) {
+  init(
+    text: String, now: Int64, zone: String, database: String, variables: [(name: String, value: Vector)], rules: UInt8
+  ) {
     (self.text, self.now, self.zone, self.database, self.variables) = (text, now, zone, database, variables)
+    self.rules = rules
   }
 
   init(_ decoder: inout ByteDecoder) throws {
@@ -97,31 +100,43 @@ struct JournalStatement {
   }
 }
 
+/// The form of format 3, with the version of the rules.
+extension JournalStatement: SavedState {
+  func save(_ encoder: inout ByteEncoder) {
+    encode(into: &encoder)
+    encoder.add(rules)
+  }
+
+  init(saved decoder: inout ByteDecoder) throws {
+    try self.init(&decoder)
+    rules = try decoder.number()
+  }
+}
+
 /// Rows for a normal table, or for children of a super table, as `InsertPart` has them.
 struct JournalRows {
-  let database: String
-  let table: String
+  let path: SeriesPath
   let newChildren: [InsertPart.NewChild]
   let tables: [Int32]
   let rows: NewRows
 
   init(_ part: InsertPart) {
     switch part.target {
-    case .table(let table): (database, self.table) = (table.database.name, table.name)
-    case .family(let family): (database, table) = (family.database.name, family.name)
+    case .table(let table): path = SeriesPath(table)
+    case .family(let family): path = SeriesPath(family)
     }
     (newChildren, tables, rows) = (part.newChildren, part.tables, part.rows)
   }
 
+  init(_ path: SeriesPath, _ rows: NewRows, tables: [Int32]) {
+    (self.path, newChildren, self.tables, self.rows) = (path, [], tables, rows)
+  }
+
   func encode(into encoder: inout ByteEncoder) {
-    encoder.add(database)
-    encoder.add(table)
+    encoder.add(path.database)
+    encoder.add(path.name)
     encoder.add(UInt32(newChildren.count))
-    for child in newChildren {
-      encoder.add(child.name)
-      encoder.add(UInt32(child.tags.count))
-      for tag in child.tags { encoder.add(tag) }
-    }
+    for child in newChildren { child.save(&encoder) }
     encoder.add(UInt32(tables.count))
     tables.withUnsafeBytes { encoder.add($0) }
     encoder.add(UInt32(rows.count))
@@ -134,12 +149,8 @@ struct JournalRows {
   }
 
   init(_ decoder: inout ByteDecoder) throws {
-    (database, table) = (try decoder.text(), try decoder.text())
-    newChildren = try (0..<decoder.number(UInt32.self)).map { _ in
-      let name = try decoder.text()
-      return InsertPart.NewChild(
-        name: name, tags: try (0..<decoder.number(UInt32.self)).map { _ in try decoder.scalar() })
-    }
+    path = SeriesPath(try decoder.text(), try decoder.text())
+    newChildren = try (0..<decoder.number(UInt32.self)).map { _ in try InsertPart.NewChild(saved: &decoder) }
     let tableCount = Int(try decoder.number(UInt32.self))
     let ordinals = try decoder.run(tableCount * 4)
     tables = (0..<tableCount).map { ordinals.loadUnaligned(fromByteOffset: $0 * 4, as: Int32.self) }

@@ -9,11 +9,9 @@ extension JournalStatement {
   /// Longer vectors are no lists that a statement compares with: a column may have the name of any variable.
   private static let membersMax = 10_000
 
-  /// - Parameters:
-  ///   - text: of the statement.
-  ///   - callsFunctions: whether the functions and classes that it names are kept, too.
+  /// The variables, functions and classes that the text of a statement names.
   static func scriptValues(
-    of text: String, _ variables: CapturedVariables, callsFunctions: Bool, in session: SessionContext
+    of text: String, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> [(name: String, value: Vector)] {
     var values: [(name: String, value: Vector)] = []
     for (name, value) in variables.sorted(by: { $0.key < $1.key }) {
@@ -23,7 +21,6 @@ extension JournalStatement {
         values += try parts(of: members, name)
       }
     }
-    guard callsFunctions else { return values }
     for function in session.definitions(namedIn: text) {
       values.append((function.name + functionMark, try single(.string(function.text))))
     }
@@ -77,6 +74,7 @@ extension JournalStatement {
 extension SeriesSite {
   /// A stream whose statement could not be run again: it stays among the others, with the reason.
   struct LostStream {
+    let number: Int
     let name: String
     let definition: JournalStatement
     let message: String

@@ -3,7 +3,7 @@ import WeirTables
 
 /// What a stream is made of again: its statement, and what it has found or made when the statement ran.
 struct SavedStream: SavedState {
-  let definition: JournalStatement
+  var definition: JournalStatement
   let created: Int64
   /// The table that it reads. Where that was dropped, the stream has no source that others see.
   let sourceDatabase: String

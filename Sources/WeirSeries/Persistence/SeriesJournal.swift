@@ -2,12 +2,14 @@ import WeirHost
 import WeirLog
 import WeirTables
 
-/// The file that makes time-series databases durable: an image of everything, and behind it what statements have done
-/// since.
+/// The file that makes time-series databases durable: an image of everything, and after it the effects since.
 ///
-/// When the statements have become larger than the image, a new file with a new image takes its place. So a file has no
+/// When the effects have become larger than the image, a new file with a new image takes its place. So a file has no
 /// more than twice the size of its image, or `statementBytesMin` more.
 final class SeriesJournal {
+  /// Called with each record, its location, and the format of its file.
+  typealias Replay = (JournalRecord, FilePlace, _ format: Int) throws -> Void
+
   private let directory: String
   private let disk: any Disk
   private var log: SharedLog
@@ -20,6 +22,15 @@ final class SeriesJournal {
   /// The records behind the state of an image that is being written; nil when none is.
   private var later: [[UInt8]]?
 
+  /// Records of effects that have been applied, and that the disk has refused. They go before any other record.
+  private var queued: [[UInt8]] = []
+  /// Counts the records that this process has added.
+  private(set) var recordCount = 0
+  /// The size of the file below which a failed renewal is not tried again.
+  private var retryBytes = 0
+
+  /// The mark of the file is `weirmap2` for format 3, and `weirmap1` for format 2.
+  private static let version = 2
   private static let identity: UInt64 = 0x7365_7269_6573
   /// There may be so many bytes of statements, however small the image is: `timeSeriesJournalSize`.
   var statementBytesMin = 64 << 20
@@ -55,7 +66,7 @@ final class SeriesJournal {
   static func draft(
     in directory: String, _ disk: any Disk, _ image: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void
   ) throws -> SharedLog {
-    let log = try SharedLog.create(FilePath.join(directory, draftName), on: disk, identity: identity)
+    let log = try SharedLog.create(FilePath.join(directory, draftName), on: disk, identity: identity, version: version)
     try image { try log.append($0) }
     try JournalRecord.imageEnd.encoded().withUnsafeBytes { try log.append($0) }
     try log.sync()
@@ -80,46 +91,68 @@ final class SeriesJournal {
   }
 
   /// Opens the newest journal, and removes what a crash has left of others.
-  /// - Parameter repeated: called with each record in turn.
-  /// - Throws: `.io` for a damaged file, naming it and the byte; what `repeated` throws.
-  static func open(
-    in directory: String, on disk: any Disk, _ repeated: (JournalRecord, FilePlace) throws -> Void
-  ) throws -> SeriesJournal {
+  /// - Throws: `.io` for a damaged file, naming it and the byte; what `replay` throws. The file is unchanged then.
+  static func open(in directory: String, on disk: any Disk, _ replay: Replay) throws -> SeriesJournal {
     guard let number = try newest(directory, disk) else { return try create(in: directory, on: disk) }
-    var imageBytes = 0
-    let log = try SharedLog.open(path(directory, number), on: disk, identity: identity) { bytes, place in
-      let record = try JournalRecord(bytes, at: place)
-      if case .imageEnd = record { imageBytes = place.offset }
-      try repeated(record, place)
+    var reading = try Reading(directory, number, disk)
+    let path = path(directory, number)
+    var imageBytes: Int?
+    let log = try SharedLog.open(
+      path, on: disk, identity: identity, version: reading.version,
+      afterReading: { end in if imageBytes == nil { throw cutImage(at: end) } }
+    ) { bytes, place in
+      try reading.take(bytes, at: place, replay)
+      imageBytes = reading.imageBytes
     }
-    let journal = SeriesJournal(directory, disk, log, number: number, imageBytes: imageBytes)
+    let journal = SeriesJournal(directory, disk, log, number: number, imageBytes: imageBytes ?? 0)
     try onDisk { try journal.removeOthers() }
     return journal
   }
 
-  /// How far a process has read the journal that another one writes.
-  struct Reading {
-    fileprivate var number: Int?
-    fileprivate var position: LogPosition?
-    var hasBegun: Bool { position != nil }
+  /// An image is synced before its file gets the name of a journal, so no crash leaves a part of one.
+  private static func cutImage(at end: FilePlace) -> KernelError {
+    end.damaged("it ends within its image of the databases, so a part of it is missing")
   }
 
-  /// Reads the records that the newest journal has got since, without changing it.
-  /// - Parameters:
-  ///   - restart: called before the records of another file, which begin with an image of everything.
-  ///   - repeated: called with each record in turn.
-  static func look(
-    in directory: String, on disk: any Disk, _ reading: inout Reading, restart: () -> Void,
-    _ repeated: (JournalRecord, FilePlace) throws -> Void
-  ) throws {
-    guard let number = try newest(directory, disk) else { return }
-    if number != reading.number {
-      if reading.number != nil { restart() }
-      reading = Reading(number: number)
+  /// How far a process has read a journal.
+  struct Reading {
+    fileprivate var number: Int?
+    fileprivate var version = 0
+    fileprivate var position: LogPosition?
+    fileprivate var imageBytes: Int?
+    var hasBegun: Bool { position != nil }
+
+    init() {}
+
+    /// - Throws: `.io` for a file of a newer release.
+    fileprivate init(_ directory: String, _ number: Int, _ disk: any Disk) throws {
+      self.number = number
+      version = try SharedLog.version(of: path(directory, number), on: disk, newest: SeriesJournal.version)
     }
-    try SharedLog.look(path(directory, number), on: disk, identity: identity, from: &reading.position) { bytes, place in
-      try repeated(try JournalRecord(bytes, at: place), place)
+
+    fileprivate mutating func take(_ bytes: UnsafeRawBufferPointer, at place: FilePlace, _ replay: Replay) throws {
+      let record = try JournalRecord(bytes, at: place)
+      if case .imageEnd = record { imageBytes = place.offset }
+      try replay(record, place, version + 1)
     }
+  }
+
+  /// Whether the file that was read is no longer the newest. The new one begins with an image of everything.
+  static func isReplaced(since reading: Reading, in directory: String, on disk: any Disk) throws -> Bool {
+    try reading.number != nil && newest(directory, disk) != reading.number
+  }
+
+  /// Reads the records that a journal has got since, without changing it.
+  static func look(in directory: String, on disk: any Disk, _ reading: inout Reading, _ replay: Replay) throws {
+    guard let number = try reading.number ?? newest(directory, disk) else { return }
+    if reading.number == nil { reading = try Reading(directory, number, disk) }
+    let path = path(directory, number)
+    var position = reading.position
+    try SharedLog.look(path, on: disk, identity: identity, version: reading.version, from: &position) { bytes, place in
+      try reading.take(bytes, at: place, replay)
+    }
+    reading.position = position
+    if reading.imageBytes == nil { throw cutImage(at: FilePlace(path, position?.byteOffset ?? 0)) }
   }
 
   private func removeOthers() throws(HostError) {
@@ -131,19 +164,48 @@ final class SeriesJournal {
 
   // MARK: Records
 
+  /// False for a file of format 2, and for one whose state on the disk is unknown. `renew` replaces such a file.
+  var isWritable: Bool { log.version == SeriesJournal.version && !log.isBroken }
+
   /// Adds a record, which outlives the process.
   /// - Throws: `.io`; then nothing was added.
   func append(_ record: [UInt8]) throws { try record.withUnsafeBytes { try append($0) } }
 
   func append(_ record: UnsafeRawBufferPointer) throws {
+    if !queued.isEmpty { try appendQueued() }
     try log.append(record)
     later?.append(Array(record))
+    recordCount += 1
   }
 
-  /// Takes the last record back.
-  func removeLast() throws {
-    try log.removeLast()
+  /// Adds a record of effects that have been applied already.
+  func appendOrQueue(_ record: [UInt8]) {
+    queued.append(record)
+    later?.append(record)
+    recordCount += 1
+    guard isWritable else { return }
+    do { try appendQueued() } catch {
+      // Queries go on. The next statement that changes something tries again, and reports the error.
+    }
+  }
+
+  private func appendQueued() throws {
+    var count = 0
+    defer { queued.removeFirst(count) }
+    for record in queued {
+      try record.withUnsafeBytes { try log.append($0) }
+      count += 1
+    }
+  }
+
+  /// Replaces the last record, whose effects could not all be applied. It stays if other records have followed it.
+  func amend(_ number: Int, to record: [UInt8]) {
+    guard number == recordCount, number > 0 else { return }
+    do { try log.removeLast() } catch {
+      // The log is broken now, so the next write replaces it by an image.
+    }
     _ = later?.popLast()
+    appendOrQueue(record)
   }
 
   /// Returns when all records have reached the disk.
@@ -155,13 +217,32 @@ final class SeriesJournal {
   }
 
   /// Whether a new image is due.
-  var isLong: Bool { later == nil && log.byteCount - imageBytes > max(imageBytes, statementBytesMin) }
+  var isLong: Bool {
+    later == nil && log.byteCount - imageBytes > max(imageBytes, statementBytesMin) && log.byteCount >= retryBytes
+  }
+
+  var isRenewing: Bool { later != nil }
+
+  /// Replaces the file by one with an image of the present state.
+  /// - Throws: `.io`; then the old file stays.
+  func renew(with image: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void) throws {
+    beginRenewal()
+    do { try finishRenewal(try SeriesJournal.draft(in: directory, disk, image)) } catch {
+      abandonRenewal()
+      throw error
+    }
+  }
 
   /// Keeps the records that follow for the file that gets an image of the present state.
   func beginRenewal() { later = [] }
 
-  /// The file that is being written comes to nothing. The next statement tries again.
-  func abandonRenewal() { later = nil }
+  /// Removes the draft, which may fill the disk.
+  func abandonRenewal() {
+    (later, retryBytes) = (nil, log.byteCount + log.byteCount / 8)
+    do { try disk.remove(FilePath.join(directory, SeriesJournal.draftName)) } catch {
+      // There may be no draft. The next opening removes one that stays.
+    }
+  }
 
   /// Puts a file with an image into the place of everything so far, with the records since.
   /// - Parameter draft: made by `draft`.
@@ -174,7 +255,7 @@ final class SeriesJournal {
     try SeriesJournal.name(draft, number + 1, in: directory, disk)
     log = draft
     number += 1
-    imageBytes = end
+    (imageBytes, queued, retryBytes) = (end, [], 0)
     isNameDurable = false
     do {
       try sync()

@@ -5,7 +5,9 @@ import WeirTables
 ///
 /// Databases come first, then the rows of each store, then the streams, which need both, and the views.
 struct SiteImage {
-  enum Part: UInt8 { case database = 1, rows, lines, stream, view, lostStream }
+  enum Part: UInt8 {
+    case database = 1, rows, lines, format2Stream, format2View, format2LostStream, stream, view, lostStream
+  }
 
   private let site: SeriesSite
 
@@ -95,14 +97,15 @@ struct SiteImage {
 
   private func record(of stream: SeriesStream) throws -> [UInt8] {
     var encoder = SiteImage.encoder(.stream)
-    SavedStream(stream).save(&encoder)
+    try StreamDefinition(stream).save(&encoder)
     stream.save(&encoder)
+    encoder.add(stream.backlog)
     return encoder.bytes
   }
 
   private func record(of view: SeriesView) -> [UInt8] {
     var encoder = SiteImage.encoder(.view)
-    view.definition.encode(into: &encoder)
+    view.definition.save(&encoder)
     return encoder.bytes
   }
 
@@ -110,7 +113,8 @@ struct SiteImage {
     var encoder = SiteImage.encoder(.lostStream)
     encoder.add(stream.name)
     encoder.add(stream.message)
-    stream.definition.encode(into: &encoder)
+    stream.definition.save(&encoder)
+    encoder.add(UInt64(stream.number))
     return encoder.bytes
   }
 
@@ -126,13 +130,32 @@ struct SiteImage {
       let count = try decoder.count()
       try store.restore(try store.columns.map { try decoder.elements(StoredType(of: $0), count: count) })
     case .lines: try store(&decoder).arrange(try decoder.words().map { Int($0) })
-    case .stream: try site.restoreStream(try SavedStream(saved: &decoder), &decoder)
-    case .view: try site.restoreView(try JournalStatement(&decoder))
+    case .stream:
+      let definition = try StreamDefinition(saved: &decoder)
+      _ = try site.restoreStream(definition.stream, number: definition.number, try definition.bindings()) { stream in
+        try stream.restore(&decoder)
+        stream.restoreBacklog(try decoder.states())
+      }
+    case .format2Stream:
+      _ = try site.restoreStream(try SavedStream(saved: &decoder), number: site.nextStreamNumber, BindingResults()) {
+        try $0.restore(&decoder)
+      }
+    case .view: try restoreView(try JournalStatement(saved: &decoder))
+    case .format2View: try restoreView(try JournalStatement(&decoder))
     case .lostStream:
-      let (name, message) = (try decoder.text(), try decoder.text())
-      site.lostStreams.append(.init(name: name, definition: try JournalStatement(&decoder), message: message))
+      let (name, message, definition) = (try decoder.text(), try decoder.text(), try JournalStatement(saved: &decoder))
+      site.lostStreams.append(.init(number: try decoder.count(), name: name, definition: definition, message: message))
+    case .format2LostStream:
+      let (name, message, definition) = (try decoder.text(), try decoder.text(), try JournalStatement(&decoder))
+      site.lostStreams.append(
+        .init(number: site.nextStreamNumber, name: name, definition: definition, message: message))
     case nil: throw place.damaged("there is no such part of an image")
     }
+  }
+
+  private func restoreView(_ definition: JournalStatement) throws {
+    let view = try site.view(definition)
+    try site.databaseInUse(view.owner.database).setView(view, view.name)
   }
 
   private func store(_ decoder: inout ByteDecoder) throws -> RowStore {

@@ -54,7 +54,7 @@ extension ExpressionBinder {
   private func result(of query: Expression) throws -> Cell {
     guard let caller else { throw KernelError.unsupported("a query has no place here") }
     let code = CodeObject(.expression(query), variables: variables)
-    let result = try caller.run { session in try session.evaluate(code) }
+    let result = try caller.constant(query.canonicalText) { try caller.run { session in try session.evaluate(code) } }
     guard let columns = result.table?.snapshot.columns else { return result }
     guard columns.count == 1 else {
       throw KernelError.shape("a query among values has one column, not \(columns.count)")

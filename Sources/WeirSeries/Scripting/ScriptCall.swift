@@ -20,15 +20,16 @@ final class ScriptCall {
     _ clock: SeriesClock
   ) throws {
     (self.text, self.function, self.operands, self.caller, self.clock) = (text, function, operands, caller, clock)
-    key = ([text] + operands.map(\.type.name)).joined(separator: " ")
+    let key = ([text] + operands.map(\.type.name)).joined(separator: " ")
+    self.key = key
     shape = try caller.shape(of: key) {
-      try ScriptCall.trial(function, operands, isAggregate: isAggregate, caller, clock)
+      try ScriptCall.trial(key, function, operands, isAggregate: isAggregate, caller, clock)
     }
   }
 
   /// What the function gives for no rows. A function that refuses them is taken to give numbers until it runs.
   private static func trial(
-    _ function: Function, _ operands: [VectorExpression], isAggregate: Bool, _ caller: ScriptCaller,
+    _ key: String, _ function: Function, _ operands: [VectorExpression], isAggregate: Bool, _ caller: ScriptCaller,
     _ clock: SeriesClock
   ) throws -> ScriptCaller.Shape {
     let arguments = ArgumentList(capacity: operands.count)
@@ -38,7 +39,8 @@ final class ScriptCall {
       arguments.push(try argument(clock.shown(values, operand.type), isConstant: isConstant))
     }
     let unknown = ScriptCaller.Shape(type: .double, isSingle: isAggregate)
-    guard let value = try answer(function, arguments, caller) else { return unknown }
+    guard let value = try caller.trial("type of \(key)", { try answer(function, arguments, caller) })
+    else { return unknown }
     guard let result = value.vector ?? (try? Vector.repeating(value, count: 1)),
       let type = DataType(result.type, scale: result.scale, clock.precision)
     else { return unknown }
@@ -101,7 +103,8 @@ final class ScriptCall {
     for (operand, values) in zip(operands, columns) {
       arguments.push(ScriptCall.argument(try clock.shown(values, operand.type), isConstant: operand.isConstant))
     }
-    let value = try caller.call(function, arguments)
+    let value =
+      try hasColumns ? caller.call(function, arguments) : caller.constant(key) { try caller.call(function, arguments) }
     return try received(value, count: count)
   }
 

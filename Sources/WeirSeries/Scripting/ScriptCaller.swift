@@ -29,11 +29,15 @@ final class ScriptCaller {
   private var failures: [String: any Error] = [:]
   private var learned: Set<String> = []
   private var hasLearned = false
+  /// Nil except for a stream.
+  private var bindings: BindingResults?
 
   init(_ session: SessionContext) { (home, isLasting) = (.statement(session), false) }
 
   /// For a stream, with the functions that `author` has now.
-  init(streamOf author: SessionContext) { (home, isLasting) = (.stream(StreamSession(author)), true) }
+  init(streamOf author: SessionContext, _ bindings: BindingResults?) {
+    (home, isLasting, self.bindings) = (.stream(StreamSession(author)), true, bindings)
+  }
 
   /// For a query that a stream or view runs: each run is a statement of its own.
   init(queryOf stream: ScriptCaller) { (home, isLasting) = (stream.home, false) }
@@ -57,6 +61,18 @@ final class ScriptCaller {
     case .statement(let session): try body(session)
     case .stream(let session): try session.run(body)
     }
+  }
+
+  /// Runs script code whose value becomes a part of the plan. A stream stores that value.
+  func trial(_ key: @autoclosure () -> String, _ body: () throws -> Cell?) throws -> Cell? {
+    guard let bindings, bindings.isBinding else { return try body() }
+    return try bindings.value(of: key(), body)
+  }
+
+  /// The same for code that has a value or throws.
+  func constant(_ key: @autoclosure () -> String, _ body: () throws -> Cell) throws -> Cell {
+    guard let value = try trial(key(), { try body() }) else { return try body() }
+    return value
   }
 
   func shape(of call: String, trial: () throws -> Shape) throws -> Shape {

@@ -5,15 +5,11 @@ extension SeriesSite {
   func store(_ parts: [InsertPart]) throws {
     try requireNoCall()
     for part in parts { try part.requireKeys() }
-    try record(parts)
-    try SeriesSite.whole {
-      // What streams still owe these tables comes before other rows.
-      if network.isOwing, parts.contains(where: { $0.family.map(network.isTarget) ?? false }) {
-        try network.publish(now: now)
-      }
-      for part in parts { try part.store.compactIfSparse() }
-      try network.announce(try parts.map { try $0.write(now: now) }, now: now)
+    // What streams still owe these tables comes before other rows.
+    if network.isOwing, parts.contains(where: { $0.family.map(network.isTarget) ?? false }) {
+      try SeriesSite.whole { try network.publish(now: now) }
     }
+    try commit(parts.map { .insert(JournalRows($0)) })
     try finishRecord(parts.map(\.database))
   }
 }
@@ -27,7 +23,7 @@ extension SeriesSite {
     _ record: inout SingleRowRecord?
   ) throws -> Bool {
     try requireNoCall()
-    guard !network.isTarget(store), !hasHome || (journal != nil && record != nil) else { return false }
+    guard !network.isTarget(store), !hasHome || (journal?.isWritable == true && record != nil) else { return false }
     let isAdded = try store.appendRow(values, to: table) { row in
       guard let journal else { return }
       record?.take(store.columns, row: row, table: table, now: now)

@@ -11,9 +11,11 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   private let site: SeriesSite
   private let session: SessionContext
   private let name: QualifiedName
-  private let target: SeriesSite.Found
+  @exclusivity(unchecked) private var target: SeriesSite.Found
+  /// The value of `SeriesSite.dropCount` at which `target` was looked up.
+  @exclusivity(unchecked) private var dropCount = -1
   /// Whether a row can be stored as it comes: the session shows UTC, and no text has to be measured.
-  private let takesRowsDirectly: Bool
+  @exclusivity(unchecked) private var takesRowsDirectly = false
   @exclusivity(unchecked) private var record: SingleRowRecord?
   /// The version of the store that `record` belongs to.
   @exclusivity(unchecked) private var version = -1
@@ -25,9 +27,17 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
     (own.timeSeriesDatabase, own.timeSeriesZone) = (session.timeSeriesDatabase, session.timeSeriesZone)
     (self.session, self.name) = (own, name)
     target = try site.withLock { [site] in try site.tableOrFamily(name, in: own) }
+  }
+
+  /// Looks the table up again when it may have been dropped. Called under the lock of the site.
+  /// - Throws: `.name` when it no longer exists.
+  private func findTarget() throws {
+    guard dropCount != site.dropCount else { return }
+    target = try site.tableOrFamily(name, in: session)
+    (dropCount, version) = (site.dropCount, -1)
     let columns = SeriesWriter.columns(of: target)
     takesRowsDirectly =
-      (own.timeSeriesZone ?? own.host.clock.localZone).isUTC
+      (session.timeSeriesZone ?? session.host.clock.localZone).isUTC
       && columns.allSatisfy { column in
         !column.type.hasNormalForm && (column.type.form != .text || column.type.length == DataType.lengthMax)
       }
@@ -46,6 +56,10 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   package func readableRows() throws -> TableSnapshot? { try site.table(name, in: session).snapshot }
 
   package func columnShape() throws -> TableSnapshot {
+    let target = try site.lock.withLock {
+      try findTarget()
+      return self.target
+    }
     let columns = SeriesWriter.columns(of: target)
     switch target {
     case .table(let table):
@@ -62,13 +76,17 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
 
   package func append(_ columns: [Vector]) throws -> Int {
     let rows = try TableSnapshot(names: try columnShape().names, columns: columns)
-    try site.withLock(reads: false) { try BulkInsert(site, session).insert(rows, into: target, columns: rows.names) }
+    try site.withLock(reads: false) {
+      try findTarget()
+      try BulkInsert(site, session).insert(rows, into: target, columns: rows.names)
+    }
     return rows.rowCount
   }
 
   package func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {
-    guard takesRowsDirectly else { return nil }
-    return try site.withLock(reads: false) {
+    try site.withLock(reads: false) {
+      try findTarget()
+      guard takesRowsDirectly else { return nil }
       switch target {
       case .table(let table):
         guard count == table.columns.count else { return nil }

@@ -22,25 +22,31 @@ extension StatementRun {
     let binder = context.binder(scope)
     let conditions = try statement.conditions.map { binder.condition(try binder.bind($0)) }
     let times = try TimeBounds(statement.conditions, source, context).range
-    let gone = try tables.map { (table: $0, rows: try self.rows(of: $0, times, conditions, scope.used, context)) }
-    try SeriesSite.whole {
-      try site.announce(gone.filter { !$0.rows.isEmpty }.map { $0.table.remove($0.rows) })
-    }
+    let gone = try tables.flatMap { try keys(of: $0, times, conditions, scope.used, context) }
+    guard let first = tables.first, !gone.isEmpty else { return }
+    try site.commit([.delete(first.family.map(SeriesPath.init) ?? SeriesPath(first), gone)])
   }
 
-  /// The rows for which the conditions hold, by their numbers in the store.
-  private func rows(
+  /// The ranges of keys for which the conditions hold.
+  private func keys(
     of table: SeriesTable, _ times: ClosedRange<Int64>, _ conditions: [VectorExpression], _ used: Set<Int>,
     _ context: QueryContext
-  ) throws -> [Int] {
+  ) throws -> [KeyRange] {
     let source = SeriesSource(table, name: nil)
     let selection = try source.selection(times)
     let rows = try source.read(used, selection)
     let batch = RowBatch(rows.columns, count: rows.count, now: context.now)
     let masks = try conditions.map { try $0.values(batch) }
-    return (0..<rows.count).filter { row in
-      masks.allSatisfy { mask in mask.pointer(Int64.self)[row] == 1 }
-    }.map { selection[$0] }
+    var runs: [Range<Int>] = []
+    for row in 0..<rows.count where masks.allSatisfy({ mask in mask.pointer(Int64.self)[row] == 1 }) {
+      let first = runs.last?.upperBound == row ? runs.removeLast().lowerBound : row
+      runs.append(first..<row + 1)
+    }
+    return runs.map { run in
+      KeyRange(
+        table: table.ordinal, first: table.store.key(of: selection[run.lowerBound]),
+        last: table.store.key(of: selection[run.upperBound - 1]))
+    }
   }
 
   // MARK: Alter
@@ -51,8 +57,10 @@ extension StatementRun {
     for change in alter.changes {
       switch (found, change) {
       case (.table(let table), .setTags(let settings)): try setTags(settings, of: table)
-      case (.table(let table), _) where table.family == nil: try self.change(NormalTable(table), change)
-      case (.family(let family), _): try self.change(family, change)
+      case (.table(let table), _) where table.family == nil:
+        try site.commit(try changes(change, of: found.altered).map { .alter(SeriesPath(table), $0) })
+      case (.family(let family), _):
+        try site.commit(try changes(change, of: family).map { .alter(SeriesPath(family), $0) })
       default: throw KernelError.unsupported("the columns of a child table are those of its super table")
       }
     }
@@ -89,18 +97,14 @@ extension StatementRun {
       }
       return (tag, try reader.value(setting.value, for: family.tags[tag]))
     }
-    if values.allSatisfy({ table.tags[$0.0] == $0.1 }) { return }
-    try site.network.announceOtherTags(of: table, now: site.now) {
-      for (tag, value) in values { family.setTag(tag, of: table, to: value) }
-    }
+    var tags = table.tags
+    for (tag, value) in values { tags[tag] = value }
+    if tags != table.tags { try site.commit([.setTags(SeriesPath(table), tags)]) }
   }
 
-  private func change(_ table: any AlteredTable, _ change: AlterTableStatement.Change) throws {
+  private func changes(_ change: AlterTableStatement.Change, of table: any AlteredTable) throws -> [SchemaChange] {
     switch change {
-    case .addColumns(let definitions):
-      let columns = try self.columns(definitions)
-      try requireDifferent(table.columns + table.tags + columns)
-      for column in columns { try table.addColumn(column) }
+    case .addColumns(let definitions): return try added(definitions, to: table, isTag: false)
     case .dropColumns(let names):
       let places = try Set(
         names.map { name in
@@ -110,38 +114,57 @@ extension StatementRun {
           }
           return place
         })
-      for place in places.sorted(by: >) { table.dropColumn(place) }
-    case .renameColumn(let old, let new):
-      try requireDifferent(table.columns + table.tags + [SeriesColumn(name: new.seriesText, type: .int)])
-      table.renameColumn(try place(old, in: table.columns), to: new.seriesText)
-    case .modifyColumn(let definition):
-      let place = try self.place(definition.name, in: table.columns)
-      table.changeType(place, to: try longer(definition, than: table.columns[place]))
-    case .options: return
+      return places.sorted(by: >).map {
+        SchemaChange(operation: .drop, isTag: false, index: $0, column: table.columns[$0])
+      }
+    case .renameColumn(let old, let new): return [try renamed(old, to: new, in: table, isTag: false)]
+    case .modifyColumn(let definition): return [try lengthened(definition, in: table.columns, isTag: false)]
+    case .options: return []
     default:
       guard let family = table as? SuperTable else { throw KernelError.value("a normal table has no tags") }
-      try alterTags(change, family)
+      return try tagChanges(change, of: family)
     }
   }
 
-  private func alterTags(_ change: AlterTableStatement.Change, _ family: SuperTable) throws {
+  private func tagChanges(_ change: AlterTableStatement.Change, of family: SuperTable) throws -> [SchemaChange] {
     switch change {
-    case .addTag(let definition):
-      let tags = try columns([definition])
-      try requireDifferent(family.columns + family.tags + tags)
-      family.addTag(tags[0])
+    case .addTag(let definition): return try added([definition], to: family, isTag: true)
     case .dropTag(let name):
       let place = try self.place(name, in: family.tags)
       guard family.tags.count > 1 else { throw KernelError.value("a super table has tags") }
-      family.dropTag(place)
-    case .renameTag(let old, let new):
-      try requireDifferent(family.columns + family.tags + [SeriesColumn(name: new.seriesText, type: .int)])
-      family.renameTag(try place(old, in: family.tags), to: new.seriesText)
-    case .modifyTag(let definition):
-      let place = try self.place(definition.name, in: family.tags)
-      family.changeTagType(place, to: try longer(definition, than: family.tags[place]))
+      return [SchemaChange(operation: .drop, isTag: true, index: place, column: family.tags[place])]
+    case .renameTag(let old, let new): return [try renamed(old, to: new, in: family, isTag: true)]
+    case .modifyTag(let definition): return [try lengthened(definition, in: family.tags, isTag: true)]
     default: throw KernelError.unsupported("tags are set for one child table")
     }
+  }
+
+  private func added(
+    _ definitions: [ColumnDefinition], to table: any AlteredTable, isTag: Bool
+  ) throws -> [SchemaChange] {
+    let columns = try self.columns(definitions)
+    try requireDifferent(table.columns + table.tags + columns)
+    return zip((isTag ? table.tags : table.columns).count..., columns).map {
+      SchemaChange(operation: .add, isTag: isTag, index: $0, column: $1)
+    }
+  }
+
+  private func renamed(
+    _ old: Identifier, to new: Identifier, in table: any AlteredTable, isTag: Bool
+  ) throws -> SchemaChange {
+    try requireDifferent(table.columns + table.tags + [SeriesColumn(name: new.seriesText, type: .int)])
+    let columns = isTag ? table.tags : table.columns
+    let place = try place(old, in: columns)
+    let column = SeriesColumn(name: new.seriesText, type: columns[place].type)
+    return SchemaChange(operation: .rename, isTag: isTag, index: place, column: column)
+  }
+
+  private func lengthened(
+    _ definition: ColumnDefinition, in columns: [SeriesColumn], isTag: Bool
+  ) throws -> SchemaChange {
+    let place = try place(definition.name, in: columns)
+    let column = SeriesColumn(name: columns[place].name, type: try longer(definition, than: columns[place]))
+    return SchemaChange(operation: .changeType, isTag: isTag, index: place, column: column)
   }
 
   private func place(_ name: Identifier, in columns: [SeriesColumn]) throws -> Int {
@@ -173,6 +196,15 @@ protocol AlteredTable {
 }
 
 extension SuperTable: AlteredTable {}
+
+extension SeriesSite.Found {
+  var altered: any AlteredTable {
+    switch self {
+    case .table(let table): NormalTable(table)
+    case .family(let family): family
+    }
+  }
+}
 
 /// A normal table as one without tags.
 private struct NormalTable: AlteredTable {

@@ -13,10 +13,8 @@ extension StatementRun {
         if drop.ifExists { return nil }
         throw KernelError(.name, "Database not exist: \(name.last.text)")
       }
-      for database in databases {
-        site.remove(database)
-        if session.timeSeriesDatabase == database.name { session.timeSeriesDatabase = nil }
-      }
+      try site.commit(databases.map { .dropDatabase($0.name) })
+      if databases.contains(where: { $0.name == session.timeSeriesDatabase }) { session.timeSeriesDatabase = nil }
     case .stream: try dropStreams(drop)
     case .index: break
     case .view: try dropViews(drop)
@@ -41,23 +39,30 @@ extension StatementRun {
         found.append(one)
       } catch let error as KernelError where error.kind == .name && drop.ifExists { continue }
     }
+    // Children go before their super tables, and each table once.
+    var (tables, families): ([SeriesTable], [SuperTable]) = ([], [])
+    var seen: Set<ObjectIdentifier> = []
+    func add(_ table: SeriesTable) throws {
+      guard seen.insert(ObjectIdentifier(table)).inserted else { return }
+      tables.append(table)
+      for output in try outputs(droppedWith: table) { try add(output) }
+    }
     for one in found {
       switch one {
-      case .table(let table): try self.drop(table)
-      case .family(let family):
-        for child in family.children { try site.network.announceDrop(of: child, now: site.now) }
-        family.database.remove(family)
+      case .table(let table): try add(table)
+      case .family(let family): if seen.insert(ObjectIdentifier(family)).inserted { families.append(family) }
       }
     }
+    try site.commit((tables.map(SeriesPath.init) + families.map(SeriesPath.init)).map { .dropTable($0) })
   }
 
-  private func drop(_ table: SeriesTable) throws {
-    try site.network.announceDrop(of: table, now: site.now)
-    let outputs = try site.streams.flatMap { stream in
-      try (stream.core as? EventStreamCore)?.keysToDrop(with: table).compactMap(stream.target.knownChild) ?? []
+  /// The tables that streams with `delete_output_table` have made for a child.
+  private func outputs(droppedWith table: SeriesTable) throws -> [SeriesTable] {
+    try site.streams.flatMap { stream -> [SeriesTable] in
+      guard let core = stream.core as? EventStreamCore else { return [] }
+      if core.plan.options.dropsOutput { stream.catchUp() }
+      return try core.keysToDrop(with: table).compactMap(stream.target.knownChild)
     }
-    table.database.remove(table)
-    for output in outputs where output.database.table(output.name) === output { try self.drop(output) }
   }
 
   // MARK: Describe

@@ -46,8 +46,8 @@ extension StatementRun {
     let streams = try drop.names.compactMap { name in
       site.lostStreams.contains { isNamed($0, name) } ? nil : try stream(name, ifExists: drop.ifExists)
     }
-    for stream in streams { site.network.remove(stream) }
-    site.lostStreams.removeAll { lost in drop.names.contains { isNamed(lost, $0) } }
+    let lost = site.lostStreams.filter { lost in drop.names.contains { isNamed(lost, $0) } }
+    try site.commit((streams.map(\.number) + lost.map(\.number)).map { .stream($0, .drop) })
   }
 }
 

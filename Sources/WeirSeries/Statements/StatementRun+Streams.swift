@@ -22,33 +22,44 @@ extension StatementRun {
       throw KernelError(.name, "Stream already exists: \(create.name.text)")
     }
     let stream = try StreamBuilder(self, create).build()
+    (stream.number, stream.bindings, bindings.isBinding) = (site.nextStreamNumber, bindings, false)
     let target = stream.target.destination
     let isNew = !target.isAttached && !target.name.isEmpty
+    let replaced = site.lostStreams.filter { $0.name == stream.name && $0.belongs(to: stream.database) }.map(\.number)
+    // The journal gets the stream only after it has taken in the history without an error.
+    try site.network.publish(now: site.now)
     if isNew { target.attach() }
-    try site.add(stream)
     do {
+      try site.add(stream)
       if stream.options.fillsHistory { try stream.takeHistory(now: site.now) }
-      site.network.note(stream)
-      try site.network.publish(now: site.now)
+      try site.record(
+        replaced.map { .stream($0, .drop) } + (isNew ? [target.creation] : []) + [
+          .addStream(try StreamDefinition(stream))
+        ])
     } catch {
       site.network.remove(stream)
       if isNew { target.detach() }
       throw error
     }
-    site.lostStreams.removeAll { $0.name == stream.name && $0.belongs(to: stream.database) }
+    site.lostStreams.removeAll { replaced.contains($0.number) }
+    try publish(stream)
+  }
+
+  private func publish(_ stream: SeriesStream) throws {
+    site.network.note(stream)
+    try SeriesSite.whole { try site.network.publish(now: site.now) }
   }
 
   func pause(_ control: StreamControl) throws {
-    try stream(control.name, ifExists: control.ifExists)?.pause()
-    site.network.findNeeds()
+    guard let stream = try stream(control.name, ifExists: control.ifExists) else { return }
+    try site.commit([.stream(stream.number, .pause)])
   }
 
   func resume(_ control: StreamControl) throws {
     guard let stream = try stream(control.name, ifExists: control.ifExists) else { return }
-    try stream.resume(ignoresUntreated: control.ignoreUntreated)
-    site.network.findNeeds()
-    site.network.note(stream)
-    try site.network.publish(now: site.now)
+    if !site.isRepeating { stream.release() }
+    try site.commit([.stream(stream.number, .resume(ignoresUntreated: control.ignoreUntreated))])
+    try publish(stream)
   }
 
   /// `recalculate stream s from a to b`: the windows that begin in a range are written again.
@@ -59,7 +70,16 @@ extension StatementRun {
       start <= end
     else { throw ScriptError(.value, "two timestamps in ascending order are expected", at: again.start.span) }
     try stream.recalculate(start...end, now: site.now)
-    site.network.note(stream)
-    try site.network.publish(now: site.now)
+    site.recordApplied([.stream(stream.number, .recalculate(start...end))])
+    try publish(stream)
+  }
+}
+
+extension StreamTarget.Destination {
+  /// The effect that creates the table.
+  fileprivate var creation: SeriesEffect {
+    let tags: [SeriesColumn]? = if case .family(let family) = self { family.tags } else { nil }
+    return .createTable(
+      SeriesPath(database.name, name), columns: columns, tags: tags, hasSecondKey: store.hasSecondKey)
   }
 }

@@ -19,24 +19,32 @@ extension StatementRun {
   private func createView(_ create: CreateNamedStatement, text: String) throws {
     let database = try site.database(of: create.name, in: session)
     let name = create.name.last.seriesText
-    guard let query = create.query else { throw KernelError.arguments("a view needs `as` and a query") }
     let old = database.view(name)
     if old != nil, create.ifNotExists { return }
     guard old == nil || create.replaces else { throw KernelError(.name, "View already exists: \(name)") }
-    let context = context(database.precision)
-    var owner = QueryOwner(session, database: database.name)
-    owner.isFormat2 = isFormat2
-    let view = SeriesView(
-      name: name, definition: try site.definition(text, variables, session),
-      owner: owner, variables: variables,
-      caller: ScriptCaller(streamOf: session), query: query.withAliases(context))
+    let view = try view(create, try site.definition(text, variables, session))
     database.setView(view, name)
-    // The view was checked before it was written to the journal, which runs again now.
+    // A statement of format 2 was checked when it first ran.
     guard !site.isRepeating else { return }
-    do { _ = try QueryRun(context: context).rows(of: view, alias: nil) } catch {
+    do {
+      _ = try QueryRun(context: context(database.precision)).rows(of: view, alias: nil)
+      try site.record([.setView(SeriesPath(database.name, name), view.definition)])
+    } catch {
       database.setView(old, name)
       throw error
     }
+  }
+
+  /// Binds a view without running its query.
+  func view(_ create: CreateNamedStatement, _ definition: JournalStatement) throws -> SeriesView {
+    let database = try site.database(of: create.name, in: session)
+    guard let query = create.query else { throw KernelError.arguments("a view needs `as` and a query") }
+    var owner = QueryOwner(session, database: database.name)
+    owner.isFormat2 = isFormat2
+    return SeriesView(
+      name: create.name.last.seriesText, definition: definition, owner: owner,
+      variables: variables, caller: ScriptCaller(streamOf: session, nil),
+      query: query.withAliases(context(database.precision)))
   }
 
   func dropViews(_ drop: DropStatement) throws {
@@ -46,7 +54,7 @@ extension StatementRun {
       if drop.ifExists { return nil }
       throw KernelError(.name, "View not exist: \(name.last.text)")
     }
-    for (database, name) in found { database.setView(nil, name) }
+    try site.commit(found.map { .setView(SeriesPath($0.name, $1), nil) })
   }
 }
 

@@ -9,9 +9,14 @@ struct StatementRun {
   let variables: CapturedVariables
   /// See `QueryOwner.isFormat2`.
   private(set) var isFormat2 = false
+  /// Filled when the statement binds a stream.
+  let bindings: BindingResults
 
-  init(_ site: SeriesSite, _ session: SessionContext, _ variables: CapturedVariables) {
-    (self.site, self.session, self.variables) = (site, session, variables)
+  init(
+    _ site: SeriesSite, _ session: SessionContext, _ variables: CapturedVariables,
+    _ bindings: BindingResults = BindingResults()
+  ) {
+    (self.site, self.session, self.variables, self.bindings) = (site, session, variables, bindings)
   }
 
   func withRules(ofFormat2 isFormat2: Bool) -> StatementRun {
@@ -29,7 +34,7 @@ struct StatementRun {
   /// The context of a stream, which outlives the session.
   func streamContext(_ precision: TimePrecision) -> QueryContext {
     var context = context(precision)
-    context.caller = ScriptCaller(streamOf: session)
+    context.caller = ScriptCaller(streamOf: session, bindings)
     return context
   }
 
@@ -83,8 +88,10 @@ struct StatementRun {
       else { throw KernelError.value("the precision of a database is 'ms', 'us' or 'ns'") }
       precision = written
     }
-    site.add(
-      SeriesDatabase(name, precision: precision, created: site.now, syncDelay: try syncDelay(create.options)))
+    try site.commit([.createDatabase(name, precision, syncDelay: try syncDelay(create.options))])
+    if !site.hasHome, site.site.settings.isAtTerminal, site.databases.count == 1 {
+      site.tell("the database `\(name)` ends with this process: to keep it, give --home DIR or set WEIR_HOME")
+    }
   }
 
   /// With `wal_level 2` statements reach the disk within `wal_fsync_period` milliseconds.
@@ -111,7 +118,9 @@ struct StatementRun {
       guard !statement.options.isEmpty else { throw KernelError.arguments("`alter database` needs an option") }
       let names = statement.options.compactMap { $0.keyword?.text.lowercased() }
       guard !names.contains("precision") else { throw KernelError.value("the precision of a database stays") }
-      if names.contains(where: { $0.hasPrefix("wal_") }) { database.syncDelay = try syncDelay(statement.options) }
+      if names.contains(where: { $0.hasPrefix("wal_") }) {
+        try site.commit([.setSyncDelay(database: database.name, try syncDelay(statement.options))])
+      }
     case .flush: try site.flushJournal()
     // Rows have no end here, whatever `keep` says.
     case .trim: break
@@ -145,16 +154,14 @@ struct StatementRun {
       throw KernelError.type("`\(json.name)`: only a tag can be of the type JSON")
     }
     let hasSecondKey = try self.hasSecondKey(create.columns, columns)
+    let path = SeriesPath(database.name, name)
     guard create.kind == .superTable || !create.tags.isEmpty else {
-      database.add(
-        try SeriesTable(name, in: database, columns: columns, hasSecondKey: hasSecondKey, created: site.now))
-      return
+      return try site.commit([.createTable(path, columns: columns, tags: nil, hasSecondKey: hasSecondKey)])
     }
     let tags = try self.columns(create.tags)
     guard !tags.isEmpty else { throw KernelError.value("a super table has tags") }
     try requireDifferent(columns + tags)
-    database.add(
-      try SuperTable(name, in: database, columns: columns, tags: tags, hasSecondKey: hasSecondKey, created: site.now))
+    try site.commit([.createTable(path, columns: columns, tags: tags, hasSecondKey: hasSecondKey)])
   }
 
   func columns(_ definitions: [ColumnDefinition]) throws -> [SeriesColumn] {
@@ -199,9 +206,8 @@ struct StatementRun {
       let (family, tags) = try self.tags(table.clause, in: database)
       planned.append((name, family, tags))
     }
-    for (name, family, tags) in planned {
-      family.database.add(try family.addChild(name, tags: tags, created: site.now))
-    }
+    try site.commit(
+      planned.map { .createChildren(SeriesPath($0.family), [InsertPart.NewChild(name: $0.name, tags: $0.tags)]) })
   }
 
   /// The super table of a `using` clause, and a value for each of its tags.

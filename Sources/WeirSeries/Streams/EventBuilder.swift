@@ -98,7 +98,9 @@ struct EventBuilder {
     }
     try QueryClauses.check(statement)
     let query = EventQuery(statement, run.streamContext(precision(of: statement) ?? source.precision))
-    return try plan(query, try columns(of: query, try plan(query, []), statement))
+    let columns = try run.bindings.columns ?? columns(of: query, try plan(query, []), statement)
+    run.bindings.columns = columns
+    return try plan(query, columns)
   }
 
   private func precision(of query: SelectStatement) -> TimePrecision? {

@@ -29,6 +29,10 @@ final class EventStreamCore: StreamCore {
   /// The last event of the clock and the next one, in nanoseconds since 1970.
   var times: (last: Int64, next: Int64) = (0, .max)
   private var isHistory = false
+  private var isReplaying = false
+  /// Replayed events whose output the journal has not shown yet.
+  private var postponed: [(occasion: StreamOccasion, number: Int, rows: [SeriesSource.Rows], now: Int64)] = []
+  private(set) var hasComputedOutput = false
 
   init(_ plan: EventPlan, now: Int64) {
     self.plan = plan
@@ -221,8 +225,26 @@ final class EventStreamCore: StreamCore {
 
   // MARK: The query
 
+  func postponeQueries(_ isReplaying: Bool) { self.isReplaying = isReplaying }
+
   private func run(_ occasion: StreamOccasion, _ number: Int, _ now: Int64) throws {
-    let group = groups[number]
+    if isReplaying, plan.query != nil { return postponed.append((occasion, number, groups[number].rows, now)) }
+    try runPostponed()
+    try run(occasion, number, groups[number], now)
+  }
+
+  private func runPostponed() throws {
+    let events = postponed
+    postponed = []
+    for event in events {
+      let group = Group(groups[event.number].key, nil)
+      group.rows = event.rows
+      try run(event.occasion, event.number, group, event.now)
+    }
+  }
+
+  private func run(_ occasion: StreamOccasion, _ number: Int, _ group: Group, _ now: Int64) throws {
+    hasComputedOutput = true
     var result: SeriesResult?
     if let query = plan.query {
       let moment = plan.moment(occasion, group, now: now)
@@ -264,8 +286,9 @@ final class EventStreamCore: StreamCore {
         result: result?.json(plan.clock) ?? ""))
   }
 
-  func output(now: Int64) -> [StreamOutput] {
-    defer { waiting = [] }
+  func output(now: Int64) throws -> [StreamOutput] {
+    defer { (waiting, postponed, hasComputedOutput) = ([], [], false) }
+    if !isReplaying { try runPostponed() }
     return waiting
   }
 }

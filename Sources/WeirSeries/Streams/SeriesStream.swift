@@ -10,12 +10,23 @@ final class SeriesStream {
   let definition: JournalStatement
   let options: StreamOptions
   let source: StreamSource
-  let core: any StreamCore
+  var core: any StreamCore
   let target: StreamTarget
   /// The database that the stream belongs to.
   var database = ""
   /// Whether other databases may have a stream of the same name. So it is for streams with a trigger of their own.
   var hasLocalName = false
+  /// Identifies the stream in the journal.
+  var number = 0
+  var bindings = BindingResults()
+  /// Whether its input comes from the journal.
+  var isReplaying = false
+  /// Whether it waits for `resume stream`: see `RecoveryAttempts`.
+  var isHeld = false
+  /// Steps that the core has not taken yet: see `SeriesStream+Steps`.
+  var backlog: [StreamStep] = []
+  /// Whether the core has changed since it was last saved.
+  var needsCheckpoint = false
   var isPaused = false
   /// What happened to the source during a pause, and when.
   var queue: [(input: StreamInput, time: Int64)] = []
@@ -41,7 +52,8 @@ final class SeriesStream {
   private(set) var failure: String?
   /// What `ins_streams` tells of the stream; nil where all is well.
   var message: String? {
-    (core as? EventStreamCore)?.failure ?? failure ?? target.loss
+    if isHeld { return RecoveryAttempts.holdReason }
+    return (core as? EventStreamCore)?.failure ?? failure ?? target.loss
       ?? (core.unfilledGap == nil ? nil : StreamGap.reason)
   }
 
@@ -95,8 +107,8 @@ final class SeriesStream {
   }
 
   /// A child table has got other tags, and its rows stay as they were counted.
-  func keepOldTags() {
-    core.noteOtherTags()
+  func keepOldTags() throws {
+    try perform(StreamStep(.otherTags, now: 0))
     if readsTags { deviations.insert(.oldTags) }
   }
 
@@ -108,15 +120,11 @@ final class SeriesStream {
       queue.append((input, now))
       return
     }
-    attempt { try core.take(input, now: now) }
+    try perform(StreamStep(.input(input), now: now))
     isDirty = true
   }
 
-  /// A stream that cannot compute something stops neither the statement that lets it run nor other streams:
-  /// `ins_streams` has the message.
-  private func attempt(_ body: () throws -> Void) {
-    do { try body() } catch { failure = ScriptError(error, at: .none).text }
-  }
+  func fail(_ error: any Error) { failure = ScriptError(error, at: .none).text }
 
   private func input(of change: StreamChange) throws -> StreamInput {
     let inserted = try source.read(change.inserted)
@@ -137,42 +145,67 @@ final class SeriesStream {
   }
 
   func takeHistory(now: Int64) throws {
+    if isHeld { return try replayHistory(now: now) }
     try core.takeHistory(try source.storedRows(.min ... .max), now: now)
+    (isDirty, needsCheckpoint) = (true, true)
+  }
+
+  func replayHistory(now: Int64) throws {
+    try perform(StreamStep(.history(try source.storedRows(.min ... .max)), now: now))
     isDirty = true
   }
 
+  func restoreBacklog(_ steps: [StreamStep]) { (backlog, isDirty) = (steps, !steps.isEmpty) }
+
+  var canPublish: Bool { isDirty && !isPaused && !isHeld }
+
   /// Writes what has changed.
   func publish(now: Int64) -> [SeriesChange] {
-    guard isDirty, !isPaused else { return [] }
-    isDirty = false
+    catchUp()
+    (isDirty, needsCheckpoint) = (false, true)
     var changes: [SeriesChange] = []
-    attempt {
+    do {
+      try target.store.compactIfSparse()
       for output in try core.output(now: now) {
-        changes += try target.write(output.parts, output.columns, now: now)
+        try target.write(output.parts, output.columns, now: now, into: &changes)
       }
-    }
+    } catch { fail(error) }
     return changes
+  }
+
+  /// Replays `publish`, whose rows the journal has.
+  func discardOutput(now: Int64) throws {
+    if isDirty, !isPaused { try perform(StreamStep(.output, now: now)) }
+    isDirty = false
   }
 
   /// Lets the windows that begin in a range of ticks be written again.
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
+    if isHeld { throw KernelError.value(RecoveryAttempts.holdReason) }
+    catchUp()
     try core.recalculate(times, now: now)
     (failure, target.loss) = (nil, nil)
     isDirty = true
   }
 
+  func replayRecalculation(_ times: ClosedRange<Int64>, now: Int64) throws {
+    try perform(StreamStep(.recalculate(times), now: now))
+    (failure, isDirty) = (nil, true)
+  }
+
   // MARK: The clock
 
-  var wakeTime: Int64 { isPaused ? .max : core.wakeTime }
-
-  func wake(now: Int64) {
-    attempt { try core.wake(now: now) }
+  func wake(now: Int64) throws {
+    try perform(StreamStep(.wake, now: now))
     isDirty = true
   }
 
   // MARK: Pauses
 
   func pause() { isPaused = true }
+
+  /// Ends the hold on the stream.
+  func release() { if isHeld { (isHeld, isDirty) = (false, true) } }
 
   /// - Parameter ignoresUntreated: forgets what happened during the pause.
   func resume(ignoresUntreated: Bool) throws {
@@ -181,13 +214,13 @@ final class SeriesStream {
     let waiting = queue
     queue = []
     for (input, time) in waiting {
-      if ignoresUntreated { forget(input, time) } else { try core.take(input, now: time) }
+      if ignoresUntreated { try forget(input, time) } else { try perform(StreamStep(.input(input), now: time)) }
     }
     isDirty = true
   }
 
-  private func forget(_ input: StreamInput, _ time: Int64) {
-    core.noteMissingRows()
+  private func forget(_ input: StreamInput, _ time: Int64) throws {
+    try perform(StreamStep(.missingRows, now: time))
     guard let column = source.source.timeColumn else { return }
     for row in 0..<input.inserted.count {
       untreated.add(Scalar(input.inserted.columns[column], at: row).tick, by: 0, now: time, .untreated)

@@ -78,6 +78,13 @@ protocol StreamCore: AnyObject {
   /// Notes what is owed by the clock, for the next output.
   func wake(now: Int64) throws
 
+  /// Whether it has output that depends on the tables as they were at its last step. Such output is written at once.
+  var hasComputedOutput: Bool { get }
+
+  /// During replay a core must not run queries over the tables. It runs them at its next output, unless that is
+  /// replayed, too.
+  func postponeQueries(_ isReplaying: Bool)
+
   func save(_ encoder: inout ByteEncoder)
   /// - Precondition: it has taken in nothing yet.
   func restore(_ decoder: inout ByteDecoder) throws
@@ -88,6 +95,8 @@ extension StreamCore {
     try take(StreamInput(deleted: nil, replaced: nil, inserted: rows, stored: rows), now: now)
   }
 
+  var hasComputedOutput: Bool { false }
+  func postponeQueries(_ isReplaying: Bool) {}
   var countsRowsAgain: Bool { false }
   var firstMovedTick: Int64? { nil }
   func noteMissingRows() {}

@@ -22,6 +22,14 @@ final class StreamNetwork {
   /// When the clock wants the first stream, in nanoseconds since 1970.
   @exclusivity(unchecked) private(set) var nextWake = Int64.max
 
+  private var numbered: [Int: SeriesStream] = [:]
+  /// Whether changes come from the journal, which has the output of the streams, too.
+  var isReplaying = false {
+    didSet { if isReplaying != oldValue { for stream in streams { stream.isReplaying = isReplaying } } }
+  }
+  /// Called with the changes that a stream has made, and the number of children that its target had before.
+  var didPublish: (SeriesStream, [SeriesChange], Int) -> Void = { _, _, _ in }
+
   /// Rows are handed on when there are as many, or as many for each stream that reads a child of its own: what it costs
   /// to call a stream is shared by its rows.
   private static let (rowsMax, childRowsMax) = (1 << 16, 1 << 9)
@@ -53,6 +61,7 @@ final class StreamNetwork {
     store.announcedCount = store.count
     streams.append(stream)
     writers[ObjectIdentifier(stream.target.store), default: []].append(stream)
+    (numbered[stream.number], stream.isReplaying) = (stream, isReplaying)
     update(ObjectIdentifier(store)) { readers in
       if let table = stream.source.table, table.family != nil {
         readers.ofChild[Int32(table.ordinal), default: []].append(stream)
@@ -66,9 +75,12 @@ final class StreamNetwork {
     noteWake(stream)
   }
 
+  func stream(numbered number: Int) -> SeriesStream? { numbered[number] }
+
   func remove(_ stream: SeriesStream) {
     guard streams.contains(where: { $0 === stream }) else { return }
     streams.removeAll { $0 === stream }
+    numbered[stream.number] = nil
     waiting.removeAll { $0 === stream }
     let others = writers[ObjectIdentifier(stream.target.store)]?.filter { $0 !== stream } ?? []
     writers[ObjectIdentifier(stream.target.store)] = others.isEmpty ? nil : others
@@ -150,7 +162,7 @@ final class StreamNetwork {
         changed += try announce(change, to: known, now: now)
       }
     }
-    for stream in changed where readersOfTarget(stream)?.needsStatements == true { try publish(stream, now: now) }
+    for stream in changed where writesAtOnce(stream) { try publish(stream, now: now) }
   }
 
   /// The same for one row that came behind the others of its table.
@@ -175,6 +187,7 @@ final class StreamNetwork {
   func announceOtherTags(of table: SeriesTable, now: Int64, _ change: () -> Void) throws {
     try announceRows(of: table.store, now: now)
     let reading = streams.filter { $0.source.reads(table) }
+    for stream in reading { stream.catchUp() }
     let moving = reading.filter(\.movesRows)
     let rows = moving.map { stream -> RowNumbers in
       let first = stream.core.firstMovedTick.map { table.database.precision.stored($0) } ?? .min
@@ -192,11 +205,11 @@ final class StreamNetwork {
     for (feed, old) in zip(subscribed, old) {
       deliver(try old.followed(by: try feed.rows(of: StreamChange(inserted: all))), to: feed)
     }
-    for stream in reading where !stream.movesRows { stream.keepOldTags() }
+    for stream in reading where !stream.movesRows { try stream.keepOldTags() }
     for (stream, rows) in zip(moving, rows) where !rows.isEmpty {
       try stream.take(StreamChange(inserted: rows), now: now)
       note(stream)
-      if readersOfTarget(stream)?.needsStatements == true { try publish(stream, now: now) }
+      if writesAtOnce(stream) { try publish(stream, now: now) }
     }
   }
 
@@ -265,12 +278,32 @@ final class StreamNetwork {
 
   // MARK: Output
 
-  private func publish(_ stream: SeriesStream, now: Int64) throws {
-    if stream.isWaiting {
-      stream.isWaiting = false
-      waiting.removeAll { $0 === stream }
-    }
-    try announce(stream.publish(now: now), now: now)
+  private func writesAtOnce(_ stream: SeriesStream) -> Bool {
+    !isReplaying && (stream.core.hasComputedOutput || readersOfTarget(stream)?.needsStatements == true)
+  }
+
+  /// Hands a stream all rows of its source, and removes it from the waiting ones.
+  private func prepareOutput(of stream: SeriesStream, now: Int64) throws {
+    try announceRows(of: stream.source.store, now: now)
+    guard stream.isWaiting else { return }
+    stream.isWaiting = false
+    waiting.removeAll { $0 === stream }
+  }
+
+  func publish(_ stream: SeriesStream, now: Int64) throws {
+    try prepareOutput(of: stream, now: now)
+    guard stream.canPublish else { return }
+    let childCount = stream.target.store.lines.count
+    let changes = stream.publish(now: now)
+    didPublish(stream, changes, childCount)
+    noteWake(stream)
+    try announce(changes, now: now)
+  }
+
+  /// Replays `publish` of a stream, without its rows.
+  func discardOutput(of stream: SeriesStream, now: Int64) throws {
+    try prepareOutput(of: stream, now: now)
+    try stream.discardOutput(now: now)
   }
 
   /// Lets all streams take in all rows, and write what they owe.
@@ -282,7 +315,7 @@ final class StreamNetwork {
         let streams = waiting
         waiting = []
         for stream in streams { stream.isWaiting = false }
-        for stream in streams { try announce(stream.publish(now: now), now: now) }
+        for stream in streams { try publish(stream, now: now) }
       } else {
         return
       }
@@ -293,11 +326,11 @@ final class StreamNetwork {
   func wake(now: Int64) throws {
     for store in unannounced { try announceRows(of: store, now: now) }
     for stream in streams where stream.wakeTime <= now {
-      stream.wake(now: now)
+      try stream.wake(now: now)
       note(stream)
     }
     nextWake = streams.map(\.wakeTime).min() ?? .max
-    for stream in waiting where readersOfTarget(stream)?.needsStatements == true { try publish(stream, now: now) }
+    for stream in waiting where writesAtOnce(stream) { try publish(stream, now: now) }
   }
 }
 

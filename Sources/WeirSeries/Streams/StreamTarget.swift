@@ -96,7 +96,8 @@ final class StreamTarget {
   /// - Parameters:
   ///   - columns: the output columns, in the form in which values are computed with.
   ///   - now: nanoseconds since 1970.
-  func write(_ parts: [Part], _ columns: [Vector], now: Int64) throws -> [SeriesChange] {
+  ///   - changes: gets every change that was made, also when an error follows it.
+  func write(_ parts: [Part], _ columns: [Vector], now: Int64, into changes: inout [SeriesChange]) throws {
     let count = columns.first?.count ?? 0
     let stored = try self.columns.indices.map { place -> Vector in
       let column = self.columns[place]
@@ -107,8 +108,6 @@ final class StreamTarget {
       noteLoss(values, of: columns[source], in: column)
       return try column.stored(values, clock.precision)
     }
-    try store.compactIfSparse()
-    var changes: [SeriesChange] = []
     var (rows, tables): ([Int], [Int32]) = ([], [])
     for part in parts {
       guard let child = try child(of: part, now) else { continue }
@@ -117,9 +116,9 @@ final class StreamTarget {
       rows += part.rows
       tables += repeatElement(Int32(child.ordinal), count: part.rows.count)
     }
-    guard !rows.isEmpty else { return changes }
+    guard !rows.isEmpty else { return }
     let new = NewRows(columns: rows.count == count ? stored : try stored.map { try $0.gather(rows) })
-    return changes + [try store.write(new, to: tables)]
+    changes.append(try store.write(new, to: tables))
   }
 
   /// Values of an output column as a column of the target gives them back: null for those that it cannot hold.

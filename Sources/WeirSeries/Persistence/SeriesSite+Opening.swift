@@ -1,0 +1,223 @@
+import WeirHost
+import WeirLog
+import WeirRuntime
+import WeirStorage
+import WeirSyntax
+import WeirTables
+
+// Opening restores the image of the journal and applies the effects after it. It runs no statement and no script code.
+extension SeriesSite {
+  /// Reads the journal of the home directory, once. With `--read-only` it reads the records that are new.
+  /// - Throws: `.io` for a damaged journal, and when another process has the directory; `.memory`. The file is
+  ///   unchanged then.
+  func openJournal() throws {
+    if let failure { throw failure }
+    guard journal == nil, let home else { return }
+    if home.isReadOnly { return try followJournal(home) }
+    guard !isRead, try SeriesJournal.exists(in: directory(home), on: home.disk) else { return }
+    _ = try home.open()
+    isRead = true
+    do {
+      try replaying(home) {
+        let journal = try SeriesJournal.open(in: directory(home), on: home.disk, replay)
+        journal.statementBytesMin = try statementBytesMin()
+        self.journal = journal
+      }
+    } catch {
+      removeAll()
+      failure = Self.refusal(error, of: directory(home))
+      throw failure ?? error
+    }
+    if streams.contains(where: \.isHeld) { tell("streams are held: \(RecoveryAttempts.holdReason)") }
+    releaseStreams()
+    awaitsFirstOutput = network.isOwing || network.nextWake != .max
+    if !awaitsFirstOutput { attempts?.end(.output) }
+    guard let journal, !journal.isWritable else { return }
+    do { try rewrite(journal) } catch {
+      // The old file has everything and can be read. The next write tries again, and reports the error.
+    }
+  }
+
+  private static func refusal(_ error: any Error, of directory: String) -> any Error {
+    let cause = ScriptError(error, at: .none)
+    guard cause.kind == .memory else { return error }
+    return KernelError.memory("the time-series databases in '\(directory)' do not fit into memory: \(cause.text)")
+  }
+
+  /// Applies the records that the writing process has added since the last statement.
+  private func followJournal(_ home: DatabaseHome) throws {
+    // A statement sees one state from its beginning to its end.
+    guard depth <= 1, !isRepeating else { return }
+    func restart() {
+      removeAll()
+      (reading, format2, locallyWritten) = (SeriesJournal.Reading(), Format2Replay(), [])
+    }
+    // The writer may replace the file or take a record back while it is read.
+    for attempt in 1...3 {
+      do {
+        if try SeriesJournal.isReplaced(since: reading, in: directory(home), on: home.disk) { restart() }
+        var position = reading
+        defer { reading = position }
+        return try replaying(home) { try SeriesJournal.look(in: directory(home), on: home.disk, &position, replay) }
+      } catch {
+        restart()
+        let isShort = ScriptError(error, at: .none).kind == .memory
+        if attempt == 3 || isShort { throw Self.refusal(error, of: directory(home)) }
+      }
+    }
+  }
+
+  private func replaying(_ home: DatabaseHome, _ body: () throws -> Void) throws {
+    if attempts == nil {
+      attempts = try onDisk { try RecoveryAttempts(in: directory(home), on: home.disk, isReadOnly: home.isReadOnly) }
+    }
+    isRepeating = true
+    defer {
+      (isRepeating, network.isReplaying) = (false, false)
+      attempts?.end(.replay)
+    }
+    try SeriesSite.whole(body)
+  }
+
+  private func replay(_ record: JournalRecord, at place: FilePlace, format: Int) throws {
+    if case .image(let bytes, let start) = record {
+      return try bytes.withUnsafeBytes { bytes in
+        var decoder = ByteDecoder(bytes, at: start)
+        try SiteImage(self).restore(&decoder)
+      }
+    }
+    do {
+      guard format > 2 else {
+        var replay = format2
+        defer { format2 = replay }
+        return try replay.run(record, at: place, in: self)
+      }
+      guard case .effects(let effects, let now) = record else { return }
+      (self.now, network.isReplaying) = (now, true)
+      if locallyWritten.isEmpty { try apply(effects) } else { try applyBesideLocalOutput(effects) }
+    } catch {
+      try SeriesSite.rethrowShortage(error)
+      throw place.damaged("a record cannot be applied: \(ScriptError(error, at: .none).text)")
+    }
+  }
+
+  /// With `--read-only` a query may need output that the writer has not computed yet. From then on this process
+  /// computes the rows of that table itself, and its children may have other ordinals than the records have.
+  private func applyBesideLocalOutput(_ effects: [SeriesEffect]) throws {
+    if case .stream(let number, .published) = effects.first, let stream = network.stream(numbered: number),
+      locallyWritten.contains(ObjectIdentifier(stream.target.store))
+    {
+      network.isReplaying = false
+      return try network.publish(stream, now: now)
+    }
+    guard !effects.compactMap(store(changedBy:)).contains(where: { locallyWritten.contains(ObjectIdentifier($0)) })
+    else { throw KernelError(.io, "the journal has to be read from its beginning") }
+    try apply(effects)
+  }
+
+  /// Throws an error of memory or of the disk, which says nothing about the record that was being replayed.
+  static func rethrowShortage(_ error: any Error) throws {
+    if [.memory, .io].contains(ScriptError(error, at: .none).kind) { throw error }
+  }
+
+  /// Ends the hold on streams when the last one has been resumed or dropped.
+  func releaseStreams() {
+    if attempts?.holdsStreams == true, !streams.contains(where: \.isHeld) { attempts?.release() }
+  }
+
+  func tell(_ text: String) { site.settings.notify("weir: \(text)") }
+}
+
+// MARK: Streams and views
+
+extension SeriesSite {
+  /// Parses the text of a statement, and calls `body` with its zone, database, variables and functions.
+  func binding<Value>(
+    _ recorded: JournalStatement, with results: BindingResults = BindingResults(),
+    _ body: (StatementRun, Statement) throws -> Value
+  ) throws -> Value {
+    guard recorded.rules <= JournalStatement.currentRules else {
+      throw KernelError(.io, "`\(recorded.text)` was stored by a newer Weir")
+    }
+    let session = SessionContext(at: site, catalog: catalog, output: NoOutput())
+    let variables = try recorded.scriptVariables()
+    var options = session.parserOptions(knowing: recorded.defineFunctions(in: session))
+    options.readsFormat2Statements = recorded.rules == 2
+    let source = session.addSource(recorded.text, name: "journal")
+    guard let statement = parseUnit(source, options: options).unit.statements.first else {
+      throw KernelError.value("the stored statement cannot be read: \(recorded.text)")
+    }
+    let local = session.host.clock.localZone
+    guard let zone = recorded.zone == local.name ? local : TimeZone.described(by: recorded.zone, on: session.host.disk) else {
+      throw KernelError(.io, "the time zone \(recorded.zone) of a statement in the journal is not known here")
+    }
+    let outer = (recordedZone, rules)
+    (recordedZone, rules) = (zone, recorded.rules)
+    defer { (recordedZone, rules) = outer }
+    session.timeSeriesDatabase = recorded.database.isEmpty ? nil : recorded.database
+    return try body(StatementRun(self, session, variables, results), statement)
+  }
+
+  /// Binds a stored view.
+  func view(_ definition: JournalStatement) throws -> SeriesView {
+    try binding(definition) { run, statement in
+      guard case .createNamed(let create) = statement.kind else {
+        throw KernelError.value("a view is stored without its statement: \(definition.text)")
+      }
+      return try run.withRules(ofFormat2: statement.isFormat2).view(create, definition)
+    }
+  }
+
+  func restoreStream(_ definition: StreamDefinition) throws -> SeriesStream? {
+    try restoreStream(definition.stream, number: definition.number, try definition.bindings())
+  }
+
+  /// Binds a stored stream and adds it.
+  /// - Parameter restore: gives the stream its state.
+  /// - Returns: nil for a stream that cannot be bound. Its output stays, and `ins_streams` has the reason.
+  func restoreStream(
+    _ saved: SavedStream, number: Int, _ results: BindingResults,
+    restore: (SeriesStream) throws -> Void = { _ in }
+  ) throws -> SeriesStream? {
+    attempts?.begin(.replay)
+    now = saved.created
+    var name = saved.targetName
+    let stream: SeriesStream
+    do { stream = try rebuild(saved, results) { name = $0 } } catch {
+      if ScriptError(error, at: .none).kind == .memory || saved.definition.rules > JournalStatement.currentRules {
+        throw error
+      }
+      lose(saved.definition, number: number, named: name, error)
+      return nil
+    }
+    stream.number = number
+    try restore(stream)
+    try add(stream)
+    return stream
+  }
+
+  /// The same stream as it was before its first row.
+  func unused(_ stream: SeriesStream) throws -> SeriesStream { try rebuild(SavedStream(stream), stream.bindings) }
+
+  private func rebuild(
+    _ saved: SavedStream, _ results: BindingResults, named: (String) -> Void = { _ in }
+  ) throws -> SeriesStream {
+    results.isBinding = true
+    defer { results.isBinding = false }
+    return try binding(saved.definition, with: results) { run, statement in
+      guard case .createStream(let create) = statement.kind else {
+        throw KernelError.value("a stream is stored without its statement: \(saved.definition.text)")
+      }
+      named(create.name.seriesText)
+      let stream = try StreamBuilder(run, create).rebuild(saved)
+      stream.bindings = results
+      return stream
+    }
+  }
+
+  func lose(_ definition: JournalStatement, number: Int, named name: String, _ error: any Error) {
+    let message = ScriptError(error, at: .none).text
+    lostStreams.append(LostStream(number: number, name: name, definition: definition, message: message))
+    tell("the stream `\(name)` cannot go on: \(message)")
+  }
+}

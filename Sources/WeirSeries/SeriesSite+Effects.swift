@@ -1,0 +1,195 @@
+import WeirRuntime
+import WeirTables
+
+// Statements and the replay of the journal change the databases in the same way: by applying effects.
+extension SeriesSite {
+  /// Writes effects to the journal as one record, and applies them.
+  /// - Precondition: the statement has checked them.
+  /// - Throws: `.io`, with nothing changed; `.memory`, after which the journal has the effects that were applied.
+  func commit(_ effects: [SeriesEffect]) throws {
+    guard !effects.isEmpty else { return }
+    let record = try self.record(effects)
+    try SeriesSite.whole {
+      try apply(effects) { applied in journal?.amend(record, to: JournalRecord.effects(applied, now: now).encoded()) }
+    }
+  }
+
+  /// - Parameter failed: is given the effects that have taken place, before an error is thrown.
+  func apply(_ effects: [SeriesEffect], failed: ([SeriesEffect]) -> Void = { _ in }) throws {
+    var (changes, count): ([SeriesChange], Int) = ([], 0)
+    do {
+      // Compaction renumbers rows, and `changes` holds row numbers.
+      for effect in effects { try store(changedBy: effect)?.compactIfSparse() }
+      for effect in effects {
+        try apply(effect, &changes)
+        count += 1
+      }
+    } catch {
+      failed(effects[..<count] + childrenCreated(by: effects[count]))
+      try announce(changes)
+      throw error
+    }
+    if !changes.isEmpty { try announce(changes) }
+  }
+
+  /// The store whose rows an effect changes; nil for other effects, and where there is no such table.
+  func store(changedBy effect: SeriesEffect) -> RowStore? {
+    switch effect {
+    case .insert(let rows): found(rows.path)?.ownStore
+    case .delete(let path, _): found(path)?.ownStore
+    default: nil
+    }
+  }
+
+  /// The children that an insert has created before it failed.
+  private func childrenCreated(by effect: SeriesEffect) -> [SeriesEffect] {
+    guard case .insert(let rows) = effect, let database = database(rows.path.database) else { return [] }
+    return [.createChildren(rows.path, rows.newChildren.filter { database.hasTable($0.name) })]
+  }
+
+  private func apply(_ effect: SeriesEffect, _ changes: inout [SeriesChange]) throws {
+    switch effect {
+    case .createDatabase(let name, let precision, let delay):
+      add(SeriesDatabase(name, precision: precision, created: now, syncDelay: delay))
+    case .setSyncDelay(let name, let delay): try databaseInUse(name).syncDelay = delay
+    case .dropDatabase(let name): if let database = database(name) { remove(database) }
+    case .createTable(let path, let columns, let tags, let hasSecondKey):
+      try createTable(path, columns, tags, hasSecondKey: hasSecondKey)
+    case .createChildren(let path, let children): try create(children, of: path)
+    case .dropTable(let path): try drop(try existing(path))
+    case .alter(let path, let change): try alter(try existing(path), change)
+    case .setTags(let path, let values): try setTags(of: path, to: values)
+    case .insert(let rows): changes.append(try part(rows).write(now: now))
+    case .delete(let path, let ranges): changes += try delete(ranges, from: path)
+    case .setView(let path, let definition):
+      try databaseInUse(path.database).setView(try definition.map(view), path.name)
+    case .addStream(let definition):
+      guard let stream = try restoreStream(definition), stream.options.fillsHistory else { return }
+      try stream.replayHistory(now: now)
+      network.note(stream)
+    case .stream(let number, let command): try apply(command, to: number)
+    case .wake: try network.wake(now: now)
+    }
+  }
+
+  // MARK: Tables
+
+  func found(_ path: SeriesPath) -> Found? {
+    guard let database = database(path.database) else { return nil }
+    return database.superTable(path.name).map { .family($0) } ?? database.table(path.name).map { .table($0) }
+  }
+
+  private func existing(_ path: SeriesPath) throws -> Found {
+    guard let found = found(path) else { throw KernelError(.name, "Table does not exist: \(path)") }
+    return found
+  }
+
+  private func createTable(
+    _ path: SeriesPath, _ columns: [SeriesColumn], _ tags: [SeriesColumn]?, hasSecondKey: Bool
+  ) throws {
+    let database = try databaseInUse(path.database)
+    guard let tags else {
+      return database.add(
+        try SeriesTable(path.name, in: database, columns: columns, hasSecondKey: hasSecondKey, created: now))
+    }
+    database.add(
+      try SuperTable(path.name, in: database, columns: columns, tags: tags, hasSecondKey: hasSecondKey, created: now))
+  }
+
+  private func create(_ children: [InsertPart.NewChild], of path: SeriesPath) throws {
+    guard case .family(let family) = try existing(path) else { throw KernelError(.name, "STable not exist: \(path)") }
+    for child in children where family.database.table(child.name)?.family !== family {
+      family.database.add(try family.addChild(child.name, tags: child.tags, created: now))
+    }
+  }
+
+  private func drop(_ found: Found) throws {
+    dropCount += 1
+    switch found {
+    case .table(let table):
+      try network.announceDrop(of: table, now: now)
+      table.database.remove(table)
+    case .family(let family):
+      for child in family.children { try network.announceDrop(of: child, now: now) }
+      family.database.remove(family)
+    }
+  }
+
+  private func alter(_ found: Found, _ change: SchemaChange) throws {
+    let (index, column) = (change.index, change.column)
+    if change.isTag, case .family(let family) = found {
+      switch change.operation {
+      case .add: family.addTag(column)
+      case .drop: family.dropTag(index)
+      case .rename: family.renameTag(index, to: column.name)
+      case .changeType: family.changeTagType(index, to: column.type)
+      }
+      return
+    }
+    let table = found.altered
+    switch change.operation {
+    case .add: try table.addColumn(column)
+    case .drop: table.dropColumn(index)
+    case .rename: table.renameColumn(index, to: column.name)
+    case .changeType: table.changeType(index, to: column.type)
+    }
+  }
+
+  private func setTags(of path: SeriesPath, to values: [Scalar]) throws {
+    guard case .table(let table) = try existing(path), let family = table.family, values.count == table.tags.count
+    else { throw KernelError.value("\(path) has no such tags") }
+    try network.announceOtherTags(of: table, now: now) {
+      for (tag, value) in values.enumerated() { family.setTag(tag, of: table, to: value) }
+    }
+  }
+
+  // MARK: Rows
+
+  func part(_ rows: JournalRows) throws -> InsertPart {
+    let part =
+      switch try existing(rows.path) {
+      case .table(let table): InsertPart(rows.rows, for: table)
+      case .family(let family): InsertPart(rows.rows, of: family, newChildren: rows.newChildren, tables: rows.tables)
+      }
+    guard isRepeating else { return part }
+    let (store, columns) = (part.store, part.rows.columns)
+    guard columns.map(\.storage) == store.columns.map(\.storage),
+      part.tables.allSatisfy({ $0 < store.lines.count && -$0 <= part.newChildren.count })
+    else { throw KernelError.shape("rows do not fit into \(rows.path)") }
+    return part
+  }
+
+  private func delete(_ ranges: [KeyRange], from path: SeriesPath) throws -> [SeriesChange] {
+    guard let store = try existing(path).ownStore, ranges.allSatisfy({ $0.table < store.lines.count }) else {
+      throw KernelError.shape("deleted rows do not belong to \(path)")
+    }
+    var (changes, rest): ([SeriesChange], ArraySlice<KeyRange>) = ([], ranges[...])
+    while let table = rest.first?.table {
+      let own = rest.prefix { $0.table == table }
+      changes.append(store.remove(own.flatMap(store.rows(in:)), of: table))
+      rest = rest.dropFirst(own.count)
+    }
+    return changes
+  }
+
+  // MARK: Streams
+
+  private func apply(_ command: StreamCommand, to number: Int) throws {
+    if case .drop = command { lostStreams.removeAll { $0.number == number } }
+    // A stream that could not be bound has no state.
+    guard let stream = network.stream(numbered: number) else { return }
+    switch command {
+    case .drop: return network.remove(stream)
+    case .pause: stream.pause()
+    case .resume(let ignoresUntreated): try stream.resume(ignoresUntreated: ignoresUntreated)
+    case .recalculate(let ticks): try stream.replayRecalculation(ticks, now: now)
+    case .published: return try network.discardOutput(of: stream, now: now)
+    case .checkpoint(let state):
+      try network.discardOutput(of: stream, now: now)
+      try stream.restore(checkpoint: state, into: try unused(stream).core)
+      try limitLateRows(of: stream)
+    }
+    network.findNeeds()
+    network.note(stream)
+  }
+}

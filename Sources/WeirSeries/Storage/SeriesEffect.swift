@@ -1,0 +1,101 @@
+import WeirTables
+
+/// One resolved change of the time-series databases. A statement checks its input, computes its effects and commits
+/// them; the journal stores them. Applying an effect evaluates no expression.
+enum SeriesEffect {
+  case createDatabase(String, TimePrecision, syncDelay: Int64?)
+  case setSyncDelay(database: String, Int64?)
+  case dropDatabase(String)
+  /// A super table where `tags` is not nil.
+  case createTable(SeriesPath, columns: [SeriesColumn], tags: [SeriesColumn]?, hasSecondKey: Bool)
+  case createChildren(SeriesPath, [InsertPart.NewChild])
+  case dropTable(SeriesPath)
+  case alter(SeriesPath, SchemaChange)
+  /// The values of all tags of a child.
+  case setTags(SeriesPath, [Scalar])
+  case insert(JournalRows)
+  /// The path names a normal table or a super table.
+  case delete(SeriesPath, [KeyRange])
+  /// A nil definition drops the view.
+  case setView(SeriesPath, JournalStatement?)
+  case addStream(StreamDefinition)
+  /// The stream is named by `SeriesStream.number`.
+  case stream(Int, StreamCommand)
+  /// The clock has reached the wake time of some streams.
+  case wake
+}
+
+/// The full name of a table, super table or view.
+struct SeriesPath: CustomStringConvertible {
+  let database: String
+  let name: String
+
+  init(_ database: String, _ name: String) { (self.database, self.name) = (database, name) }
+
+  init(_ table: SeriesTable) { self.init(table.database.name, table.name) }
+
+  init(_ family: SuperTable) { self.init(family.database.name, family.name) }
+
+  var description: String { "\(database).\(name)" }
+}
+
+/// A change of one column or tag of a normal table or a super table.
+struct SchemaChange {
+  enum Operation: UInt8 { case add = 1, drop, rename, changeType }
+
+  let operation: Operation
+  let isTag: Bool
+  /// The index among the columns or tags.
+  let index: Int
+  /// The column after the change; the dropped one for `drop`.
+  let column: SeriesColumn
+}
+
+/// All rows of one table from one key to another, both included.
+struct KeyRange {
+  /// The ordinal of the table in its store.
+  let table: Int
+  let first: RowKey
+  var last: RowKey
+}
+
+/// A change of one stream.
+enum StreamCommand {
+  case drop, pause
+  case resume(ignoresUntreated: Bool)
+  case recalculate(ClosedRange<Int64>)
+  /// The stream has written its output for all rows so far. The other effects of the same record are that output.
+  case published
+  /// The saved state of its core, which replaces all input so far.
+  case checkpoint([UInt8])
+}
+
+extension RowStore {
+  /// The rows in a range of keys, by their numbers.
+  func rows(in range: KeyRange) -> [Int] {
+    var found = RowNumbers()
+    select(range.table, range.first.time...range.last.time, into: &found)
+    let rows = found.map { $0 }
+    return hasSecondKey ? rows.filter { key(of: $0) >= range.first && key(of: $0) <= range.last } : rows
+  }
+}
+
+extension SeriesChange {
+  /// The effects that repeat this change.
+  /// - Precondition: the store has not been compacted since.
+  func effects(in path: SeriesPath) -> [SeriesEffect] {
+    let isFamily = !store.owners.isEmpty
+    var effects: [SeriesEffect] = []
+    if !deleted.isEmpty {
+      let keys = deleted.map { row in
+        KeyRange(table: isFamily ? Int(store.owners[row]) : 0, first: store.key(of: row), last: store.key(of: row))
+      }
+      effects.append(.delete(path, keys))
+    }
+    if !inserted.isEmpty {
+      let rows = NewRows(columns: store.columns.map { $0.slice(inserted.lowerBound, inserted.count) })
+      effects.append(.insert(JournalRows(path, rows, tables: isFamily ? Array(store.owners[inserted]) : [0])))
+    }
+    return effects
+  }
+}
