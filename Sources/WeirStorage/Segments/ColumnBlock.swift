@@ -1,0 +1,175 @@
+import WeirLog
+import WeirTables
+
+/// The encoding of some consecutive elements of a column.
+///
+/// Integers and timestamps are bit-packed. Floating-point numbers with few decimal digits are stored as scaled integers
+/// (the idea of ALP, Afroozeh et al. 2023), with exceptions for the others. Everything else is compressed by LZ4.
+enum ColumnBlock {
+  private enum Kind: UInt8 { case integers = 1, decimals, bytes, compressedBytes }
+
+  private static let powersOfTen: [Double] = [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12]
+
+  /// The type in which `decode` writes the elements of a fixed width.
+  static func decodedStorage(of storage: Storage) -> Storage {
+    switch storage {
+    case .int8, .int16, .int32: .int64
+    case .float: .double
+    default: storage
+    }
+  }
+
+  // MARK: Encoding
+
+  /// - Precondition: at most 65,535 elements, of a fixed width or strings.
+  static func encode(_ values: Vector, into encoder: inout ByteEncoder) throws {
+    if let strings = values as? StringVector { return add(bytes(of: strings), to: &encoder) }
+    switch decodedStorage(of: values.storage) {
+    case .int64:
+      let integers = try values.longs()
+      encoder.add(Kind.integers.rawValue)
+      withExtendedLifetime(integers) {
+        PackedIntegers.encode(UnsafeBufferPointer(start: integers.pointer(), count: integers.count), into: &encoder)
+      }
+    case .double:
+      let doubles = try values.doubles()
+      withExtendedLifetime(doubles) {
+        let numbers = UnsafeBufferPointer<Double>(start: doubles.pointer(), count: doubles.count)
+        if !addDecimals(numbers, isFloat: values.storage == .float, to: &encoder) {
+          add(Array(UnsafeRawBufferPointer(numbers)), to: &encoder)
+        }
+      }
+    default:
+      add(Array(UnsafeRawBufferPointer(start: values.raw, count: values.count * values.storage.width)), to: &encoder)
+    }
+  }
+
+  /// The length of each string plus one, 0 for null, and then the bytes of all.
+  private static func bytes(of strings: StringVector) -> [UInt8] {
+    var encoder = ByteEncoder()
+    for row in 0..<strings.count { encoder.add(strings.isNull(at: row) ? 0 : UInt32(strings.bytes(at: row).count + 1)) }
+    for row in 0..<strings.count { encoder.add(UnsafeRawBufferPointer(strings.bytes(at: row))) }
+    return encoder.bytes
+  }
+
+  private static func add(_ bytes: [UInt8], to encoder: inout ByteEncoder) {
+    let compressed = bytes.withUnsafeBytes(LZ4Block.compress)
+    encoder.add((compressed == nil ? Kind.bytes : .compressedBytes).rawValue)
+    encoder.add(UInt32(bytes.count))
+    encoder.add(compressed ?? bytes)
+  }
+
+  @inline(__always)
+  private static func number(_ units: Int64, _ power: Double, isFloat: Bool) -> Double {
+    isFloat ? Double(Float(Double(units) / power)) : Double(units) / power
+  }
+
+  /// The integer that gives exactly this number again; nil if there is none.
+  @inline(__always)
+  private static func units(_ value: Double, _ power: Double, isFloat: Bool) -> Int64? {
+    if value.isNull { return .some(.null) }
+    let scaled = value * power
+    guard scaled.magnitude < 0x1p51 else { return nil }
+    let units = Int64(scaled + (scaled < 0 ? -0.5 : 0.5))
+    return number(units, power, isFloat: isFloat).bitPattern == value.bitPattern ? units : nil
+  }
+
+  /// - Returns: false, with nothing added, when more than an eighth of the numbers have too many digits.
+  private static func addDecimals(
+    _ values: UnsafeBufferPointer<Double>, isFloat: Bool, to encoder: inout ByteEncoder
+  ) -> Bool {
+    let sample = stride(from: 0, to: values.count, by: max(1, values.count / 32))
+    let digits = sample.compactMap { row in
+      powersOfTen.firstIndex { units(values[row], $0, isFloat: isFloat) != nil }
+    }
+    guard let digits = digits.max() else { return false }
+    let power = powersOfTen[digits]
+    var exceptions: [Int] = []
+    let integers = [Int64].build(values.count) { integers in
+      for row in values.indices {
+        let units = units(values[row], power, isFloat: isFloat)
+        if units == nil { exceptions.append(row) }
+        integers[row] = units ?? .null
+      }
+    }
+    guard exceptions.count <= values.count / 8 else { return false }
+    encoder.add(Kind.decimals.rawValue)
+    encoder.add(UInt8(digits))
+    integers.withUnsafeBufferPointer { PackedIntegers.encode($0, into: &encoder) }
+    for row in exceptions {
+      encoder.add(UInt16(row))
+      encoder.add(values[row].bitPattern)
+    }
+    return true
+  }
+
+  // MARK: Decoding
+
+  /// Writes the elements of a block of a fixed width, in their `decodedStorage`.
+  /// - Throws: `.io` for bytes that `encode` did not write.
+  static func decode(
+    _ decoder: inout ByteDecoder, _ storage: Storage, count: Int, into target: UnsafeMutableRawPointer
+  ) throws {
+    let place = decoder.next
+    let (kind, decoded) = (Kind(rawValue: try decoder.number()), decodedStorage(of: storage))
+    switch kind {
+    case .integers where decoded == .int64:
+      try PackedIntegers.decode(&decoder, count: count, into: target.assumingMemoryBound(to: Int64.self))
+    case .decimals where decoded == .double:
+      try decodeDecimals(&decoder, isFloat: storage == .float, count: count, into: target)
+    default:
+      let bytes = try bytes(&decoder, kind, at: place)
+      guard bytes.count == count * decoded.width else { throw place.damaged("a block has another length") }
+      target.copyMemory(from: bytes, byteCount: bytes.count)
+    }
+  }
+
+  private static func decodeDecimals(
+    _ decoder: inout ByteDecoder, isFloat: Bool, count: Int, into target: UnsafeMutableRawPointer
+  ) throws {
+    let place = decoder.next
+    let digits = Int(try decoder.number(UInt8.self))
+    guard digits < powersOfTen.count else { throw place.damaged("a block has too many digits") }
+    let words = target.assumingMemoryBound(to: Int64.self)
+    try PackedIntegers.decode(&decoder, count: count, into: words)
+    let power = powersOfTen[digits]
+    // Adding an integer below 2^51 to the bits of 1.5 * 2^52 converts it, and unlike `Double.init` it vectorises.
+    let (bias, null) = (0x1.8p52, Double.null.bitPattern)
+    @inline(__always) func convert(_ round: (Double) -> Double) {
+      for row in 0..<count {
+        let units = words[row]
+        let value = round((Double(bitPattern: bias.bitPattern &+ UInt64(bitPattern: units)) - bias) / power)
+        words[row] = Int64(bitPattern: units == .null ? null : value.bitPattern)
+      }
+    }
+    if isFloat { convert { Double(Float($0)) } } else { convert { $0 } }
+    while !decoder.isAtEnd {
+      let row = Int(try decoder.number(UInt16.self))
+      guard row < count else { throw place.damaged("an exception lies outside of its block") }
+      words[row] = try decoder.number()
+    }
+  }
+
+  /// Appends some strings of a block.
+  static func decodeStrings(_ decoder: inout ByteDecoder, count: Int, rows: Range<Int>, to target: StringVector) throws
+  {
+    let place = decoder.next
+    try bytes(&decoder, Kind(rawValue: try decoder.number()), at: place).withUnsafeBytes { bytes in
+      var strings = ByteDecoder(bytes, at: place)
+      let lengths = try strings.run(count * 4)
+      for row in 0..<rows.upperBound {
+        let length = Int(lengths.loadUnaligned(fromByteOffset: row * 4, as: UInt32.self))
+        let string = try strings.run(max(0, length - 1)).assumingMemoryBound(to: UInt8.self)
+        guard row >= rows.lowerBound else { continue }
+        if length == 1 { try target.appendEmptyText() } else { try target.appendBytes(string) }
+      }
+    }
+  }
+
+  private static func bytes(_ decoder: inout ByteDecoder, _ kind: Kind?, at place: FilePlace) throws -> [UInt8] {
+    guard kind == .bytes || kind == .compressedBytes else { throw place.damaged("there is no such kind of block") }
+    let count = Int(try decoder.number(UInt32.self))
+    if kind == .bytes { return Array(try decoder.run(count)) }
+    return try LZ4Block.decompress(try decoder.rest(), count: count, at: place)
+  }
+}

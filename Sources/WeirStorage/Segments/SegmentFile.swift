@@ -1,0 +1,279 @@
+import WeirHost
+import WeirLog
+import WeirTables
+
+/// An immutable file of compressed columns, from which any rows can be read without the others.
+///
+/// Layout: the blocks of the first column, those of the second and so on, each followed by its checksum; the footer
+/// with types, lengths and bounds of blocks and the owner's index; the footer's length and checksum; the mark `weirseg1`.
+/// Several threads may read at once.
+package final class SegmentFile: Sendable {
+  /// Where the bytes are.
+  package enum Source: Sendable {
+    case file(any OpenFile)
+    case memory([UInt8])
+  }
+
+  /// The least and greatest value of a block of numbers or timestamps, rounded to doubles. Without any value they are
+  /// the wrong way round, and infinite.
+  package struct Bounds: Sendable {
+    package fileprivate(set) var least = Double.infinity
+    package fileprivate(set) var greatest = -Double.infinity
+    package fileprivate(set) var hasNull = false
+  }
+
+  private struct Column {
+    let type: ElementType
+    let scale: Int
+    /// One more than there are blocks.
+    let offsets: [Int]
+    /// For each block; empty for types without bounds.
+    let bounds: [Bounds]
+  }
+
+  /// Rows of a block. Reading one row decodes so many.
+  package static let blockRows = 1024
+  private static let mark = "weirseg1"
+  private static let trailerBytes = 16
+
+  private let source: Source
+  private let path: String
+  private let columns: [Column]
+  package let rowCount: Int
+  /// The owner's bytes, and their location for errors.
+  package let index: (bytes: [UInt8], place: FilePlace)
+  /// The checksum of the footer, which identifies the file.
+  package let checksum: UInt32
+
+  // MARK: Writing
+
+  /// The bytes of a file, in pieces.
+  /// - Parameters:
+  ///   - columns: of a fixed width, or strings.
+  ///   - rows: the rows of the columns that the file has, in its order.
+  package static func encode(
+    _ columns: [Vector], rows: [Int], index: [UInt8], threads: any Threads
+  ) throws -> [[UInt8]] {
+    var encoded = [EncodedBlocks](repeating: ([], [], []), count: columns.count)
+    try encoded.withUnsafeMutableBufferPointer { encoded in
+      let results = encoded.baseAddress
+      try threads.forEachParallel(columns.count) { results?[$0] = try blocks(of: columns[$0], rows) }
+    }
+    var footer = ByteEncoder()
+    footer.add(UInt64(rows.count))
+    footer.add(UInt32(columns.count))
+    for (column, blocks) in zip(columns, encoded) {
+      footer.add(column.type.rawValue)
+      footer.add(UInt8(column.scale))
+      for (start, end) in zip([0] + blocks.ends, blocks.ends) { footer.add(UInt32(end - start)) }
+      for bounds in blocks.bounds {
+        footer.add(bounds.least.bitPattern)
+        footer.add(bounds.greatest.bitPattern)
+        footer.add(UInt8(bounds.hasNull ? 1 : 0))
+      }
+    }
+    footer.add(index)
+    var trailer = ByteEncoder()
+    trailer.add(UInt32(footer.bytes.count))
+    trailer.add(Checksum.of(footer.bytes))
+    trailer.add(Array(mark.utf8))
+    return encoded.map(\.bytes) + [footer.bytes + trailer.bytes]
+  }
+
+  private typealias EncodedBlocks = (bytes: [UInt8], ends: [Int], bounds: [Bounds])
+
+  private static func hasBounds(_ type: ElementType) -> Bool {
+    type.isIntegerLike || type.isFloating || type.isTemporal
+  }
+
+  private static func bounds(of values: Vector) throws -> Bounds {
+    let doubles = try values.doubles()
+    var bounds = Bounds()
+    for value in UnsafeBufferPointer(start: doubles.pointer(Double.self), count: doubles.count) {
+      if value.isMissing {
+        bounds.hasNull = true
+      } else {
+        (bounds.least, bounds.greatest) = (
+          value < bounds.least ? value : bounds.least, value > bounds.greatest ? value : bounds.greatest
+        )
+      }
+    }
+    return withExtendedLifetime(doubles) { bounds }
+  }
+
+  private static func blocks(of column: Vector, _ rows: [Int]) throws -> EncodedBlocks {
+    var (encoder, ends, bounds) = (ByteEncoder(), [Int](), [Bounds]())
+    try rows.withUnsafeBufferPointer { rows in
+      for first in stride(from: 0, to: rows.count, by: blockRows) {
+        let own = UnsafeBufferPointer(rebasing: rows[first..<min(first + blockRows, rows.count)])
+        let values = try column.gather(own, SerialThreads())
+        try ColumnBlock.encode(values, into: &encoder)
+        if hasBounds(column.type) { bounds.append(try Self.bounds(of: values)) }
+        let sum = encoder.bytes.withUnsafeBytes {
+          Checksum.of(UnsafeRawBufferPointer(rebasing: $0[(ends.last ?? 0)...]))
+        }
+        encoder.add(sum)
+        ends.append(encoder.bytes.count)
+      }
+    }
+    return (encoder.bytes, ends, bounds)
+  }
+
+  // MARK: Opening
+
+  /// Reads the footer.
+  /// - Throws: `.io` for a damaged file, naming it and the byte.
+  package init(_ source: Source, path: String) throws {
+    (self.source, self.path) = (source, path)
+    let size: Int
+    switch source {
+    case .file(let file): size = try onDisk { try file.size() }
+    case .memory(let bytes): size = bytes.count
+    }
+    let end = size - Self.trailerBytes
+    let (length, checksum) = try Self.reading(end..<size, of: source, path) { trailer in
+      let numbers = (Int(try trailer.number(UInt32.self)), try trailer.number(UInt32.self))
+      let (place, mark) = (trailer.next, try trailer.rest())
+      if mark.elementsEqual(Self.mark.utf8) { return numbers }
+      guard mark.starts(with: Self.mark.utf8.dropLast()) else {
+        throw place.damaged("it does not end as a segment does")
+      }
+      throw KernelError(.io, "the file '\(path)' was written by a newer Weir")
+    }
+    self.checksum = checksum
+    (rowCount, columns, index) = try Self.reading(end - length..<end, of: source, path) { decoder in
+      var (whole, offset) = (decoder, 0)
+      guard Checksum.of(try whole.rest()) == checksum else { throw decoder.next.damaged("its checksum differs") }
+      let rowCount = try decoder.count()
+      let columns = try (0..<decoder.number(UInt32.self)).map { _ in
+        let place = decoder.next
+        guard let type = ElementType(rawValue: try decoder.number()) else {
+          throw place.damaged("there is no such type")
+        }
+        let scale = Int(try decoder.number(UInt8.self))
+        var offsets = [offset]
+        for _ in stride(from: 0, to: rowCount, by: Self.blockRows) {
+          offset += Int(try decoder.number(UInt32.self))
+          offsets.append(offset)
+        }
+        let bounds = try offsets.dropFirst(Self.hasBounds(type) ? 1 : .max).map { _ in
+          Bounds(
+            least: Double(bitPattern: try decoder.number()), greatest: Double(bitPattern: try decoder.number()),
+            hasNull: try decoder.number(UInt8.self) == 1)
+        }
+        return Column(type: type, scale: scale, offsets: offsets, bounds: bounds)
+      }
+      let place = decoder.next
+      return (rowCount, columns, (Array(try decoder.rest()), place))
+    }
+  }
+
+  private static func reading<Value>(
+    _ range: Range<Int>, of source: Source, _ path: String, _ body: (inout ByteDecoder) throws -> Value
+  ) throws -> Value {
+    let place = FilePlace(path, max(0, range.lowerBound))
+    func decode(_ bytes: UnsafeRawBufferPointer) throws -> Value {
+      var decoder = ByteDecoder(bytes, at: place)
+      return try body(&decoder)
+    }
+    guard range.lowerBound >= 0 else { throw place.damaged("it is too short for a segment") }
+    switch source {
+    case .memory(let bytes):
+      return try bytes.withUnsafeBytes { try decode(UnsafeRawBufferPointer(rebasing: $0[range])) }
+    case .file(let file):
+      let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: range.count, alignment: 16)
+      defer { buffer.deallocate() }
+      let count = try onDisk { try file.read(into: buffer, at: range.lowerBound) }
+      guard count == range.count else { throw (place + count).damaged("it ends too early") }
+      return try decode(UnsafeRawBufferPointer(buffer))
+    }
+  }
+
+  // MARK: Reading
+
+  /// Nil for a column of strings, decimals and other types without bounds.
+  package func bounds(column: Int, block: Int) -> Bounds? {
+    columns[column].bounds.isEmpty ? nil : columns[column].bounds[block]
+  }
+
+  /// Some rows of a column.
+  /// - Parameters:
+  ///   - ranges: ascending.
+  ///   - isWidened: whether integers may come as LONG, and FLOAT as DOUBLE, which saves a pass.
+  /// - Throws: `.io` for a damaged block.
+  package func read(column index: Int, rows ranges: [Range<Int>], isWidened: Bool = false) throws -> Vector {
+    let column = columns[index]
+    let count = ranges.reduce(0) { $0 + $1.count }
+    let storage = column.type.storage
+    if storage == .string {
+      let strings = try StringVector(column.type, count: 0)
+      try strings.reserve(count)
+      try forEachBlock(of: column, ranges) { block, count, wanted in
+        for rows in wanted {
+          var own = block
+          try ColumnBlock.decodeStrings(&own, count: count, rows: rows, to: strings)
+        }
+      }
+      return strings
+    }
+    let decoded = ColumnBlock.decodedStorage(of: storage)
+    let type = decoded == storage ? column.type : decoded == .int64 ? .long : .double
+    let result = try FixedVector(type, count: count, scale: column.scale)
+    let scratch = UnsafeMutableRawPointer.allocate(byteCount: Self.blockRows * decoded.width, alignment: 16)
+    defer { scratch.deallocate() }
+    var target = result.raw
+    try forEachBlock(of: column, ranges) { block, count, wanted in
+      let isWhole = wanted.reduce(0) { $0 + $1.count } == count
+      try ColumnBlock.decode(&block, storage, count: count, into: isWhole ? target : scratch)
+      for rows in wanted {
+        if !isWhole {
+          target.copyMemory(from: scratch + rows.lowerBound * decoded.width, byteCount: rows.count * decoded.width)
+        }
+        target += rows.count * decoded.width
+      }
+    }
+    return isWidened || type == column.type ? result : try result.cast(to: column.type)
+  }
+
+  /// Calls `body` with each block that has wanted rows, its row count, and those rows counted from its start.
+  private func forEachBlock(
+    of column: Column, _ ranges: [Range<Int>], _ body: (inout ByteDecoder, Int, ArraySlice<Range<Int>>) throws -> Void
+  ) throws {
+    var (blocks, parts): ([(number: Int, firstPart: Int)], [Range<Int>]) = ([], [])
+    for range in ranges {
+      var row = range.lowerBound
+      while row < range.upperBound {
+        let (number, start) = (row / Self.blockRows, row / Self.blockRows * Self.blockRows)
+        let end = min(range.upperBound, start + Self.blockRows)
+        if blocks.last?.number == number, parts[parts.count - 1].upperBound == row - start {
+          parts[parts.count - 1] = parts[parts.count - 1].lowerBound..<end - start
+        } else {
+          if blocks.last?.number != number { blocks.append((number, parts.count)) }
+          parts.append(row - start..<end - start)
+        }
+        row = end
+      }
+    }
+    var first = 0
+    while first < blocks.count {
+      // Neighbouring blocks are read by one call of the system.
+      var end = first + 1
+      while end < blocks.count, end - first < 64, blocks[end].number == blocks[end - 1].number + 1 { end += 1 }
+      let bytes = column.offsets[blocks[first].number]..<column.offsets[blocks[end - 1].number + 1]
+      try Self.reading(bytes, of: source, path) { decoder in
+        for index in first..<end {
+          let (number, place) = (blocks[index].number, decoder.next)
+          let bytes = try decoder.run(column.offsets[number + 1] - column.offsets[number] - 4)
+          guard try Checksum.of(bytes) == decoder.number() else {
+            throw place.damaged("the checksum of a block differs")
+          }
+          var block = ByteDecoder(bytes, at: place)
+          let last = index + 1 < blocks.count ? blocks[index + 1].firstPart : parts.count
+          try body(
+            &block, min(Self.blockRows, rowCount - number * Self.blockRows), parts[blocks[index].firstPart..<last])
+        }
+      }
+      first = end
+    }
+  }
+}
