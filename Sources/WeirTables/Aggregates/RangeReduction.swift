@@ -1,0 +1,172 @@
+/// Reductions of consecutive rows whose partial results can be reduced again without loss.
+///
+/// Each function takes a column and ranges of its rows, which may overlap, and gives one value for each range. Null
+/// does not count; the empty string does.
+package enum RangeReduction {
+  /// Sums in two parts, and the number of values in each.
+  package struct Sums {
+    package let high: FixedVector
+    package let low: FixedVector
+    package let counts: FixedVector
+
+    init(_ type: ElementType, count: Int) throws {
+      (high, low) = (try FixedVector(type, count: count), try FixedVector(type, count: count))
+      counts = try FixedVector(.long, count: count)
+    }
+  }
+
+  /// The number of values that are not null.
+  package static func counts(_ values: Vector, _ ranges: [Range<Int>]) throws -> FixedVector {
+    let result = try FixedVector(.long, count: ranges.count)
+    let target = result.pointer(Int64.self)
+    withMissing(values) { isMissing in
+      for (index, range) in ranges.enumerated() { target[index] = Int64(range.count { !isMissing($0) }) }
+    }
+    return result
+  }
+
+  @inline(__always)
+  private static func withMissing(_ values: Vector, _ body: ((Int) -> Bool) -> Void) {
+    withExtendedLifetime(values) {
+      switch values.storage {
+      case .int64:
+        let numbers = values.pointer(Int64.self)
+        body { numbers[$0].isNull }
+      case .double:
+        let numbers = values.pointer(Double.self)
+        body { numbers[$0].isMissing }
+      default: body { values.isNull(at: $0) }
+      }
+    }
+  }
+
+  // MARK: Sums
+
+  /// Plain sums of a LONG column without nulls, such as counts.
+  package static func totals(_ values: Vector, _ ranges: [Range<Int>]) throws -> FixedVector {
+    let result = try FixedVector(.long, count: ranges.count)
+    let (source, target) = (values.pointer(Int64.self), result.pointer(Int64.self))
+    for (index, range) in ranges.enumerated() { target[index] = range.reduce(0) { $0 &+ source[$1] } }
+    return withExtendedLifetime(values) { result }
+  }
+
+  /// Sums of a LONG column that cannot overflow: each is `high * 2^32 + low`, and `low` is below 2^32.
+  /// - Precondition: a range has fewer than 2^31 rows.
+  package static func integerSums(_ values: Vector, _ ranges: [Range<Int>]) throws -> Sums {
+    let sums = try Sums(.long, count: ranges.count)
+    let source = values.pointer(Int64.self)
+    let (highs, lows, counts) = (
+      sums.high.pointer(Int64.self), sums.low.pointer(Int64.self), sums.counts.pointer(Int64.self)
+    )
+    for (index, range) in ranges.enumerated() {
+      var (high, low, count): (Int64, Int64, Int64) = (0, 0, 0)
+      for row in range {
+        let value = source[row].isNull ? 0 : source[row]
+        (high, low, count) = (high &+ value &>> 32, low &+ value & 0xFFFF_FFFF, count &+ (source[row].isNull ? 0 : 1))
+      }
+      (highs[index], lows[index], counts[index]) = (high &+ low >> 32, low & 0xFFFF_FFFF, count)
+    }
+    return withExtendedLifetime(values) { sums }
+  }
+
+  /// Sums of a DOUBLE column, or of its squares, with twice the digits of a double: each is `high + low`.
+  ///
+  /// The order of the rows does not show in the rounded sum, unless the values differ by many orders of magnitude.
+  /// - Parameter rests: the low parts, where `values` are the high parts of such sums.
+  package static func exactSums(
+    _ values: Vector, rests: Vector? = nil, ofSquares: Bool = false, _ ranges: [Range<Int>]
+  ) throws -> Sums {
+    let sums = try Sums(.double, count: ranges.count)
+    let (source, restValues) = (values.pointer(Double.self), rests.map { $0.pointer(Double.self) })
+    let (highs, lows, counts) = (
+      sums.high.pointer(Double.self), sums.low.pointer(Double.self), sums.counts.pointer(Int64.self)
+    )
+    for (index, range) in ranges.enumerated() {
+      var (sum, count, row) = (TwoSum<SIMD2<Double>>(), 0, range.lowerBound)
+      if restValues == nil, !ofSquares, range.count >= 8 { (sum, count, row) = addInLanes(source, range) }
+      for row in row..<range.upperBound where restValues != nil || !source[row].isMissing {
+        let value = source[row]
+        let addend = ofSquares ? value * value : value
+        sum.add(SIMD2(addend, 0))
+        sum.low[0] += ofSquares ? (-addend).addingProduct(value, value) : restValues?[row] ?? 0
+        count += 1
+      }
+      var total = TwoSum(high: SIMD2(sum.high[0], 0), low: .zero)
+      for part in [sum.high[1], sum.low[0], sum.low[1]] { total.add(SIMD2(part, 0)) }
+      (highs[index], lows[index], counts[index]) = (total.high[0], total.low[0], Int64(count))
+    }
+    return withExtendedLifetime((values, rests)) { sums }
+  }
+
+  /// Knuth's TwoSum in each lane: `low` collects the rounding errors of `high`.
+  private struct TwoSum<Lanes: SIMD<Double>> {
+    var high = Lanes.zero
+    var low = Lanes.zero
+
+    @inline(__always)
+    mutating func add(_ value: Lanes) {
+      let sum = high + value
+      let part = sum - high
+      low += (high - (sum - part)) + (value - part)
+      high = sum
+    }
+  }
+
+  /// Adds four rows at a time, so that no addition waits for the one before.
+  /// - Returns: the sum, the number of values, and the first row that is left.
+  private static func addInLanes(
+    _ values: UnsafeMutablePointer<Double>, _ range: Range<Int>
+  ) -> (TwoSum<SIMD2<Double>>, Int, Int) {
+    var (first, second) = (TwoSum<SIMD2<Double>>(), TwoSum<SIMD2<Double>>())
+    var (counts, row) = (SIMD2<Double>.zero, range.lowerBound)
+    @inline(__always) func load(_ row: Int) -> SIMD2<Double> {
+      let pair = UnsafeRawPointer(values + row).loadUnaligned(as: SIMD2<Double>.self)
+      let isMissing = (pair .== Double.null) .| (pair .!= pair)
+      counts += SIMD2<Double>.one.replacing(with: 0, where: isMissing)
+      return pair.replacing(with: 0, where: isMissing)
+    }
+    while row &+ 4 <= range.upperBound {
+      first.add(load(row))
+      second.add(load(row &+ 2))
+      row &+= 4
+    }
+    first.add(second.high)
+    first.low += second.low
+    return (first, Int(counts.sum()), row)
+  }
+
+  // MARK: Rows
+
+  /// The first row with the least or greatest value of a LONG or DOUBLE column; -1 where all are null.
+  package static func extremeRows(_ values: Vector, isLeast: Bool, _ ranges: [Range<Int>]) -> [Int] {
+    @inline(__always) func rows<Element: Comparable>(
+      _ numbers: UnsafeMutablePointer<Element>, isMissing: (Element) -> Bool, isBetter: (Element, Element) -> Bool
+    ) -> [Int] {
+      ranges.map { range in
+        guard var chosen = range.first(where: { !isMissing(numbers[$0]) }) else { return -1 }
+        var best = numbers[chosen]
+        for row in chosen..<range.upperBound where isBetter(numbers[row], best) && !isMissing(numbers[row]) {
+          (chosen, best) = (row, numbers[row])
+        }
+        return chosen
+      }
+    }
+    return withExtendedLifetime(values) {
+      switch (values.storage == .double, isLeast) {
+      case (true, true): rows(values.pointer(Double.self), isMissing: { $0.isMissing }, isBetter: <)
+      case (true, false): rows(values.pointer(Double.self), isMissing: { $0.isMissing }, isBetter: >)
+      case (false, true): rows(values.pointer(Int64.self), isMissing: { $0.isNull }, isBetter: <)
+      case (false, false): rows(values.pointer(Int64.self), isMissing: { $0.isNull }, isBetter: >)
+      }
+    }
+  }
+
+  /// The first or last row that has a value; -1 where all are null.
+  package static func valueRows(_ values: Vector, isLast: Bool, _ ranges: [Range<Int>]) -> [Int] {
+    var rows: [Int] = []
+    withMissing(values) { isMissing in
+      rows = ranges.map { (isLast ? $0.last { !isMissing($0) } : $0.first { !isMissing($0) }) ?? -1 }
+    }
+    return rows
+  }
+}
