@@ -18,8 +18,9 @@ extension SeriesSite {
   func apply(_ effects: [SeriesEffect], failed: ([SeriesEffect]) -> Void = { _ in }) throws {
     var (changes, count): ([SeriesChange], Int) = ([], 0)
     do {
-      // Compaction renumbers rows, and `changes` holds row numbers.
+      // Both steps add or renumber rows of heads, and `changes` holds row numbers.
       for effect in effects { try store(changedBy: effect)?.compactIfSparse() }
+      for effect in effects { try thawRows(changedBy: effect) }
       for effect in effects {
         try apply(effect, &changes)
         count += 1
@@ -41,6 +42,18 @@ extension SeriesSite {
     }
   }
 
+  /// Moves the rows that an effect replaces or deletes from segments to the head.
+  private func thawRows(changedBy effect: SeriesEffect) throws {
+    guard let store = store(changedBy: effect), !store.segments.isEmpty else { return }
+    switch effect {
+    case .insert(let rows):
+      try network.thaw(store.sealedTimes(of: rows.rows.columns[0], in: rows.tables), of: store, now: now)
+    case .delete(_, let ranges) where network.hasReaders(store) || store.hasSecondKey:
+      try network.thaw(store.sealedTimes(of: ranges), of: store, now: now)
+    default: return
+    }
+  }
+
   /// The children that an insert has created before it failed.
   private func childrenCreated(by effect: SeriesEffect) -> [SeriesEffect] {
     guard case .insert(let rows) = effect, let database = database(rows.path.database) else { return [] }
@@ -52,6 +65,10 @@ extension SeriesSite {
     case .createDatabase(let name, let precision, let delay):
       add(SeriesDatabase(name, precision: precision, created: now, syncDelay: delay))
     case .setSyncDelay(let name, let delay): try databaseInUse(name).syncDelay = delay
+    case .setRetention(let name, let retention):
+      let database = try databaseInUse(name)
+      if retention != database.retention { (database.retention, database.showsExpiredRows) = (retention, false) }
+      findNextExpiry()
     case .dropDatabase(let name): if let database = database(name) { remove(database) }
     case .createTable(let path, let columns, let tags, let hasSecondKey):
       try createTable(path, columns, tags, hasSecondKey: hasSecondKey)
@@ -59,7 +76,10 @@ extension SeriesSite {
     case .dropTable(let path): try drop(try existing(path))
     case .alter(let path, let change): try alter(try existing(path), change)
     case .setTags(let path, let values): try setTags(of: path, to: values)
-    case .insert(let rows): changes.append(try part(rows).write(now: now))
+    case .insert(let rows):
+      let part = try part(rows)
+      changes.append(try part.write(now: now))
+      noteExpiredRows(part)
     case .delete(let path, let ranges): changes += try delete(ranges, from: path)
     case .setView(let path, let definition):
       try databaseInUse(path.database).setView(try definition.map(view), path.name)
@@ -108,6 +128,7 @@ extension SeriesSite {
     switch found {
     case .table(let table):
       try network.announceDrop(of: table, now: now)
+      if table.family != nil { try table.store.erase(table.store.sealedTimes(ofTables: [table.ordinal])) }
       table.database.remove(table)
     case .family(let family):
       for child in family.children { try network.announceDrop(of: child, now: now) }
@@ -163,6 +184,7 @@ extension SeriesSite {
     guard let store = try existing(path).ownStore, ranges.allSatisfy({ $0.table < store.lines.count }) else {
       throw KernelError.shape("deleted rows do not belong to \(path)")
     }
+    if !store.hasSecondKey { try store.erase(store.sealedTimes(of: ranges)) }
     var (changes, rest): ([SeriesChange], ArraySlice<KeyRange>) = ([], ranges[...])
     while let table = rest.first?.table {
       let own = rest.prefix { $0.table == table }

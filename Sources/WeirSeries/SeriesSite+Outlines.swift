@@ -3,22 +3,28 @@ import WeirRuntime
 extension SeriesSite {
   package func outlines() throws -> [TimeSeriesOutline] {
     try withLock {
-      databases.map { database in TimeSeriesOutline(name: database.name, tables: database.members.map(outline)) }
+      try databases.map { TimeSeriesOutline(name: $0.name, tables: try $0.members.map(outline)) }
     }
   }
 
-  private func outline(_ member: Found) -> TimeSeriesTableOutline {
+  private func outline(_ member: Found) throws -> TimeSeriesTableOutline {
     func table(_ kind: String, _ rowCount: Int, _ columns: [SeriesColumn]) -> TimeSeriesTableOutline {
       TimeSeriesTableOutline(
         name: member.name, kind: kind, rowCount: rowCount, columns: columns.map { ($0.name, $0.type.declaration) })
     }
+    func rowCount(_ source: SeriesSource) throws -> Int {
+      var source = source
+      source.expiryInstant = now
+      return try TableScan(source, ticks: .min ... .max, endsOnly: true).store.parts.flatMap(\.weights).reduce(0, +)
+    }
     switch member {
     case .table(let one):
       return table(
-        one.family == nil ? "table" : "child table", one.store.rowCount(of: one.ordinal),
+        one.family == nil ? "table" : "child table", try rowCount(SeriesSource(one, name: nil)),
         one.columns + (one.family?.tags ?? []))
     case .family(let family):
-      return table("super table", family.store.count - family.store.deadCount, family.columns + family.tags)
+      return table(
+        "super table", try rowCount(SeriesSource(family, name: nil)), family.columns + family.tags)
     }
   }
 }

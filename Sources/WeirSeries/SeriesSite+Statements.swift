@@ -41,6 +41,8 @@ extension SeriesSite: TimeSeriesStatements {
       let result = try statement.isStored ? withStoredVariables(statement, variables, in: session, run) : run(variables)
       releaseStreams()
       try finishRecord(databases)
+      try flushIfDue([])
+      if case .drop = statement.kind { releaseDroppedSegments() }
       return result
     }
   }
@@ -50,7 +52,8 @@ extension SeriesSite: TimeSeriesStatements {
   ) throws -> Cell {
     try sleep(for: query, variables, in: session)
     return try withLock {
-      let context = QueryContext(self, session, variables, precision(of: query, in: session))
+      var context = QueryContext(self, session, variables, precision(of: query, in: session))
+      context.readsOneSnapshot = query.readsOneTable
       let result = try whileLearning(context) { try QueryRun(context: context).run(query) }
       let table = try result.table(context.clock)
       guard query.isExec, table.snapshot.columns.count == 1 else { return .table(table) }
@@ -206,6 +209,14 @@ extension Statement {
     case .createStream, .createNamed: true
     default: false
     }
+  }
+}
+
+extension SelectStatement {
+  fileprivate var readsOneTable: Bool {
+    if case .external = window { return false }
+    guard setOperations.isEmpty, case .table(let table) = source?.kind else { return false }
+    return table.tableName != nil
   }
 }
 

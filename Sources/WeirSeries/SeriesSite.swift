@@ -7,7 +7,8 @@ import WeirTables
 /// The time-series databases of a site, and the streams between their tables.
 ///
 /// A statement has them to itself from its first look to its last write, with everything that streams owe because of
-/// it. With a home directory everything is durable: see `SeriesSite+Journal`.
+/// it; only a query on one table gives up the lock while it reads its snapshot. With a home directory
+/// everything is durable: see `SeriesSite+Journal`.
 package final class SeriesSite: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the lock.
   let lock = RecursiveLock()
@@ -52,6 +53,9 @@ package final class SeriesSite: @unchecked Sendable {
   @exclusivity(unchecked) var dropCount = 0
   /// Whether the script has ended without an interrupt.
   private var endsNormally = false
+  /// When the first segment expires, in nanoseconds since 1970.
+  @exclusivity(unchecked) var nextExpiry = Int64.max
+  private(set) lazy var segments = SegmentDirectory(home.map { (directory($0), $0.disk) }, site.host.threads)
   let syncing: JournalSyncing
   let images: ImageWriting
 
@@ -82,6 +86,15 @@ package final class SeriesSite: @unchecked Sendable {
     // A handler of a subscription that the statement itself runs has to wait for its end.
     if !network.feeds.isEmpty, lock.withLock({ depth == 0 }) { try deliveries.deliver() }
     return value
+  }
+
+  /// Lets other statements run while this one reads a snapshot. A statement within another one keeps the lock.
+  func withoutLock<Value>(_ body: () throws -> Value) rethrows -> Value {
+    guard depth == 1, !isCalling else { return try body() }
+    let instant = now
+    depth = 0
+    defer { (depth, now) = (1, instant) }
+    return try lock.withoutLock(body)
   }
 
   private func settle(reads: Bool) throws {

@@ -100,7 +100,7 @@ extension ExpressionBinder {
 
 extension Expression {
   /// Whether a condition holds for the expression or a part of it.
-  fileprivate func contains(_ condition: @escaping (Expression) -> Bool) -> Bool {
+  func contains(_ condition: @escaping (Expression) -> Bool) -> Bool {
     var isFound = false
     forEachPart { part in
       isFound = isFound || condition(part)

@@ -120,6 +120,7 @@ extension Vector {
   static func repeating(_ scalar: Scalar, _ form: ValueForm, count: Int) throws -> Vector {
     let one = try form.stored.empty(capacity: 1)
     try one.append(scalar: scalar)
+    if count != 1, one is FixedVector { return try Vector.repeating(one.cell(at: 0), count: count) }
     return count == 1 ? one : try one.gather([Int](repeating: 0, count: count))
   }
 

@@ -23,6 +23,8 @@ struct VectorExpression {
   let isConstant: Bool
   /// The value that is written there, or that a variable or query has given; nil for a computed one.
   private(set) var known: Scalar?
+  /// The column of the batch that it is; nil for a computed one.
+  private(set) var column: Int?
   /// `NULL` as it is written, which takes any type.
   var isNull: Bool { known == .null }
   /// Gives a vector of as many elements as the batch has rows.
@@ -43,7 +45,9 @@ struct VectorExpression {
   }
 
   static func column(_ index: Int, _ type: DataType) -> VectorExpression {
-    VectorExpression(type) { $0.columns[index] }
+    var expression = VectorExpression(type) { $0.columns[index] }
+    expression.column = index
+    return expression
   }
 
   /// The value of a constant expression.

@@ -56,21 +56,24 @@ final class ImageSnapshot: @unchecked Sendable {
 
   private let databases: [[UInt8]]
   private let stores: [Store]
-  private let streams: [[UInt8]]
+  /// The records after those of the heads.
+  private let others: [[UInt8]]
+  /// The segments that it names.
+  let segmentNumbers: Set<Int>
 
-  init(databases: [[UInt8]], stores: [Store], streams: [[UInt8]]) {
-    (self.databases, self.stores, self.streams) = (databases, stores, streams)
+  init(databases: [[UInt8]], stores: [Store], segmentNumbers: Set<Int>, others: [[UInt8]]) {
+    (self.databases, self.stores, self.segmentNumbers, self.others) = (databases, stores, segmentNumbers, others)
   }
 
   /// About how large the image is.
   var byteCount: Int {
-    (databases + streams).reduce(0) { $0 + $1.count } + stores.reduce(0) { $0 + $1.rows.count * $1.columns.count * 8 }
+    (databases + others).reduce(0) { $0 + $1.count } + stores.reduce(0) { $0 + $1.rows.count * $1.columns.count * 8 }
   }
 
   func write(_ append: (UnsafeRawBufferPointer) throws -> Void) throws {
     func add(_ record: [UInt8]) throws { try record.withUnsafeBytes(append) }
     for record in databases { try add(record) }
     for store in stores { try SiteImage.write(store, add) }
-    for record in streams { try add(record) }
+    for record in others { try add(record) }
   }
 }

@@ -5,7 +5,7 @@ import WeirTables
 extension SeriesEffect: SavedState {
   private enum Kind: UInt8 {
     case createDatabase = 1, setSyncDelay, dropDatabase, createTable, createChildren, dropTable, alter, setTags
-    case insert, delete, setView, addStream, stream, wake
+    case insert, delete, setView, addStream, stream, wake, setRetention
   }
 
   func save(_ encoder: inout ByteEncoder) {
@@ -20,6 +20,9 @@ extension SeriesEffect: SavedState {
     case .setSyncDelay(let name, let delay):
       begin(.setSyncDelay, name)
       encoder.add(word: delay)
+    case .setRetention(let name, let retention):
+      begin(.setRetention, name)
+      retention.save(&encoder)
     case .dropDatabase(let name): begin(.dropDatabase, name)
     case .createTable(let path, let columns, let tags, let hasSecondKey):
       begin(.createTable, path.database, path.name)
@@ -67,6 +70,7 @@ extension SeriesEffect: SavedState {
       guard let precision = TimePrecision(rawValue: try decoder.text()) else { throw place.damaged("no precision") }
       self = .createDatabase(name, precision, syncDelay: try decoder.word())
     case .setSyncDelay: self = .setSyncDelay(database: try decoder.text(), try decoder.word())
+    case .setRetention: self = .setRetention(database: try decoder.text(), try Retention(saved: &decoder))
     case .dropDatabase: self = .dropDatabase(try decoder.text())
     case .createTable:
       let (path, columns) = (try path(), try decoder.states(SeriesColumn.self))
@@ -84,6 +88,17 @@ extension SeriesEffect: SavedState {
     case .wake: self = .wake
     case nil: throw place.damaged("there is no such effect")
     }
+  }
+}
+
+extension Retention: SavedState {
+  func save(_ encoder: inout ByteEncoder) {
+    encoder.add(word: keepMilliseconds)
+    encoder.add(spanMilliseconds)
+  }
+
+  init(saved decoder: inout ByteDecoder) throws {
+    self.init(keepMilliseconds: try decoder.word(), spanMilliseconds: try decoder.number())
   }
 }
 

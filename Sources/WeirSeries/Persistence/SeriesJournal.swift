@@ -15,7 +15,7 @@ final class SeriesJournal {
   private var log: SharedLog
   private var number: Int
   /// Whether the name of the file has reached the disk. Until then a power failure brings the file before it back.
-  private var isNameDurable = true
+  private(set) var isNameDurable = true
   /// Where the image ends.
   private var imageBytes: Int
 

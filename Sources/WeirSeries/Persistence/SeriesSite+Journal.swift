@@ -13,8 +13,11 @@ extension SeriesSite {
 
   func directory(_ home: DatabaseHome) -> String { FilePath.join(home.directory, "series") }
 
-  func statementBytesMin() throws -> Int {
-    try site.settings.configuration.number("timeSeriesJournalSize", default: 64 << 20)
+  /// The bytes of the journal's tail, or without a journal those of a head, at which a flush is due.
+  func headBytesMax() throws -> Int {
+    let configuration = site.settings.configuration
+    let share = configuration.memoryMax.map { Int(min($0, 1024) * Double(1 << 30)) / 16 } ?? .max
+    return try configuration.number("timeSeriesJournalSize", default: max(1, min(64 << 20, share)))
   }
 
   // MARK: Adding records
@@ -38,7 +41,7 @@ extension SeriesSite {
     try openJournal()
     if journal == nil {
       let new = try SeriesJournal.create(in: directory(home), on: home.disk)
-      new.statementBytesMin = try statementBytesMin()
+      new.statementBytesMin = try headBytesMax()
       journal = new
       isRead = true
     }
@@ -105,7 +108,7 @@ extension SeriesSite {
       variables: try JournalStatement.scriptValues(of: text, variables, in: session), rules: rules)
   }
 
-  /// Makes a record as durable as the databases want it, and the journal short.
+  /// Makes a record as durable as the databases want it.
   func finishRecord(_ databases: [SeriesDatabase]) throws {
     guard let journal, !isRepeating else { return }
     if let delay = databases.compactMap(\.syncDelay).min() {
@@ -115,7 +118,6 @@ extension SeriesSite {
         try syncing.sync(within: delay) { [weak self] in self?.syncJournal() }
       }
     }
-    if journal.isLong { try renew(journal) }
   }
 
   // MARK: Images
@@ -123,40 +125,54 @@ extension SeriesSite {
   /// An image of more bytes is written while statements go on.
   private static let waitingBytesMax = 4 << 20
 
+  /// Lets all streams take in all rows and write their output.
+  func settleStreams() throws {
+    for stream in streams { stream.catchUp() }
+    try letStreamsWrite(reads: true)
+  }
+
   private func image() throws -> ImageSnapshot {
     try SeriesSite.whole {
-      for stream in streams { stream.catchUp() }
-      try letStreamsWrite(reads: true)
+      try settleStreams()
       return try SiteImage(self).snapshot()
     }
   }
 
-  /// Replaces the journal by an image now: one of format 2, or one whose file has failed.
-  func rewrite(_ journal: SeriesJournal) throws { try journal.renew(with: try image().write) }
+  /// Replaces the journal by an image, and returns when that is done.
+  func rewrite(_ journal: SeriesJournal, _ known: ImageSnapshot? = nil) throws {
+    let image = try known ?? image()
+    try journal.renew(with: image.write)
+    didRenew(journal, naming: image.segmentNumbers)
+  }
 
-  private func renew(_ journal: SeriesJournal) throws {
+  /// Replaces the journal by an image. A large one is written by another thread.
+  func renew(_ journal: SeriesJournal) throws {
     guard let home else { return }
-    let (directory, disk) = (directory(home), home.disk)
-    do {
-      let image = try image()
-      guard image.byteCount > SeriesSite.waitingBytesMax else { return try journal.renew(with: image.write) }
-      journal.beginRenewal()
-      try images.start { [weak self] in
-        self?.finishImage(Result { try SeriesJournal.draft(in: directory, disk, image.write) })
-      }
-    } catch {
-      // The old file has everything, and a later statement tries again.
-      journal.abandonRenewal()
+    let (directory, disk, image) = (directory(home), home.disk, try image())
+    guard image.byteCount > SeriesSite.waitingBytesMax else { return try rewrite(journal, image) }
+    journal.beginRenewal()
+    try images.start { [weak self] in
+      self?.finishImage(Result { try SeriesJournal.draft(in: directory, disk, image.write) }, image.segmentNumbers)
     }
   }
 
-  private func finishImage(_ draft: Result<SharedLog, any Error>) {
+  private func finishImage(_ draft: Result<SharedLog, any Error>, _ segmentNumbers: Set<Int>) {
     lock.withLock {
-      do { try journal?.finishRenewal(try draft.get()) } catch {
+      guard let journal else { return }
+      do {
+        try journal.finishRenewal(try draft.get())
+        didRenew(journal, naming: segmentNumbers)
+      } catch {
         // The old file has everything, and a later statement tries again.
-        journal?.abandonRenewal()
+        journal.abandonRenewal()
       }
     }
+  }
+
+  private func didRenew(_ journal: SeriesJournal, naming numbers: Set<Int>) {
+    // Until its name is on the disk, a power failure brings the old image back.
+    segments.inImage = journal.isNameDurable ? numbers : segments.inImage.union(numbers)
+    segments.removeUnused(besides: segmentNumbers)
   }
 
   // MARK: Syncing and closing
@@ -168,9 +184,6 @@ extension SeriesSite {
       }
     }
   }
-
-  /// Returns when everything has reached the disk.
-  func flushJournal() throws { if journal != nil { try journalForWriting()?.sync() } }
 
   /// Saves the states of streams that call script code, so that the next process need not call it for old rows.
   func checkpointStreams() throws {

@@ -20,7 +20,7 @@ extension SeriesSite {
     do {
       try replaying(home) {
         let journal = try SeriesJournal.open(in: directory(home), on: home.disk, replay)
-        journal.statementBytesMin = try statementBytesMin()
+        journal.statementBytesMin = try headBytesMax()
         self.journal = journal
       }
     } catch {
@@ -32,8 +32,13 @@ extension SeriesSite {
     releaseStreams()
     awaitsFirstOutput = network.isOwing || network.nextWake != .max
     if !awaitsFirstOutput { attempts?.end(.output) }
+    segments.removeUnused(besides: [])
+    findNextExpiry()
     guard let journal, !journal.isWritable else { return }
-    do { try rewrite(journal) } catch {
+    do {
+      try flushHeads(.routine)
+      try rewrite(journal)
+    } catch {
       // The old file has everything and can be read. The next write tries again, and reports the error.
     }
   }
@@ -57,12 +62,24 @@ extension SeriesSite {
       do {
         if try SeriesJournal.isReplaced(since: reading, in: directory(home), on: home.disk) { restart() }
         var position = reading
-        defer { reading = position }
-        return try replaying(home) { try SeriesJournal.look(in: directory(home), on: home.disk, &position, replay) }
+        try replaying(home) { try SeriesJournal.look(in: directory(home), on: home.disk, &position, replay) }
+        if !reading.hasBegun { try openSegments(named: position, home) }
+        reading = position
+        return
       } catch {
         restart()
         let isShort = ScriptError(error, at: .none).kind == .memory
         if attempt == 3 || isShort { throw Self.refusal(error, of: directory(home)) }
+      }
+    }
+  }
+
+  /// Opens all segments at once, because the writer removes those that it has merged.
+  private func openSegments(named reading: SeriesJournal.Reading, _ home: DatabaseHome) throws {
+    for view in databases.flatMap(\.stores).flatMap(\.segments) {
+      do { _ = try view.segment.index() } catch {
+        // Otherwise the segment is damaged or missing, which the query that needs it reports.
+        if try SeriesJournal.isReplaced(since: reading, in: directory(home), on: home.disk) { throw error }
       }
     }
   }

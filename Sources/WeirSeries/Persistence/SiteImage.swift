@@ -3,10 +3,11 @@ import WeirTables
 
 /// An image of all databases and streams, as records of the journal.
 ///
-/// Databases come first, then the rows of each store, then the streams, which need both, and the views.
+/// Databases come first, then the head and the segments of each store, then the streams and the views.
 struct SiteImage {
   enum Part: UInt8 {
     case database = 1, rows, lines, format2Stream, format2View, format2LostStream, stream, view, lostStream
+    case retention, segments
   }
 
   private let site: SeriesSite
@@ -30,8 +31,10 @@ struct SiteImage {
       }
     }
     return ImageSnapshot(
-      databases: site.databases.map(record), stores: stores,
-      streams: try site.streams.map(record) + site.databases.flatMap(\.views).map(record)
+      databases: site.databases.map(record) + site.databases.map(retentionRecord), stores: stores,
+      segmentNumbers: site.segmentNumbers,
+      others: try site.databases.flatMap(segmentRecords) + site.streams.map(record)
+        + site.databases.flatMap(\.views).map(record)
         + site.lostStreams.map(record))
   }
 
@@ -95,11 +98,34 @@ struct SiteImage {
     return encoder.bytes
   }
 
+  private func retentionRecord(of database: SeriesDatabase) -> [UInt8] {
+    var encoder = SiteImage.encoder(.retention)
+    encoder.add(database.name)
+    database.retention.save(&encoder)
+    encoder.add(isTrue: database.showsExpiredRows)
+    return encoder.bytes
+  }
+
+  /// The manifest of each store that has segments.
+  private func segmentRecords(of database: SeriesDatabase) -> [[UInt8]] {
+    database.members.compactMap { member in
+      guard let store = member.ownStore, !store.segments.isEmpty else { return nil }
+      var encoder = SiteImage.encoder(.segments)
+      encoder.add(database.name)
+      encoder.add(member.name)
+      encoder.add(words: store.lines.map(\.sealedTime))
+      encoder.add(UInt64(store.segments.count))
+      for view in store.segments { view.save(&encoder) }
+      return encoder.bytes
+    }
+  }
+
   private func record(of stream: SeriesStream) throws -> [UInt8] {
     var encoder = SiteImage.encoder(.stream)
     try StreamDefinition(stream).save(&encoder)
     stream.save(&encoder)
     encoder.add(stream.backlog)
+    encoder.add(word: stream.evictedBefore)
     return encoder.bytes
   }
 
@@ -130,11 +156,19 @@ struct SiteImage {
       let count = try decoder.count()
       try store.restore(try store.columns.map { try decoder.elements(StoredType(of: $0), count: count) })
     case .lines: try store(&decoder).arrange(try decoder.words().map { Int($0) })
+    case .retention:
+      let database = try site.databaseInUse(try decoder.text())
+      (database.retention, database.showsExpiredRows) = (try Retention(saved: &decoder), try decoder.truth())
+    case .segments:
+      let store = try store(&decoder)
+      for (table, time) in zip(store.lines.indices, try decoder.words()) { store.setSealedTime(time, of: table) }
+      store.segments = try (0..<decoder.count()).map { _ in try SegmentView(saved: &decoder, in: site.segments) }
     case .stream:
       let definition = try StreamDefinition(saved: &decoder)
       _ = try site.restoreStream(definition.stream, number: definition.number, try definition.bindings()) { stream in
         try stream.restore(&decoder)
         stream.restoreBacklog(try decoder.states())
+        stream.evictedBefore = try decoder.word()
       }
     case .format2Stream:
       _ = try site.restoreStream(try SavedStream(saved: &decoder), number: site.nextStreamNumber, BindingResults()) {

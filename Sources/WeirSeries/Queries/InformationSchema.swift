@@ -59,13 +59,14 @@ struct InformationSchema {
   private var databases: Content {
     let columns = [
       text("name"), time("create_time"), number("ntables"), text("precision"), number("vgroups"), number("replica"),
-      text("status"), number("wal_level"),
+      text("status"), number("wal_level"), text("duration"), text("keep"),
     ]
     let rows = site.databases.map { database -> [Scalar] in
       [
         .text(database.name), moment(database.created), .integer(Int64(database.tables.count)),
         .text(database.precision.rawValue), .integer(1), .integer(1), .text("ready"),
-        .integer(database.syncDelay == nil ? 1 : 2),
+        .integer(database.syncDelay == nil ? 1 : 2), .text(Retention.text(database.retention.spanMilliseconds)),
+        database.retention.keepMilliseconds.map { .text(Retention.text($0)) } ?? .null,
       ]
     }
     return (columns, rows)

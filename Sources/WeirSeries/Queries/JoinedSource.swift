@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -78,6 +79,7 @@ struct JoinSides {
   let lefts: SeriesSource.Rows
   let rights: SeriesSource.Rows
   private let context: QueryContext
+  var threads: any Threads { context.site.site.host.threads }
 
   init(_ left: SeriesSource, _ right: SeriesSource, _ context: QueryContext) throws {
     (self.left, self.right, self.context) = (left, right, context)
@@ -145,18 +147,12 @@ private struct RowPairs {
   var isKept: [Bool] = []
 
   init(_ sides: JoinSides, _ equalities: [JoinSides.Comparison]) throws {
-    var places: [[Scalar]: [Int]] = [:]
-    for row in 0..<sides.rights.count {
-      let key = equalities.map { Scalar($0.right, at: row) }
-      if !key.contains(.null) { places[key, default: []].append(row) }
-    }
-    for row in 0..<sides.lefts.count {
-      try Interruption.check(atRow: row)
-      for match in places[equalities.map { Scalar($0.left, at: row) }] ?? [] {
-        left.append(row)
-        right.append(match)
-      }
-    }
+    let (lefts, rights) = (equalities.map(\.left), equalities.map(\.right))
+    var keys = try JoinKeys(
+      left: lefts, right: rights, leftCount: sides.lefts.count, rightCount: sides.rights.count, threads: sides.threads)
+    keys.separateNulls(left: lefts, right: rights)
+    let pairs = try EquiJoin.pairs(keys, keep: .matched)
+    (left, right) = (pairs.left ?? Array(pairs.right.indices), pairs.right)
     isKept = [Bool](repeating: true, count: left.count)
   }
 

@@ -32,21 +32,31 @@ struct OrderClause {
   }
 
   /// - Parameter result: with the hidden columns of `expressions` behind the others.
-  func keys(_ result: SeriesResult) throws -> [RowOrdering.Key] {
-    let listed = result.columns.count - result.hiddenCount
-    return try targets.map { target, item in
-      let place: Int? =
-        switch target {
-        case .place(let place): (0..<listed).contains(place) ? place : nil
-        case .name(let name): result.columns[..<listed].firstIndex { $0.name == name }
-        case .hidden(let index): listed + index
-        }
-      guard let place else {
+  func keys(_ result: SeriesResult) throws -> [SortKey] {
+    try targets.flatMap { target, item in
+      guard let key = key(target, item, result.columns, hiddenCount: result.hiddenCount) else {
         throw ScriptError(.value, "there is no such column to order by", at: item.expression.span)
       }
-      let nullsFirst = item.nulls.map { $0 == .first } ?? item.isDescending
-      return RowOrdering.Key(values: result.values[place], isDescending: item.isDescending, nullsFirst: nullsFirst)
+      return try result.values[key.place].sortKeys(isDescending: key.isDescending, nullsFirst: key.nullsFirst)
     }
+  }
+
+  /// A column of the result, and its direction.
+  typealias Key = (place: Int, isDescending: Bool, nullsFirst: Bool)
+
+  func firstKey(among columns: [SeriesColumn], hiddenCount: Int) -> Key? {
+    targets.first.flatMap { key($0.target, $0.item, columns, hiddenCount: hiddenCount) }
+  }
+
+  private func key(_ target: Target, _ item: OrderItem, _ columns: [SeriesColumn], hiddenCount: Int) -> Key? {
+    let listed = columns.count - hiddenCount
+    let place: Int? =
+      switch target {
+      case .place(let place): (0..<listed).contains(place) ? place : nil
+      case .name(let name): columns[..<listed].firstIndex { $0.name == name }
+      case .hidden(let index): listed + index
+      }
+    return place.map { ($0, item.isDescending, item.nulls.map { $0 == .first } ?? item.isDescending) }
   }
 }
 

@@ -38,8 +38,16 @@ struct ProjectionQuery {
     (self.columns, self.expressions, hiddenCount, self.scope) = (columns, expressions, hidden.count, scope)
   }
 
-  func run() throws -> SeriesResult {
-    let rows = try binding.filteredRows(binding.used)
+  /// - Parameter rowsMax: the query shows no row after so many in its order; nil where it may show any.
+  func run(rowsMax: Int? = nil) throws -> SeriesResult {
+    let isPlain = sequences.isEmpty && binding.keys.isEmpty
+    let count = isPlain && !binding.statement.isDistinct ? rowsMax : nil
+    let order = OrderClause(binding.statement, binding.context)
+    let first = count.map { count in
+      QueryBinding.FirstRows(count: count, order: columnOrder(order)) { try firstRows(count, of: $0, order) }
+    }
+    let rows = try binding.filteredRows(binding.used, first: first)
+    if isPlain { return try result(rows, partition: 0) }
     let parts = try self.parts(rows)
     guard !sequences.isEmpty || parts.count > 1 else { return try result(rows, partition: 0) }
     var all = SeriesResult(
@@ -51,6 +59,21 @@ struct ProjectionQuery {
       try all.append(result(own, partition: partition))
     }
     return all
+  }
+
+  private func columnOrder(_ order: OrderClause) -> TableScan.ColumnOrder? {
+    guard let key = order.firstKey(among: columns, hiddenCount: hiddenCount), let column = expressions[key.place].column
+    else { return nil }
+    return TableScan.ColumnOrder(column: column, isDescending: key.isDescending, nullsFirst: key.nullsFirst)
+  }
+
+  /// The rows of a batch that are among its first in the order of the query, ascending.
+  private func firstRows(_ count: Int, of batch: RowBatch, _ order: OrderClause) throws -> [Int] {
+    guard count < batch.count, !binding.statement.order.isEmpty else { return Array(0..<min(count, batch.count)) }
+    let result = SeriesResult(
+      columns: columns, values: try expressions.map { try $0.values(batch) }, count: batch.count, partitions: [],
+      hiddenCount: hiddenCount)
+    return try SortKernel.firstRows(count, keys: try order.keys(result)).sorted()
   }
 
   private func result(_ rows: SeriesSource.Rows, partition: Int) throws -> SeriesResult {
@@ -80,17 +103,9 @@ struct ProjectionQuery {
       parts = [Array(0..<rows.count)]
     } else {
       let batch = RowBatch(rows.columns, count: rows.count, now: binding.context.now)
-      let columns = try binding.keys.map { try $0.expression.values(batch) }
-      var numbers: [[Scalar]: Int] = [:]
-      for row in 0..<rows.count {
-        let key = columns.map { Scalar($0, at: row) }
-        let number = numbers[key] ?? parts.count
-        if number == parts.count {
-          numbers[key] = number
-          parts.append([])
-        }
-        parts[number].append(row)
-      }
+      let keys = try binding.keys.map { try $0.expression.values(batch) }
+      let (order, offsets) = try RowGrouping.make(seriesKeys: keys).sortedRows()
+      parts = zip(offsets, offsets.dropFirst()).map { Array(order[$0..<$1]) }
     }
     guard !sequences.isEmpty, !binding.source.isDescending else { return parts }
     let ticks = try times(rows)

@@ -12,7 +12,12 @@ struct QueryBinding {
   private let keyRows: RowScope
   let binder: ExpressionBinder
   let bounds: TimeBounds
+  /// All conditions.
   let filter: VectorExpression?
+  /// The conditions that read only tags and `tbname` of a table, and the others with the columns that they read.
+  let tableFilter: VectorExpression?
+  let rowFilter: VectorExpression?
+  let rowFilterColumns: Set<Int>
   let keys: [WindowScope.Key]
 
   init(_ statement: SelectStatement, _ source: SeriesSource, _ context: QueryContext) throws {
@@ -24,9 +29,24 @@ struct QueryBinding {
     keyRows = RowScope(source, hasWindow: statement.window != nil)
     keyRows.bounds = bounds.range
     let keyBinder = context.binder(keyRows)
-    let binder = binder
-    filter = try (statement.conditions + statement.countedRows).map { binder.condition(try binder.bind($0)) }
-      .reduce(nil) { known, condition in known.map { binder.logical(.and, $0, condition) } ?? condition }
+    var (ofTables, ofRows, columns): ([VectorExpression], [VectorExpression], Set<Int>) = ([], [], [])
+    for condition in (statement.conditions + statement.countedRows).flatMap(\.conjuncts) {
+      let scope = RowScope(source, hasWindow: statement.window != nil)
+      scope.bounds = bounds.range
+      let bound = binder.condition(try context.binder(scope).bind(condition))
+      rows.require(scope.named)
+      if source.store != nil, condition.isOwn, !condition.calledFunctions.contains("rand"),
+        scope.named.allSatisfy({ $0 >= source.valueCount })
+      {
+        ofTables.append(bound)
+      } else {
+        ofRows.append(bound)
+        columns.formUnion(scope.named)
+      }
+    }
+    let filters = [ofTables + ofRows, ofTables, ofRows].map { [binder] in $0.isEmpty ? nil : binder.joined($0, by: .and)
+    }
+    (filter, tableFilter, rowFilter, rowFilterColumns) = (filters[0], filters[1], filters[2], columns)
     let members = statement.partition + statement.grouping.flatMap(\.keys)
     keys = try members.map { try QueryBinding.key(statement.meaning(of: $0, source), keyBinder) }
   }
@@ -51,17 +71,6 @@ struct QueryBinding {
   /// Whether the items or what follows them have an aggregate.
   var hasAggregates: Bool {
     statement.having != nil || statement.computedExpressions.contains(where: binder.hasAggregate)
-  }
-
-  /// The rows that the conditions leave.
-  func filteredRows(_ used: Set<Int>) throws -> SeriesSource.Rows {
-    var rows = try source.read(used, bounds.range)
-    guard let filter else { return rows }
-    let mask = try filter.values(RowBatch(rows.columns, count: rows.count, now: context.now))
-    let holds = mask.pointer(Int64.self)
-    let kept = (0..<rows.count).filter { holds[$0] == 1 }
-    if kept.count < rows.count { try rows.keep(kept) }
-    return rows
   }
 }
 

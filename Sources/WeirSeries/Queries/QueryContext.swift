@@ -16,6 +16,8 @@ struct QueryContext {
   var moment: StreamMoment?
   /// Calls functions of the script language.
   var caller: ScriptCaller?
+  /// Whether the statement reads one table once, so that others may go on while it reads its snapshot.
+  var readsOneSnapshot = false
 
   init(_ site: SeriesSite, _ session: SessionContext, _ variables: CapturedVariables, _ precision: TimePrecision) {
     self.init(

@@ -45,10 +45,13 @@ extension QueryRun {
     if let moment = context.moment, let source = try moment.source(name.last.seriesText, alias) { return source }
     let owner = try context.site.database(of: name, in: context.owner.database)
     if let view = owner.readView(name.last.seriesText) { return try rows(of: view, alias: alias) }
-    return switch try context.site.tableOrFamily(name, in: context.owner.database) {
-    case .table(let table): SeriesSource(table, name: alias)
-    case .family(let family): SeriesSource(family, name: alias)
-    }
+    var source =
+      switch try context.site.tableOrFamily(name, in: context.owner.database) {
+      case .table(let table): SeriesSource(table, name: alias)
+      case .family(let family): SeriesSource(family, name: alias)
+      }
+    source.expiryInstant = context.site.now
+    return source
   }
 
   /// The rows of a subquery.

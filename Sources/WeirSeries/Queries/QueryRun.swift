@@ -84,7 +84,7 @@ struct QueryRun {
       result = try windows(binding)
       result.isSingle = statement.window == nil && binding.keys.isEmpty
     } else {
-      result = try ProjectionQuery(binding).run()
+      result = try ProjectionQuery(binding).run(rowsMax: try rowsMax(of: statement))
     }
     try finish(&result, statement)
     return result
@@ -132,18 +132,16 @@ struct QueryRun {
   private func windows(_ binding: QueryBinding) throws -> SeriesResult {
     let statement = binding.statement
     let query = try binding.windowed(hidden: OrderClause(statement, context).expressions)
-    let rows = try binding.filteredRows(query.used)
-    let book = try query.book(of: rows, now: context.now)
-    if rows.count == 0, statement.window == nil, query.keys.isEmpty, query.countsRows {
-      (book as? SequenceBook)?.addEmptyWindow()
-    }
+    let book = try windows(of: query, binding)
     var listed = try WindowList(query, book, binding.bounds)
     let choosing = query.program.choosing
     if let function = choosing.first?.function {
       guard query.fill == nil else { throw KernelError.value("`\(function.kind.rawValue)` does not go with `fill`") }
       // The count of each was added behind it.
       let counts = choosing.map { index, function in
-        book.values(of: index + 1, in: listed.rows).map { Int(min($0.tick, function.parameters[0].tick)) }
+        book.words(ofAggregate: index + 1, as: .integer, in: listed.rows, query.program.pool).map { count in
+          Int(min(max(0, count), function.parameters[0].tick))
+        }
       }
       listed.repeatRows(listed.rows.indices.map { row in counts.map { $0[row] }.max() ?? 0 })
     }
@@ -163,6 +161,21 @@ struct QueryRun {
       in: statement.items.indices.filter { statement.items[$0].expression.calledFunctions.contains("histogram") })
     if statement.having != nil { try applyHaving(&result, at: statement.items.count) }
     return result
+  }
+
+  private func windows(of query: WindowedQuery, _ binding: QueryBinding) throws -> any WindowSet {
+    let rows: SeriesSource.Rows
+    if let aggregation = ScanAggregation(binding, query) {
+      if let windows = try aggregation.run() { return windows }
+      rows = SeriesSource.Rows(columns: [], tables: [])
+    } else {
+      rows = try binding.filteredRows(query.used)
+    }
+    let book = try query.book(of: rows, now: context.now)
+    if rows.count == 0, binding.statement.window == nil, query.keys.isEmpty, query.countsRows {
+      (book as? SequenceBook)?.addEmptyWindow()
+    }
+    return book
   }
 
   /// For each row the number of its partition. `group by` divides the partitions of `partition by` further.
@@ -199,7 +212,10 @@ struct QueryRun {
     if statement.isDistinct { try distinct(&result) }
     if !statement.order.isEmpty {
       let keys = try OrderClause(statement, context).keys(result)
-      try result.keep(RowOrdering(keys: keys).order(result.count))
+      let (count, threads) = (try rowsMax(of: statement) ?? .max, context.site.site.host.threads)
+      try result.keep(
+        count < result.count
+          ? SortKernel.firstRows(count, keys: keys, threads: threads) : SortKernel.order(keys: keys, threads: threads))
       // Ordered rows are one partition.
       result.partitions = [Int](repeating: 0, count: result.count)
     }
@@ -225,6 +241,14 @@ struct QueryRun {
     }
   }
 
+  /// The number of rows in the order of the query after which it shows none; nil without such a limit.
+  private func rowsMax(of statement: SelectStatement) throws -> Int? {
+    guard statement.partitionLimit == nil, let limit = statement.top?.limit ?? statement.limit,
+      statement.partition.isEmpty || !statement.order.isEmpty
+    else { return nil }
+    return max(1, try range(limit, .max).upperBound)
+  }
+
   private func range(_ limit: LimitClause, _ count: Int) throws -> Range<Int> {
     let offset = min(try context.count(limit.offset, "an offset") ?? 0, count)
     let length = try limit.count.map { try context.count($0, "a limit") ?? 0 } ?? .max
@@ -232,9 +256,8 @@ struct QueryRun {
   }
 
   private func distinct(_ result: inout SeriesResult) throws {
-    var seen: Set<[Scalar]> = []
     let columns = result.values.dropLast(result.hiddenCount)
-    try result.keep((0..<result.count).filter { row in seen.insert(columns.map { Scalar($0, at: row) }).inserted })
+    try result.keep(try RowGrouping.make(seriesKeys: columns, threads: context.site.site.host.threads).firstRows)
   }
 }
 

@@ -23,6 +23,9 @@ final class RowScope: ExpressionScope {
 
   var columnNames: [String] { source.columns.map(\.name) }
 
+  /// Adds columns that a condition in another scope reads.
+  func require(_ columns: Set<Int>) { used.formUnion(columns) }
+
   func use(_ index: Int) -> VectorExpression {
     used.insert(index)
     named.insert(index)

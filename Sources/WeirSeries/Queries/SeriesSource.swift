@@ -24,6 +24,8 @@ struct SeriesSource {
   var isOfSession = false
   /// Whether a subquery gives the latest row first.
   var isDescending = false
+  /// The instant at which expired rows are left out, in nanoseconds since 1970; nil to read all stored rows.
+  var expiryInstant: Int64?
   /// The first column of the type TIMESTAMP; nil without one.
   var timeColumn: Int? { columns.firstIndex { $0.type.form == .time } }
   /// Whether the second column belongs to the key.
@@ -132,60 +134,7 @@ struct SeriesSource {
   func read(_ used: Set<Int>, _ range: ClosedRange<Int64>) throws -> Rows {
     switch kind {
     case .rows(let values, let count): return Rows(columns: values, tables: [Word](repeating: 0, count: count))
-    case .table, .family: return try read(used, try selection(range))
+    case .table, .family: return try TableScan(self, ticks: range).rows(used)
     }
-  }
-
-  /// The rows of the table, or of all children, in a range of ticks.
-  func selection(_ range: ClosedRange<Int64>) throws -> RowNumbers {
-    let low = range.lowerBound == .min ? .min : precision.stored(range.lowerBound)
-    // Behind a tick there may be finer units.
-    let high = range.upperBound >= precision.ticksMax ? .max : precision.stored(range.upperBound + 1) - 1
-    var rows = RowNumbers()
-    guard low <= high else { return rows }
-    switch kind {
-    case .rows: return rows
-    case .table(let table): table.store.select(table.ordinal, low...high, into: &rows)
-    case .family(let family):
-      for child in family.children {
-        try Interruption.check()
-        family.store.select(child.ordinal, low...high, into: &rows)
-      }
-    }
-    return rows
-  }
-
-  /// Reads columns of rows of the store.
-  func read(_ used: Set<Int>, _ rows: RowNumbers) throws -> Rows {
-    let empty = try Vector.empty(.long)
-    var columns = [Vector](repeating: empty, count: self.columns.count)
-    let tables: [Word]
-    switch kind {
-    case .rows: preconditionFailure("only tables have a store")
-    case .table(let table):
-      tables = [Word](repeating: Word(table.ordinal), count: rows.count)
-      for index in used {
-        if index < table.columns.count {
-          columns[index] = try table.columns[index].values(
-            of: rows.elements(of: table.store.columns[index]), precision)
-        } else {
-          let value = table.tagsAndName[index - table.columns.count]
-          columns[index] = try Vector.repeating(value, self.columns[index].type.form, count: rows.count)
-        }
-      }
-    case .family(let family):
-      tables = rows.owners(family.store.owners)
-      let owners = tables.map { Int($0) }
-      for index in used {
-        if index < family.columns.count {
-          columns[index] = try family.columns[index].values(
-            of: rows.elements(of: family.store.columns[index]), precision)
-        } else {
-          let tag = index == columns.count - 1 ? 0 : index - family.columns.count + 1
-          columns[index] = try family.childColumns()[tag].gather(owners)
-        }
-      }
-    }
-    return Rows(columns: columns, tables: tables)
   }
 }

@@ -10,7 +10,7 @@ struct WindowList {
   private static let filledMax = 10_000_000
   private static let tooMany = KernelError.range("`fill` would give more than \(filledMax) windows")
 
-  init(_ query: WindowedQuery, _ book: any WindowBook, _ bounds: TimeBounds) throws {
+  init(_ query: WindowedQuery, _ book: any WindowSet, _ bounds: TimeBounds) throws {
     for partition in WindowList.partitions(of: book) {
       let first = rows.count
       if let fill = query.fill, case .interval(let rule) = query.program.rule {
@@ -51,7 +51,7 @@ struct WindowList {
   }
 
   /// Partitions in the order of their first rows.
-  private static func partitions(of book: any WindowBook) -> [Int] {
+  private static func partitions(of book: any WindowSet) -> [Int] {
     let firsts = book.keys.indices.compactMap { partition in
       book.firstRow(of: partition).map { (partition: partition, stamp: $0) }
     }
@@ -59,7 +59,7 @@ struct WindowList {
   }
 
   private mutating func add(
-    _ book: any WindowBook, _ partition: Int, _ fill: GapFill, _ rule: IntervalRule, _ bounds: TimeBounds
+    _ book: any WindowSet, _ partition: Int, _ fill: GapFill, _ rule: IntervalRule, _ bounds: TimeBounds
   ) throws {
     let count = book.keys.isEmpty ? 0 : book.windowCount(of: partition)
     let firstStart = count > 0 ? book.window(0, of: partition).start : nil

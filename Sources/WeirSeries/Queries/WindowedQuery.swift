@@ -58,7 +58,7 @@ struct WindowedQuery {
   }
 
   /// The values of the items for windows.
-  func columns(of rows: [Row], _ book: any WindowBook, now: Int64) throws -> [Vector] {
+  func columns(of rows: [Row], _ book: any WindowSet, now: Int64) throws -> [Vector] {
     let keys = book.keys
     let columns = try values.map { value, type -> Vector in
       let words: [Word]
@@ -66,9 +66,10 @@ struct WindowedQuery {
       case .start: words = rows.map(\.start)
       case .end: words = rows.map(end(of:))
       case .duration: words = rows.map { end(of: $0) - $0.start }
+      case .partition(let index) where rows.count > keys.count:
+        return try type.form.vector(keys.map { $0[index] }, program.pool).gather(rows.map(\.partition))
       case .partition(let index): words = rows.map { keys[$0.partition][index] }
-      case .aggregate(let index):
-        words = book.values(of: index, in: rows).map { type.form.word($0, program.pool) }
+      case .aggregate(let index): words = book.words(ofAggregate: index, as: type.form, in: rows, program.pool)
       case .state(let key): return try states(key, as: type.form, in: rows, book)
       case .tag(let input): words = book.words(of: input, pickedBy: nil, in: rows.map { rowWithValues($0, book) })
       case .script(let index): return try results(of: calls[index], for: rows, book, now: now)
@@ -81,7 +82,7 @@ struct WindowedQuery {
   }
 
   /// One key of the windows' states.
-  private func states(_ key: Int, as form: ValueForm, in rows: [Row], _ book: any WindowBook) throws -> Vector {
+  private func states(_ key: Int, as form: ValueForm, in rows: [Row], _ book: any WindowSet) throws -> Vector {
     let values = rows.map { row -> Scalar in
       guard case .state(let rule) = program.rule, let place = row.place else { return .null }
       let value = rule.keys(of: book.window(place, of: row.partition).state, program)[key]
@@ -92,14 +93,15 @@ struct WindowedQuery {
   }
 
   /// The window itself if it has rows, else the last window of its partition.
-  private func rowWithValues(_ row: Row, _ book: any WindowBook) -> Row {
+  private func rowWithValues(_ row: Row, _ book: any WindowSet) -> Row {
     guard row.place == nil, row.partition < book.keys.count, book.windowCount(of: row.partition) > 0 else { return row }
     let place = book.windowCount(of: row.partition) - 1
     let window = book.window(place, of: row.partition)
     return Row(partition: row.partition, start: window.start, end: window.end, place: place)
   }
 
-  private func results(of call: Call, for rows: [Row], _ book: any WindowBook, now: Int64) throws -> Vector {
+  private func results(of call: Call, for rows: [Row], _ book: any WindowSet, now: Int64) throws -> Vector {
+    guard let book = book as? any WindowBook else { preconditionFailure("a call needs the rows of its windows") }
     let result = try call.call.shape.type.form.stored.nulls(count: 0)
     for row in rows {
       guard row.place != nil else {

@@ -42,6 +42,9 @@ final class ScriptCaller {
   /// For a query that a stream or view runs: each run is a statement of its own.
   init(queryOf stream: ScriptCaller) { (home, isLasting) = (stream.home, false) }
 
+  /// Whether an expression with a function of the script language has been bound.
+  var hasCalls: Bool { !shapes.isEmpty }
+
   var session: SessionContext {
     get throws {
       switch home {

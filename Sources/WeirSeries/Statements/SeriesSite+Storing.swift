@@ -11,6 +11,7 @@ extension SeriesSite {
     }
     try commit(parts.map { .insert(JournalRows($0)) })
     try finishRecord(parts.map(\.database))
+    try flushIfDue(parts.map(\.store))
   }
 }
 
@@ -24,6 +25,9 @@ extension SeriesSite {
   ) throws -> Bool {
     try requireNoCall()
     guard !network.isTarget(store), !hasHome || (journal?.isWritable == true && record != nil) else { return false }
+    guard database.retention.keepMilliseconds == nil || values[0].rawInteger >= database.firstTime(now: now) else {
+      return false
+    }
     let isAdded = try store.appendRow(values, to: table) { row in
       guard let journal else { return }
       record?.take(store.columns, row: row, table: table, now: now)
@@ -31,7 +35,8 @@ extension SeriesSite {
     }
     guard isAdded else { return false }
     try network.announceRow(of: store, now: now)
-    if let journal, database.syncDelay != nil || journal.isLong { try finishRecord([database]) }
+    if database.syncDelay != nil { try finishRecord([database]) }
+    if journal?.isLong ?? (store.count % 4096 == 0) || now >= nextExpiry { try flushIfDue([store]) }
     return true
   }
 }

@@ -33,8 +33,7 @@ extension StatementRun {
     _ context: QueryContext
   ) throws -> [KeyRange] {
     let source = SeriesSource(table, name: nil)
-    let selection = try source.selection(times)
-    let rows = try source.read(used, selection)
+    let rows = try source.read(used, times)
     let batch = RowBatch(rows.columns, count: rows.count, now: context.now)
     let masks = try conditions.map { try $0.values(batch) }
     var runs: [Range<Int>] = []
@@ -42,11 +41,12 @@ extension StatementRun {
       let first = runs.last?.upperBound == row ? runs.removeLast().lowerBound : row
       runs.append(first..<row + 1)
     }
-    return runs.map { run in
-      KeyRange(
-        table: table.ordinal, first: table.store.key(of: selection[run.lowerBound]),
-        last: table.store.key(of: selection[run.upperBound - 1]))
+    func key(_ row: Int) -> RowKey {
+      RowKey(
+        time: source.precision.stored(Scalar(rows.columns[0], at: row).tick),
+        second: source.hasSecondKey ? Scalar(rows.columns[1], at: row) : .null)
     }
+    return runs.map { KeyRange(table: table.ordinal, first: key($0.lowerBound), last: key($0.upperBound - 1)) }
   }
 
   // MARK: Alter

@@ -88,10 +88,20 @@ struct StatementRun {
       else { throw KernelError.value("the precision of a database is 'ms', 'us' or 'ns'") }
       precision = written
     }
-    try site.commit([.createDatabase(name, precision, syncDelay: try syncDelay(create.options))])
+    try site.commit([
+      .createDatabase(name, precision, syncDelay: try syncDelay(create.options)),
+      .setRetention(database: name, try retention(Retention(), create.options)),
+    ])
     if !site.hasHome, site.site.settings.isAtTerminal, site.databases.count == 1 {
       site.tell("the database `\(name)` ends with this process: to keep it, give --home DIR or set WEIR_HOME")
     }
+  }
+
+  private func retention(_ old: Retention, _ options: [Argument]) throws -> Retention {
+    var retention = old
+    // In format 2 `keep` removed nothing, and a migration must not lose rows.
+    if site.rules > 2 { try retention.read(options) }
+    return retention
   }
 
   /// With `wal_level 2` statements reach the disk within `wal_fsync_period` milliseconds.
@@ -118,15 +128,15 @@ struct StatementRun {
       guard !statement.options.isEmpty else { throw KernelError.arguments("`alter database` needs an option") }
       let names = statement.options.compactMap { $0.keyword?.text.lowercased() }
       guard !names.contains("precision") else { throw KernelError.value("the precision of a database stays") }
-      if names.contains(where: { $0.hasPrefix("wal_") }) {
-        try site.commit([.setSyncDelay(database: database.name, try syncDelay(statement.options))])
-      }
-    case .flush: try site.flushJournal()
-    // Rows have no end here, whatever `keep` says.
-    case .trim: break
-    case .compact:
-      try site.network.publish(now: site.now)
-      for member in database.members { if let store = member.ownStore { try store.compact() } }
+      let delay = try names.contains { $0.hasPrefix("wal_") } ? syncDelay(statement.options) : database.syncDelay
+      try site.commit([
+        .setSyncDelay(database: database.name, delay),
+        .setRetention(database: database.name, try retention(database.retention, statement.options)),
+      ])
+    // Another process owns the files of a home that is only read.
+    case _ where site.site.settings.isReadOnly && site.hasHome: return
+    case .flush, .trim: try site.flush(.whole(database))
+    case .compact: try site.flush(.compacting(database))
     }
   }
 

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// Rows of a `RowStore` in some order, by their numbers.
@@ -35,6 +36,14 @@ struct RowNumbers {
   /// The elements of a column in these rows. Consecutive ones are not copied.
   func elements(of column: Vector) throws -> Vector {
     list.isEmpty ? column.slice(run.lowerBound, run.count) : try column.gather(list)
+  }
+
+  /// The elements of a column in some of these rows.
+  func elements(of column: Vector, at indices: Range<Int>) throws -> Vector {
+    guard !list.isEmpty else { return column.slice(run.lowerBound + indices.lowerBound, indices.count) }
+    return try list.withUnsafeBufferPointer {
+      try column.gather(UnsafeBufferPointer(rebasing: $0[indices]), SerialThreads())
+    }
   }
 
   /// The ordinals of the rows' tables.

@@ -1,6 +1,7 @@
 import WeirTables
 
-/// The rows of a normal table, or of all children of a super table, in the order in which they came.
+/// The rows of a normal table, or of all children of a super table. The head has the newest in the order in which they
+/// came; `segments` have the others (`RowStore+Segments`). Row numbers are those of the head.
 ///
 /// A row keeps its number until `compact`. A row that is replaced or deleted stays in the columns until then, so that
 /// streams can still read its old values.
@@ -9,6 +10,8 @@ final class RowStore {
   struct Line {
     /// The time of the last row by key, as it is stored; `.min` without rows.
     var lastTime = Int64.min
+    /// No row of the segments is later.
+    fileprivate(set) var sealedTime = Int64.min
     /// The newest row that is not in `order` yet, and through `RowStore.previous` those before it; -1 for none.
     fileprivate(set) var newest: Int32 = -1
     fileprivate var order = KeyOrder()
@@ -25,7 +28,7 @@ final class RowStore {
   @exclusivity(unchecked) private(set) var owners: [Int32] = []
   /// For a row that came behind all others of its table: the one that came before. Empty for a normal table.
   @exclusivity(unchecked) private var previous: [Int32] = []
-  private let isFamily: Bool
+  let isFamily: Bool
   /// Whether the second column belongs to the key.
   let hasSecondKey: Bool
   /// Streams have been told of the rows before this one.
@@ -34,6 +37,8 @@ final class RowStore {
   @exclusivity(unchecked) var isNoted = false
   /// Grows when columns change.
   private(set) var version = 0
+  /// By the time of their first row.
+  var segments: [SegmentView] = []
 
   init(_ types: [StoredType], isFamily: Bool, hasSecondKey: Bool) throws {
     columns = try types.map { try $0.empty() }
@@ -47,11 +52,13 @@ final class RowStore {
 
   func addColumn(_ type: StoredType) throws {
     columns.append(try type.nulls(count: count))
+    for place in segments.indices { segments[place].fileColumns.append(nil) }
     version += 1
   }
 
   func dropColumn(_ index: Int) {
     columns.remove(at: index)
+    for place in segments.indices { segments[place].fileColumns.remove(at: index) }
     version += 1
   }
 
@@ -218,11 +225,25 @@ final class RowStore {
       lines[table].order.become((0..<all.count).lazy.map { all[$0] }.filter { !removed.contains($0) }.map { Int32($0) })
     }
     deadCount += rows.count
-    lines[table].lastTime = lines[table].order.last.map { key(of: Int($0)).time } ?? .min
+    setSealedTime(lines[table].sealedTime, of: table)
     return SeriesChange(store: self, inserted: count..<count, deleted: rows)
   }
 
-  /// Removes all rows of a table that is dropped.
+  /// Sets the time of a table's last row in the segments, and finds that of its last row.
+  func setSealedTime(_ time: Int64, of table: Int) {
+    collect(table)
+    lines[table].sealedTime = time
+    lines[table].lastTime = max(time, lines[table].order.last.map { key(of: Int($0)).time } ?? .min)
+  }
+
+  /// Forgets the rows of the head, which segments have now.
+  func emptyHead() throws {
+    columns = try columns.map { try StoredType(of: $0).empty() }
+    (count, deadCount, announcedCount, owners, previous) = (0, 0, 0, [], [])
+    lines = lines.map { Line(lastTime: $0.lastTime, sealedTime: $0.lastTime) }
+  }
+
+  /// Removes all rows of a table that is dropped from the head.
   func removeAll(of table: Int) {
     var rows = RowNumbers()
     select(table, into: &rows)
@@ -267,9 +288,15 @@ final class RowStore {
     return Int(row)
   }
 
-  func rowCount(of table: Int) -> Int {
+  /// The first and the last row of a table in a range of stored times, and the number of rows there.
+  func ends(of table: Int, _ times: ClosedRange<Int64>) -> (first: Int, last: Int, count: Int)? {
     collect(table)
-    return lines[table].order.count
+    let order = lines[table].order
+    guard let first = order[order.start].map(Int.init), let last = order.last.map(Int.init) else { return nil }
+    if times.contains(key(of: first).time), times.contains(key(of: last).time) { return (first, last, order.count) }
+    var rows = RowNumbers()
+    select(table, times, into: &rows)
+    return rows.isEmpty ? nil : (rows[0], rows[rows.count - 1], rows.count)
   }
 
   /// The row that has the key of a replaced one now.

@@ -9,6 +9,10 @@ final class SeriesDatabase {
   /// Nanoseconds after which a statement has to be on the disk, whatever happens to the machine; nil where it only has
   /// to outlive the process.
   var syncDelay: Int64?
+  var retention = Retention()
+  /// Whether rows were inserted that had expired already. Queries then see the whole head until `flush database`, so
+  /// that a script with fixed timestamps finds the rows that it has just written.
+  var showsExpiredRows = false
   private var tablesByName: [String: SeriesTable] = [:]
   private var superTablesByName: [String: SuperTable] = [:]
   /// Tables and super tables in the order of their creation. Those that were dropped stay until they are half of all.
@@ -34,6 +38,7 @@ final class SeriesDatabase {
   private var names: [String] { order.filter { numbers[$0.name] == $0.number }.map(\.name) }
 
   var tables: [SeriesTable] { names.compactMap { tablesByName[$0] } }
+  var normalTables: [SeriesTable] { tables.filter { $0.family == nil } }
   var superTables: [SuperTable] {
     superTablesByName.values.sorted { numbers[$0.name] ?? 0 < numbers[$1.name] ?? 0 }
   }

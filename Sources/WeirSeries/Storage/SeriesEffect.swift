@@ -5,6 +5,7 @@ import WeirTables
 enum SeriesEffect {
   case createDatabase(String, TimePrecision, syncDelay: Int64?)
   case setSyncDelay(database: String, Int64?)
+  case setRetention(database: String, Retention)
   case dropDatabase(String)
   /// A super table where `tags` is not nil.
   case createTable(SeriesPath, columns: [SeriesColumn], tags: [SeriesColumn]?, hasSecondKey: Bool)
@@ -84,7 +85,7 @@ extension SeriesChange {
   /// The effects that repeat this change.
   /// - Precondition: the store has not been compacted since.
   func effects(in path: SeriesPath) -> [SeriesEffect] {
-    let isFamily = !store.owners.isEmpty
+    let isFamily = store.isFamily
     var effects: [SeriesEffect] = []
     if !deleted.isEmpty {
       let keys = deleted.map { row in

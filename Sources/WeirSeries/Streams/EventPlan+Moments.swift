@@ -90,7 +90,7 @@ extension EventPlan {
 
 extension SeriesSource.Rows {
   /// Several batches as one; nil for none.
-  fileprivate static func joined(_ batches: [SeriesSource.Rows]) throws -> SeriesSource.Rows? {
+  static func joined(_ batches: [SeriesSource.Rows]) throws -> SeriesSource.Rows? {
     guard var all = batches.first else { return nil }
     all.columns = all.columns.map { $0.sharingHeader() }
     for more in batches.dropFirst() {

@@ -152,9 +152,7 @@ final class RowStreamCore: StreamCore {
 
   /// Rows of the source as they are now, as far as they are there.
   private func present(_ rows: [OutputContest.SourceRow]) throws -> SeriesSource.Rows {
-    let numbers = rows.compactMap { row in
-      source.store.row(of: Int(row.table), at: RowKey(time: clock.precision.stored(row.time)))
-    }
-    return try source.read(RowNumbers(numbers))
+    try SeriesSource.Rows.joined(try rows.map { try source.storedRows($0.time...$0.time, of: [Int($0.table)]) })
+      ?? source.read(RowNumbers())
   }
 }

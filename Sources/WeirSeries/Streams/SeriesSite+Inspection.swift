@@ -53,6 +53,12 @@ extension SeriesSite {
   }
 
   func verify(_ name: String, in session: SessionContext) throws -> Table {
-    try withLock { try StreamReferee(try stream(named: name, in: session), self, zone(of: session)).differences() }
+    try withLock {
+      let stream = try stream(named: name, in: session)
+      // The comparison looks rows of the target up by their numbers.
+      let store = stream.target.store
+      try network.thaw(store.sealedTimes(ofTables: Array(store.lines.indices)), of: store, now: now)
+      return try StreamReferee(stream, self, zone(of: session)).differences()
+    }
   }
 }

@@ -79,6 +79,7 @@ extension SeriesStream {
   func checkpoint() -> [UInt8] {
     var encoder = ByteEncoder()
     core.save(&encoder)
+    encoder.add(word: evictedBefore)
     needsCheckpoint = false
     return encoder.bytes
   }
@@ -88,7 +89,8 @@ extension SeriesStream {
     try bytes.withUnsafeBytes { bytes in
       var decoder = ByteDecoder(bytes, at: FilePlace("the state of the stream `\(name)`"))
       try unused.restore(&decoder)
+      (core, backlog, needsCheckpoint) = (unused, [], false)
+      evictedBefore = try decoder.word()
     }
-    (core, backlog, needsCheckpoint) = (unused, [], false)
   }
 }

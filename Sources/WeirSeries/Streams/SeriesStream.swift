@@ -146,12 +146,12 @@ final class SeriesStream {
 
   func takeHistory(now: Int64) throws {
     if isHeld { return try replayHistory(now: now) }
-    try core.takeHistory(try source.storedRows(.min ... .max), now: now)
+    try core.takeHistory(try source.history(now: now), now: now)
     (isDirty, needsCheckpoint) = (true, true)
   }
 
   func replayHistory(now: Int64) throws {
-    try perform(StreamStep(.history(try source.storedRows(.min ... .max)), now: now))
+    try perform(StreamStep(.history(try source.history(now: now)), now: now))
     isDirty = true
   }
 
@@ -160,13 +160,16 @@ final class SeriesStream {
   var canPublish: Bool { isDirty && !isPaused && !isHeld }
 
   /// Writes what has changed.
-  func publish(now: Int64) -> [SeriesChange] {
+  /// - Parameter thaw: moves rows of the target from segments to its head.
+  func publish(now: Int64, thaw: (RowStore.TimeRanges) throws -> Void) -> [SeriesChange] {
     catchUp()
     (isDirty, needsCheckpoint) = (false, true)
     var changes: [SeriesChange] = []
     do {
       try target.store.compactIfSparse()
-      for output in try core.output(now: now) {
+      let outputs = try core.output(now: now)
+      try thaw(try target.sealedTimes(of: outputs))
+      for output in outputs {
         try target.write(output.parts, output.columns, now: now, into: &changes)
       }
     } catch { fail(error) }

@@ -135,6 +135,20 @@ final class StreamNetwork {
   func isTarget(_ family: SuperTable) -> Bool { isTarget(family.store) }
   func isTarget(_ store: RowStore) -> Bool { !writers.isEmpty && writers[ObjectIdentifier(store)] != nil }
 
+  func hasReaders(_ store: RowStore) -> Bool { readers[ObjectIdentifier(store)] != nil }
+
+  /// Moves rows from segments to the head of a store. Streams must not take them for new ones.
+  func thaw(_ times: RowStore.TimeRanges, of store: RowStore, now: Int64) throws {
+    guard !times.isEmpty else { return }
+    try announceRows(of: store, now: now)
+    try store.thaw(times)
+  }
+
+  /// Moves all rows of a table to the head.
+  private func thaw(_ table: SeriesTable, now: Int64) throws {
+    try thaw(table.store.sealedTimes(ofTables: [table.ordinal]), of: table.store, now: now)
+  }
+
   /// Whether there is something to hand on or to write.
   var isOwing: Bool { !unannounced.isEmpty || !waiting.isEmpty }
 
@@ -175,8 +189,9 @@ final class StreamNetwork {
   func announceDrop(of table: SeriesTable, now: Int64) throws {
     guard let known = readers[ObjectIdentifier(table.store)] else { return }
     try announceRows(of: table.store, now: now)
+    guard table.lastTick != nil else { return }
+    if known.feeds.contains(where: { $0.hasRemoved && $0.source.reads(table) }) { try thaw(table, now: now) }
     let rows = table.rowNumbers()
-    guard !rows.isEmpty else { return }
     for stream in known.all where stream.source.reads(table) { stream.deviations.insert(.droppedTables) }
     for feed in known.feeds where feed.source.reads(table) {
       deliver(try feed.rows(of: StreamChange(deleted: rows.map { $0 })), to: feed)
@@ -189,6 +204,7 @@ final class StreamNetwork {
     let reading = streams.filter { $0.source.reads(table) }
     for stream in reading { stream.catchUp() }
     let moving = reading.filter(\.movesRows)
+    if !moving.isEmpty || feeds.contains(where: \.hasRemoved) { try thaw(table, now: now) }
     let rows = moving.map { stream -> RowNumbers in
       let first = stream.core.firstMovedTick.map { table.database.precision.stored($0) } ?? .min
       var rows = RowNumbers()
@@ -294,7 +310,7 @@ final class StreamNetwork {
     try prepareOutput(of: stream, now: now)
     guard stream.canPublish else { return }
     let childCount = stream.target.store.lines.count
-    let changes = stream.publish(now: now)
+    let changes = stream.publish(now: now) { try thaw($0, of: stream.target.store, now: now) }
     didPublish(stream, changes, childCount)
     noteWake(stream)
     try announce(changes, now: now)

@@ -10,7 +10,7 @@ final class StreamSource {
   let family: SuperTable?
   let table: SeriesTable?
   let store: RowStore
-  private var columns: [Column] = []
+  private var columns: [TableScan.Column] = []
   /// The version of the store that `columns` belongs to.
   private var version = -1
   /// Stands for the columns that the stream does not need.
@@ -47,28 +47,9 @@ final class StreamSource {
 
   // MARK: Rows
 
-  /// Where the values of a column come from.
-  private enum Column {
-    case stored(Int, SeriesColumn)
-    /// The name of the child, or one of its tags: an index in `SuperTable.childColumns`.
-    case tag(Int)
-    /// The column was dropped.
-    case missing(ValueForm)
-  }
-
-  private func findColumns() {
-    let (own, tags) = (table?.columns ?? family?.columns ?? [], superTable?.tags ?? [])
-    columns = source.columns.map { column in
-      if let place = own.index(of: column.name) { return .stored(place, own[place]) }
-      if column.name == SeriesSource.tableName { return .tag(0) }
-      return tags.index(of: column.name).map { .tag($0 + 1) } ?? .missing(column.type.form)
-    }
-    version = store.version
-  }
-
-  /// Rows of the store. Columns that the stream does not need are empty.
+  /// Rows of the head. Columns that the stream does not need are empty.
   func read(_ rows: RowNumbers) throws -> SeriesSource.Rows {
-    if version != store.version { findColumns() }
+    if version != store.version { (columns, version) = (source.findColumns(), store.version) }
     let precision = source.precision
     var values = [Vector](repeating: empty, count: columns.count)
     let tables =
@@ -91,5 +72,18 @@ final class StreamSource {
   }
 
   /// The rows that are stored now, in a range of ticks.
-  func storedRows(_ range: ClosedRange<Int64>) throws -> SeriesSource.Rows { try read(try source.selection(range)) }
+  /// - Parameter tables: ascending ordinals of children; nil for all that the stream reads.
+  func storedRows(_ range: ClosedRange<Int64>, of tables: [Int]? = nil) throws -> SeriesSource.Rows {
+    try TableScan(source, ticks: range, tables: tables).rows(used)
+  }
+
+  /// All rows that a query would see.
+  func history(now: Int64) throws -> SeriesSource.Rows {
+    var source = source
+    source.expiryInstant = now
+    return try TableScan(source, ticks: .min ... .max).rows(used)
+  }
+
+  /// The first tick that has not expired.
+  func firstTick(now: Int64) -> Int64 { source.database?.firstTick(now: now) ?? .min }
 }

@@ -121,6 +121,23 @@ final class StreamTarget {
     changes.append(try store.write(new, to: tables))
   }
 
+  /// The times at which outputs write or remove rows, as far as segments may have them.
+  func sealedTimes(of outputs: [StreamOutput]) throws -> RowStore.TimeRanges {
+    guard !store.segments.isEmpty, let source = sources.first ?? nil else { return [:] }
+    var found: [Int: [Int64]] = [:]
+    for output in outputs {
+      let ticks = try fitted(output.columns[source], of: source, for: columns[0])
+      for part in output.parts {
+        let cached = children[part.partition].flatMap { database.table($0.name) === $0 ? $0 : nil }
+        guard let child = try cached ?? knownChild(part.key) else { continue }
+        let times = part.rows.map { Scalar(ticks, at: $0).tick } + part.removed.map { tick($0.time) }
+        let sealed = times.map(clock.precision.stored).filter { $0 <= store.lines[child.ordinal].sealedTime }
+        if !sealed.isEmpty { found[child.ordinal, default: []] += sealed }
+      }
+    }
+    return found.mapValues(RowStore.ranges)
+  }
+
   /// Values of an output column as a column of the target gives them back: null for those that it cannot hold.
   func fitted(_ values: Vector, of source: Int, for column: SeriesColumn) throws -> Vector {
     let own = types[source].form == .time ? try ticks(values) : values

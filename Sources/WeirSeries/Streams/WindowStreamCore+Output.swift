@@ -51,9 +51,10 @@ extension WindowStreamCore {
     let due = clockRule.takeDue()
     for window in due { changes[window.partition, default: []].insert(window.start) }
     while let entry = closing.pop(before: limit) { changes[entry.partition, default: []].insert(entry.start) }
+    let evicted = try evictedOutput(now: now)
     let drafts = changes.keys.sorted().map { draft($0, changes[$0] ?? [], limit, due) }
     changes = [:]
-    return try finished(drafts, now)
+    return try evicted + finished(drafts, now)
   }
 
   // MARK: Windows

@@ -5,8 +5,11 @@ final class WindowStreamCore: StreamCore {
   let query: WindowedQuery
   let options: StreamOptions
   let clock: SeriesClock
-  private let source: StreamSource
-  let book: any WindowBook
+  let source: StreamSource
+  var book: any WindowBook
+  /// Windows that start before it are not in `book`: see `WindowStreamCore+Eviction`.
+  var evictedBefore: Int64?
+  private(set) var isReplaying = false
   /// The latest time that any row had.
   var latest: Int64?
   var copyCount: Word = 0
@@ -51,6 +54,8 @@ final class WindowStreamCore: StreamCore {
     !options.ignoresExpired && !options.ignoresUpdates && !readsClock && !clockRule.isForced
   }
   var firstMovedTick: Int64? { historyEnd.map { $0 + 1 } }
+
+  func postponeQueries(_ isReplaying: Bool) { self.isReplaying = isReplaying }
 
   func noteMissingRows() { (book as? IntervalBook)?.knowsAllRows = false }
 
@@ -114,12 +119,13 @@ final class WindowStreamCore: StreamCore {
 
   /// Whether a row was counted may depend on the time at which it came, or on tags of then: the book knows.
   private func remove(_ rows: SeriesSource.Rows, _ intake: Intake) throws {
+    let rows = try withoutEvicted(rows, isRemoved: true, now: intake.now)
     let knowsAllRows = (book as? IntervalBook)?.knowsAllRows ?? false
     try book.remove(knowsAllRows ? filtered(rows, intake.now) : rows, intake)
   }
 
   /// The rows that the conditions of the query leave.
-  private func filtered(_ rows: SeriesSource.Rows, _ now: Int64) throws -> SeriesSource.Rows {
+  func filtered(_ rows: SeriesSource.Rows, _ now: Int64) throws -> SeriesSource.Rows {
     guard let filter = query.filter, rows.count > 0 else { return rows }
     let mask = try filter.values(RowBatch(rows.columns, count: rows.count, now: now))
     let holds = mask.pointer(Int64.self)
@@ -130,7 +136,7 @@ final class WindowStreamCore: StreamCore {
   }
 
   private func add(_ rows: SeriesSource.Rows, _ intake: Intake, _ now: Int64) throws {
-    let rows = try filtered(rows, intake.now)
+    let rows = try filtered(try withoutEvicted(rows, isRemoved: false, now: intake.now), intake.now)
     guard rows.count > 0 else { return }
     var intake = intake
     if options.ignoresUpdates {
@@ -144,6 +150,10 @@ final class WindowStreamCore: StreamCore {
 
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
     guard !clockRule.isForced else { throw KernelError.unsupported("the clock closes the windows of this stream") }
+    if let evictedBefore, times.lowerBound < evictedBefore {
+      let rows = try source.storedRows(times.lowerBound...min(times.upperBound, evictedBefore))
+      _ = try withoutEvicted(rows, isRemoved: false, now: clock.precision.ticks(ofNanoseconds: now))
+    }
     collectChanges()
     for partition in book.keys.indices {
       var place = book.place(of: times.lowerBound, in: partition)

@@ -36,6 +36,19 @@ final class PartitionFinder {
     return rows.tables.map { ofChild[Int($0)] }
   }
 
+  /// The ordinals of the children by the number of their partition, as far as it has one.
+  /// - Returns: nil where a child can have rows in several partitions, or all are in one.
+  func tablesOfPartitions() throws -> [Int: [Int]]? {
+    guard family != nil else { return nil }
+    let tables = source.ordinals
+    let batch = try source.childRows(tables, now: 0)
+    var found: [Int: [Int]] = [:]
+    try forEachKey(batch) { row, key in
+      if let number = numbers.knownNumber(of: key) { found[number, default: []].append(tables[row]) }
+    }
+    return found
+  }
+
   /// Computes the keys of one child from its name and tags.
   private func find(_ child: Int, _ family: SuperTable) throws {
     let tags = try family.childColumns().map { $0.slice(child, 1) }
@@ -47,18 +60,24 @@ final class PartitionFinder {
   }
 
   private func number(_ columns: [Vector], count: Int, now: Int64) throws -> [Int] {
+    var found: [Int] = []
+    found.reserveCapacity(count)
+    try forEachKey(RowBatch(columns, count: count, now: now)) { _, key in found.append(numbers.number(of: key)) }
+    return found
+  }
+
+  private func forEachKey(_ batch: RowBatch, _ body: (Int, UnsafeBufferPointer<Word>) -> Void) throws {
     let keys = encoder.keys
-    let batch = RowBatch(columns, count: count, now: now)
-    var words = [Word](repeating: 0, count: count * keys.count)
+    var words = [Word](repeating: 0, count: batch.count * keys.count)
     try words.withUnsafeMutableBufferPointer { buffer in
       guard let start = buffer.baseAddress else { return }
       for (index, key) in keys.enumerated() {
         key.type.form.write(try key.values(batch), to: start + index, stride: keys.count, encoder.pool)
       }
     }
-    return words.withUnsafeBufferPointer { words in
-      (0..<count).map { row in
-        numbers.number(of: UnsafeBufferPointer(rebasing: words[row * keys.count..<(row + 1) * keys.count]))
+    words.withUnsafeBufferPointer { words in
+      for row in 0..<batch.count {
+        body(row, UnsafeBufferPointer(rebasing: words[row * keys.count..<(row + 1) * keys.count]))
       }
     }
   }

@@ -10,6 +10,11 @@ struct RealSum: BitwiseCopyable {
   private var smallestExponent = Int16.max
   private var largestExponent = Int16.min
 
+  init() {}
+
+  /// A sum that `RangeReduction` has computed.
+  init(high: Double, low: Double) { (self.high, self.low) = (high, low) }
+
   @inline(__always)
   mutating func add(_ value: Double) {
     add(value, rest: 0)

@@ -1,0 +1,100 @@
+import WeirHost
+import WeirLog
+import WeirStorage
+import WeirTables
+
+/// The segment files of a home, `series/N.segment`. Without a home, segments have the same bytes in memory.
+///
+/// The image of the journal is their manifest. A file is synced before an image names it, and removed after an image
+/// that does not name it has reached the disk.
+final class SegmentDirectory {
+  private let home: (directory: String, disk: any Disk)?
+  private let threads: any Threads
+  private var nextNumber = 1
+  /// The segments that the newest image names.
+  var inImage: Set<Int> = []
+
+  private static let suffix = ".segment"
+
+  init(_ home: (directory: String, disk: any Disk)?, _ threads: any Threads) {
+    (self.home, self.threads) = (home, threads)
+  }
+
+  private func path(_ number: Int) -> String { FilePath.join(home?.directory ?? "", "\(number)\(Self.suffix)") }
+
+  /// A segment that an image names. Its file is opened when it is first read.
+  func restore(_ summary: Segment.Summary) -> Segment {
+    inImage.insert(summary.number)
+    nextNumber = max(nextNumber, summary.number + 1)
+    let (path, disk) = (path(summary.number), home?.disk)
+    return Segment(summary) {
+      guard let disk else { throw KernelError(.io, "the segment '\(path)' has no home") }
+      return try SegmentFile(.file(try onDisk { try disk.open(path, .read) }), path: path)
+    }
+  }
+
+  /// Writes a segment, which `sync` makes durable.
+  func write(_ columns: [Vector], rows: [Int], index: [UInt8], times: ClosedRange<Int64>) throws -> Segment {
+    let pieces = try SegmentFile.encode(columns, rows: rows, index: index, threads: threads)
+    let (number, path) = (nextNumber, path(nextNumber))
+    nextNumber += 1
+    let file = try SegmentFile(try store(pieces, at: path), path: path)
+    let summary = Segment.Summary(number: number, rowCount: rows.count, times: times, checksum: file.checksum)
+    return Segment(summary) { file }
+  }
+
+  private func store(_ pieces: [[UInt8]], at path: String) throws -> SegmentFile.Source {
+    guard let disk = home?.disk else { return .memory(Array(pieces.joined())) }
+    return try onDisk {
+      let file = try disk.open(path, .truncate)
+      var offset = 0
+      for piece in pieces {
+        try file.write(piece, at: offset)
+        offset += piece.count
+      }
+      return .file(file)
+    }
+  }
+
+  func sync(_ segments: [Segment]) throws {
+    guard let home, !segments.isEmpty else { return }
+    try onDisk { try home.disk.sync(segments.map { path($0.summary.number) } + [home.directory]) }
+  }
+
+  /// Removes the files that neither the newest image nor a store has.
+  func removeUnused(besides inStores: Set<Int>) {
+    guard let home else { return }
+    do {
+      for name in try home.disk.list(home.directory) where name.hasSuffix(Self.suffix) {
+        guard let number = Int(name.dropLast(Self.suffix.count)) else { continue }
+        if !inImage.contains(number), !inStores.contains(number) { try home.disk.remove(path(number)) }
+      }
+    } catch {
+      // The files only take room. The next flush or opening removes them.
+    }
+  }
+}
+
+// The entry of a segment in the image.
+extension SegmentView {
+  func save(_ encoder: inout ByteEncoder) {
+    let summary = segment.summary
+    encoder.add(UInt64(summary.number))
+    encoder.add(UInt64(summary.rowCount))
+    encoder.add(summary.times.lowerBound)
+    encoder.add(summary.times.upperBound)
+    encoder.add(summary.checksum)
+    encoder.add(words: fileColumns.map { Int64($0 ?? -1) })
+    encoder.add(words: deadRows.flatMap { [Int64($0.lowerBound), Int64($0.count)] })
+  }
+
+  init(saved decoder: inout ByteDecoder, in directory: SegmentDirectory) throws {
+    let summary = Segment.Summary(
+      number: try decoder.count(), rowCount: try decoder.count(),
+      times: try decoder.number(Int64.self)...decoder.number(Int64.self), checksum: try decoder.number())
+    let (columns, dead) = (try decoder.words(), try decoder.words().map { Int($0) })
+    self.init(
+      directory.restore(summary), fileColumns: columns.map { $0 < 0 ? nil : Int($0) },
+      deadRows: stride(from: 0, to: dead.count, by: 2).map { dead[$0]..<dead[$0] + dead[$0 + 1] })
+  }
+}

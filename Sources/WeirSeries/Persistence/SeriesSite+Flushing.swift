@@ -1,0 +1,115 @@
+import WeirHost
+import WeirTables
+
+// A flush turns heads into segments, merges small segments and drops expired ones. With a home directory a new image
+// follows, which names the segments and ends the journal's tail. Until that image is on the disk the old journal has
+// all rows, so a crash at any step loses none.
+extension SeriesSite {
+  /// What a flush does beyond its routine.
+  enum FlushKind {
+    /// Writes the heads that are large.
+    case routine
+    /// `flush database` and `trim database`: writes every head of that database.
+    case whole(SeriesDatabase)
+    /// `compact database`: also rewrites its segments with dead rows.
+    case compacting(SeriesDatabase)
+  }
+
+  var segmentNumbers: Set<Int> {
+    Set(databases.lazy.flatMap(\.stores).flatMap(\.segments).map(\.segment.summary.number))
+  }
+
+  /// Flushes where the journal is long, a head without a journal is full, or a segment has expired.
+  /// - Parameter stores: those that the statement has written to.
+  func flushIfDue(_ stores: @autoclosure () -> [RowStore]) throws {
+    guard !isRepeating, journal?.isRenewing != true else { return }
+    let isFull = try journal?.isLong ?? { limit in stores().contains { $0.headBytes > limit } }(headBytesMax())
+    guard isFull || now >= nextExpiry else { return }
+    do { try flush(.routine) } catch {
+      // The statement has succeeded, and its rows are in the journal and the heads. A later one tries again.
+      journal?.abandonRenewal()
+      nextExpiry = now + Self.retryNanoseconds
+    }
+  }
+
+  private static let retryNanoseconds: Int64 = 60_000_000_000
+
+  /// - Throws: `.io`, `.memory`; no row is lost then.
+  func flush(_ kind: FlushKind) throws {
+    if isRepeating { return }
+    let journal = try journalForWriting()
+    try flushHeads(kind)
+    guard let journal else { return }
+    // The running renewal has an older snapshot, so the new segments wait for the next image.
+    guard !journal.isRenewing else { return try journal.sync() }
+    if case .routine = kind { try renew(journal) } else { try rewrite(journal) }
+  }
+
+  func flushHeads(_ kind: FlushKind) throws {
+    try SeriesSite.whole {
+      try settleStreams()
+      do { for database in databases { try flush(database, kind) } } catch {
+        if journal?.isRenewing != true { segments.removeUnused(besides: segmentNumbers) }
+        throw error
+      }
+      findNextExpiry()
+    }
+  }
+
+  private func flush(_ database: SeriesDatabase, _ kind: FlushKind) throws {
+    let (isWhole, isThorough) =
+      switch kind {
+      case .routine: (false, false)
+      case .whole(let named): (named === database, false)
+      case .compacting(let named): (named === database, named === database)
+      }
+    let (span, firstTime) = (database.segmentSpan, database.firstTime(now: now))
+    defer { if isWhole { database.showsExpiredRows = false } }
+    // A small head is cheaper in the image than in a file of its own.
+    let sealedBytesMin = isWhole ? 1 : max(1, try headBytesMax() / 64)
+    for store in database.stores {
+      store.segments.removeAll { $0.times.upperBound < firstTime }
+      guard isThorough || store.headBytes >= sealedBytesMin else { continue }
+      for stream in streams where stream.source.store === store { stream.evictClosedWindows() }
+      var hasMerged: Bool
+      var passCount = store.segments.count
+      repeat {
+        hasMerged = try store.thawForMerge(span: span, isThorough: isThorough)
+        try store.seal(span: span, from: firstTime, into: segments)
+        passCount -= 1
+      } while isThorough && hasMerged && passCount > 0
+    }
+  }
+
+  /// Finds when the clock passes the end of the oldest segment plus `keep`.
+  func findNextExpiry() {
+    nextExpiry = .max
+    for database in databases {
+      guard let keep = database.retention.keepMilliseconds,
+        let oldest = database.stores.flatMap(\.segments).map(\.times.upperBound).min()
+      else { continue }
+      let end = database.precision == .milliseconds ? oldest : oldest / 1_000_000
+      nextExpiry = min(nextExpiry, min(end + keep + 1, .max / 1_000_000) * 1_000_000)
+    }
+  }
+
+  /// Gives back the room of tables that a statement has dropped.
+  func releaseDroppedSegments() {
+    guard let journal, !isRepeating, !journal.isRenewing, !segments.inImage.isSubset(of: segmentNumbers) else { return }
+    do { try renew(journal) } catch {
+      // The drop is in the journal. The files go with the next image.
+      journal.abandonRenewal()
+    }
+  }
+
+  /// Notes rows that are too old for their database, and says so once.
+  func noteExpiredRows(_ part: InsertPart) {
+    let database = part.database
+    guard database.retention.keepMilliseconds != nil, !database.showsExpiredRows else { return }
+    let (column, first) = (part.rows.columns[0], database.firstTime(now: now))
+    guard UnsafeBufferPointer(start: column.pointer(Int64.self), count: column.count).contains(where: { $0 < first })
+    else { return }
+    database.showsExpiredRows = true
+    if !isRepeating { tell("rows are older than the `keep` of the database `\(database.name)`: a flush drops them") }
+  }
+}

@@ -1,0 +1,30 @@
+import WeirHost
+import WeirTables
+
+// The kernels of `WeirTables` take the empty string for null. This dialect tells them apart, so a column of strings
+// that has empty ones gets a second key, which says where it is null.
+extension Vector {
+  /// A LONG vector that is null where this one is, and 0 elsewhere; nil where the kernels need no such key.
+  private func nullKey() throws -> Vector? {
+    guard let strings = self as? StringVector,
+      (0..<count).contains(where: { strings.bytes(at: $0).isEmpty && !strings.isNull(at: $0) })
+    else { return nil }
+    return try FixedVector(words: (0..<count).map { isNull(at: $0) ? .null : 0 })
+  }
+
+  /// The keys by which the kernels group this column as the dialect does.
+  func groupKeys() throws -> [Vector] { [try nullKey(), self].compactMap { $0 } }
+
+  /// The keys by which the kernels sort this column as the dialect does.
+  func sortKeys(isDescending: Bool, nullsFirst: Bool) throws -> [SortKey] {
+    guard let nulls = try nullKey() else { return [SortKey(self, descending: isDescending, nullsFirst: nullsFirst)] }
+    return [SortKey(nulls, nullsFirst: nullsFirst), SortKey(self, descending: isDescending)]
+  }
+}
+
+extension RowGrouping {
+  /// Groups rows by the rules of the dialect, in the order of their first rows.
+  static func make(seriesKeys: some Sequence<Vector>, threads: any Threads = SerialThreads()) throws -> RowGrouping {
+    try make(keys: try seriesKeys.flatMap { try $0.groupKeys() }, threads: threads)
+  }
+}

@@ -1,0 +1,157 @@
+import WeirHost
+import WeirTables
+
+/// The partial aggregates of some groups of rows, in columns. Those of several parts of a table are joined, and reduced
+/// again to one row for each window.
+struct PartialWindows {
+  /// One state that aggregates are computed from. Aggregates of the same input share theirs.
+  enum State: Hashable {
+    /// Columns: the count.
+    case count(input: Int)
+    /// Columns: high and low part, count. See `RangeReduction`.
+    case integerSum(input: Int), realSum(input: Int), squareSum(input: Int)
+    /// Columns: the extreme value.
+    case extreme(input: Int, isLeast: Bool)
+    /// Columns: time, table and second key of the chosen row, then `inputs`; all null where there is none.
+    case row(RowChoice, inputs: [Int])
+  }
+
+  /// A row of a group. Of equal values the earliest row is chosen.
+  enum RowChoice: Hashable {
+    case first, last
+    /// The first of the inputs has the value that decides.
+    case firstValue, lastValue, least, greatest
+  }
+
+  /// The index of the first input among the columns of `State.row`.
+  static let stampColumnCount = 3
+
+  var keys: [Vector]
+  var starts: Vector
+  var rowCounts: Vector
+  /// For each state its columns.
+  var columns: [[Vector]]
+
+  var count: Int { starts.count }
+
+  // MARK: From rows
+
+  /// The values that the states read of the rows of a batch.
+  struct Rows {
+    let times: Vector
+    /// Nil where the time alone is the key.
+    let seconds: Vector?
+    let inputs: [Vector]
+  }
+
+  /// - Parameters:
+  ///   - ranges: each of one table, in the order of its keys.
+  ///   - tables: the table of each range.
+  static func columns(of state: State, _ rows: Rows, _ ranges: [Range<Int>], tables: [Word]) throws -> [Vector] {
+    switch state {
+    case .count(let input): return [try RangeReduction.counts(rows.inputs[input], ranges)]
+    case .integerSum(let input): return try RangeReduction.integerSums(rows.inputs[input], ranges).columns
+    case .realSum(let input): return try RangeReduction.exactSums(rows.inputs[input], ranges).columns
+    case .squareSum(let input):
+      return try RangeReduction.exactSums(try rows.inputs[input].doubles(), ofSquares: true, ranges).columns
+    case .extreme(let input, let isLeast):
+      return [try rows.inputs[input].gather(RangeReduction.extremeRows(rows.inputs[input], isLeast: isLeast, ranges))]
+    case .row(let choice, let inputs):
+      let chosen =
+        switch choice {
+        case .first: ranges.map(\.lowerBound)
+        case .last: ranges.map { $0.upperBound - 1 }
+        case .firstValue, .lastValue:
+          RangeReduction.valueRows(rows.inputs[inputs[0]], isLast: choice == .lastValue, ranges)
+        case .least, .greatest: RangeReduction.extremeRows(rows.inputs[inputs[0]], isLeast: choice == .least, ranges)
+        }
+      let seconds = try rows.seconds?.gather(chosen) ?? Vector.empty(.long)
+      return try [rows.times.gather(chosen), FixedVector(words: tables), seconds]
+        + inputs.map { try rows.inputs[$0].gather(chosen) }
+    }
+  }
+
+  // MARK: From partial aggregates
+
+  /// - Precondition: there is at least one part.
+  static func joined(_ parts: [PartialWindows]) throws -> PartialWindows {
+    guard parts.count > 1 else { return parts[0] }
+    func joined(_ column: (PartialWindows) -> Vector) throws -> Vector {
+      let all = try column(parts[0]).emptyLike(capacity: parts.reduce(0) { $0 + column($1).count })
+      for part in parts { try all.append(contentsOf: column(part)) }
+      return all
+    }
+    return PartialWindows(
+      keys: try parts[0].keys.indices.map { key in try joined { $0.keys[key] } }, starts: try joined(\.starts),
+      rowCounts: try joined(\.rowCounts),
+      columns: try parts[0].columns.enumerated().map { state, columns in
+        try columns.indices.map { index in try joined { $0.columns[state][index] } }
+      })
+  }
+
+  func gathered(_ rows: [Int], _ threads: any Threads) throws -> PartialWindows {
+    func gathered(_ column: Vector) throws -> Vector { column.isEmpty ? column : try column.gather(rows, threads) }
+    return PartialWindows(
+      keys: try keys.map(gathered), starts: try gathered(starts), rowCounts: try gathered(rowCounts),
+      columns: try columns.map { try $0.map(gathered) })
+  }
+
+  /// One row for each range, with the keys and the start of its first row.
+  func reduced(_ ranges: [Range<Int>], _ states: [State]) throws -> PartialWindows {
+    let firsts = ranges.map(\.lowerBound)
+    return PartialWindows(
+      keys: try keys.map { try $0.gather(firsts) }, starts: try starts.gather(firsts),
+      rowCounts: try RangeReduction.totals(rowCounts, ranges),
+      columns: try zip(states, columns).map { try Self.reduced($1, of: $0, ranges) })
+  }
+
+  private static func reduced(_ columns: [Vector], of state: State, _ ranges: [Range<Int>]) throws -> [Vector] {
+    switch state {
+    case .count: return [try RangeReduction.totals(columns[0], ranges)]
+    case .integerSum:
+      let (high, low) = (
+        try RangeReduction.totals(columns[0], ranges), try RangeReduction.integerSums(columns[1], ranges)
+      )
+      let (highs, carries) = (high.pointer(Int64.self), low.high.pointer(Int64.self))
+      for row in ranges.indices { highs[row] &+= carries[row] }
+      return withExtendedLifetime(low) { [high, low.low] } + [try RangeReduction.totals(columns[2], ranges)]
+    case .realSum, .squareSum:
+      let sums = try RangeReduction.exactSums(columns[0], rests: columns[1], ranges)
+      return [sums.high, sums.low, try RangeReduction.totals(columns[2], ranges)]
+    case .extreme(_, let isLeast):
+      return [try columns[0].gather(RangeReduction.extremeRows(columns[0], isLeast: isLeast, ranges))]
+    case .row(let choice, _):
+      let chosen = chosenRows(columns, choice, ranges)
+      return try columns.map { $0.isEmpty ? $0 : try $0.gather(chosen) }
+    }
+  }
+
+  private static func chosenRows(_ columns: [Vector], _ choice: RowChoice, _ ranges: [Range<Int>]) -> [Int] {
+    let (timeColumn, tableColumn, seconds) = (columns[0], columns[1], columns[2])
+    let (times, tables) = (timeColumn.pointer(Int64.self), tableColumn.pointer(Int64.self))
+    func precedes(_ left: Int, _ right: Int) -> Bool {
+      if (times[left], tables[left]) != (times[right], tables[right]) {
+        return (times[left], tables[left]) < (times[right], tables[right])
+      }
+      return !seconds.isEmpty && ScalarOrder.precedes(Scalar(seconds, at: left), Scalar(seconds, at: right))
+    }
+    let isExtreme = choice == .least || choice == .greatest
+    let values = columns[isExtreme ? stampColumnCount : 0]
+    let extremes = isExtreme ? RangeReduction.extremeRows(values, isLeast: choice == .least, ranges) : []
+    let isLast = choice == .last || choice == .lastValue
+    return ranges.enumerated().map { index, range in
+      var chosen = -1
+      for row in range where !times[row].isNull {
+        if isExtreme, row != extremes[index], Scalar(values, at: row) != Scalar(values, at: extremes[index]) {
+          continue
+        }
+        if chosen < 0 || (isLast ? precedes(chosen, row) : precedes(row, chosen)) { chosen = row }
+      }
+      return chosen
+    }
+  }
+}
+
+extension RangeReduction.Sums {
+  fileprivate var columns: [Vector] { [high, low, counts] }
+}

@@ -1,0 +1,193 @@
+import WeirHost
+import WeirStorage
+import WeirTables
+
+// Rows move between the head and the segments. Neither move is a change of the table.
+//
+// Only the head has row numbers, by which changes reach streams. So before a statement replaces or deletes a row of a
+// segment, that row is thawed: it is marked dead there and added to the head.
+extension RowStore {
+  /// Ranges of stored times by the ordinal of their table. Those of one table are ascending and disjoint.
+  typealias TimeRanges = [Int: [ClosedRange<Int64>]]
+
+  /// About the memory of the head.
+  var headBytes: Int {
+    columns.reduce(count * 12) { $0 + count * $1.storage.width + (($1 as? StringVector)?.arena.used ?? 0) }
+  }
+
+  /// The times among some rows that segments may have.
+  /// - Parameter tables: for each row its table, negative for a new one; one element for rows of the same table.
+  func sealedTimes(of column: Vector, in tables: [Int32]) -> TimeRanges {
+    guard !segments.isEmpty else { return [:] }
+    var found: [Int: [Int64]] = [:]
+    let times = column.pointer(Int64.self)
+    for row in 0..<column.count {
+      let table = Int(tables[tables.count == 1 ? 0 : row])
+      if lines.indices.contains(table), times[row] <= lines[table].sealedTime {
+        found[table, default: []].append(times[row])
+      }
+    }
+    return found.mapValues(RowStore.ranges)
+  }
+
+  static func ranges(of times: [Int64]) -> [ClosedRange<Int64>] { Set(times).sorted().map { $0...$0 } }
+
+  /// The times of some ranges of keys, as far as segments may have them.
+  func sealedTimes(of keys: [KeyRange]) -> TimeRanges {
+    var found: TimeRanges = [:]
+    guard !segments.isEmpty else { return found }
+    for range in keys.sorted(by: { $0.first.time < $1.first.time })
+    where lines.indices.contains(range.table) && range.first.time <= lines[range.table].sealedTime {
+      // Keys that differ only in their second column have one time.
+      let known = found[range.table]?.last?.upperBound
+      if let known, known >= range.last.time { continue }
+      found[range.table, default: []].append(max(range.first.time, known.map { $0 + 1 } ?? .min)...range.last.time)
+    }
+    return found
+  }
+
+  /// All times of some tables, where there are segments.
+  func sealedTimes(ofTables tables: [Int]) -> TimeRanges {
+    segments.isEmpty ? [:] : Dictionary(uniqueKeysWithValues: tables.map { ($0, [.min ... .max]) })
+  }
+
+  // MARK: From segments to the head
+
+  /// Moves the rows in some ranges of time to the head.
+  /// - Precondition: streams know all rows of the head.
+  func thaw(_ times: TimeRanges) throws { try take(times, keepsRows: true) }
+
+  /// Removes the rows of segments in some ranges of time. No stream learns of them.
+  func erase(_ times: TimeRanges) throws { try take(times, keepsRows: false) }
+
+  private func take(_ times: TimeRanges, keepsRows: Bool) throws {
+    let wanted = times.sorted { $0.key < $1.key }
+    let all = wanted.flatMap { [$1.first?.lowerBound, $1.last?.upperBound] }.compactMap { $0 }
+    guard let low = all.min(), let high = all.max() else { return }
+    for place in segments.indices where segments[place].times.overlaps(low...high) {
+      let index = try segments[place].segment.index()
+      var cursor = SegmentIndex.Cursor(index)
+      var pieces: [StoreScan.Piece] = []
+      for (table, ranges) in wanted {
+        guard let run = index.run(of: table) else { continue }
+        for range in ranges[ranges.firstIndex(sortedBy: { $0.upperBound < run.times.lowerBound })...] {
+          guard range.lowerBound <= run.times.upperBound else { break }
+          for rows in segments[place].liveRows(in: try cursor.rows(of: run, in: range)) {
+            pieces.append(StoreScan.Piece(table: table, rows: rows))
+          }
+        }
+      }
+      if keepsRows { try addToHead(pieces, of: segments[place]) }
+      segments[place].markDead(pieces.map(\.rows))
+    }
+    segments.removeAll { $0.liveCount == 0 }
+    for (table, ranges) in wanted where ranges.contains(where: { $0.contains(lines[table].sealedTime) }) {
+      setSealedTime(try lastSealedTime(of: table), of: table)
+    }
+  }
+
+  private func addToHead(_ pieces: [StoreScan.Piece], of view: SegmentView) throws {
+    guard !pieces.isEmpty else { return }
+    let (file, ranges) = (try view.segment.index().file, pieces.map(\.rows))
+    let tables = pieces.flatMap { repeatElement(Int32($0.table), count: $0.rows.count) }
+    let values = try zip(columns, view.fileColumns).map { column, place in
+      try place.map { try file.read(column: $0, rows: ranges) } ?? StoredType(of: column).nulls(count: tables.count)
+    }
+    _ = try write(NewRows(columns: values), to: tables)
+    announcedCount = count
+  }
+
+  private func lastSealedTime(of table: Int) throws -> Int64 {
+    var last = Int64.min
+    for view in segments.reversed() where view.times.upperBound > last {
+      let index = try view.segment.index()
+      guard let run = index.run(of: table), let rows = view.liveRows(in: run.rows).last else { continue }
+      var cursor = SegmentIndex.Cursor(index)
+      last = max(last, try cursor.time(of: rows.upperBound - 1))
+    }
+    return last
+  }
+
+  // MARK: Merging
+
+  /// Segments with fewer rows are merged when their span has `smallCountMax` of them.
+  private static let (smallRows, smallCountMax) = (1 << 18, 4)
+  /// Rows that one merge moves, which bounds its memory.
+  private static let mergedRowsMax = 1 << 20
+
+  /// Moves the rows of small segments, and of mostly dead ones, to the head, from where `seal` writes them together.
+  /// - Parameter isThorough: whether every dead row counts, and two small segments are enough.
+  /// - Returns: whether there were any.
+  /// - Precondition: streams know all rows of the head.
+  func thawForMerge(span: Int64, isThorough: Bool) throws -> Bool {
+    let small = Dictionary(grouping: segments.indices.filter { segments[$0].liveCount < Self.smallRows }) {
+      segments[$0].times.lowerBound / span
+    }
+    let crowded = small.values.filter { $0.count >= (isThorough ? 2 : Self.smallCountMax) }.sorted { $0[0] < $1[0] }
+    let sparse = segments.indices.filter { place in
+      let (live, all) = (segments[place].liveCount, segments[place].segment.summary.rowCount)
+      return isThorough ? live < all : live * 2 < all
+    }
+    var (chosen, rowCount): (Set<Int>, Int) = ([], 0)
+    for place in crowded.joined() + sparse where rowCount < Self.mergedRowsMax && chosen.insert(place).inserted {
+      rowCount += segments[place].liveCount
+    }
+    for place in chosen.sorted(by: >) {
+      let view = segments[place]
+      let pieces = try view.segment.index().runs.flatMap { run in
+        view.liveRows(in: run.rows).map { StoreScan.Piece(table: run.table, rows: $0) }
+      }
+      try addToHead(pieces, of: view)
+      segments.remove(at: place)
+    }
+    return !chosen.isEmpty
+  }
+
+  // MARK: From the head to segments
+
+  /// One flush writes no more files for a store. Rows that lie further apart share segments of a longer span.
+  private static let spansMax: Int64 = 64
+
+  /// Writes the head as segments, one for each span of time, and empties it.
+  /// - Parameter firstTime: earlier rows have expired, and are dropped.
+  /// - Throws: `.io`, `.memory`; the store is unchanged then.
+  /// - Precondition: streams know all rows of the head.
+  func seal(span: Int64, from firstTime: Int64, into directory: SegmentDirectory) throws {
+    let column = columns[0]
+    let times = column.pointer(Int64.self)
+    let stored = UnsafeBufferPointer(start: times, count: count)
+    var span = span
+    var (known, last): (Set<Int64>, Range<Int64>) = ([], 0..<0)
+    for time in stored where !last.contains(time) {
+      known.insert(time / span)
+      last = time / span * span..<(time / span * span).clampedSum(span)
+      while known.count > Self.spansMax { (span, known) = (span * 2, Set(known.map { $0 / 2 })) }
+    }
+    var drafts: [Int64: (rows: [Int], tables: [(table: Int, count: Int)])] = [:]
+    for table in lines.indices {
+      var selection = RowNumbers()
+      select(table, firstTime ... .max, into: &selection)
+      var rows = selection.map { $0 }[...]
+      while let first = rows.first {
+        let number = times[first] / span
+        let own = times[rows[rows.endIndex - 1]] / span == number ? rows : rows.prefix { times[$0] / span == number }
+        drafts[number, default: ([], [])].rows.append(contentsOf: own)
+        drafts[number]?.tables.append((table, own.count))
+        rows = rows.dropFirst(own.count)
+      }
+    }
+    let written = try drafts.sorted { $0.key < $1.key }.map { _, draft in
+      var (low, high, first) = (Int64.max, Int64.min, 0)
+      for (_, count) in draft.tables {
+        (low, high) = (min(low, times[draft.rows[first]]), max(high, times[draft.rows[first + count - 1]]))
+        first += count
+      }
+      let index = SegmentIndex.encode(draft.tables) { times[draft.rows[$0]] }
+      return try directory.write(columns, rows: draft.rows, index: index, times: low...high)
+    }
+    try withExtendedLifetime(column) { try directory.sync(written) }
+    try emptyHead()
+    segments += written.map { SegmentView($0, fileColumns: Array(columns.indices)) }
+    segments.sort { $0.times.lowerBound < $1.times.lowerBound }
+  }
+}

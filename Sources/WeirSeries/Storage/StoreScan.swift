@@ -1,0 +1,215 @@
+import WeirStorage
+import WeirTables
+
+/// A snapshot of some rows of a store, in parts that are read one at a time.
+///
+/// Making it needs the lock of the site. Reading it does not, and several threads may read parts at once.
+struct StoreScan {
+  /// Consecutive rows of one table, in the order of their keys.
+  struct Piece {
+    let table: Int
+    /// Rows of a segment, or indices in the row numbers of the head.
+    let rows: Range<Int>
+  }
+
+  enum Origin {
+    case segment(SegmentFile, fileColumns: [Int?])
+    case head([Vector], RowNumbers)
+  }
+
+  /// Pieces of one origin, by ascending table.
+  struct Part {
+    let origin: Int
+    var pieces: [Piece]
+    /// Only in a scan of ends: the number of rows that each piece stands for.
+    var weights: [Int] = []
+
+    var rowCount: Int { pieces.reduce(0) { $0 + $1.rows.count } }
+  }
+
+  /// The stored times that are read of the segments and of the head; nil for none.
+  struct Times {
+    let segments: ClosedRange<Int64>?
+    let head: ClosedRange<Int64>?
+
+    /// - Parameter showsHead: whether expired rows of the head are read.
+    init(_ wanted: ClosedRange<Int64>, expiredBefore first: Int64, showsHead: Bool) {
+      segments = first <= wanted.upperBound ? max(first, wanted.lowerBound)...wanted.upperBound : nil
+      head = showsHead ? wanted : segments
+    }
+  }
+
+  private var origins: [Origin] = []
+  private(set) var parts: [Part] = []
+  private let types: [StoredType]
+
+  /// A few columns of so many rows stay in the processor's cache.
+  private static let partRows = 16 * SegmentFile.blockRows
+
+  /// Whether the parts give the rows table by table, in the order of their keys.
+  var isOrdered: Bool { origins.count <= 1 }
+  var rowCount: Int { parts.reduce(0) { $0 + $1.rowCount } }
+
+  /// - Parameter tables: ascending ordinals.
+  init(_ store: RowStore, tables: [Int], times: Times) throws {
+    types = store.columns.map(StoredType.init(of:))
+    try StoreScan.forEachSegment(of: store, tables, times.segments) { view, index, runs in
+      add(.segment(index.file, fileColumns: view.fileColumns), runs.map(\.piece))
+    }
+    var (rows, pieces): (RowNumbers, [Piece]) = (RowNumbers(), [])
+    for table in tables {
+      try Interruption.check()
+      let first = rows.count
+      if let times = times.head { store.select(table, times, into: &rows) }
+      if rows.count > first { pieces.append(Piece(table: table, rows: first..<rows.count)) }
+    }
+    add(.head(store.columns.map { $0.sharingHeader() }, rows), pieces)
+  }
+
+  private typealias FoundPiece = (piece: Piece, run: SegmentIndex.Run)
+
+  private static func forEachSegment(
+    of store: RowStore, _ tables: [Int], _ times: ClosedRange<Int64>?,
+    _ body: (SegmentView, SegmentIndex, [FoundPiece]) throws -> Void
+  ) throws {
+    guard let times else { return }
+    for view in store.segments where view.times.overlaps(times) {
+      try Interruption.check()
+      let index = try view.segment.index()
+      var cursor = SegmentIndex.Cursor(index)
+      var found: [FoundPiece] = []
+      for table in tables {
+        guard let run = index.run(of: table) else { continue }
+        for rows in view.liveRows(in: try cursor.rows(of: run, in: times)) {
+          found.append((Piece(table: table, rows: rows), run))
+        }
+      }
+      try body(view, index, found)
+    }
+  }
+
+  private mutating func add(_ origin: Origin, _ pieces: [Piece]) {
+    guard !pieces.isEmpty else { return }
+    origins.append(origin)
+    var room = 0
+    for piece in pieces {
+      var start = piece.rows.lowerBound
+      while start < piece.rows.upperBound {
+        if room == 0 {
+          parts.append(Part(origin: origins.count - 1, pieces: []))
+          room = Self.partRows
+        }
+        let end = min(piece.rows.upperBound, start + room)
+        parts[parts.count - 1].pieces.append(Piece(table: piece.table, rows: start..<end))
+        (room, start) = (room - (end - start), end)
+      }
+    }
+  }
+
+  // MARK: First rows
+
+  /// Leaves out the blocks of segments that have none of the first `count` rows in the order of a column.
+  ///
+  /// A block that is scanned whole has a row with its best value. So the best values of `count` such blocks are a bound
+  /// that every wanted row reaches.
+  mutating func keepFirstRows(_ count: Int, by column: Int, isDescending: Bool, nullsFirst: Bool) {
+    typealias Block = (piece: Piece, bounds: SegmentFile.Bounds?)
+    var blocks = [[Block]](repeating: [], count: origins.count)
+    func best(_ bounds: SegmentFile.Bounds) -> Double { isDescending ? bounds.greatest : -bounds.least }
+    var certain: [Double] = []
+    for part in parts {
+      guard case .segment(let file, let fileColumns) = origins[part.origin], let place = fileColumns[column] else {
+        blocks[part.origin] += part.pieces.map { ($0, nil) }
+        continue
+      }
+      for piece in part.pieces {
+        for number in piece.rows.lowerBound / SegmentFile.blockRows...(piece.rows.upperBound - 1)
+          / SegmentFile.blockRows
+        {
+          let whole = number * SegmentFile.blockRows..<(number + 1) * SegmentFile.blockRows
+          let (rows, bounds) = (piece.rows.clamped(to: whole), file.bounds(column: place, block: number))
+          if rows == whole, let bounds { certain.append(best(bounds)) }
+          blocks[part.origin].append((Piece(table: piece.table, rows: rows), bounds))
+        }
+      }
+    }
+    guard certain.count >= count else { return }
+    let (bound, all) = (certain.sorted(by: >)[count - 1], origins)
+    (origins, parts) = ([], [])
+    for (origin, blocks) in zip(all, blocks) {
+      let kept = blocks.filter {
+        $0.bounds.map { best($0) >= bound || ($0.hasNull && (nullsFirst || bound.isInfinite)) } ?? true
+      }
+      add(origin, kept.map(\.piece))
+    }
+  }
+
+  // MARK: Ends
+
+  /// One row of a table.
+  private struct End {
+    let origin: Int
+    let row: Int
+    let time: Int64
+  }
+
+  /// A scan of the first and the last row of each table, whose weights add up to the number of its rows.
+  /// Where the time alone is not the key, they are any of the rows at the first and the last time.
+  init(endsOf store: RowStore, tables: [Int], times: Times) throws {
+    types = store.columns.map(StoredType.init(of:))
+    var ends: [Int: (first: End, last: End, count: Int)] = [:]
+    func note(_ table: Int, _ first: End, _ last: End, count: Int) {
+      let known = ends[table] ?? (first, last, 0)
+      ends[table] = (
+        first.time < known.first.time ? first : known.first, last.time > known.last.time ? last : known.last,
+        known.count + count
+      )
+    }
+    var origins: [Origin] = []
+    try StoreScan.forEachSegment(of: store, tables, times.segments) { view, index, found in
+      var cursor = SegmentIndex.Cursor(index)
+      for (piece, run) in found {
+        func end(_ row: Int) throws -> End {
+          let known = row == run.rows.first ? run.times.lowerBound : row == run.rows.last ? run.times.upperBound : nil
+          return End(origin: origins.count, row: row, time: try known ?? cursor.time(of: row))
+        }
+        note(piece.table, try end(piece.rows.lowerBound), try end(piece.rows.upperBound - 1), count: piece.rows.count)
+      }
+      origins.append(.segment(index.file, fileColumns: view.fileColumns))
+    }
+    var headRows: [Int] = []
+    for table in tables {
+      guard let times = times.head, let (first, last, count) = store.ends(of: table, times) else { continue }
+      let found = [first, last].enumerated().map {
+        End(origin: origins.count, row: headRows.count + $0, time: store.key(of: $1).time)
+      }
+      note(table, found[0], found[1], count: count)
+      headRows += [first, last]
+    }
+    self.origins = origins + [.head(store.columns.map { $0.sharingHeader() }, RowNumbers(headRows))]
+    parts = self.origins.indices.map { Part(origin: $0, pieces: []) }
+    for (table, (first, last, count)) in ends.sorted(by: { $0.key < $1.key }) {
+      for (end, weight) in [(first, count - 1), (last, 1)] where weight > 0 {
+        parts[end.origin].pieces.append(Piece(table: table, rows: end.row..<end.row + 1))
+        parts[end.origin].weights.append(weight)
+      }
+    }
+    parts.removeAll { $0.pieces.isEmpty }
+  }
+
+  // MARK: Reading
+
+  /// A column of the store in the rows of a part. Integers may come as LONG, and FLOAT as DOUBLE.
+  func column(_ column: Int, of part: Part) throws -> Vector {
+    switch origins[part.origin] {
+    case .segment(let file, let fileColumns):
+      guard let place = fileColumns[column] else { return try types[column].nulls(count: part.rowCount) }
+      return try file.read(column: place, rows: part.pieces.map(\.rows), isWidened: true)
+    case .head(let columns, let rows):
+      guard part.weights.isEmpty, let first = part.pieces.first, let last = part.pieces.last else {
+        return try columns[column].gather(part.pieces.map { rows[$0.rows.lowerBound] })
+      }
+      return try rows.elements(of: columns[column], at: first.rows.lowerBound..<last.rows.upperBound)
+    }
+  }
+}
