@@ -5,13 +5,14 @@ import WeirSeries
 import WeirSyntax
 import WeirTables
 
-/// `weir-bench series [ROWS] [WORD]`: rows go into time-series tables that streams follow. Prints millions of rows a
-/// second for each workload whose name contains WORD; the streams have written everything when the clock stops.
+/// `weir-bench series [ROWS] [WORD] [HOME]`: rows go into time-series tables that streams follow. Prints millions of
+/// rows a second for each workload whose name contains WORD; the streams have written everything when the clock stops.
+/// With HOME each run has a new home directory in that one, which is removed afterwards.
 func benchmarkSeries(_ words: [String]) throws {
   let count = words.first.flatMap { Int($0) } ?? 2_000_000
   let wanted = words.count > 1 ? words[1] : ""
   for load in SeriesLoad.all where load.name.contains(wanted) {
-    let rates = try (0..<3).map { _ in try load.rate(count) }
+    let rates = try (0..<3).map { _ in try load.rate(count, in: words.count > 2 ? words[2] : nil) }
     print("\(load.name)\t\(((rates.max() ?? 0) * 100).rounded() / 100)")
   }
 }
@@ -48,9 +49,15 @@ private struct SeriesLoad {
       }
     }
 
-  func rate(_ count: Int) throws -> Double {
-    let session = SessionFactory(catalog: LanguageCatalog.functions)
-      .makeSession(at: Site(on: host), output: NoDisplay())
+  func rate(_ count: Int, in directory: String?) throws -> Double {
+    let home = directory.map { FilePath.join($0, "series-\(host.clock.wallNanoseconds())") }
+    let rate = try rate(count, at: Site(on: host, settings: SiteSettings(home: home)))
+    if let home { try host.disk.removeTree(home) }
+    return rate
+  }
+
+  private func rate(_ count: Int, at site: Site) throws -> Double {
+    let session = SessionFactory(catalog: LanguageCatalog.functions).makeSession(at: site, output: NoDisplay())
     try session.run(definitions, name: "bench")
     let family = QualifiedName(parts: [Identifier("d", span: .none), Identifier("st", span: .none)])
     let writer = try SeriesWriter(family, in: session)
@@ -65,7 +72,9 @@ private struct SeriesLoad {
     }
     // Streams write what they owe before this is answered.
     try session.run("show streams", name: "bench")
-    return Double(count) * 1000 / Double(host.clock.monotonicNanoseconds() - start)
+    let nanoseconds = host.clock.monotonicNanoseconds() - start
+    if let error = session.asTask({ site.services.finish(isWanted: true) }).first { throw error }
+    return Double(count) * 1000 / Double(nanoseconds)
   }
 
   private var definitions: String {
@@ -112,7 +121,7 @@ private struct SeriesLoad {
   }
 }
 
-private final class NoDisplay: OutputSink {
+final class NoDisplay: OutputSink {
   func show(_ value: borrowing Cell, in session: SessionContext) {}
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) {}
 }

@@ -25,6 +25,8 @@ if words.first == "native-get" {
   try benchmarkStreams(Array(words.dropFirst()))
 } else if words.first == "series" {
   try benchmarkSeries(Array(words.dropFirst()))
+} else if words.first == "history" {
+  try benchmarkHistory(Array(words.dropFirst()))
 } else if words.first == "wide" {
   try benchmarkWideTables(Array(words.dropFirst()))
 } else if words.first == "raft" || words.first == "raft-sim" {
