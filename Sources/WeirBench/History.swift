@@ -14,7 +14,7 @@ func benchmarkHistory(_ words: [String]) throws {
   let settings = SiteSettings(home: home, configuration: try Configuration("maxMemSize=0.5", path: ""))
   func inSession(_ steps: [(name: String, script: String)]) throws {
     let site = Site(on: host, settings: settings)
-    let session = SessionContext(at: site, catalog: LanguageCatalog.functions, output: NoDisplay())
+    let session = SessionFactory(catalog: LanguageCatalog.functions).makeSession(at: site)
     for (name, script) in steps {
       let start = host.clock.monotonicNanoseconds()
       try session.run(script, name: name)

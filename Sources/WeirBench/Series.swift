@@ -121,7 +121,7 @@ private struct SeriesLoad {
   }
 }
 
-final class NoDisplay: OutputSink {
+private final class NoDisplay: OutputSink {
   func show(_ value: borrowing Cell, in session: SessionContext) {}
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) {}
 }

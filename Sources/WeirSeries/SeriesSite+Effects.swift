@@ -10,23 +10,32 @@ extension SeriesSite {
     guard !effects.isEmpty else { return }
     let record = try self.record(effects)
     try SeriesSite.whole {
-      try apply(effects) { applied in journal?.amend(record, to: JournalRecord.effects(applied, now: now).encoded()) }
+      try apply(effects) { count, failed in
+        let applied = effects[..<count] + childrenCreated(by: failed)
+        journal?.amend(record, to: JournalRecord.effects(Array(applied), now: now).encoded())
+      }
     }
   }
 
-  /// - Parameter failed: is given the effects that have taken place, before an error is thrown.
-  func apply(_ effects: [SeriesEffect], failed: ([SeriesEffect]) -> Void = { _ in }) throws {
-    var (changes, count): ([SeriesChange], Int) = ([], 0)
+  /// - Parameter failed: is given the number of effects that have taken place and the one that has failed, before the
+  ///   error is thrown.
+  func apply(_ effects: [SeriesEffect], failed: (Int, SeriesEffect) -> Void = { _, _ in }) throws {
+    var (changes, count, present): ([SeriesChange], Int, Int) = ([], 0, 0)
     do {
       // Both steps add or renumber rows of heads, and `changes` holds row numbers.
-      for effect in effects { try store(changedBy: effect)?.compactIfSparse() }
-      for effect in effects { try thawRows(changedBy: effect) }
-      for effect in effects {
-        try apply(effect, &changes)
+      for index in effects.indices {
+        present = index
+        guard let store = store(changedBy: effects[index]) else { continue }
+        try store.compactIfSparse()
+        if !store.segments.isEmpty { try thawRows(of: store, changedBy: effects[index]) }
+      }
+      for index in effects.indices {
+        present = index
+        try apply(effects[index], &changes)
         count += 1
       }
     } catch {
-      failed(effects[..<count] + childrenCreated(by: effects[count]))
+      failed(count, effects[present])
       try announce(changes)
       throw error
     }
@@ -43,8 +52,7 @@ extension SeriesSite {
   }
 
   /// Moves the rows that an effect replaces or deletes from segments to the head.
-  private func thawRows(changedBy effect: SeriesEffect) throws {
-    guard let store = store(changedBy: effect), !store.segments.isEmpty else { return }
+  private func thawRows(of store: RowStore, changedBy effect: SeriesEffect) throws {
     switch effect {
     case .insert(let rows):
       try network.thaw(store.sealedTimes(of: rows.rows.columns[0], in: rows.tables), of: store, now: now)
@@ -88,6 +96,8 @@ extension SeriesSite {
       try stream.replayHistory(now: now)
       network.note(stream)
     case .stream(let number, let command): try apply(command, to: number)
+    case .addTopic(let topic): topics.append(topic)
+    case .dropTopic(let name): removeTopics { $0.name == name }
     case .wake: try network.wake(now: now)
     }
   }

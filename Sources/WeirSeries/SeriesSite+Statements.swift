@@ -110,13 +110,12 @@ extension SeriesSite: TimeSeriesStatements {
     guard let last = parts.last, parts.count < 3 else { return nil }
     return try withLock {
       try requireNoCall()
-      guard let database = database(parts.count == 2 ? parts[0].text : session.timeSeriesDatabase ?? "") else {
-        return nil
-      }
+      let database = database(parts.count == 2 ? parts[0].text : session.timeSeriesDatabase ?? "")
       let source =
-        database.table(last.text).map { SeriesSource($0, name: nil) }
-        ?? database.superTable(last.text).map { SeriesSource($0, name: nil) }
+        database?.table(last.text).map { SeriesSource($0, name: nil) }
+        ?? database?.superTable(last.text).map { SeriesSource($0, name: nil) }
       return try source.map { try feedTable($0, hasRemoved: hasRemoved, zone(of: session)) }
+        ?? feedTable(ofTopic: name, hasRemoved: hasRemoved, zone(of: session))
     }
   }
 
@@ -184,7 +183,7 @@ extension Statement {
   fileprivate var changesDatabases: Bool {
     switch kind {
     case .createStream(let create): !create.isExplained
-    case .createNamed(let create): create.kind == "view"
+    case .createNamed(let create): create.kind != "index"
     case .maintainDatabase(let statement): statement.work == .alter
     case .createDatabase, .createTable, .createSubtables, .alterTable, .drop, .delete, .pauseStream,
       .resumeStream, .recalculateStream:

@@ -19,6 +19,8 @@ package final class SeriesSite: @unchecked Sendable {
   let network = StreamNetwork()
   var streams: [SeriesStream] { network.streams }
   var lostStreams: [LostStream] = []
+  /// In the order of their creation.
+  var topics: [SeriesTopic] = []
   /// How many statements of the present task are within each other.
   @exclusivity(unchecked) private(set) var depth = 0
   /// Whether a function runs that a stream or view calls: the streams and their tables are in use then.
@@ -167,6 +169,7 @@ package final class SeriesSite: @unchecked Sendable {
     guard let database = database(name.parts[0].seriesText) else {
       throw KernelError(.name, "Database not exist: \(name.parts[0].text)")
     }
+    if !isRepeating { try database.requireReadable() }
     return database
   }
 
@@ -178,6 +181,7 @@ package final class SeriesSite: @unchecked Sendable {
       )
     }
     guard let database = database(name) else { throw KernelError(.name, "Database not exist: \(name)") }
+    if !isRepeating { try database.requireReadable() }
     return database
   }
 
@@ -234,6 +238,7 @@ package final class SeriesSite: @unchecked Sendable {
   func add(_ stream: SeriesStream) throws {
     try limitLateRows(of: stream)
     stream.isHeld = isRepeating && attempts?.holdsStreams == true
+    holdIfUnreadable(stream)
     try network.add(stream)
     network.note(stream)
   }
@@ -251,6 +256,7 @@ package final class SeriesSite: @unchecked Sendable {
     for stream in streams where stream.depends(on: database.name) {
       network.remove(stream)
     }
+    removeTopics { $0.database == database.name }
     databases.removeAll { $0 === database }
     database.removeAll()
     dropCount += 1
@@ -259,6 +265,7 @@ package final class SeriesSite: @unchecked Sendable {
   func removeAll() {
     for database in databases { remove(database) }
     lostStreams = []
+    segments.forgetAll()
   }
 
   /// Hands the changes of one statement to the streams that read the tables.

@@ -172,6 +172,27 @@ import WeirRuntime
     }
   }
 
+  /// Replay needs the segment for the late row. The journal keeps that row until the file is back.
+  @Test func aSegmentThatReplayNeedsRefusesOnlyItsDatabase() throws {
+    let disk = MemoryDisk()
+    try Life(disk).run(
+      """
+      create database other; create table other.t (ts timestamp, v int);
+      \(Self.table) insert into t values (1, 1) (3, 3); flush database d; insert into t values (1, 10) (2, 2);
+      """)
+    let path = "/home/series/1.segment"
+    let bytes = try disk.contents(of: path)
+    try disk.remove(path)
+    try {
+      let life = try Life(disk, journalBytes: 1)
+      #expect(try life.shown("insert into other.t values (1, 7); exec v from other.t") == "[7]")
+      let error = #expect(throws: (any Error).self) { try life.run("select * from d.t") }
+      #expect(error.map { ScriptError($0, at: .none).text }?.contains(path) == true)
+    }()
+    try disk.write(bytes, to: path)
+    #expect(try Life(disk).shown("[exec v from d.t, exec v from other.t]") == "([10,2,3],[7])")
+  }
+
   @Test func aFlushOnAFullDiskLosesNothing() throws {
     let disk = MemoryDisk()
     try {

@@ -109,13 +109,6 @@ package final class SessionContext: TableReader {
     state.initialize(to: ExecutionState(session: self, cancellation: cancellation))
   }
 
-  /// Equal to `SessionFactory.isolatedHelper(of:output:)`.
-  package convenience init(beside session: SessionContext, output: any OutputSink) {
-    self.init(at: session.site, catalog: session.catalog, output: output, cancellation: session.cancellation)
-    SessionFactory(forClient: session).configure(self)
-    work(for: session)
-  }
-
   /// Makes a new session a part of the job of `parent`.
   func work(for parent: SessionContext) {
     job = parent.job

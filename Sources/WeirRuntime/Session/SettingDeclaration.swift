@@ -40,7 +40,10 @@ package struct SettingDeclaration: Sendable {
 
   private static let series = [
     Self("lateRowsMax", "100000", "How many ignored rows of a stream `lateRows` keeps."),
-    Self("timeSeriesJournalSize", "67108864", "Bytes of records that the journal gathers before it is compacted."),
+    Self(
+      "timeSeriesJournalSize", "67108864",
+      "Bytes of new time-series rows after which they are written to segments; at most a 16th of `maxMemSize` by default."
+    ),
   ]
 
   private static let clusters = [

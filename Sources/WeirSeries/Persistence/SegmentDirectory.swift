@@ -14,6 +14,10 @@ final class SegmentDirectory {
   /// The segments that the newest image names.
   var inImage: Set<Int> = []
 
+  /// The segments that keep their file open. The others open it for each read.
+  private var openNumbers: Set<Int> = []
+
+  private static let openCountMax = 128
   private static let suffix = ".segment"
 
   init(_ home: (directory: String, disk: any Disk)?, _ threads: any Threads) {
@@ -26,34 +30,42 @@ final class SegmentDirectory {
   func restore(_ summary: Segment.Summary) -> Segment {
     inImage.insert(summary.number)
     nextNumber = max(nextNumber, summary.number + 1)
-    let (path, disk) = (path(summary.number), home?.disk)
-    return Segment(summary) {
-      guard let disk else { throw KernelError(.io, "the segment '\(path)' has no home") }
-      return try SegmentFile(.file(try onDisk { try disk.open(path, .read) }), path: path)
-    }
+    return Segment(summary) { [self] in try SegmentFile(try source(summary.number), path: path(summary.number)) }
   }
+
+  private func source(_ number: Int) throws -> SegmentFile.Source {
+    let path = path(number)
+    guard let disk = home?.disk else { throw KernelError(.io, "the segment '\(path)' has no home") }
+    guard openNumbers.count < Self.openCountMax else { return .file { try disk.open(path, .read) } }
+    let file = try onDisk { try disk.open(path, .read) }
+    openNumbers.insert(number)
+    return .file { file }
+  }
+
+  /// Called when all segments have been let go.
+  func forgetAll() { (inImage, openNumbers) = ([], []) }
 
   /// Writes a segment, which `sync` makes durable.
   func write(_ columns: [Vector], rows: [Int], index: [UInt8], times: ClosedRange<Int64>) throws -> Segment {
     let pieces = try SegmentFile.encode(columns, rows: rows, index: index, threads: threads)
     let (number, path) = (nextNumber, path(nextNumber))
     nextNumber += 1
-    let file = try SegmentFile(try store(pieces, at: path), path: path)
+    let file = try SegmentFile(try store(pieces, as: number), path: path)
     let summary = Segment.Summary(number: number, rowCount: rows.count, times: times, checksum: file.checksum)
     return Segment(summary) { file }
   }
 
-  private func store(_ pieces: [[UInt8]], at path: String) throws -> SegmentFile.Source {
+  private func store(_ pieces: [[UInt8]], as number: Int) throws -> SegmentFile.Source {
     guard let disk = home?.disk else { return .memory(Array(pieces.joined())) }
-    return try onDisk {
-      let file = try disk.open(path, .truncate)
+    try onDisk {
+      let file = try disk.open(path(number), .truncate)
       var offset = 0
       for piece in pieces {
         try file.write(piece, at: offset)
         offset += piece.count
       }
-      return .file(file)
     }
+    return try source(number)
   }
 
   func sync(_ segments: [Segment]) throws {
@@ -64,6 +76,7 @@ final class SegmentDirectory {
   /// Removes the files that neither the newest image nor a store has.
   func removeUnused(besides inStores: Set<Int>) {
     guard let home else { return }
+    openNumbers.formIntersection(inImage.union(inStores))
     do {
       for name in try home.disk.list(home.directory) where name.hasSuffix(Self.suffix) {
         guard let number = Int(name.dropLast(Self.suffix.count)) else { continue }

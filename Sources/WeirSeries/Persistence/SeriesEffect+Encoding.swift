@@ -5,7 +5,7 @@ import WeirTables
 extension SeriesEffect: SavedState {
   private enum Kind: UInt8 {
     case createDatabase = 1, setSyncDelay, dropDatabase, createTable, createChildren, dropTable, alter, setTags
-    case insert, delete, setView, addStream, stream, wake, setRetention
+    case insert, delete, setView, addStream, stream, wake, setRetention, addTopic, dropTopic
   }
 
   func save(_ encoder: inout ByteEncoder) {
@@ -57,6 +57,10 @@ extension SeriesEffect: SavedState {
       begin(.stream)
       encoder.add(UInt64(number))
       command.save(&encoder)
+    case .addTopic(let topic):
+      begin(.addTopic)
+      topic.save(&encoder)
+    case .dropTopic(let name): begin(.dropTopic, name)
     case .wake: begin(.wake)
     }
   }
@@ -85,9 +89,23 @@ extension SeriesEffect: SavedState {
     case .setView: self = .setView(try path(), try decoder.truth() ? JournalStatement(saved: &decoder) : nil)
     case .addStream: self = .addStream(try StreamDefinition(saved: &decoder))
     case .stream: self = .stream(try decoder.count(), try StreamCommand(saved: &decoder))
+    case .addTopic: self = .addTopic(try SeriesTopic(saved: &decoder))
+    case .dropTopic: self = .dropTopic(try decoder.text())
     case .wake: self = .wake
     case nil: throw place.damaged("there is no such effect")
     }
+  }
+}
+
+extension SeriesTopic: SavedState {
+  func save(_ encoder: inout ByteEncoder) {
+    encoder.add(name)
+    encoder.add(database)
+    definition.save(&encoder)
+  }
+
+  init(saved decoder: inout ByteDecoder) throws {
+    self.init(name: try decoder.text(), database: try decoder.text(), definition: try JournalStatement(saved: &decoder))
   }
 }
 

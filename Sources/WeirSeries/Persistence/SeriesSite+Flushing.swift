@@ -46,6 +46,7 @@ extension SeriesSite {
   }
 
   func flushHeads(_ kind: FlushKind) throws {
+    try requireReadableDatabases()
     try SeriesSite.whole {
       try settleStreams()
       do { for database in databases { try flush(database, kind) } } catch {

@@ -132,7 +132,8 @@ extension SeriesSite {
   }
 
   private func image() throws -> ImageSnapshot {
-    try SeriesSite.whole {
+    try requireReadableDatabases()
+    return try SeriesSite.whole {
       try settleStreams()
       return try SiteImage(self).snapshot()
     }
@@ -200,10 +201,4 @@ extension SeriesSite {
     do { try journal?.sync() } catch { return [ScriptError(error, at: .none)] }
     return []
   }
-}
-
-/// Statements of the journal show nothing.
-final class NoOutput: OutputSink {
-  func show(_ value: borrowing Cell, in session: SessionContext) {}
-  func print(_ text: String, value: borrowing Cell, in session: SessionContext) {}
 }

@@ -28,7 +28,7 @@ extension SeriesSite {
       failure = Self.refusal(error, of: directory(home))
       throw failure ?? error
     }
-    if streams.contains(where: \.isHeld) { tell("streams are held: \(RecoveryAttempts.holdReason)") }
+    if attempts?.holdsStreams == true, !streams.isEmpty { tell("streams are held: \(RecoveryAttempts.holdReason)") }
     releaseStreams()
     awaitsFirstOutput = network.isOwing || network.nextWake != .max
     if !awaitsFirstOutput { attempts?.end(.output) }
@@ -111,7 +111,7 @@ extension SeriesSite {
       }
       guard case .effects(let effects, let now) = record else { return }
       (self.now, network.isReplaying) = (now, true)
-      if locallyWritten.isEmpty { try apply(effects) } else { try applyBesideLocalOutput(effects) }
+      if locallyWritten.isEmpty { try applyToReadable(effects) } else { try applyBesideLocalOutput(effects) }
     } catch {
       try SeriesSite.rethrowShortage(error)
       throw place.damaged("a record cannot be applied: \(ScriptError(error, at: .none).text)")
@@ -129,7 +129,7 @@ extension SeriesSite {
     }
     guard !effects.compactMap(store(changedBy:)).contains(where: { locallyWritten.contains(ObjectIdentifier($0)) })
     else { throw KernelError(.io, "the journal has to be read from its beginning") }
-    try apply(effects)
+    try applyToReadable(effects)
   }
 
   /// Throws an error of memory or of the disk, which says nothing about the record that was being replayed.
@@ -156,7 +156,7 @@ extension SeriesSite {
     guard recorded.rules <= JournalStatement.currentRules else {
       throw KernelError(.io, "`\(recorded.text)` was stored by a newer Weir")
     }
-    let session = SessionContext(at: site, catalog: catalog, output: NoOutput())
+    let session = SessionFactory(catalog: catalog).makeSession(at: site)
     let variables = try recorded.scriptVariables()
     var options = session.parserOptions(knowing: recorded.defineFunctions(in: session))
     options.readsFormat2Statements = recorded.rules == 2
@@ -165,7 +165,8 @@ extension SeriesSite {
       throw KernelError.value("the stored statement cannot be read: \(recorded.text)")
     }
     let local = session.host.clock.localZone
-    guard let zone = recorded.zone == local.name ? local : TimeZone.described(by: recorded.zone, on: session.host.disk) else {
+    guard let zone = recorded.zone == local.name ? local : TimeZone.described(by: recorded.zone, on: session.host.disk)
+    else {
       throw KernelError(.io, "the time zone \(recorded.zone) of a statement in the journal is not known here")
     }
     let outer = (recordedZone, rules)

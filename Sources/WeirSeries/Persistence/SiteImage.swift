@@ -7,7 +7,7 @@ import WeirTables
 struct SiteImage {
   enum Part: UInt8 {
     case database = 1, rows, lines, format2Stream, format2View, format2LostStream, stream, view, lostStream
-    case retention, segments
+    case retention, segments, topic
   }
 
   private let site: SeriesSite
@@ -35,7 +35,7 @@ struct SiteImage {
       segmentNumbers: site.segmentNumbers,
       others: try site.databases.flatMap(segmentRecords) + site.streams.map(record)
         + site.databases.flatMap(\.views).map(record)
-        + site.lostStreams.map(record))
+        + site.lostStreams.map(record) + site.topics.map(record))
   }
 
   private static func encoder(_ part: Part) -> ByteEncoder {
@@ -129,6 +129,12 @@ struct SiteImage {
     return encoder.bytes
   }
 
+  private func record(of topic: SeriesTopic) -> [UInt8] {
+    var encoder = SiteImage.encoder(.topic)
+    topic.save(&encoder)
+    return encoder.bytes
+  }
+
   private func record(of view: SeriesView) -> [UInt8] {
     var encoder = SiteImage.encoder(.view)
     view.definition.save(&encoder)
@@ -174,6 +180,7 @@ struct SiteImage {
       _ = try site.restoreStream(try SavedStream(saved: &decoder), number: site.nextStreamNumber, BindingResults()) {
         try $0.restore(&decoder)
       }
+    case .topic: site.topics.append(try SeriesTopic(saved: &decoder))
     case .view: try restoreView(try JournalStatement(saved: &decoder))
     case .format2View: try restoreView(try JournalStatement(&decoder))
     case .lostStream:

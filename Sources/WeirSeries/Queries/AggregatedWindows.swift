@@ -69,9 +69,7 @@ final class AggregatedWindows: WindowSet {
         ? .reals(real(sums), count: count) : .moments(real(sums), squares: real(states[1]), count: count)
     }
     let sum = Int128(sums[0].integer(at: row)) << 32 + Int128(sums[1].integer(at: row))
-    guard states.count > 1 else { return .integers(sum: sum, count: count) }
-    let high = Double(sum)
-    return .moments(RealSum(high: high, low: Double(sum - Int128(high))), squares: real(states[1]), count: count)
+    return .integers(sum: sum, count: count)
   }
 
   func words(of input: Int, pickedBy aggregate: Int?, in rows: [WindowedQuery.Row]) -> [Word] {

@@ -63,7 +63,6 @@ extension InformationSchema {
     "ins_qnodes": ["id", "endpoint", "create_time"],
     "ins_functions": ["name", "comment", "aggregate", "output_type", "create_time", "code_len", "bufsize"],
     "ins_indexes": ["db_name", "table_name", "index_name", "column_name", "index_type", "index_extensions"],
-    "ins_topics": ["topic_name", "db_name", "create_time", "sql"],
     "ins_subscriptions": ["topic_name", "consumer_group", "vgroup_id", "consumer_id"],
     "ins_tsmas": ["tsma_name", "db_name", "table_name", "stream_name"],
     "perf_queries": ["kill_id", "query_id", "conn_id", "app", "user", "sql"],

@@ -43,6 +43,7 @@ struct InformationSchema {
     case "ins_columns": columns
     case "ins_streams": streams
     case "ins_views": views
+    case "ins_topics": topics
     default: try system(table)
     }
   }

@@ -9,15 +9,20 @@ extension Vector {
     guard let strings = self as? StringVector,
       (0..<count).contains(where: { strings.bytes(at: $0).isEmpty && !strings.isNull(at: $0) })
     else { return nil }
-    return try FixedVector(words: (0..<count).map { isNull(at: $0) ? .null : 0 })
+    return try nullFlags()
   }
+
+  private func nullFlags() throws -> Vector { try FixedVector(words: (0..<count).map { isNull(at: $0) ? .null : 0 }) }
 
   /// The keys by which the kernels group this column as the dialect does.
   func groupKeys() throws -> [Vector] { [try nullKey(), self].compactMap { $0 } }
 
   /// The keys by which the kernels sort this column as the dialect does.
   func sortKeys(isDescending: Bool, nullsFirst: Bool) throws -> [SortKey] {
-    guard let nulls = try nullKey() else { return [SortKey(self, descending: isDescending, nullsFirst: nullsFirst)] }
+    // The kernels sort nulls of decimals as the least values, wherever they are asked for.
+    guard let nulls = try storage == .wide ? nullFlags() : nullKey() else {
+      return [SortKey(self, descending: isDescending, nullsFirst: nullsFirst)]
+    }
     return [SortKey(nulls, nullsFirst: nullsFirst), SortKey(self, descending: isDescending)]
   }
 }

@@ -51,7 +51,7 @@ struct PartialWindows {
     switch state {
     case .count(let input): return [try RangeReduction.counts(rows.inputs[input], ranges)]
     case .integerSum(let input): return try RangeReduction.integerSums(rows.inputs[input], ranges).columns
-    case .realSum(let input): return try RangeReduction.exactSums(rows.inputs[input], ranges).columns
+    case .realSum(let input): return try RangeReduction.exactSums(try rows.inputs[input].doubles(), ranges).columns
     case .squareSum(let input):
       return try RangeReduction.exactSums(try rows.inputs[input].doubles(), ofSquares: true, ranges).columns
     case .extreme(let input, let isLeast):

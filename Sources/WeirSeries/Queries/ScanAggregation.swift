@@ -63,7 +63,8 @@ struct ScanAggregation {
     case .least, .greatest:
       let isLeast = aggregate.kind == .least
       return shownInputs.isEmpty ? [.extreme(input: input, isLeast: isLeast)] : row(isLeast ? .least : .greatest)
-    case .deviation, .sampleDeviation, .variance, .sampleVariance: return [sum, .squareSum(input: input)]
+    case .deviation, .sampleDeviation, .variance, .sampleVariance:
+      return [.realSum(input: input), .squareSum(input: input)]
     }
   }
 

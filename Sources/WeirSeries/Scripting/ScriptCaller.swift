@@ -125,7 +125,7 @@ private final class StreamSession {
     let (catalog, output) = (author.catalog, author.output)
     let zone = site.zone(of: author)
     make = { [unowned site = author.site] in
-      let session = SessionContext(at: site, catalog: catalog, output: output)
+      let session = SessionFactory(catalog: catalog).makeSession(at: site, output: output)
       session.timeSeriesZone = zone
       return session
     }

@@ -23,8 +23,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   /// - Throws: `.name` when there is no such table.
   package init(_ name: QualifiedName, in session: SessionContext) throws {
     site = SeriesSite.of(session)
-    let own = SessionContext(beside: session, output: NoOutput())
-    (own.timeSeriesDatabase, own.timeSeriesZone) = (session.timeSeriesDatabase, session.timeSeriesZone)
+    let own = SessionFactory.helper(of: session, output: SilentOutput())
     (self.session, self.name) = (own, name)
     target = try site.withLock { [site] in try site.tableOrFamily(name, in: own) }
   }

@@ -18,8 +18,7 @@ extension StatementRun {
     case .stream: try dropStreams(drop)
     case .index: break
     case .view: try dropViews(drop)
-    case .topic:
-      guard drop.ifExists else { throw KernelError(.name, "Topic not exist: \(drop.names[0].last.text)") }
+    case .topic: try dropTopics(drop)
     default: try dropTables(drop)
     }
   }

@@ -7,10 +7,7 @@ extension StatementRun {
   func create(_ create: CreateNamedStatement, at span: SourceSpan) throws {
     switch create.kind {
     case "view": try createView(create, text: session.text(of: span))
-    case "topic":
-      throw ScriptError(
-        .unsupported, "there are no topics", at: span,
-        hint: "`subscribeTable(tableName=\"t\", handler=f)` hands on the new rows of a time-series table")
+    case "topic": try createTopic(create, text: session.text(of: span))
     // Tags are found without one.
     default: return
     }

@@ -133,14 +133,20 @@ extension RowStore {
       rowCount += segments[place].liveCount
     }
     for place in chosen.sorted(by: >) {
-      let view = segments[place]
-      let pieces = try view.segment.index().runs.flatMap { run in
-        view.liveRows(in: run.rows).map { StoreScan.Piece(table: run.table, rows: $0) }
+      do { try thawWhole(place) } catch let error as KernelError where error.kind == .io && !isThorough {
+        // A damaged segment must not keep new rows from being written. The query that needs it reports it.
       }
-      try addToHead(pieces, of: view)
-      segments.remove(at: place)
     }
     return !chosen.isEmpty
+  }
+
+  private func thawWhole(_ place: Int) throws {
+    let view = segments[place]
+    let pieces = try view.segment.index().runs.flatMap { run in
+      view.liveRows(in: run.rows).map { StoreScan.Piece(table: run.table, rows: $0) }
+    }
+    try addToHead(pieces, of: view)
+    segments.remove(at: place)
   }
 
   // MARK: From the head to segments

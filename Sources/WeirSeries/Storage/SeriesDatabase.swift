@@ -10,6 +10,8 @@ final class SeriesDatabase {
   /// to outlive the process.
   var syncDelay: Int64?
   var retention = Retention()
+  /// Why the database is refused: see `SeriesSite+Damage`.
+  var failure: (any Error)?
   /// Whether rows were inserted that had expired already. Queries then see the whole head until `flush database`, so
   /// that a script with fixed timestamps finds the rows that it has just written.
   var showsExpiredRows = false

@@ -22,6 +22,8 @@ enum SeriesEffect {
   case addStream(StreamDefinition)
   /// The stream is named by `SeriesStream.number`.
   case stream(Int, StreamCommand)
+  case addTopic(SeriesTopic)
+  case dropTopic(String)
   /// The clock has reached the wake time of some streams.
   case wake
 }

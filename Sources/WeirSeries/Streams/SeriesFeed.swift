@@ -7,18 +7,27 @@ final class SeriesFeed {
   /// Whether rows that are no more are handed on too, with a column `weight` of 1 or -1.
   let hasRemoved: Bool
   let table: Table
+  /// The topic that it serves; nil for a subscription of the table itself.
+  var topic: String?
+  private let projection: TopicProjection
   private let clock: SeriesClock
 
   /// The stream table keeps about as many rows in memory, so that slow handlers find theirs.
   private static let rowsMax = 1_000_000
 
-  init(_ source: SeriesSource, hasRemoved: Bool, _ zone: TimeZone) throws {
+  /// - Parameter projection: nil for all rows and columns.
+  init(_ source: SeriesSource, _ projection: TopicProjection? = nil, hasRemoved: Bool, _ zone: TimeZone) throws {
     (self.hasRemoved, clock) = (hasRemoved, SeriesClock(precision: source.precision, zone: zone))
     let isFamily = if case .family = source.kind { true } else { false }
-    let used = isFamily ? Set(source.columns.indices) : Set(0..<source.valueCount)
-    self.source = try StreamSource(source, used: used)
-    var names = used.sorted().map { source.columns[$0].name }
-    var columns = try used.sorted().map { try source.columns[$0].type.storage(source.precision).empty() }
+    let all = isFamily ? source.columns.indices : 0..<source.valueCount
+    self.projection =
+      projection
+      ?? TopicProjection(
+        used: Set(all), filter: nil, columns: source.columns[all].map { SeriesColumn(name: $0.name, type: $0.type) },
+        items: all.map { .column($0, source.columns[$0].type) })
+    self.source = try StreamSource(source, used: self.projection.used)
+    var names = self.projection.columns.map(\.name)
+    var columns = try self.projection.columns.map { try $0.type.storage(source.precision).empty() }
     if hasRemoved {
       names.append("weight")
       columns.append(try Vector.empty(.int))
@@ -29,22 +38,20 @@ final class SeriesFeed {
   }
 
   /// The rows of the stream table that tell of a change: first those that are no more, then the new ones.
-  func rows(of change: StreamChange) throws -> [Vector] {
+  func rows(of change: StreamChange, now: Int64) throws -> [Vector] {
     let gone = Set(change.replaced + change.deleted)
     let first = change.inserted.isEmpty ? Int.max : change.inserted[0]
     let removed = hasRemoved ? gone.filter { $0 < first }.sorted() : []
     let new = change.inserted.map { $0 }.filter { !gone.contains($0) }
-    let rows = try source.read(RowNumbers(removed + new))
-    var columns = try source.used.sorted().map { index -> Vector in
-      let column = source.source.columns[index]
-      return column.type.form == .time
-        ? try clock.shown(rows.columns[index])
-        : try SeriesColumn(name: column.name, type: column.type).stored(rows.columns[index], clock.precision)
+    var rows = try source.read(RowNumbers(removed + new))
+    var batch: RowBatch { RowBatch(rows.columns, count: rows.count, now: clock.precision.ticks(ofNanoseconds: now)) }
+    let kept = try projection.filter?.trueRows(in: batch) ?? Array(0..<rows.count)
+    if kept.count < rows.count { try rows.keep(kept) }
+    var columns = try zip(projection.columns, projection.items).map { column, item in
+      let values = try item.values(batch)
+      return try column.type.form == .time ? clock.shown(values) : column.stored(values, clock.precision)
     }
-    if hasRemoved {
-      let weights = [Int64](repeating: -1, count: removed.count) + [Int64](repeating: 1, count: new.count)
-      columns.append(try ValueForm.integer.vector(weights, TextPool()).cast(to: .int))
-    }
+    if hasRemoved { columns.append(try FixedVector(words: kept.map { $0 < removed.count ? -1 : 1 }).cast(to: .int)) }
     return columns
   }
 }
@@ -55,9 +62,12 @@ final class FeedDeliveries: @unchecked Sendable {
   // Unchecked: `rows` is used under the lock of the site or `lock`, which is taken behind it.
   private let monitor = Monitor()
   private let order = RecursiveLock()
-  private var rows: [(table: Table, columns: [Vector])] = []
+  /// An error stands for rows that the query of a topic could not compute.
+  private var rows: [(table: Table, columns: Result<[Vector], any Error>)] = []
 
-  func add(_ columns: [Vector], to table: Table) { monitor.withLock { rows.append((table, columns)) } }
+  func add(_ columns: Result<[Vector], any Error>, to table: Table) {
+    monitor.withLock { rows.append((table, columns)) }
+  }
 
   /// Hands on everything in its order.
   /// - Precondition: the task does not hold the lock of the site.
@@ -65,7 +75,7 @@ final class FeedDeliveries: @unchecked Sendable {
     guard monitor.withLock({ !rows.isEmpty }) else { return }
     try order.withLock {
       while let next = monitor.withLock({ rows.isEmpty ? nil : rows.removeFirst() }) {
-        try next.table.append(next.columns)
+        try next.table.append(try next.columns.get())
       }
     }
   }
@@ -76,7 +86,8 @@ extension SeriesSite {
   func feedTable(_ source: SeriesSource, hasRemoved: Bool, _ zone: TimeZone) throws -> Table {
     let wanted = try StreamSource(source, used: [])
     if let known = network.feeds.first(where: {
-      $0.hasRemoved == hasRemoved && $0.source.store === wanted.store && $0.source.table === wanted.table
+      $0.topic == nil && $0.hasRemoved == hasRemoved && $0.source.store === wanted.store
+        && $0.source.table === wanted.table
     }) {
       return known.table
     }

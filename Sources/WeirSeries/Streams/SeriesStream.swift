@@ -52,7 +52,7 @@ final class SeriesStream {
   private(set) var failure: String?
   /// What `ins_streams` tells of the stream; nil where all is well.
   var message: String? {
-    if isHeld { return RecoveryAttempts.holdReason }
+    if isHeld { return failure ?? RecoveryAttempts.holdReason }
     return (core as? EventStreamCore)?.failure ?? failure ?? target.loss
       ?? (core.unfilledGap == nil ? nil : StreamGap.reason)
   }

@@ -169,21 +169,7 @@ struct StreamBuilder {
   private func rows(_ source: SeriesSource, _ context: QueryContext) throws -> Computation {
     let binding = try QueryBinding(query, source, context)
     guard !binding.hasAggregates else { throw StreamChecks.unsupported("an aggregate needs a window") }
-    let binder = context.binder(ItemScope(binding))
-    var columns: [SeriesColumn] = []
-    var items: [VectorExpression] = []
-    for item in query.items {
-      if let listed = try binding.listedColumns(item) {
-        for index in listed {
-          columns.append(SeriesColumn(name: source.columns[index].name, type: source.columns[index].type))
-          items.append(binding.rows.use(index))
-        }
-      } else {
-        let expression = try binder.bind(item.expression).storable(context.clock)
-        columns.append(SeriesColumn(name: context.name(of: item), type: expression.type))
-        items.append(expression)
-      }
-    }
+    let (columns, items) = try binding.rowItems(in: ItemScope(binding))
     guard columns.first?.type.form == .time else {
       throw StreamChecks.unsupported("without a window the first item is a timestamp")
     }
@@ -252,5 +238,27 @@ extension SeriesSite {
       next += 1
     }
     return false
+  }
+}
+
+extension QueryBinding {
+  /// The items of a stream or topic that has one row for each row of its table.
+  func rowItems(in scope: any ExpressionScope) throws -> (columns: [SeriesColumn], items: [VectorExpression]) {
+    let binder = context.binder(scope)
+    var columns: [SeriesColumn] = []
+    var items: [VectorExpression] = []
+    for item in statement.items {
+      if let listed = try listedColumns(item) {
+        for index in listed {
+          columns.append(SeriesColumn(name: source.columns[index].name, type: source.columns[index].type))
+          items.append(rows.use(index))
+        }
+      } else {
+        let expression = try binder.bind(item.expression).storable(context.clock)
+        columns.append(SeriesColumn(name: context.name(of: item), type: expression.type))
+        items.append(expression)
+      }
+    }
+    return (columns, items)
   }
 }

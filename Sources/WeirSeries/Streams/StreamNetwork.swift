@@ -103,6 +103,14 @@ final class StreamNetwork {
     noteNeed(of: ObjectIdentifier(store))
   }
 
+  func removeFeeds(ofTopic name: String) {
+    for feed in feeds where feed.topic == name {
+      update(ObjectIdentifier(feed.source.store)) { $0.feeds.removeAll { $0 === feed } }
+    }
+    feeds.removeAll { $0.topic == name }
+    findNeeds()
+  }
+
   private func update(_ store: ObjectIdentifier, _ body: (inout StoreReaders) -> Void) {
     var known = readers[store] ?? StoreReaders()
     body(&known)
@@ -194,7 +202,7 @@ final class StreamNetwork {
     let rows = table.rowNumbers()
     for stream in known.all where stream.source.reads(table) { stream.deviations.insert(.droppedTables) }
     for feed in known.feeds where feed.source.reads(table) {
-      deliver(try feed.rows(of: StreamChange(deleted: rows.map { $0 })), to: feed)
+      deliver(try feed.rows(of: StreamChange(deleted: rows.map { $0 }), now: now), to: feed)
     }
   }
 
@@ -216,10 +224,10 @@ final class StreamNetwork {
     }
     let all = table.rowNumbers()
     let subscribed = feeds.filter { $0.hasRemoved && $0.source.family != nil && $0.source.reads(table) }
-    let old = try subscribed.map { try $0.rows(of: StreamChange(deleted: all.map { $0 })) }
+    let old = try subscribed.map { try $0.rows(of: StreamChange(deleted: all.map { $0 }), now: now) }
     change()
     for (feed, old) in zip(subscribed, old) {
-      deliver(try old.followed(by: try feed.rows(of: StreamChange(inserted: all))), to: feed)
+      deliver(try old.followed(by: try feed.rows(of: StreamChange(inserted: all), now: now)), to: feed)
     }
     for stream in reading where !stream.movesRows { try stream.keepOldTags() }
     for (stream, rows) in zip(moving, rows) where !rows.isEmpty {
@@ -259,7 +267,7 @@ final class StreamNetwork {
       told.append(stream)
     }
     for stream in known.whole { try tell(stream, change.whole) }
-    for feed in known.feeds { try self.tell(feed, change, repeated) }
+    for feed in known.feeds { self.tell(feed, change, repeated, now: now) }
     if !known.ofChild.isEmpty {
       for (table, part) in change.parts(isWanted: { known.ofChild[$0] != nil }) {
         for stream in known.ofChild[table] ?? [] { try tell(stream, part) }
@@ -269,16 +277,19 @@ final class StreamNetwork {
     return told
   }
 
-  private func tell(_ feed: SeriesFeed, _ change: SeriesChange, _ repeated: Set<Int>) throws {
+  private func tell(_ feed: SeriesFeed, _ change: SeriesChange, _ repeated: Set<Int>, now: Int64) {
     var part = change.whole
     if let table = feed.source.table, table.family != nil {
       part = change.parts(isWanted: { $0 == table.ordinal }).first?.1 ?? StreamChange()
     }
-    deliver(try feed.rows(of: part.without(repeated)), to: feed)
+    deliver(try feed.rows(of: part.without(repeated), now: now), to: feed)
   }
 
-  private func deliver(_ rows: [Vector], to feed: SeriesFeed) {
-    if rows[0].count > 0 { deliveries.add(rows, to: feed.table) }
+  /// An error reaches the statement after its rows have reached all streams.
+  private func deliver(_ rows: @autoclosure () throws -> [Vector], to feed: SeriesFeed) {
+    let result = Result { try rows() }
+    if case .success(let columns) = result, columns[0].isEmpty { return }
+    deliveries.add(result, to: feed.table)
   }
 
   /// Notes that a stream may have something to write.

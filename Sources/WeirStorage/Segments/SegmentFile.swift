@@ -10,7 +10,8 @@ import WeirTables
 package final class SegmentFile: Sendable {
   /// Where the bytes are.
   package enum Source: Sendable {
-    case file(any OpenFile)
+    /// Gives the open file for each read.
+    case file(@Sendable () throws -> any OpenFile)
     case memory([UInt8])
   }
 
@@ -33,7 +34,7 @@ package final class SegmentFile: Sendable {
 
   /// Rows of a block. Reading one row decodes so many.
   package static let blockRows = 1024
-  private static let mark = "weirseg1"
+  private static let mark: FormatMark = "weirseg1"
   private static let trailerBytes = 16
 
   private let source: Source
@@ -76,7 +77,7 @@ package final class SegmentFile: Sendable {
     var trailer = ByteEncoder()
     trailer.add(UInt32(footer.bytes.count))
     trailer.add(Checksum.of(footer.bytes))
-    trailer.add(Array(mark.utf8))
+    trailer.add(mark.bytes)
     return encoded.map(\.bytes) + [footer.bytes + trailer.bytes]
   }
 
@@ -127,18 +128,15 @@ package final class SegmentFile: Sendable {
     (self.source, self.path) = (source, path)
     let size: Int
     switch source {
-    case .file(let file): size = try onDisk { try file.size() }
+    case .file(let file): size = try onDisk { try file().size() }
     case .memory(let bytes): size = bytes.count
     }
     let end = size - Self.trailerBytes
     let (length, checksum) = try Self.reading(end..<size, of: source, path) { trailer in
       let numbers = (Int(try trailer.number(UInt32.self)), try trailer.number(UInt32.self))
       let (place, mark) = (trailer.next, try trailer.rest())
-      if mark.elementsEqual(Self.mark.utf8) { return numbers }
-      guard mark.starts(with: Self.mark.utf8.dropLast()) else {
-        throw place.damaged("it does not end as a segment does")
-      }
-      throw KernelError(.io, "the file '\(path)' was written by a newer Weir")
+      guard try Self.mark.matches(mark, in: path) else { throw place.damaged("it does not end as a segment does") }
+      return numbers
     }
     self.checksum = checksum
     (rowCount, columns, index) = try Self.reading(end - length..<end, of: source, path) { decoder in
@@ -183,7 +181,7 @@ package final class SegmentFile: Sendable {
     case .file(let file):
       let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: range.count, alignment: 16)
       defer { buffer.deallocate() }
-      let count = try onDisk { try file.read(into: buffer, at: range.lowerBound) }
+      let count = try onDisk { try file().read(into: buffer, at: range.lowerBound) }
       guard count == range.count else { throw (place + count).damaged("it ends too early") }
       return try decode(UnsafeRawBufferPointer(buffer))
     }

@@ -126,8 +126,8 @@ extension Parser {
     if !isAt(.as) { statement.options = try parseOptions() }
     guard take(.as) else { return statement }
     if kind == "topic", isAt(.database) || isAt(.stable) {
-      advance()
-      _ = try parseQualifiedName("a name")
+      let isDatabase = advance().keyword == .database
+      statement.topicSource = (isDatabase, try parseQualifiedName("a name"))
     } else {
       statement.query = isAt(.leftParenthesis) ? try parseSubquery() : try parseQuery()
     }

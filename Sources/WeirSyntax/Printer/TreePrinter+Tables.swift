@@ -10,6 +10,7 @@ extension TreePrinter {
     case .createNamed(let create):
       "create \(create.replaces ? "or replace " : "")\(create.kind) \(condition(create.ifNotExists))\(text(create.name))"
         + options(create.options) + (create.query.map { " as " + text($0) } ?? "")
+        + topicText(create)
     case .alterTable(let alter): "alter table \(text(alter.table)) " + alter.changes.map(text).joined(separator: ", ")
     case .drop(let drop):
       "drop \(drop.kind.rawValue) \(drop.ifExists ? "if exists " : "")" + drop.names.map(text).joined(separator: ", ")
@@ -126,5 +127,12 @@ extension TreePrinter {
     let names = show.names.map(text).joined(separator: " ")
     return "show " + show.words.joined(separator: " ") + (names.isEmpty ? "" : " \(names)")
       + (show.pattern.map { " like \(text($0))" } ?? "")
+  }
+}
+
+extension TreePrinter {
+  private func topicText(_ create: CreateNamedStatement) -> String {
+    guard let source = create.topicSource else { return "" }
+    return " as \(source.isDatabase ? "database" : "stable") \(text(source.name))"
   }
 }

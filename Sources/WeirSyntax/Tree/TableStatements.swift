@@ -190,8 +190,10 @@ package struct CreateNamedStatement: Sendable {
   package var replaces = false
   package var name: QualifiedName
   package var options: [Argument]
-  /// Of a view.
+  /// Of a view or topic.
   package var query: SelectStatement?
+  /// Of a topic without a query: `as stable s`, `as database d`.
+  package var topicSource: (isDatabase: Bool, name: QualifiedName)?
 
   package init(kind: String, ifNotExists: Bool, name: QualifiedName, options: [Argument] = []) {
     self.kind = kind

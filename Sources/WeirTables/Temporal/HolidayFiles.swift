@@ -32,9 +32,9 @@ package struct HolidayFiles: Sendable {
     let path = try path(names)
     guard try disk.exists(path) else { return nil }
     var (kind, days) = (TradingCalendar.Kind.holidayDate, [Int]())
-    let text = String(decoding: try disk.copiedContents(of: path), as: UTF8.self)
+    let text = try DecodedText.string(try disk.copiedContents(of: path), path: path)
     for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
-      let cell = line.filter { !" \t\",\u{FEFF}".contains($0) }
+      let cell = line.filter { !" \t\",".contains($0) }
       if let day = HolidayFiles.day(cell[...]) {
         days.append(day)
       } else if index == 0, cell.allSatisfy({ $0.isLetter || $0 == "_" }) {

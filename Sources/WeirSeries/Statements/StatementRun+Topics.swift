@@ -1,0 +1,100 @@
+import WeirHost
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// `create topic`: a name for the new rows of a table, or for some of their values, which `subscribeTable` reads.
+struct SeriesTopic {
+  let name: String
+  /// The database of its table.
+  let database: String
+  let definition: JournalStatement
+}
+
+/// The conditions and items of a topic's query.
+struct TopicProjection {
+  let used: Set<Int>
+  let filter: VectorExpression?
+  let columns: [SeriesColumn]
+  let items: [VectorExpression]
+}
+
+extension StatementRun {
+  func createTopic(_ create: CreateNamedStatement, text: String) throws {
+    let name = create.name.last.seriesText
+    if site.topics.contains(where: { $0.name == name }) {
+      if create.ifNotExists { return }
+      throw ScriptError(.name, "Topic already exists: \(name)", at: create.name.span)
+    }
+    let database = try rows(ofTopic: create).source.database?.name ?? ""
+    let topic = SeriesTopic(name: name, database: database, definition: try site.definition(text, variables, session))
+    try site.commit([.addTopic(topic)])
+  }
+
+  func dropTopics(_ drop: DropStatement) throws {
+    for name in drop.names where !drop.ifExists && !site.topics.contains(where: { $0.name == name.last.seriesText }) {
+      throw KernelError(.name, "Topic not exist: \(name.last.text)")
+    }
+    try site.commit(drop.names.map { .dropTopic($0.last.seriesText) })
+  }
+
+  /// Binds a topic.
+  /// - Returns: its table, and no projection for all columns of a super table.
+  fileprivate func rows(
+    ofTopic create: CreateNamedStatement
+  ) throws -> (source: SeriesSource, projection: TopicProjection?) {
+    func refusal(_ text: String) -> ScriptError { ScriptError(.unsupported, text, at: create.name.span) }
+    if let whole = create.topicSource {
+      guard !whole.isDatabase else {
+        throw refusal("the rows of a subscription have one schema: create a topic for each table of the database")
+      }
+      return (try site.streamSource(whole.name, alias: nil, at: whole.name.span, in: session), nil)
+    }
+    guard let query = create.query, case .table(let table) = query.source?.kind, let name = table.tableName else {
+      throw refusal("a topic is `as stable` and a name, or `as` and a query on one table")
+    }
+    try QueryClauses.check(query)
+    try StreamChecks.checkClauses(query)
+    let source = try site.streamSource(name, alias: query.source?.alias?.seriesText, at: table.span, in: session)
+    let binding = try QueryBinding(query, source, streamContext(source.precision))
+    guard query.window == nil, query.partition.isEmpty, !binding.hasAggregates,
+      (query.conditions + query.items.map(\.expression)).allSatisfy(\.isOwn)
+    else { throw refusal("a topic has conditions and values of single rows, without functions of the script language") }
+    let (columns, items) = try binding.rowItems(in: binding.rows)
+    return (source, TopicProjection(used: binding.used, filter: binding.filter, columns: columns, items: items))
+  }
+}
+
+extension SeriesSite {
+  /// The stream table that follows a topic; nil where there is no such topic.
+  func feedTable(ofTopic name: String, hasRemoved: Bool, _ zone: TimeZone) throws -> Table? {
+    guard let topic = topics.first(where: { $0.name == name || $0.name == name.lowercased() }) else { return nil }
+    if let known = network.feeds.first(where: { $0.topic == topic.name && $0.hasRemoved == hasRemoved }) {
+      return known.table
+    }
+    return try binding(topic.definition) { run, statement in
+      guard case .createNamed(let create) = statement.kind else { return nil }
+      let (source, projection) = try run.rows(ofTopic: create)
+      let feed = try SeriesFeed(source, projection, hasRemoved: hasRemoved, zone)
+      feed.topic = topic.name
+      try network.add(feed, now: now)
+      return feed.table
+    }
+  }
+
+  func removeTopics(where isDropped: (SeriesTopic) -> Bool) {
+    for topic in topics where isDropped(topic) { network.removeFeeds(ofTopic: topic.name) }
+    topics.removeAll(where: isDropped)
+  }
+}
+
+extension InformationSchema {
+  var topics: Content {
+    (
+      [text("topic_name"), text("db_name"), time("create_time"), text("sql")],
+      context.site.topics.map {
+        [.text($0.name), .text($0.database), moment($0.definition.now), .text($0.definition.text)]
+      }
+    )
+  }
+}
