@@ -96,7 +96,9 @@ extension SeriesSite {
 
   /// Gives back the room of tables that a statement has dropped.
   func releaseDroppedSegments() {
-    guard let journal, !isRepeating, !journal.isRenewing, !segments.inImage.isSubset(of: segmentNumbers) else { return }
+    guard let journal, !isRepeating, !journal.isRenewing, !segments.inImage.isEmpty,
+      !segments.inImage.isSubset(of: segmentNumbers)
+    else { return }
     do { try renew(journal) } catch {
       // The drop is in the journal. The files go with the next image.
       journal.abandonRenewal()

@@ -16,6 +16,8 @@ final class SeriesDatabase {
   /// that a script with fixed timestamps finds the rows that it has just written.
   var showsExpiredRows = false
   private var tablesByName: [String: SeriesTable] = [:]
+  /// The tables that are no children.
+  private var normalNames: Set<String> = []
   private var superTablesByName: [String: SuperTable] = [:]
   /// Tables and super tables in the order of their creation. Those that were dropped stay until they are half of all.
   private var order: [(name: String, number: Int)] = []
@@ -40,7 +42,9 @@ final class SeriesDatabase {
   private var names: [String] { order.filter { numbers[$0.name] == $0.number }.map(\.name) }
 
   var tables: [SeriesTable] { names.compactMap { tablesByName[$0] } }
-  var normalTables: [SeriesTable] { tables.filter { $0.family == nil } }
+  var normalTables: [SeriesTable] {
+    normalNames.sorted { numbers[$0] ?? 0 < numbers[$1] ?? 0 }.compactMap { tablesByName[$0] }
+  }
   var superTables: [SuperTable] {
     superTablesByName.values.sorted { numbers[$0.name] ?? 0 < numbers[$1.name] ?? 0 }
   }
@@ -79,6 +83,7 @@ final class SeriesDatabase {
   /// - Precondition: the name is new.
   func add(_ table: SeriesTable) {
     tablesByName[table.name] = table
+    if table.family == nil { normalNames.insert(table.name) }
     note(table.name)
   }
 
@@ -113,6 +118,7 @@ final class SeriesDatabase {
   private func forget(_ names: Set<String>) {
     for name in names {
       tablesByName[name] = nil
+      normalNames.remove(name)
       superTablesByName[name] = nil
       numbers[name] = nil
     }

@@ -25,6 +25,8 @@ final class IntervalBook: WindowBook {
   var wasteCount = 0
   /// Slices that have changed since `takeChanges`.
   @exclusivity(unchecked) var touched: [Int] = []
+  /// Slices that the present batch has made far before the end of their partition, and that `lines` does not have yet.
+  private var lateSlices: [WindowID: Int] = [:]
   /// Slices without rows, which others can have.
   var free: [Int] = []
   /// Whether every row of the source is here, so that one that is removed need not be looked for.
@@ -115,6 +117,7 @@ final class IntervalBook: WindowBook {
     addLines()
     let floor = intake.ignoresExpired ? intake.limit ?? .min : .min
     var done = 0
+    defer { mergeLateSlices() }
     while done < new.count {
       try Interruption.check()
       let numbers = rows.extend(new.count - done)
@@ -228,7 +231,10 @@ final class IntervalBook: WindowBook {
     let start = sliceRule.start(before: time)
     let place = lines[partition].place(of: start)
     let isThere = place < lines[partition].slices.count && lines[partition].sliceStarts[place] == start
-    let index = isThere ? lines[partition].slices[place] : makeSlice(start, in: partition, at: place)
+    let index =
+      isThere
+      ? lines[partition].slices[place]
+      : lateSlices[WindowID(partition: partition, start: start)] ?? makeSlice(start, in: partition, at: place)
     current[partition].pointee = Current(slice: index, start: start, end: slices[index].pointee.end)
     return index
   }
@@ -242,10 +248,26 @@ final class IntervalBook: WindowBook {
       }()
     slices[index].initialize(to: Slice(partition: partition, start: start, end: sliceRule.end(of: start)))
     clearStates(of: index)
-    lines[partition].slices.insert(index, at: place)
-    lines[partition].sliceStarts.insert(start, at: place)
+    if lines[partition].slices.count - place > IntervalBook.movedSlicesMax {
+      lateSlices[WindowID(partition: partition, start: start)] = index
+    } else {
+      lines[partition].slices.insert(index, at: place)
+      lines[partition].sliceStarts.insert(start, at: place)
+    }
     if !rule.isTumbling { for window in rule.starts(over: start) { lines[partition].addWindow(window) } }
     return index
+  }
+
+  /// A new slice moves at most so many others. Rows in descending order would otherwise take quadratic time.
+  private static let movedSlicesMax = 1024
+
+  /// Puts `lateSlices` into their partitions, moving each other slice once.
+  private func mergeLateSlices() {
+    guard !lateSlices.isEmpty else { return }
+    for (partition, late) in Dictionary(grouping: lateSlices, by: \.key.partition) {
+      lines[partition].merge(late.map { ($0.key.start, $0.value) }.sorted { $0.0 < $1.0 })
+    }
+    lateSlices = [:]
   }
 
   func clearStates(of index: Int) {
@@ -281,6 +303,24 @@ extension IntervalBook.Line {
   func place(of start: Int64) -> Int {
     if let last = sliceStarts.last, last < start { return sliceStarts.count }
     return sliceStarts.firstIndex(sortedBy: { $0 < start })
+  }
+
+  /// - Parameter new: ascending by start.
+  fileprivate mutating func merge(_ new: [(start: Int64, slice: Int)]) {
+    let places = new.map { place(of: $0.start) }
+    func merge<Element: BitwiseCopyable>(_ values: [Element], into all: inout [Element]) {
+      var end = all.count
+      all += values
+      all.withUnsafeMutableBufferPointer { all in
+        guard let base = all.baseAddress else { return }
+        for (index, place) in places.enumerated().reversed() {
+          (base + place + index + 1).update(from: base + place, count: end - place)
+          (base[place + index], end) = (values[index], place)
+        }
+      }
+    }
+    merge(new.map(\.start), into: &sliceStarts)
+    merge(new.map(\.slice), into: &slices)
   }
 
   mutating func addWindow(_ start: Int64) {
