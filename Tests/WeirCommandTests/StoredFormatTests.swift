@@ -19,7 +19,7 @@ import WeirHost
   }
 
   @Test func everyFormatHasASample() {
-    #expect(Self.formats.count >= 2 && Self.formats.sorted() == Array(1...Self.formats.count))
+    #expect(Self.formats.count >= 3 && Self.formats.sorted() == Array(1...Self.formats.count))
   }
 
   @Test(arguments: formats) func aHomeOpensWhole(format: Int) throws {
