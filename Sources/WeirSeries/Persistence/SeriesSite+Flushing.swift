@@ -5,7 +5,7 @@ import WeirTables
 // follows, which names the segments and ends the journal's tail. Until that image is on the disk the old journal has
 // all rows, so a crash at any step loses none.
 extension SeriesSite {
-  /// What a flush does beyond its routine.
+  /// The extent of a flush.
   enum FlushKind {
     /// Writes the heads that are large.
     case routine

@@ -214,7 +214,7 @@ extension SeriesSite {
     return stream
   }
 
-  /// The same stream as it was before its first row.
+  /// A copy of a stream as it was before its first row.
   func unused(_ stream: SeriesStream) throws -> SeriesStream { try rebuild(SavedStream(stream), stream.bindings) }
 
   private func rebuild(

@@ -15,6 +15,7 @@ struct QueryBinding {
   /// All conditions.
   let filter: VectorExpression?
   /// The conditions that read only tags and `tbname` of a table, and the others with the columns that they read.
+  /// Neither has those that `bounds` expresses exactly.
   let tableFilter: VectorExpression?
   let rowFilter: VectorExpression?
   let rowFilterColumns: Set<Int>
@@ -30,6 +31,7 @@ struct QueryBinding {
     keyRows.bounds = bounds.range
     let keyBinder = context.binder(keyRows)
     var (ofTables, ofRows, columns): ([VectorExpression], [VectorExpression], Set<Int>) = ([], [], [])
+    var ofTimes: [VectorExpression] = []
     for condition in (statement.conditions + statement.countedRows).flatMap(\.conjuncts) {
       let scope = RowScope(source, hasWindow: statement.window != nil)
       scope.bounds = bounds.range
@@ -39,12 +41,15 @@ struct QueryBinding {
         scope.named.allSatisfy({ $0 >= source.valueCount })
       {
         ofTables.append(bound)
+      } else if source.store != nil, scope.named == [0], try TimeBounds.areExact(for: condition, source, context) {
+        ofTimes.append(bound)
       } else {
         ofRows.append(bound)
         columns.formUnion(scope.named)
       }
     }
-    let filters = [ofTables + ofRows, ofTables, ofRows].map { [binder] in $0.isEmpty ? nil : binder.joined($0, by: .and)
+    let filters = [ofTables + ofTimes + ofRows, ofTables, ofRows].map { [binder] in
+      $0.isEmpty ? nil : binder.joined($0, by: .and)
     }
     (filter, tableFilter, rowFilter, rowFilterColumns) = (filters[0], filters[1], filters[2], columns)
     let members = statement.partition + statement.grouping.flatMap(\.keys)

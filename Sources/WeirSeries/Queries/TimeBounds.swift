@@ -42,6 +42,25 @@ struct TimeBounds {
     return try context.tick(expression).map { max(-limit, min(limit, $0)) }
   }
 
+  /// Whether a condition holds exactly for the rows in its bounds, so that a scan of that range need not test it.
+  static func areExact(for condition: Expression, _ source: SeriesSource, _ context: QueryContext) throws -> Bool {
+    let limits: [Expression]
+    switch condition.kind {
+    case .binary(let operation, let left, let right)
+    where [.less, .lessOrEqual, .greater, .greaterOrEqual, .equal].contains(operation):
+      limits = [left.seriesName?.seriesText == source.columns[0].name ? right : left]
+    case .between(_, let first, let last): limits = [first, last]
+    default: return false
+    }
+    guard condition.isOwn, !condition.calledFunctions.contains("rand") else { return false }
+    let bounds = try TimeBounds([condition], source, context)
+    guard limits.count == 1 ? bounds.hasLow || bounds.hasHigh : bounds.hasLow && bounds.hasHigh else { return false }
+    return try limits.allSatisfy { limit in
+      guard try constant(limit, besides: Set(source.columns.map(\.name)), context) != nil else { return false }
+      return try context.constants.bind(limit).type.sessionElement == nil
+    }
+  }
+
   var range: ClosedRange<Int64> { low <= high ? low...high : .max ... .max }
 
   var hasLow: Bool { low != .min }

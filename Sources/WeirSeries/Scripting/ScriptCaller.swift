@@ -72,7 +72,7 @@ final class ScriptCaller {
     return try bindings.value(of: key(), body)
   }
 
-  /// The same for code that has a value or throws.
+  /// `trial` for code that has a value or throws.
   func constant(_ key: @autoclosure () -> String, _ body: () throws -> Cell) throws -> Cell {
     guard let value = try trial(key(), { try body() }) else { return try body() }
     return value

@@ -5,7 +5,7 @@ extension SeriesSite {
   func store(_ parts: [InsertPart]) throws {
     try requireNoCall()
     for part in parts { try part.requireKeys() }
-    // What streams still owe these tables comes before other rows.
+    // Pending output of streams for these tables comes before other rows.
     if network.isOwing, parts.contains(where: { $0.family.map(network.isTarget) ?? false }) {
       try SeriesSite.whole { try network.publish(now: now) }
     }

@@ -51,5 +51,7 @@ struct RowNumbers {
     list.isEmpty ? owners[run].map { Word($0) } : list.map { Word(owners[$0]) }
   }
 
+  var all: [Int] { list.isEmpty ? Array(run) : list }
+
   func map<Value>(_ body: (Int) throws -> Value) rethrows -> [Value] { try (0..<count).map { try body(self[$0]) } }
 }

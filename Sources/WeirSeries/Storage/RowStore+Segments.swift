@@ -173,11 +173,15 @@ extension RowStore {
     for table in lines.indices {
       var selection = RowNumbers()
       select(table, firstTime ... .max, into: &selection)
-      var rows = selection.map { $0 }[...]
+      var rows = selection.all[...]
       while let first = rows.first {
         let number = times[first] / span
         let own = times[rows[rows.endIndex - 1]] / span == number ? rows : rows.prefix { times[$0] / span == number }
-        drafts[number, default: ([], [])].rows.append(contentsOf: own)
+        if drafts[number] == nil {
+          drafts[number] = ([], [])
+          if known.count == 1 { drafts[number]?.rows.reserveCapacity(count - deadCount) }
+        }
+        drafts[number]?.rows.append(contentsOf: own)
         drafts[number]?.tables.append((table, own.count))
         rows = rows.dropFirst(own.count)
       }

@@ -59,6 +59,11 @@ final class SuperTable {
 
   /// The ordinals of the children with some names; -1 where there is none.
   func ordinals(of names: Vector) throws -> [Int32] {
+    if let symbols = names as? SymbolVector, symbols.dictionary.count < names.count {
+      let known = try ordinals(of: try StringVector(symbols.dictionary.strings))
+      let codes = symbols.codes
+      return UnsafeBufferPointer(start: codes.pointer(Int32.self), count: codes.count).map { known[Int($0)] }
+    }
     guard let names = try names.cast(to: .string) as? StringVector else { return [] }
     try findIndex()
     guard let index else { return [Int32](repeating: -1, count: names.count) }

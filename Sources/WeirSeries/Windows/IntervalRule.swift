@@ -45,7 +45,7 @@ struct IntervalRule {
   private let monthOffset: Int64
   private let hasLocalTime: Bool
 
-  /// The same windows one tick later: each includes its end and excludes its start.
+  /// These windows one tick later: each includes its end and excludes its start.
   var includingEnds: IntervalRule {
     var rule = self
     rule.offset += 1

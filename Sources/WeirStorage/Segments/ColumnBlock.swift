@@ -111,7 +111,7 @@ enum ColumnBlock {
     _ decoder: inout ByteDecoder, _ storage: Storage, count: Int, into target: UnsafeMutableRawPointer
   ) throws {
     let place = decoder.next
-    let (kind, decoded) = (Kind(rawValue: try decoder.number()), decodedStorage(of: storage))
+    let (kind, decoded) = (Kind(rawValue: try decoder.run(1)[0]), decodedStorage(of: storage))
     switch kind {
     case .integers where decoded == .int64:
       try PackedIntegers.decode(&decoder, count: count, into: target.assumingMemoryBound(to: Int64.self))
@@ -128,7 +128,7 @@ enum ColumnBlock {
     _ decoder: inout ByteDecoder, isFloat: Bool, count: Int, into target: UnsafeMutableRawPointer
   ) throws {
     let place = decoder.next
-    let digits = Int(try decoder.number(UInt8.self))
+    let digits = Int(try decoder.run(1)[0])
     guard digits < powersOfTen.count else { throw place.damaged("a block has too many digits") }
     let words = target.assumingMemoryBound(to: Int64.self)
     try PackedIntegers.decode(&decoder, count: count, into: words)
@@ -144,9 +144,10 @@ enum ColumnBlock {
     }
     if isFloat { convert { Double(Float($0)) } } else { convert { $0 } }
     while !decoder.isAtEnd {
-      let row = Int(try decoder.number(UInt16.self))
+      let exception = try decoder.run(10)
+      let row = Int(exception.loadUnaligned(as: UInt16.self))
       guard row < count else { throw place.damaged("an exception lies outside of its block") }
-      words[row] = try decoder.number()
+      words[row] = exception.loadUnaligned(fromByteOffset: 2, as: Int64.self)
     }
   }
 

@@ -84,8 +84,11 @@ enum PackedIntegers {
   /// - Throws: `.io` for bytes that `encode` did not write.
   static func decode(_ decoder: inout ByteDecoder, count: Int, into target: UnsafeMutablePointer<Int64>) throws {
     let place = decoder.next
-    let (kind, bits) = (Kind(rawValue: try decoder.number()), Int(try decoder.number(UInt8.self)))
-    let (exceptionCount, base) = (Int(try decoder.number(UInt16.self)), try decoder.number(Int64.self))
+    // `ByteDecoder.number` is not specialised across modules, and would cost as much as the block.
+    let header = try decoder.run(12)
+    let (kind, bits) = (Kind(rawValue: header[0]), Int(header[1]))
+    let exceptionCount = Int(header.loadUnaligned(fromByteOffset: 2, as: UInt16.self))
+    let base = header.loadUnaligned(fromByteOffset: 4, as: Int64.self)
     guard let kind, bits <= bitsMax || bits == 64 else { throw place.damaged("there is no such packing of integers") }
     unpack(try decoder.run(packedBytes(count, bits: bits)), bits: bits, base: base, count: count, into: target)
     switch kind {
@@ -101,10 +104,11 @@ enum PackedIntegers {
         }
       }
       for _ in 0..<exceptionCount {
-        let index = Int(try decoder.number(UInt16.self))
+        let exception = try decoder.run(10)
+        let index = Int(exception.loadUnaligned(as: UInt16.self))
         guard index >= next, index < count else { throw place.damaged("an exception lies outside of its block") }
         addSteps(upTo: index)
-        (next, sum) = (index + 1, try decoder.number())
+        (next, sum) = (index + 1, exception.loadUnaligned(fromByteOffset: 2, as: Int64.self))
         target[index] = sum
       }
       addSteps(upTo: count)

@@ -5,7 +5,9 @@ import WeirTables
 /// An immutable file of compressed columns, from which any rows can be read without the others.
 ///
 /// Layout: the blocks of the first column, those of the second and so on, each followed by its checksum; the footer
-/// with types, lengths and bounds of blocks and the owner's index; the footer's length and checksum; the mark `weirseg1`.
+/// with types, lengths and bounds of blocks and the owner's index; the footer's length and checksum; the mark
+/// `weirseg1`.
+///
 /// Several threads may read at once.
 package final class SegmentFile: Sendable {
   /// Where the bytes are.
@@ -151,13 +153,15 @@ package final class SegmentFile: Sendable {
         let scale = Int(try decoder.number(UInt8.self))
         var offsets = [offset]
         for _ in stride(from: 0, to: rowCount, by: Self.blockRows) {
-          offset += Int(try decoder.number(UInt32.self))
+          offset += Int(try decoder.run(4).loadUnaligned(as: UInt32.self))
           offsets.append(offset)
         }
         let bounds = try offsets.dropFirst(Self.hasBounds(type) ? 1 : .max).map { _ in
-          Bounds(
-            least: Double(bitPattern: try decoder.number()), greatest: Double(bitPattern: try decoder.number()),
-            hasNull: try decoder.number(UInt8.self) == 1)
+          let bytes = try decoder.run(17)
+          return Bounds(
+            least: bytes.loadUnaligned(as: Double.self),
+            greatest: bytes.loadUnaligned(fromByteOffset: 8, as: Double.self),
+            hasNull: bytes[16] == 1)
         }
         return Column(type: type, scale: scale, offsets: offsets, bounds: bounds)
       }
@@ -262,7 +266,7 @@ package final class SegmentFile: Sendable {
         for index in first..<end {
           let (number, place) = (blocks[index].number, decoder.next)
           let bytes = try decoder.run(column.offsets[number + 1] - column.offsets[number] - 4)
-          guard try Checksum.of(bytes) == decoder.number() else {
+          guard try Checksum.of(bytes) == decoder.run(4).loadUnaligned(as: UInt32.self) else {
             throw place.damaged("the checksum of a block differs")
           }
           var block = ByteDecoder(bytes, at: place)
