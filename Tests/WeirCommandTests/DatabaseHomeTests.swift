@@ -68,7 +68,7 @@ import WeirHost
       try writer.expect("weir> ")
     }
     try write("create database d; use d; create table t (ts timestamp, a int)")
-    try write("create stream s into o as select _wstart, sum(a) s from t interval(10a)")
+    try write("create stream s into o as select _wstart, sum(a) s from t interval(10a);")
     try write("insert into t values (1, 1)")
     let reader = try Executable.prompt(["--read-only"] + arguments, columns: 200)
     reader.type("exec sum(s) from d.o\n")

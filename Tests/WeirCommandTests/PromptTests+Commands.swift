@@ -9,12 +9,12 @@ extension PromptTests {
     (".help nothing", "weir: there is no function `nothing`; .search looks for words\r\n"),
     (".help timer", "timer [COUNT] { … }\r\n  Prints how long a block takes.\r\n"),
     (".help .timer", ".timer on|off\r\n  how long each statement takes\r\n"),
-    ("?avg", "avg(X)\r\n  The mean.\r\n\r\nExample:\r\n  avg(1 2)\r\n  1.5\r\n"),
+    ("?avg", "avg(X)\r\n  The mean.\r\n\r\nExample:\r\n  avg(1 2)\r\n  1.5\r\n\r\n" + seriesAverage),
     (".help mine", "mine(x)\r\n  Defined in this session.\r\n"),
     (".help agv", "weir: there is no function `agv`; did you mean `avg`?\r\n"),
-    (".search MEAN", "avg  The mean.\r\n"),
+    (".search MEAN", meanFunctions),
     (".search nothing", "weir: no function has to do with `nothing`\r\n"),
-    (".search 平均", "avg  The mean.\r\n"),
+    (".search 平均", meanFunctions),
     (".tables", "name    kind   rows  columns\r\ntrades  table  2     sym, 价格\r\n"),
     (".tables;", "name    kind   rows  columns\r\ntrades  table  2     sym, 价格\r\n"),
     (".tables x", "weir: `.tables` has nothing behind it, not `x`\r\n"),
@@ -191,3 +191,27 @@ extension PromptTests {
     #expect(dialogue.finish() == .success)
   }
 }
+
+private let seriesAverage = """
+  avg(x)\r
+    On time-series tables: The mean.\r
+  \r
+  Example:\r
+    create database if not exists demo; use demo;\r
+    create table if not exists t (ts timestamp, v int);\r
+    insert into t values (0, 1) (10000, 4) (20000, 4) (30000, 7);\r
+    select avg(v) x from t;\r
+    x\r
+    -\r
+    4\r
+
+  """
+
+private let meanFunctions = """
+  avg   On time-series tables: The mean.\r
+  avg   The mean.\r
+  mavg  On time-series tables: The mean of each `n` consecutive values.\r
+  twa   On time-series tables: The time-weighted average of the line through the\r
+        values.\r
+
+  """

@@ -18,7 +18,7 @@ import WeirTables
     let bits = random.next(below: 64)
     func number() -> Int64 { Int64(bitPattern: random.next()) >> Int64(bits) }
     func isRare() -> Bool { random.next(below: 40) == 0 }
-    let odd = [-0.0, .nan, .infinity, Double.null, 1e300, 5e-324, .pi]
+    let odd = [-0.0, .nan, .infinity, Double.null, 1e300, .leastNonzeroMagnitude, .pi]
     let strings = try StringVector(count: 0)
     for row in 0..<rowCount {
       if isRare() { try strings.appendEmptyText() } else { try strings.appendText(isRare() ? "" : "表\(row % 9)") }

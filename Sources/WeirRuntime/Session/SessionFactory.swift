@@ -11,8 +11,8 @@ import WeirTables
 /// | `helper(of:)` | `peach`, metrics and output handlers of engines | yes | yes | yes | shared |
 /// | `isolatedHelper(of:)` | `run`, `test`, `xdb`, partition functions | yes | yes | none | shared |
 ///
-/// "Modules" are the search directories. "Database" is the time-series database in use, its zone, and the schema catalog.
-/// Variables are never inherited; functions travel as `Definitions`.
+/// "Modules" are the search directories. "Database" is the time-series database in use, its zone, and the schema
+/// catalog. Variables are never inherited; functions travel as `Definitions`.
 package struct SessionFactory: Sendable {
   private let catalog: FunctionCatalog
   private(set) var user = "admin"
