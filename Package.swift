@@ -84,7 +84,8 @@ let package = Package(
       name: "WeirGeneratedTests",
       dependencies: ["WeirCommand", "Weir", "WeirTables", "WeirBuiltins", "WeirRuntime", "WeirHost"]),
     .testTarget(
-      name: "WeirDocsTests", dependencies: ["WeirCommand", "Weir", "WeirBuiltins", "WeirRuntime", "WeirHost"]),
+      name: "WeirDocsTests",
+      dependencies: ["WeirCommand", "Weir", "WeirSeries", "WeirBuiltins", "WeirRuntime", "WeirHost"]),
     .testTarget(
       name: "WeirWideTests", dependencies: ["Weir", "WeirWide", "WeirRuntime", "WeirLog", "WeirTables", "WeirHost"],
       exclude: ["Homes"]),

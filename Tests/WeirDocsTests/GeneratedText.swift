@@ -1,6 +1,7 @@
 import Weir
 import WeirBuiltins
 import WeirRuntime
+import WeirSeries
 
 /// The parts of the manual that are made from declarations.
 enum GeneratedText {
@@ -9,6 +10,7 @@ enum GeneratedText {
     case "reference": reference()
     case "own functions": ownFunctions()
     case "not built": unbuiltFunctions()
+    case "time-series functions": seriesFunctions()
     case "settings": settings()
     default: throw PageError(description: "there is no generated text `\(name)`")
     }
@@ -37,6 +39,13 @@ enum GeneratedText {
       ([declaration.name] + declaration.aliases).filter(LanguageCatalog.ownNames.contains).map { name in
         "- `\(name)\(declaration.signature.dropFirst(declaration.name.count))`: \(prose(declaration.summary))"
       }
+    }
+  }
+
+  private static func seriesFunctions() -> [String] {
+    SeriesFunctionDeclaration.all.sorted { $0.name < $1.name }.map { function -> String in
+      let aliases = function.aliases.map { " Also `\($0)`." }.joined()
+      return "- `\(function.signature)`: \(prose(function.summary))\(aliases)"
     }
   }
 
