@@ -57,8 +57,10 @@ import WeirHost
         }
     }
     let reached = Counter()
+    // Three quarters of the stack, which is smaller under the thread sanitizer.
+    let frames = (sessionStackBytes / 4 * 3) >> 14
     let thread = try SystemThreads(parallelism: 1).start(name: "deep", stackBytes: sessionStackBytes) {
-      if depth(3_000) == 3_000 { reached.increment() }
+      if depth(frames) == frames { reached.increment() }
     }
     thread.join()
     #expect(reached.value == 1)
