@@ -44,7 +44,7 @@ protocol WindowSet: AnyObject {
 
   /// The values of an aggregate in some windows, as words of a form; those without rows give null.
   func words(ofAggregate index: Int, as form: ValueForm, in rows: [WindowedQuery.Row], _ pool: TextPool) -> [Word]
-  /// What plain columns beside aggregates show: an input of the row that an aggregate has picked.
+  /// The values of plain columns beside aggregates: an input of the row that an aggregate has picked.
   /// - Parameter aggregate: nil for the only one that picks a row; the first row of the window where there is none.
   func words(of input: Int, pickedBy aggregate: Int?, in rows: [WindowedQuery.Row]) -> [Word]
 }

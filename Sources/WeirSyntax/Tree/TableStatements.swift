@@ -190,9 +190,9 @@ package struct CreateNamedStatement: Sendable {
   package var replaces = false
   package var name: QualifiedName
   package var options: [Argument]
-  /// Of a view or topic.
+  /// The query of a view or topic.
   package var query: SelectStatement?
-  /// Of a topic without a query: `as stable s`, `as database d`.
+  /// The source of a topic without a query: `as stable s`, `as database d`.
   package var topicSource: (isDatabase: Bool, name: QualifiedName)?
 
   package init(kind: String, ifNotExists: Bool, name: QualifiedName, options: [Argument] = []) {

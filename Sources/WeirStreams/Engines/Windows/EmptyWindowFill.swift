@@ -19,7 +19,7 @@ final class FilledColumn {
   private let fill: EmptyWindowFill
   /// For each group the last value that it had; for `previous` alone.
   private var known: Vector
-  /// Of the type of the results; VOID where it is unknown.
+  /// A vector of the type of the results; VOID where it is unknown.
   let sample: Vector
 
   /// - Parameter sample: of the type of the results.
