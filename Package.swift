@@ -10,10 +10,11 @@ let package = Package(
   platforms: [.macOS(.v15)],
   products: [
     .library(name: "Weir", targets: ["Weir"]),
-    .executable(name: "weir", targets: ["WeirCommand"]),
+    .executable(name: "weir", targets: ["WeirMain"]),
     .executable(name: "weir-bench", targets: ["WeirBench"]),
     .executable(name: "weir-embedding", targets: ["EmbeddingExample"]),
   ],
+  dependencies: [.package(url: "https://github.com/apple/swift-nio", from: "2.101.2")],
   targets: [
     .target(name: "CLibrary", linkerSettings: [.linkedLibrary("iconv", .when(platforms: [.macOS]))]),
     .systemLibrary(name: "CZlib"),
@@ -50,18 +51,35 @@ let package = Package(
       name: "WeirWide",
       dependencies: ["WeirRuntime", "WeirAnalytics", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
     .target(
+      name: "WeirSearch",
+      dependencies: [
+        "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost", "CKernels",
+      ]),
+    .target(
+      name: "WeirWire",
+      dependencies: [
+        "WeirStreams", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
+      ]),
+    .target(name: "WeirArrow", dependencies: ["WeirRuntime", "WeirTables", "WeirHost"]),
+    .target(
       name: "Weir",
       dependencies: [
         "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables",
-        "WeirHost", "WeirWide",
+        "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow",
       ]),
+    .target(
+      name: "WeirServer",
+      dependencies: ["Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost"]
+        + ["NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"].map { .product(name: $0, package: "swift-nio") }),
+    .target(name: "WeirEditor", dependencies: ["Weir", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirHost"]),
     .target(name: "CEditLine", linkerSettings: [.linkedLibrary("edit")]),
-    .executableTarget(
+    .target(
       name: "WeirCommand",
       dependencies: [
         "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
-        "WeirSeries", "CEditLine", "WeirWide",
+        "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor",
       ]),
+    .executableTarget(name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"]),
     .executableTarget(
       name: "WeirBench",
       dependencies: ["Weir", "WeirSeries", "WeirRaft", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
@@ -89,6 +107,8 @@ let package = Package(
     .testTarget(
       name: "WeirWideTests", dependencies: ["Weir", "WeirWide", "WeirRuntime", "WeirLog", "WeirTables", "WeirHost"],
       exclude: ["Homes"]),
+    .testTarget(name: "WeirSearchTests", dependencies: ["Weir", "WeirSearch", "WeirRuntime", "WeirHost"]),
+    .testTarget(name: "WeirServerTests", dependencies: ["WeirServer", "WeirWire", "WeirRuntime", "WeirHost"]),
     .testTarget(name: "WeirTests", dependencies: ["Weir", "WeirHost"]),
     .testTarget(name: "WeirTidyTests", dependencies: ["WeirHost"]),
   ]
@@ -98,7 +118,7 @@ let package = Package(
 if Context.environment["WEIR_STATIC"] != nil {
   for target in package.targets {
     switch target.name {
-    case "WeirCommand": target.linkerSettings = [.unsafeFlags(["-static-executable"])]
+    case "WeirMain": target.linkerSettings = [.unsafeFlags(["-static-executable"])]
     // A static library comes before those that it needs.
     case "CEditLine": target.linkerSettings = ["edit", "tinfo", "bsd", "md"].map { .linkedLibrary($0) }
     default: break
@@ -117,7 +137,8 @@ if Context.environment["WEIR_FUZZ"] != nil {
   package.products.append(.executable(name: "weir-fuzz", targets: ["WeirFuzz"]))
   package.targets.append(
     .executableTarget(
-      name: "WeirFuzz", dependencies: ["Weir", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"],
+      name: "WeirFuzz",
+      dependencies: ["Weir", "WeirServer", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"],
       path: "Tests/Fuzz/Sources",
       linkerSettings: [.unsafeFlags(["-sanitize=fuzzer", "-use-ld=lld"])]))
   for target in package.targets where target.name.hasPrefix("Weir") {

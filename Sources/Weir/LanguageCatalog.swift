@@ -1,15 +1,19 @@
+import WeirArrow
 import WeirBuiltins
 import WeirCluster
 import WeirRuntime
+import WeirSearch
 import WeirSeries
 import WeirStreams
 import WeirWide
+import WeirWire
 
 /// All built-in functions of the language, from all modules.
 package enum LanguageCatalog {
   package static let declarations =
     StandardCatalog.declarations + StreamCatalog.declarations
     + SeriesCatalog.declarations + ClusterCatalog.declarations + WideCatalog.declarations
+    + SearchCatalog.declarations + WireCatalog.declarations + ParquetCatalog.declarations
 
   package static let functions = FunctionCatalog(
     declarations, unbuilt: StandardCatalog.unbuilt, foreignNames: { StandardCatalog.foreignNames },

@@ -15,9 +15,15 @@ enum ModuleBorders {
     "WeirStreams": ["WeirRuntime"],
     "WeirSeries": ["WeirRuntime", "WeirAnalytics"],
     "WeirWide": ["WeirRuntime", "WeirAnalytics"],
+    "WeirSearch": ["WeirRuntime", "WeirAnalytics"],
+    "WeirWire": ["WeirStreams", "WeirAnalytics"],
+    "WeirArrow": ["WeirRuntime"],
     "WeirCluster": ["WeirStreams", "WeirRaft"],
-    "Weir": ["WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide"],
-    "WeirCommand": ["Weir", "CEditLine"],
+    "Weir": ["WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow"],
+    "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"],
+    "WeirEditor": ["Weir"],
+    "WeirCommand": ["WeirServer", "WeirEditor", "CEditLine"],
+    "WeirMain": ["WeirCommand"],
     "WeirBench": ["Weir"],
   ]
 

@@ -1,8 +1,9 @@
 /// The forms of the command line.
-let usageLines = [
-  "weir [--home DIR] [--module-dir DIR]... [--simulate[=SEED]] [--json | --mode MODE] [FILE | -c SCRIPT | -] [ARGUMENT...]",
-  "weir [--json] --check FILE...", GroupSimulation.usage, DataxRequest.usage,
-]
+let usageLines =
+  [
+    "weir [--home DIR] [--module-dir DIR]... [--simulate[=SEED]] [--json | --mode MODE] [FILE | -c SCRIPT | -] [ARGUMENT...]",
+    "weir [--json] --check FILE...", GroupSimulation.usage, DataxRequest.usage,
+  ] + Subcommand.all.map(\.usage)
 
 /// What `weir --help` prints.
 package let helpText = """
@@ -11,6 +12,7 @@ package let helpText = """
   Runs scripts of tables and streams. Without a script it opens a prompt; where standard input is no terminal,
   it runs standard input. `weir sim` lets simulated Raft groups run through faults, and tells the seed that breaks one.
   `weir datax` runs a DataX job that exports the changes of a wide table.
+  \(Subcommand.all.map { "`weir \($0.word)` \($0.summary)" }.joined(separator: "\n"))
 
   \(helpLines(
     [("FILE", "run a file"), ("-", "run standard input, as one unit like a file")] + CommandOption.all.map { ($0.usage, $0.summary) }))

@@ -39,6 +39,8 @@ extension Invocation {
       self = .simulateGroup(try GroupSimulation(parsing: reader.takeRest()))
     } else if script == DataxRequest.word, !isScript(script) {
       self = .datax(try DataxRequest(parsing: reader.takeRest()))
+    } else if Subcommand.named(script) != nil, !isScript(script) {
+      self = .subcommand(script, arguments: (format == .json ? ["--json"] : []) + reader.takeRest())
     } else {
       self = .run(Self.source(script), arguments: reader.takeRest(), format: format)
     }

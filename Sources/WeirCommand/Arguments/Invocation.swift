@@ -7,6 +7,7 @@ package enum Invocation: Equatable, Sendable {
   case check([ScriptSource], format: OutputFormat)
   case simulateGroup(GroupSimulation)
   case datax(DataxRequest)
+  case subcommand(String, arguments: [String])
   case completions(Shell)
   case manual
   case version

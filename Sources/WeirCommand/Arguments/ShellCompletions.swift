@@ -49,7 +49,7 @@ package enum ShellCompletions {
         if [[ $word == -* ]]; then
           COMPREPLY=($(compgen -W "\(CommandOption.all.flatMap(\.names).joined(separator: " "))" -- "$word"))
         else
-          COMPREPLY=($(compgen -W "\(GroupSimulation.word) \(DataxRequest.word)" -- "$word") $(compgen -d -- "$word") $(compgen -f -X '!*.dos' -- "$word"))
+          COMPREPLY=($(compgen -W "\(Subcommand.words)" -- "$word") $(compgen -d -- "$word") $(compgen -f -X '!*.dos' -- "$word"))
         fi
       }
       complete -o filenames -F _weir weir
@@ -66,7 +66,7 @@ package enum ShellCompletions {
       #compdef weir
       _arguments \\
       \(options.joined(separator: " \\\n")) \\
-        '1:script:{ compadd \(GroupSimulation.word) \(DataxRequest.word); _files -g "*.dos" }' \\
+        '1:script:{ compadd \(Subcommand.words); _files -g "*.dos" }' \\
         '*:argument:_files'
 
       """
@@ -94,7 +94,7 @@ package enum ShellCompletions {
     let simulation = GroupSimulation.options.map {
       "complete -c weir -n '__fish_seen_subcommand_from \(GroupSimulation.word)' -x -l \($0.dropFirst(2))"
     }
-    let scripts = "complete -c weir -k -a '(__fish_complete_suffix .dos) \(GroupSimulation.word) \(DataxRequest.word)'"
+    let scripts = "complete -c weir -k -a '(__fish_complete_suffix .dos) \(Subcommand.words)'"
     return ([scripts] + options + simulation).joined(separator: "\n") + "\n"
   }
 

@@ -35,7 +35,7 @@ package struct CommandLineTool: Sendable {
         tool.host = tool.simulatedHost(seed: tool.settings.simulationSeed ?? RunSettings.usualSeed)
       }
       let invocation = try Invocation(parsing: rest, isScript: isScript)
-      status = tool.readConfiguration() ?? tool.run(invocation)
+      if let failure = tool.readConfiguration() { status = failure } else { status = try tool.run(invocation) }
     } catch {
       streams.report("weir: \(error)\nTry 'weir --help'.")
       status = .usage
@@ -79,13 +79,14 @@ package struct CommandLineTool: Sendable {
     return configuration
   }
 
-  private func run(_ invocation: Invocation) -> ExitCode {
+  private func run(_ invocation: Invocation) throws(UsageError) -> ExitCode {
     switch invocation {
     case .version: write("weir \(version)\n")
     case .help: write(helpText)
     case .check(let sources, let format): check(sources, format)
     case .simulateGroup(let request): simulate(request)
     case .datax(let request): runJob(request)
+    case .subcommand(let word, let arguments): try Subcommand.named(word)?.run(self, arguments) ?? .usage
     case .completions(let shell): write(ShellCompletions.script(for: shell))
     case .manual: write(ManualPage.text(version: version))
     case .interactive(let readsInit):

@@ -1,0 +1,25 @@
+import WeirBuiltins
+import WeirHost
+import WeirTables
+
+extension CommandLineTool {
+  /// Runs the command as the whole process: sets up descriptors, Ctrl-C, the allocator and the stack, and exits.
+  ///
+  /// - Parameter words: the command line without the program's name.
+  package static func runProcess(_ words: [String]) {
+    SystemProcess.prepareDescriptors()
+    InterruptSignal.handle()
+    BufferPool.keepFreedMemory()
+    do {
+      try SessionStack.run(on: Host.system.threads) {
+        let tool = CommandLineTool(
+          host: .system, streams: .process(), interrupts: InterruptSignal.interrupts, version: WeirVersion.text,
+          makeEngine: WeirCommand.makeEngine)
+        return tool.run(words).rawValue
+      }
+    } catch {
+      Streams.process().report("weir: \(error)")
+      SystemProcess.end(ExitCode.inputOutput.rawValue)
+    }
+  }
+}

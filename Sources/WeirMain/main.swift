@@ -1,0 +1,4 @@
+import WeirCommand
+import WeirHost
+
+CommandLineTool.runProcess(SystemProcess.arguments)
