@@ -42,7 +42,7 @@ extension StandardCatalog {
         gives: "[\"def threefold(x) { return 3 * x }\"]")
     ) { call in
       let session = call.session
-      let views = try session.site.functionViews.all(on: session.host.disk)
+      let views = try session.site.functionViews.all(on: session.site.host.disk)
       let rows = views.flatMap { view in session.functions(of: view).map { (view, $0.name, $0.text) } }
       let created = try Vector.empty(.timestamp, capacity: rows.count)
       for (view, _, _) in rows { try created.append(.integer(localMilliseconds(view.created, session), .timestamp)) }

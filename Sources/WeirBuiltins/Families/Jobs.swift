@@ -75,7 +75,7 @@ extension StandardCatalog {
       let session = call.session
       for id in try call.strings(0) {
         do { try board(call).cancel(id) } catch let error as KernelError where error.kind == .name {
-          try naming(call.name) { try session.site.log.write([error.text], .error, on: session.host) }
+          try naming(call.name) { try session.site.log.write([error.text], .error, on: session.site.host) }
         }
       }
       return .missing
@@ -88,8 +88,15 @@ extension StandardCatalog {
     ) { call in
       let host = try call.string(0)
       let hasPort = call.has(1) && call[1].elementType.category == .integral
-      return .function(
-        try naming(call.name) { try Connection(to: hasPort ? "\(host):\(try call.int(1))" : host, from: call.session) })
+      let address = hasPort ? "\(host):\(try call.int(1))" : host
+      let connection = try naming(call.name) { try Connection(to: address, from: call.session) }
+      // After an alias the user may stand in the place of the port.
+      let first = call.has(1) && call[1].stringValue != nil ? 1 : 2
+      if call.has(first), let user = call[first].stringValue, !user.isEmpty {
+        let password = call.has(first + 1) ? call[first + 1].stringValue : nil
+        try connection.logIn(as: user, password: password ?? "", from: call.session)
+      }
+      return .function(connection)
     },
   ]
 

@@ -18,6 +18,7 @@ extension StandardCatalog {
       summary: "Lets statements fail that need more memory than so many GB for the process.",
       example: Example("setMaxMemSize(1000)\n1", gives: "1")
     ) { call in
+      try call.session.requireLocal("call setMaxMemSize")
       try naming(call.name) { try MemoryLimit.set(gigabytes: try call.double(0)) }
       return .missing
     },
@@ -59,7 +60,7 @@ extension StandardCatalog {
     guard call.count > first else { throw KernelError.arguments("\(call.name) needs a line to write") }
     let lines = (first..<call.count).map { call[$0].stringValue ?? ConsoleDisplay.text(call[$0]) }
     let session = call.session
-    try naming(call.name) { try session.site.log.write(lines, level, on: session.host) }
+    try naming(call.name) { try session.site.log.write(lines, level, on: session.site.host) }
     return .missing
   }
 
@@ -126,13 +127,13 @@ extension StandardCatalog {
       "getEnv(name, [default=\"\"])", summary: "The value of a variable of the environment.",
       example: Example("getEnv(\"NO_SUCH_NAME\", \"none\")", gives: "none")
     ) { call in
-      if let value = getenv(try call.string(0)) { return .string(String(cString: value)) }
+      if !call.session.isRemote, let value = getenv(try call.string(0)) { return .string(String(cString: value)) }
       return .string(try call.string(1, default: ""))
     },
   ]
 
   private static func workingDirectory(_ call: borrowing Call) throws -> String {
-    let disk = call.session.host.disk
+    let disk = call.session.site.host.disk
     return try naming(call.name) { try disk.canonical(".") }
   }
 

@@ -19,6 +19,7 @@ extension StandardCatalog {
       guard settings.contains(name) else {
         throw call.invalid(0, "must be one of \(settings.joined(separator: ", "))")
       }
+      if name == "maxMemSize" { try call.session.requireLocal("set maxMemSize") }
       if name == "maxMemSize" { try naming(call.name) { try MemoryLimit.set(gigabytes: try call.double(1)) } }
       if call[1].stringValue == nil { call.session.site.serverValues[name] = try call.double(1) }
       return .missing

@@ -48,6 +48,8 @@ extension StandardCatalog {
       let status = try call.int(0, default: 0)
       guard (0...255).contains(status) else { throw call.invalid(0, "must be 0 to 255") }
       guard call.session.job == nil else { throw KernelError.unsupported("exit: a job cannot end the process") }
+      // In the session of a client, `exit` ends the connection.
+      if call.session.peer == nil { try call.session.requireLocal("end the process") }
       call.session.cancellation.requestExit(Int32(status))
       throw Interruption.error
     },

@@ -28,8 +28,7 @@ extension StandardCatalog {
     ) { call in
       let name = try call.string(0)
       guard !name.isEmpty else { throw call.invalid(0, "must not be empty") }
-      try call.session.site.users.checkLogin(name, password: try call.string(1))
-      call.session.user = name
+      try call.session.logIn(name, password: try call.string(1))
       return .missing
     },
     Builtin(
@@ -99,6 +98,7 @@ extension StandardCatalog {
         gives: "weirAnn")
     ) { call in
       let (old, new) = (try call.string(0), try UserArguments.password(call, 1))
+      try requireOwnPassword(of: call.session.user, call)
       try call.session.site.users.change(call.session.user) { user in
         guard user.password == old else { throw KernelError.value("The user name or password is incorrect") }
         user.password = new
@@ -113,6 +113,7 @@ extension StandardCatalog {
     ) { call in
       try call.session.requireAdministrator(call.name)
       let password = try UserArguments.password(call, 1)
+      try requireOwnPassword(of: try call.string(0), call)
       try call.session.site.users.change(try call.string(0)) { $0.password = password }
       return .missing
     },
@@ -471,4 +472,10 @@ private enum AccessTable {
       names: ["name", "type"] + rights,
       columns: [try StringVector(holders.map(\.name)), try StringVector(holders.map(\.kind))] + states)
   }
+}
+
+/// - Throws: `.unsupported` for an account whose password is the first line of the server's password file.
+private func requireOwnPassword(of user: String, _ call: borrowing Call) throws {
+  guard call.session.site.logins.isFixed(user) else { return }
+  throw KernelError.unsupported("\(call.name): the password of \(user) comes from --password-file")
 }

@@ -96,6 +96,8 @@ extension TimeZone {
   }
 
   private static func read(_ path: String, name: String, on disk: any Disk) -> TimeZone? {
+    // Remote sessions may use zones too.
+    let disk = (disk as? GuardedDisk)?.base ?? disk
     guard let bytes = try? disk.contents(of: path) else { return nil }
     return TimeZone(name: name, zoneFile: bytes)
   }

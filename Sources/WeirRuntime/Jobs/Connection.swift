@@ -45,6 +45,12 @@ package final class Connection: Function, @unchecked Sendable {
       isAggregate: false)
   }
 
+  /// Logs in at the other end. A local session needs no login, so its password is not checked.
+  package func logIn(as user: String, password: String, from session: SessionContext) throws {
+    guard session.isRemote else { return }
+    try remote.logIn(user, password: password)
+  }
+
   package override func invoke(_ call: borrowing Call) throws -> Cell {
     guard !isBeside else { return try run(call) }
     do {

@@ -2,7 +2,8 @@ import WeirSyntax
 
 // Functions and classes as texts, for what outlives the process.
 extension SessionContext {
-  /// The functions and classes of scripts that a text names, in any case, and those that they name in turn.
+  /// The functions and classes of scripts that a text names, in any case, and those that they name in turn. For
+  /// remote code the first entry is `RemoteCode.mark`.
   package func definitions(namedIn text: String) -> [(name: String, text: String)] {
     let known = Set(functions.keys).union(received.keys).union(receivedClasses.keys)
       .union(modules.imported.flatMap(\.functions.keys))
@@ -20,7 +21,10 @@ extension SessionContext {
         waiting.append(definition)
       }
     }
-    return found
+    let hasRemoteCode = found.contains { name, _ in
+      (functions[name] as? ScriptFunction).map { sources.isRemote($0.definition.span) } == true
+    }
+    return isRemote || hasRemoteCode ? [("remote session", RemoteCode.mark)] + found : found
   }
 
   /// Nil for what no script defines.
@@ -35,9 +39,10 @@ extension SessionContext {
   }
 
   /// Takes in the functions and classes that a text defines, in place of others with their names. Each is lowered when
-  /// it is first named.
+  /// it is first named. A text with `RemoteCode.mark` makes the session a remote one.
   /// - Parameter names: those of the functions, which may call each other.
   package func receive(definitions text: String, of names: Set<String>, calledAs source: String) {
+    if RemoteCode.isMarked(text) { isRemote = true }
     let source = addSource(text, name: source)
     for statement in parseUnit(source, options: parserOptions(knowing: names)).unit.statements {
       switch statement.kind {

@@ -82,6 +82,7 @@ extension Lowerer {
     case .block(let statements): code.body = block(statements, scope, at: definition.span)
     case .none: break
     }
+    code.body = session.confined(code.body, of: definition)
     code.frameSize = scope.frameSize
     code.captureSlots = scope.captures.map(\.slot)
     code.captureNames = scope.captures.map(\.name)

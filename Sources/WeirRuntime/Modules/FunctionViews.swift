@@ -16,6 +16,8 @@ package struct FunctionView: Sendable {
   package let created: Int64
   /// The source text: the function and the session's functions that it may call, or the file of a module.
   package let text: String
+  /// Whether a remote session wrote it. Its file then has `RemoteCode.mark` before the text.
+  fileprivate let isRemote: Bool
 }
 
 /// The function views of a process. Each is a text file in the home directory, so that they survive the process.
@@ -104,7 +106,7 @@ extension FunctionView {
   fileprivate var fileText: String {
     let kind = isModule ? "module" + (chosen.map { ":" + $0.sorted().joined(separator: ",") } ?? "") : "function"
     let mark = String(decoding: FunctionView.mark.bytes, as: UTF8.self)
-    return "\(mark) \(name) \(kind) \(created) \(owner)\n\(text)\n"
+    return "\(mark) \(name) \(kind) \(created) \(owner)\n\(isRemote ? RemoteCode.mark : "")\(text)\n"
   }
 
   fileprivate init?(fileText: String) {
@@ -113,10 +115,13 @@ extension FunctionView {
     let words = parts[0].dropFirst(FunctionView.mark.bytes.count).split(separator: " ", maxSplits: 3)
     guard words.count == 4, let created = Int64(words[2]) else { return nil }
     let kind = words[1].split(separator: ":")
+    let isRemote = RemoteCode.isMarked(String(parts[1]))
     self.init(
       name: String(words[0]), isModule: kind.first == "module",
       chosen: kind.count > 1 ? Set(kind[1].split(separator: ",").map(String.init)) : nil, owner: String(words[3]),
-      created: created, text: String(parts[1]))
+      created: created,
+      text: String(decoding: parts[1].utf8.dropFirst(isRemote ? RemoteCode.mark.utf8.count : 0), as: UTF8.self),
+      isRemote: isRemote)
   }
 }
 
@@ -136,7 +141,7 @@ extension SessionContext {
     var seen: Set<String> = []
     collect(script.definition, &texts, &seen)
     let view = view(name, isModule: false, texts.joined(separator: "\n"))
-    try site.functionViews.add(view, on: host.disk)
+    try site.functionViews.add(view, on: site.host.disk)
     script.lendRights(of: view.owner, asView: name)
   }
 
@@ -151,7 +156,7 @@ extension SessionContext {
       let older = keptView(name)
       view.chosen = older == nil ? [function] : older?.chosen?.union([function])
     }
-    try site.functionViews.add(view, on: host.disk)
+    try site.functionViews.add(view, on: site.host.disk)
     lendRights(to: module)
   }
 
@@ -181,11 +186,11 @@ extension SessionContext {
       case let known = functions(of: view), known.contains(where: { $0.name == name })
     {
       let left = known.filter { $0.name != name }
-      guard !left.isEmpty else { return try site.functionViews.remove(view.name, on: host.disk) }
+      guard !left.isEmpty else { return try site.functionViews.remove(view.name, on: site.host.disk) }
       view.chosen = Set(left.compactMap { $0.name.split(separator: ":").last.map(String.init) })
-      return try site.functionViews.add(view, on: host.disk)
+      return try site.functionViews.add(view, on: site.host.disk)
     }
-    try site.functionViews.remove(name, on: host.disk)
+    try site.functionViews.remove(name, on: site.host.disk)
     if arrivals.removeValue(forKey: name) != nil { functions[name] = nil }
   }
 
@@ -196,12 +201,14 @@ extension SessionContext {
   }
 
   private func view(_ name: String, isModule: Bool, _ text: String) -> FunctionView {
-    FunctionView(name: name, isModule: isModule, owner: user, created: host.clock.wallNanoseconds(), text: text)
+    FunctionView(
+      name: name, isModule: isModule, owner: user, created: host.clock.wallNanoseconds(), text: text,
+      isRemote: isRemote)
   }
 
   /// The functions in the text of a view; of a module those that are views.
   private func definitions(in view: FunctionView) -> [FunctionDefinition] {
-    let source = sources.add(view.text, name: view.sourceName)
+    let source = sources.add(view.text, name: view.sourceName, isRemote: view.isRemote)
     return parseUnit(source, options: parserOptions()).unit.statements.compactMap { statement in
       guard case .function(let definition) = statement.kind, let name = definition.name?.text else { return nil }
       return view.chosen?.contains(name) ?? true ? definition : nil
@@ -232,19 +239,19 @@ extension SessionContext {
   /// The text of a module that was kept for all sessions.
   func moduleView(named name: String) -> SourceText? {
     guard let view = keptView(name), view.isModule else { return nil }
-    return sources.add(view.text, name: view.sourceName)
+    return sources.add(view.text, name: view.sourceName, isRemote: view.isRemote)
   }
 
   /// Nil also where the home directory cannot be read: a name that is not known is then the error to tell.
   private func keptView(_ name: String) -> FunctionView? {
-    do { return try site.functionViews.view(name, on: host.disk) } catch { return nil }
+    do { return try site.functionViews.view(name, on: site.host.disk) } catch { return nil }
   }
 
   /// The reason why the function views or catalogs of the home directory cannot be read, as the hint for a name that
   /// may be one of them; nil when they can.
   var unreadableNamesHint: String? {
     do {
-      _ = try site.functionViews.all(on: host.disk)
+      _ = try site.functionViews.all(on: site.host.disk)
       _ = try databases.schemas.names()
       return nil
     } catch { return "it may be a stored name, but \(error)" }

@@ -102,7 +102,9 @@ extension SessionContext {
   /// - Parameter linesBefore: how many lines of the file stand before the text.
   package func addSource(_ text: String, name: String, linesBefore: Int = 0) -> SourceText {
     scriptName = scriptName ?? name
-    return sources.add(text, name: name, linesBefore: linesBefore)
+    let source = sources.add(text, name: name, linesBefore: linesBefore, isRemote: isRemote)
+    if peer != nil, requestSources.count < 8 { requestSources.append(source) }
+    return source
   }
 
   func run(_ statements: [Statement]) throws {

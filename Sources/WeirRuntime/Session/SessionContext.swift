@@ -6,7 +6,14 @@ import WeirTables
 /// The state of a session: variables, functions, output and cancellation. Used by one thread at a time; only
 /// `cancellation` is thread-safe.
 package final class SessionContext: TableReader {
-  package let host: Host
+  /// The host for the work of scripts. Services that keep files in the home directory use `site.host`.
+  package var host: Host { isRemote ? site.remoteHost : site.host }
+  /// Whether the rules for remote sessions hold: for files, logins and the process.
+  @exclusivity(unchecked) package var isRemote = false
+  /// The connection that the session serves, or that started it; nil for a local session.
+  package internal(set) var peer: RemotePeer?
+  /// The first texts of a client's running request. Busy sessions beside it would push them out of `sources`.
+  package var requestSources: [SourceText] = []
   package let catalog: FunctionCatalog
   package let output: any OutputSink
   package let cancellation: Cancellation
@@ -96,13 +103,12 @@ package final class SessionContext: TableReader {
   package init(
     at site: Site, catalog: FunctionCatalog, output: any OutputSink, cancellation: Cancellation = Cancellation()
   ) {
-    host = site.host
     self.catalog = catalog
     self.output = output
     self.cancellation = cancellation
     self.site = site
     number = site.makeSessionNumber()
-    random = host.entropy.makeRandom(for: "session")
+    random = site.host.entropy.makeRandom(for: "session")
     exchangedVectors = ExchangedVectors(cancellation)
     MemoryWatch.begin()
     state = .allocate(capacity: 1)

@@ -6,13 +6,15 @@ import WeirTables
 /// | made by | used for | user | modules | database | cancellation |
 /// |---|---|---|---|---|---|
 /// | `init(catalog:)` | the command, the library, internal work | admin | none | none | own |
+/// | `init(catalog:serving:)` | connections of clients | guest | given | none | own |
 /// | `init(inheriting:)` | jobs, handlers of subscriptions | yes | yes | yes | own |
 /// | `init(forClient:)` | sessions on other nodes | yes | yes | none | own |
 /// | `helper(of:)` | `peach`, metrics and output handlers of engines | yes | yes | yes | shared |
 /// | `isolatedHelper(of:)` | `run`, `test`, `xdb`, partition functions | yes | yes | none | shared |
 ///
 /// "Modules" are the search directories. "Database" is the time-series database in use, its zone, and the schema
-/// catalog. Variables are never inherited; functions travel as `Definitions`.
+/// catalog. Variables are never inherited; functions travel as `Definitions`. The rules for remote sessions are always
+/// inherited.
 package struct SessionFactory: Sendable {
   private let catalog: FunctionCatalog
   private(set) var user = "admin"
@@ -20,16 +22,24 @@ package struct SessionFactory: Sendable {
   private var timeSeriesDatabase: String?
   private var timeSeriesZone: TimeZone?
   private var schemaCatalog = ""
+  private var isRemote = false
+  private var peer: RemotePeer?
 
   /// A factory of sessions without a parent.
   package init(catalog: FunctionCatalog, moduleDirectories: [String] = []) {
     (self.catalog, self.moduleDirectories) = (catalog, moduleDirectories)
   }
 
+  /// A factory of remote sessions.
+  package init(catalog: FunctionCatalog, moduleDirectories: [String], serving peer: RemotePeer) {
+    self.init(catalog: catalog, moduleDirectories: moduleDirectories)
+    (user, isRemote, self.peer) = (RemoteLogins.guest, true, peer)
+  }
+
   /// A factory of sessions that serve `client` as a new connection does. It keeps no reference to the client.
   package init(forClient client: SessionContext) {
     self.init(catalog: client.catalog, moduleDirectories: client.modules.directories)
-    user = client.user
+    (user, isRemote, peer) = (client.user, client.isRemote, client.peer)
   }
 
   /// A factory of sessions that run functions of `parent`, with the settings that the parent has now.
@@ -69,6 +79,7 @@ package struct SessionFactory: Sendable {
     (session.user, session.modules.directories) = (user, moduleDirectories)
     (session.timeSeriesDatabase, session.schemaCatalog) = (timeSeriesDatabase, schemaCatalog)
     session.timeSeriesZone = timeSeriesZone
+    (session.isRemote, session.peer) = (isRemote, peer)
   }
 }
 

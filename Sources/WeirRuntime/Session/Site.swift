@@ -9,6 +9,8 @@ import WeirTables
 /// simulation.
 package final class Site: Sendable {
   package let host: Host
+  /// The host of remote sessions, whose disk checks every path.
+  let remoteHost: Host
   package let calendars: TradingCalendars
   package let shared = SharedObjects()
   package let sources = SourceLibrary()
@@ -27,6 +29,7 @@ package final class Site: Sendable {
   package let address: (host: String, port: Int)
   package let functionViews: FunctionViews
   package let users = UserDirectory()
+  package let logins: RemoteLogins
   /// What runs here for other sites.
   package let incomingCalls = IncomingCalls()
   package let serverValues = ServerValues()
@@ -40,6 +43,8 @@ package final class Site: Sendable {
     settings: SiteSettings = SiteSettings()
   ) {
     self.host = host
+    remoteHost = settings.remote.guarding(host)
+    logins = RemoteLogins(password: settings.remote.password, users)
     let own = settings.configuration.localSite
     self.alias = own?.alias ?? alias
     self.settings = settings
@@ -51,6 +56,7 @@ package final class Site: Sendable {
     log = ProcessLog(settings.configuration)
     address = (own?.host ?? "localhost", own?.port ?? 8848)
     names = addresses.union([self.alias]).union(own.map { ["\($0.host):\($0.port)"] } ?? [])
+      .union(settings.remote.addresses)
   }
 
   /// The cluster that the site is a node or a client of; nil for a site of its own.
@@ -83,5 +89,7 @@ package final class Site: Sendable {
 }
 
 extension SessionContext {
-  package var databases: DatabaseCatalog { site.databases }
+  package var databases: DatabaseCatalog {
+    isRemote ? DatabaseCatalog(site.databases, guardedBy: site.remoteHost.disk) : site.databases
+  }
 }

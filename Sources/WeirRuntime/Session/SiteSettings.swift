@@ -16,6 +16,7 @@ package struct SiteSettings: Sendable {
   package var notify: @Sendable (String) -> Void = { print($0) }
   /// Whether a person reads those lines at a terminal, so that advice is wanted.
   package var isAtTerminal = false
+  package var remote = RemoteSettings()
 
   package init(home: String? = nil, isReadOnly: Bool = false, configuration: Configuration = Configuration()) {
     (self.home, self.isReadOnly, self.configuration) = (home, isReadOnly, configuration)

@@ -9,6 +9,7 @@ import WeirSyntax
 package final class SourceLibrary: Sendable {
   private struct Entry {
     weak var text: SourceText?
+    let isRemote: Bool
   }
 
   private struct State {
@@ -16,6 +17,7 @@ package final class SourceLibrary: Sendable {
     /// The last texts; the next one takes the place at `oldest` when there are `recentMax`.
     var recent: [SourceText] = []
     var oldest = 0
+    var recentBytes = 0
     var next: UInt32 = 0
     /// Entries without a text are taken out when there are so many.
     var entriesMax = 2 * SourceLibrary.recentMax
@@ -26,11 +28,14 @@ package final class SourceLibrary: Sendable {
       return next
     }
 
-    mutating func keep(_ source: SourceText) {
-      entries[source.file] = SourceLibrary.Entry(text: source)
+    mutating func keep(_ source: SourceText, isRemote: Bool) {
+      entries[source.file] = SourceLibrary.Entry(text: source, isRemote: isRemote)
+      if isRemote, recentBytes > SourceLibrary.recentBytesMax { (recent, oldest, recentBytes) = ([], 0, 0) }
+      recentBytes += source.bytes.count
       if recent.count < SourceLibrary.recentMax {
         recent.append(source)
       } else {
+        recentBytes -= recent[oldest].bytes.count
         recent[oldest] = source
         oldest = (oldest + 1) % SourceLibrary.recentMax
       }
@@ -41,6 +46,8 @@ package final class SourceLibrary: Sendable {
   }
 
   private static let recentMax = 4096
+  /// A server drops the last texts when they are larger together.
+  private static let recentBytesMax = 32 << 20
   /// The file number of spans without a registered text.
   package static let noFile = UInt32.max
 
@@ -53,10 +60,15 @@ package final class SourceLibrary: Sendable {
     span == .none ? nil : state.withLock { $0.entries[span.file]?.text }
   }
 
-  func add(_ text: String, name: String, linesBefore: Int = 0) -> SourceText {
+  /// Whether a remote session wrote the text that contains `span`.
+  func isRemote(_ span: SourceSpan) -> Bool {
+    span != .none && state.withLock { $0.entries[span.file]?.isRemote == true }
+  }
+
+  func add(_ text: String, name: String, linesBefore: Int = 0, isRemote: Bool = false) -> SourceText {
     let file = state.withLock { $0.takeNumber() }
     let source = SourceText(name: name, text: text, file: file, linesBefore: linesBefore)
-    state.withLock { $0.keep(source) }
+    state.withLock { $0.keep(source, isRemote: isRemote) }
     return source
   }
 }

@@ -194,21 +194,25 @@ extension SessionContext {
   /// The user whose rights count.
   private var authority: String { viewOwner ?? user }
 
+  private func limitedRights(_ name: String) -> Rights? {
+    lacksAccount(name) ? Rights() : site.users.limitedRights(name)
+  }
+
   /// Whether the user of this session, who may not do everything, runs a function view with the rights of its owner.
   func mayExecute(view name: String) -> Bool {
-    site.users.limitedRights(user)?.state(of: "VIEW_EXEC", for: name) == .allow
+    limitedRights(user)?.state(of: "VIEW_EXEC", for: name) == .allow
   }
 
   /// - Throws: `.value` unless the user of this session is an administrator.
   package func requireAdministrator(_ function: String) throws {
-    guard site.users.user(authority).map({ $0.isAdmin }) ?? true else {
+    guard site.users.user(authority).map({ $0.isAdmin }) ?? !lacksAccount(authority) else {
       throw KernelError.value("<NoPrivilege>Only administrators execute function \(function)")
     }
   }
 
   /// - Throws: `.value` when the user of this session was not given the right.
   package func requireAccess(_ access: TableAccess, to value: borrowing Cell) throws {
-    guard site.users.hasUsers.load(ordering: .acquiring), let rights = site.users.limitedRights(authority),
+    guard site.users.hasUsers.load(ordering: .acquiring), let rights = limitedRights(authority),
       let table = value.databaseTable
     else { return }
     let directory = table.database.directory
@@ -228,7 +232,7 @@ extension SessionContext {
   ///   - right: one that is enough, such as `DBOBJ_CREATE`.
   ///   - action: for the error.
   package func requireControl(of directory: String, or right: String? = nil, _ action: String) throws {
-    guard let rights = site.users.limitedRights(authority) else { return }
+    guard let rights = limitedRights(authority) else { return }
     let states = (["DB_OWNER", "DB_MANAGE"] + (right.map { [$0] } ?? [])).map { rights.state(of: $0, for: directory) }
     guard !states.contains(.deny), states.contains(.allow) || site.users.isOwner(authority, of: directory) else {
       throw KernelError.value("<NoPrivilege>Not granted to \(action)")

@@ -122,11 +122,11 @@ private final class StreamSession {
   init(_ author: SessionContext) {
     (definitions, database) = (Definitions(of: author), author.timeSeriesDatabase)
     site = SeriesSite.of(author)
-    let (catalog, output) = (author.catalog, author.output)
+    let (catalog, output, isRemote) = (author.catalog, author.output, author.isRemote)
     let zone = site.zone(of: author)
     make = { [unowned site = author.site] in
       let session = SessionFactory(catalog: catalog).makeSession(at: site, output: output)
-      session.timeSeriesZone = zone
+      (session.timeSeriesZone, session.isRemote) = (zone, isRemote)
       return session
     }
   }

@@ -9,8 +9,18 @@ package final class DatabaseCatalog: Sendable {
   /// The names that databases have in catalogs.
   package let schemas: SchemaCatalogs
   /// Held while databases and tables are opened, made and dropped.
-  private let lock = RecursiveLock()
-  private let state = Mutex(State())
+  private let lock: RecursiveLock
+  private let state: SharedState
+  /// The disk whose rules the directories of local databases must pass; nil for no check.
+  private let guardedDisk: (any Disk)?
+
+  private final class SharedState: Sendable {
+    private let state = Mutex(State())
+
+    func withLock<Value: Sendable>(_ body: (inout State) throws -> Value) rethrows -> Value {
+      try state.withLock { try body(&$0) }
+    }
+  }
 
   private struct State {
     /// By path.
@@ -21,7 +31,21 @@ package final class DatabaseCatalog: Sendable {
 
   package init(_ home: DatabaseHome) {
     self.home = home
-    schemas = SchemaCatalogs(home)
+    (schemas, lock, state, guardedDisk) = (SchemaCatalogs(home), RecursiveLock(), SharedState(), nil)
+  }
+
+  /// A view of a catalog for remote sessions. It opens a local database only where `disk` may write.
+  package init(_ catalog: DatabaseCatalog, guardedBy disk: any Disk) {
+    (home, schemas, lock, state, guardedDisk) = (catalog.home, catalog.schemas, catalog.lock, catalog.state, disk)
+  }
+
+  private func locate(_ directory: String) throws -> DatabasePlace {
+    let place = try DatabasePlace(directory, home: home)
+    if let guardedDisk, !place.isInHome {
+      // Dropping a database removes its whole directory.
+      _ = try onDisk { try guardedDisk.allowedPath(place.path, for: .move) }
+    }
+    return place
   }
 
   /// The catalog of a home directory; one per process.
@@ -54,7 +78,7 @@ package final class DatabaseCatalog: Sendable {
   // MARK: Databases
 
   package func exists(_ directory: String) throws -> Bool {
-    try lock.withLock { try isThere(try DatabasePlace(directory, home: home)) }
+    try lock.withLock { try isThere(try locate(directory)) }
   }
 
   private func isThere(_ place: DatabasePlace) throws -> Bool {
@@ -69,7 +93,7 @@ package final class DatabaseCatalog: Sendable {
   /// - Throws: `.name` when there is none, `.io` when it is damaged or another process has it.
   package func database(_ directory: String) throws -> Database {
     try lock.withLock {
-      let place = try DatabasePlace(directory, home: home)
+      let place = try locate(directory)
       guard try isThere(place) else { throw KernelError(.name, "The database \(place.directory) does not exist.") }
       return try opened(place)
     }
@@ -113,7 +137,7 @@ package final class DatabaseCatalog: Sendable {
       try DatabaseCatalog.word($0, among: ["TABLE", "DATABASE"], "chunkGranularity")
     }
     return try lock.withLock {
-      let place = try DatabasePlace(directory, home: home)
+      let place = try locate(directory)
       if try isThere(place) {
         let database = try opened(place)
         guard database.isLike(levels, sequenceCount), engine ?? database.engine == database.engine,

@@ -19,7 +19,7 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
   private init(_ session: SessionContext) throws {
     let site = session.site
     let settings = try PersistenceSettings(site.settings)
-    let (host, notify) = (session.host, site.settings.notify)
+    let (host, notify) = (site.host, site.settings.notify)
     (self.settings, self.host, isReadOnly, self.notify) = (settings, host, site.settings.isReadOnly, notify)
     publisher = StreamHub.publisher(site)
     workers = (0..<settings.workerCount).map {

@@ -35,7 +35,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   }
 
   private init(_ session: SessionContext) throws {
-    host = session.host
+    host = session.site.host
     limits = try StreamLimits(session.site.settings.configuration)
     notify = session.site.settings.notify
     offsetDirectory = try PersistenceSettings(session.site.settings).offsetDirectory

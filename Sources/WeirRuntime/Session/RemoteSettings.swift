@@ -1,0 +1,81 @@
+import Synchronization
+import WeirHost
+import WeirSyntax
+import WeirTables
+
+/// The rules of a site for remote sessions. A site that serves nobody has the default, which allows no files.
+package struct RemoteSettings: Sendable {
+  /// The first line of the password file; nil without one.
+  package var password: String?
+  package var files = FileRules()
+  /// The addresses, as `host:port`, under which the server listens.
+  package var addresses: Set<String> = []
+
+  package init() {}
+
+  /// The host of remote sessions. A simulated disk needs no rules.
+  func guarding(_ host: Host) -> Host {
+    var host = host
+    if !(host.disk is MemoryDisk) { host.disk = GuardedDisk(host.disk, files) }
+    return host
+  }
+}
+
+/// One connection of a client. Jobs and handlers that its session starts keep the reference.
+package final class RemotePeer: Sendable {
+  /// A random number of 63 bits, never 0.
+  package let id = Int.random(in: 1...Int.max)
+  package let address: String
+  package let port: Int
+  /// The address that the client has reached.
+  package let localAddress: String
+  package let localPort: Int
+  let loginFailures = Atomic(0)
+
+  private static let loginFailuresMax = 10
+
+  package init(address: String, port: Int, localAddress: String, localPort: Int) {
+    (self.address, self.port, self.localAddress, self.localPort) = (address, port, localAddress, localPort)
+  }
+
+  /// Whether so many logins have failed that the connection has to close.
+  package var isLockedOut: Bool { loginFailures.load(ordering: .relaxed) >= Self.loginFailuresMax }
+}
+
+/// The mark of script text that a remote session has stored: function views, streams, views and partition functions.
+/// Marked text runs under the rules for remote sessions in every later process.
+enum RemoteCode {
+  static let mark = "// from a remote session\n"
+
+  static func isMarked(_ text: String) -> Bool { text.utf8.starts(with: mark.utf8) }
+}
+
+extension SessionContext {
+  /// - Throws: `.unsupported` in a remote session.
+  package func requireLocal(_ action: String) throws {
+    if isRemote { throw KernelError.unsupported("a remote session cannot \(action)") }
+  }
+
+  /// The body of a function. In a local session, a function that a remote session wrote keeps the remote rules.
+  func confined(_ body: Action?, of definition: FunctionDefinition) -> Action? {
+    guard let body, peer == nil, sources.isRemote(definition.span) else { return body }
+    return RemoteCodeAction(body)
+  }
+}
+
+private final class RemoteCodeAction: Action {
+  private let body: Action
+
+  init(_ body: Action) {
+    self.body = body
+    super.init(span: body.span)
+  }
+
+  override func run(_ frame: Frame) throws -> Completion {
+    let session = frame.session
+    guard !session.isRemote else { return try body.run(frame) }
+    session.isRemote = true
+    defer { session.isRemote = false }
+    return try body.run(frame)
+  }
+}
