@@ -10,8 +10,8 @@ package struct CommandLineTool: Sendable {
   /// The project's version, as in `0.1.0`.
   package let version: String
   package let makeEngine: EngineFactory
-  private(set) var settings = RunSettings()
-  private(set) var site = SiteSettings()
+  var settings = RunSettings()
+  var site = SiteSettings()
   let notices: Notices
 
   package init(
@@ -51,7 +51,7 @@ package struct CommandLineTool: Sendable {
   }
 
   /// - Returns: the end, where the configuration cannot be read.
-  private mutating func readConfiguration() -> ExitCode? {
+  mutating func readConfiguration() -> ExitCode? {
     (site.home, site.isReadOnly) = (settings.home ?? HomeDirectory.named, settings.isReadOnly)
     site.notify = { [notices] in notices.show($0) }
     site.isAtTerminal = streams.errors.isTerminal
@@ -124,7 +124,7 @@ package struct CommandLineTool: Sendable {
         }))
   }
 
-  private func usualModuleDirectories(_ source: ScriptSource?) -> [String] {
+  func usualModuleDirectories(_ source: ScriptSource?) -> [String] {
     guard case .file(let path)? = source else { return ["modules"] }
     // The script may be a link to a file in another folder. One that cannot be followed cannot be read either.
     let places = [path, (try? host.disk.followingLinks(path)) ?? path].map { FilePath.parent(of: $0) }

@@ -1,3 +1,192 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirServer
+import WeirTables
+
 extension Subcommand {
-  static let serving: [Subcommand] = []
+  static let serving = [
+    Subcommand(
+      word: "serve", usage: "weir serve [FILE] [--port N|off] [--rest-port N|off] [OPTION...]",
+      summary: "serves the clients of DolphinDB and TDengine; see 'weir serve --help'."
+    ) { tool, words throws(UsageError) in try tool.serve(words) }
+  ]
+}
+
+/// The command line of `weir serve`.
+private struct ServeRequest {
+  var script: ScriptSource?
+  var options = ServerOptions()
+  var settings: RunSettings
+  var wantsHelp = false
+
+  static let help = """
+    Usage: weir serve [FILE] [OPTION...]
+
+    Runs FILE, then serves the clients of DolphinDB and TDengine until SIGTERM or Ctrl-C.
+
+      --bind ADDRESS           listen on this address (127.0.0.1); others need --password-file
+      --port N|off             the port of DolphinDB's protocol (8848); 0 takes a free one
+      --rest-port N|off        the port of TDengine's REST, WebSocket and line protocol (6041)
+      --password-file FILE     require a login; the first line is the password of admin and root
+      --allow-files DIR        let clients read and write files below DIR; may be repeated
+      --allow-origin ORIGIN    accept requests from web pages of ORIGIN; may be repeated
+      --time-limit SECONDS     stop a request after this time (no limit)
+      --max-request-bytes N    the size of a request, also after decompression (1 GiB)
+      --max-connections N      the connections of both ports together (512)
+      --home DIR, --read-only, --module-dir DIR, --config FILE    as for a script
+
+    """
+
+  /// - Parameter settings: the options before the word `serve`.
+  init(parsing words: [String], _ settings: RunSettings) throws(UsageError) {
+    self.settings = settings
+    var rest = words[...]
+    while let word = rest.popFirst() {
+      let parts = word.hasPrefix("--") ? word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false) : []
+      if parts.count == 2, takesValue(String(parts[0])) {
+        try set(String(parts[0]), to: String(parts[1]))
+      } else if takesValue(word) {
+        guard let value = rest.popFirst() else { throw UsageError(description: "'\(word)' needs a value") }
+        try set(word, to: value)
+      } else {
+        try take(word)
+      }
+    }
+    guard settings.simulationSeed == nil, settings.simulationStart == nil, settings.clusterPath == nil else {
+      throw UsageError(description: "'serve' runs one node in real time, without --simulate and --cluster")
+    }
+  }
+
+  private func takesValue(_ name: String) -> Bool {
+    ServerOptions.names.contains(name) || ["--home", "--module-dir", "--config"].contains(name)
+  }
+
+  private mutating func take(_ word: String) throws(UsageError) {
+    switch word {
+    case "--read-only": settings.isReadOnly = true
+    case "--help", "-h": wantsHelp = true
+    case _ where word.hasPrefix("-"): throw UsageError(description: "unknown option '\(word)' for 'serve'")
+    case _ where script != nil: throw UsageError(description: "'serve' takes one script, not also '\(word)'")
+    default: script = .file(word)
+    }
+  }
+
+  private mutating func set(_ name: String, to value: String) throws(UsageError) {
+    switch name {
+    case "--home": settings.home = value
+    case "--module-dir": settings.moduleDirectories.append(value)
+    case "--config": settings.configurationPath = value
+    default: do { try options.set(name, to: value) } catch { throw UsageError(description: "\(error)") }
+    }
+  }
+}
+
+extension CommandLineTool {
+  /// The time that subscriptions get for their queued rows when the server ends.
+  private static let drainMilliseconds = 1500
+  /// The process ends after this time, whatever still runs.
+  private static let endingMilliseconds = 4500
+
+  fileprivate func serve(_ words: [String]) throws(UsageError) -> ExitCode {
+    let request = try ServeRequest(parsing: words, settings)
+    if request.wantsHelp {
+      streams.output.write(ServeRequest.help)
+      return .success
+    }
+    var tool = self
+    tool.settings = request.settings
+    // Time-series databases are kept only in a home that has been named.
+    tool.settings.home = request.settings.home ?? HomeDirectory.path
+    if let failure = tool.readConfiguration() { return failure }
+    do { return try tool.serve(request) } catch let error as UsageError { throw error } catch {
+      streams.report("weir: \(error)")
+      return .inputOutput
+    }
+  }
+
+  private mutating func serve(_ request: ServeRequest) throws -> ExitCode {
+    let options = request.options
+    site.remote.password = try options.readPassword(on: host.disk)
+    if let refusal = options.bindingRefusal(password: site.remote.password) { throw UsageError(description: refusal) }
+    let unit = try request.script.map { try reader.read($0) }
+    let modules =
+      settings.moduleDirectories.isEmpty ? usualModuleDirectories(request.script) : settings.moduleDirectories
+    site.remote.files = try options.fileRules(site, modules: modules, on: host.disk)
+
+    let resources = ServerResources(limits: options.limits, browsers: options.browsers, on: host)
+    func listen(on port: Int?, _ option: String) throws -> ListeningPort? {
+      do { return try port.map { try ListeningPort(address: options.address, port: $0, resources) } } catch {
+        throw KernelError(.io, "\(error); choose another port with \(option)")
+      }
+    }
+    let (native, rest) = (try listen(on: options.port, "--port"), try listen(on: options.restPort, "--rest-port"))
+    if let native { site.remote.addresses = [native.endpoint, "localhost:\(native.port)", "127.0.0.1:\(native.port)"] }
+    if !options.isLoopback {
+      streams.report("weir: there is no TLS, so passwords and data travel in the clear; use an SSH tunnel or a proxy")
+    }
+    guard let engine = engine(of: request.script) as? SessionEngine else { return .usage }
+    let server = WorkspaceServer(engine.session.site, resources, moduleDirectories: modules)
+    let isEnding = EndRequest()
+    return interrupts.whileCalling({
+      isEnding.raise()
+      engine.interrupt()
+    }) {
+      var status = unit.map { runFirst($0, on: engine) } ?? .success
+      if status == .success, !isEnding.isRaised { status = open(server, native: native, rest: rest) }
+      while status == .success, !isEnding.isRaised { host.clock.sleep(nanoseconds: 20_000_000) }
+      if isEnding.isRaised { status = .success }
+      return close(server, engine, status)
+    }
+  }
+
+  private func runFirst(_ unit: SourceUnit, on engine: any Engine) -> ExitCode {
+    let outcome = engine.run(unit, into: ConsoleOutput(streams.errors))
+    streams.errors.flush()
+    report(outcome)
+    return outcome.exitCode
+  }
+
+  private func open(_ server: WorkspaceServer, native: ListeningPort?, rest: ListeningPort?) -> ExitCode {
+    do { try server.serve(native: native, rest: rest) } catch {
+      streams.report("weir: \(error)")
+      return .inputOutput
+    }
+    streams.output.writeLine("ready wire=\(native?.endpoint ?? "off") rest=\(rest?.endpoint ?? "off")")
+    streams.output.flush()
+    return .success
+  }
+
+  /// Cancels requests and jobs, lets subscriptions take their queued rows, and closes the home.
+  private func close(_ server: WorkspaceServer, _ engine: any Engine, _ status: ExitCode) -> ExitCode {
+    let hasEnded = EndRequest()
+    defer { hasEnded.raise() }
+    func after(_ milliseconds: Int, _ action: @escaping @Sendable () -> Void) {
+      do {
+        _ = try host.threads.start(name: "weir ending", stackBytes: 256 << 10) { [host] in
+          host.clock.sleep(nanoseconds: Int64(milliseconds) * 1_000_000)
+          if !hasEnded.isRaised { action() }
+        }
+      } catch { streams.report("weir: \(error)") }
+    }
+    after(Self.endingMilliseconds) { [streams] in
+      streams.report("weir: some work did not stop in time")
+      SystemProcess.endAtOnce(status.rawValue)
+    }
+    server.stop()
+    server.site.jobs.cancelAll()
+    after(Self.drainMilliseconds) { engine.interrupt() }
+    _ = engine.takeJobFailures()
+    for failure in engine.finish(isWanted: status == .success).prefix(20) { streams.report(failure) }
+    return status
+  }
+}
+
+/// A flag that a signal handler may raise.
+private final class EndRequest: Sendable {
+  private let flag = Atomic(false)
+
+  var isRaised: Bool { flag.load(ordering: .relaxed) }
+
+  func raise() { flag.store(true, ordering: .relaxed) }
 }

@@ -1,0 +1,124 @@
+import NIOCore
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The client at the other end of an admitted connection.
+package final class ServerClient: Sendable {
+  package let peer: RemotePeer
+  let slot: ConnectionSlot
+  let eventLoop: any EventLoop
+
+  package init(_ channel: any Channel, _ slot: ConnectionSlot) {
+    let (remote, local) = (channel.remoteAddress, channel.localAddress)
+    peer = RemotePeer(
+      address: remote?.ipAddress ?? "", port: remote?.port ?? 0, localAddress: local?.ipAddress ?? "",
+      localPort: local?.port ?? 0)
+    (self.slot, eventLoop) = (slot, channel.eventLoop)
+  }
+}
+
+/// The session of a client. One worker thread at a time runs requests in it; any thread may stop them.
+package final class RemoteSession: @unchecked Sendable {
+  // `@unchecked`: only the thread inside `perform` uses `context`, except for its cancellation.
+  package let context: SessionContext
+  private let client: ServerClient
+  private let server: WorkspaceServer
+  private let state: Mutex<State>
+
+  private struct State {
+    var needsLogin: Bool
+    /// The number of the running request; nil between requests.
+    var running: Int?
+    var requestCount = 0
+    var isOverTime = false
+    var isClosed = false
+    var hasExited = false
+  }
+
+  init(_ context: SessionContext, _ client: ServerClient, _ server: WorkspaceServer) {
+    (self.context, self.client, self.server) = (context, client, server)
+    state = Mutex(State(needsLogin: server.site.logins.areRequired))
+  }
+
+  package var peer: RemotePeer { client.peer }
+
+  /// Whether the server has a password file and the session has no user.
+  package var needsLogin: Bool { state.withLock { $0.needsLogin } }
+
+  /// Whether the connection has to close after the answer: after `exit`, or too many wrong passwords.
+  package var mustClose: Bool { peer.isLockedOut || state.withLock { $0.hasExited } }
+
+  /// - Throws: `RemoteLogins.failure`, after the delay.
+  package func logIn(_ user: String, password: String) throws {
+    try perform(timeLimit: nil) { try $0.logIn(user, password: password) }
+  }
+
+  /// Runs a request on the calling worker thread, under the time limit.
+  /// - Throws: what `body` throws; `.interrupted` when the session is closed or the server stops.
+  package func perform<Value: ~Copyable>(_ body: (SessionContext) throws -> Value) throws -> Value {
+    try perform(timeLimit: server.resources.limits.timeLimit, body)
+  }
+
+  func perform<Value: ~Copyable>(timeLimit: Double?, _ body: (SessionContext) throws -> Value) throws -> Value {
+    // A `perform` inside another one is a part of the same request.
+    guard state.withLock({ $0.running == nil }) else { return try body(context) }
+    let number = try begin()
+    defer { end() }
+    guard server.noteBeginning(of: self) else { throw KernelError(.interrupted, ServerRefusal.stopping.message) }
+    let timer = timeLimit.map { seconds in
+      client.eventLoop.scheduleTask(in: .nanoseconds(Int64(seconds * 1e9))) { self.expire(number) }
+    }
+    defer { timer?.cancel() }
+    context.requestSources.removeAll(keepingCapacity: true)
+    context.measureStack()
+    do { return try context.asTask { try body(context) } } catch {
+      guard let timeLimit, state.withLock({ $0.isOverTime }) else { throw error }
+      let seconds = Int(exactly: timeLimit).map(String.init) ?? String(timeLimit)
+      let text = "the request has exceeded the time limit of \(seconds) s (--time-limit)"
+      throw ScriptError(.interrupted, text, at: ScriptError(error, at: .none).span)
+    }
+  }
+
+  private func begin() throws -> Int {
+    try state.withLock { state in
+      guard !state.isClosed else { throw Interruption.error }
+      state.requestCount += 1
+      (state.running, state.isOverTime) = (state.requestCount, false)
+      return state.requestCount
+    }
+  }
+
+  private func end() {
+    server.noteEnd(of: self)
+    let isGuest = context.user == RemoteLogins.guest
+    if !isGuest { client.slot.noteLogin() }
+    state.withLock { state in
+      state.running = nil
+      state.needsLogin = isGuest && server.site.logins.areRequired
+      if context.cancellation.exitStatus != nil { state.hasExited = true }
+      // Engines that the session has made share its cancellation, and outlive it.
+      context.cancellation.reset()
+    }
+  }
+
+  private func expire(_ number: Int) {
+    state.withLock { state in
+      guard state.running == number else { return }
+      state.isOverTime = true
+      context.cancellation.request()
+    }
+  }
+
+  /// Stops the running request, if there is one.
+  package func cancel() {
+    state.withLock { if $0.running != nil { context.cancellation.request() } }
+  }
+
+  /// Stops the running request, and refuses all later ones.
+  package func close() {
+    state.withLock { $0.isClosed = true }
+    cancel()
+  }
+}
