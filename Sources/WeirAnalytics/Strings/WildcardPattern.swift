@@ -7,11 +7,13 @@ package struct WildcardPattern: Sendable {
   private let ignoresCase: Bool
   /// The whole pattern when it has a `?`: characters have one to four bytes, so the parts have no fixed length.
   private let singles: [UInt8]?
+  private let single: UInt8
 
-  package init(_ pattern: String, ignoresCase: Bool) {
-    self.ignoresCase = ignoresCase
+  /// - Parameter single: the wildcard for one character; `_` in standard SQL.
+  package init(_ pattern: String, ignoresCase: Bool, single: UInt8 = UInt8(ascii: "?")) {
+    (self.ignoresCase, self.single) = (ignoresCase, single)
     let bytes = ignoresCase ? pattern.utf8.map(WildcardPattern.lowered) : Array(pattern.utf8)
-    singles = bytes.contains(UInt8(ascii: "?")) ? bytes : nil
+    singles = bytes.contains(single) ? bytes : nil
     parts = bytes.split(separator: UInt8(ascii: "%"), omittingEmptySubsequences: false).map(Array.init)
   }
 
@@ -35,7 +37,7 @@ package struct WildcardPattern: Sendable {
       if place < pattern.count, pattern[place] == UInt8(ascii: "%") {
         place += 1
         retry = (place, position)
-      } else if place < pattern.count, pattern[place] == UInt8(ascii: "?") {
+      } else if place < pattern.count, pattern[place] == single {
         place += 1
         position = WildcardPattern.next(text, position)
       } else if place < pattern.count, isPart([pattern[place]], text, at: position) {

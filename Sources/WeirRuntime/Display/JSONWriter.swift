@@ -1,10 +1,12 @@
 /// Builds JSON text as bytes.
 package struct JSONWriter {
-  private(set) var bytes: [UInt8] = []
+  package private(set) var bytes: [UInt8] = []
   /// The instances around what is being written.
   var instanceDepth = 0
 
-  var text: String { String(decoding: bytes, as: UTF8.self) }
+  package init() {}
+
+  package var text: String { String(decoding: bytes, as: UTF8.self) }
 
   package mutating func raw(_ text: String) { bytes.append(contentsOf: text.utf8) }
 
@@ -24,7 +26,7 @@ package struct JSONWriter {
   }
 
   /// In quotes, with escapes. Bytes that are not UTF-8 become the replacement character when the text is made.
-  mutating func string(_ text: UnsafeBufferPointer<UInt8>) {
+  package mutating func string(_ text: UnsafeBufferPointer<UInt8>) {
     bytes.append(UInt8(ascii: "\""))
     for byte in text {
       switch byte {
