@@ -167,7 +167,7 @@ package final class SeriesSite: @unchecked Sendable {
     guard name.parts.count < 3 else { throw KernelError(.name, "a table's name has a database at most before it") }
     guard name.parts.count == 2 else { return try databaseInUse(used) }
     guard let database = database(name.parts[0].seriesText) else {
-      throw KernelError(.name, "Database not exist: \(name.parts[0].text)")
+      throw KernelError(missing: .database, "Database not exist: \(name.parts[0].text)")
     }
     if !isRepeating { try database.requireReadable() }
     return database
@@ -180,7 +180,7 @@ package final class SeriesSite: @unchecked Sendable {
         "Database not specified or available: write `use` and the name of a time-series database before. For the tables of the script there are `schema(t)`, `objs()` and `v = select …`"
       )
     }
-    guard let database = database(name) else { throw KernelError(.name, "Database not exist: \(name)") }
+    guard let database = database(name) else { throw KernelError(missing: .database, "Database not exist: \(name)") }
     if !isRepeating { try database.requireReadable() }
     return database
   }

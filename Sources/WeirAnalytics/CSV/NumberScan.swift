@@ -3,7 +3,7 @@ import WeirTables
 
 /// Numbers read straight from the bytes of a text. Each function answers where the number ends; the caller checks that
 /// a cell ends there.
-enum NumberScan {
+package enum NumberScan {
   /// An integer of up to 18 digits; nil when there is none or it has more.
   @inline(__always)
   static func integer(_ start: UnsafePointer<UInt8>) -> (value: Int64, end: UnsafePointer<UInt8>)? {
@@ -32,7 +32,7 @@ enum NumberScan {
   /// A decimal number whose nearest double one multiplication or division finds (Clinger 1990): digits below 2^53 and a
   /// power of ten up to 22. Nil for the rest, which `strtod` reads.
   @inline(__always)
-  static func double(
+  package static func double(
     _ start: UnsafePointer<UInt8>, _ powers: UnsafePointer<Double>
   ) -> (value: Double, end: UnsafePointer<UInt8>)? {
     var position = start
@@ -67,10 +67,10 @@ enum NumberScan {
   }
 
   /// 1, 10, … 1e22: the powers that a double holds exactly.
-  static let powersOfTen: [Double] = (0...22).map { pow(10, Double($0)) }
+  package static let powersOfTen: [Double] = (0...22).map { pow(10, Double($0)) }
 
   /// Any number, rounded to the nearest double; nil for a text that is none.
-  static func slowDouble(_ bytes: UnsafeBufferPointer<UInt8>) -> Double? {
+  package static func slowDouble(_ bytes: UnsafeBufferPointer<UInt8>) -> Double? {
     let count = bytes.count
     guard count > 0, count <= digitsMax else { return nil }
     return withUnsafeTemporaryAllocation(of: CChar.self, capacity: count + 1) { copy -> Double? in

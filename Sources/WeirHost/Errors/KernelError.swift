@@ -20,6 +20,15 @@ package struct KernelError: Error, Sendable {
   package var isPassing = false
   /// There was no room for what was to be written.
   package var isDiskFull = false
+  /// The kind of object that a `.name` error did not find. Clients get a code for each.
+  package var missing: Missing?
+
+  package enum Missing: Sendable { case database, table, column }
+
+  package init(missing: Missing, _ text: String, hint: String? = nil) {
+    self.init(.name, text, hint: hint)
+    self.missing = missing
+  }
 
   package init(_ kind: Kind, _ text: String, hint: String? = nil) {
     self.kind = kind

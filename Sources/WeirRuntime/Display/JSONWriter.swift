@@ -10,6 +10,10 @@ package struct JSONWriter {
 
   package mutating func raw(_ text: String) { bytes.append(contentsOf: text.utf8) }
 
+  package mutating func raw(_ text: UnsafeBufferPointer<UInt8>) { bytes.append(contentsOf: text) }
+
+  package mutating func raw(byte: UInt8) { bytes.append(byte) }
+
   package mutating func integer(_ value: Int64) { raw(String(value)) }
 
   /// `count` items with commas between them.

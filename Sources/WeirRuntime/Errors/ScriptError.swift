@@ -1,3 +1,4 @@
+import WeirHost
 import WeirSyntax
 import WeirTables
 
@@ -25,6 +26,12 @@ package struct ScriptError: Error, Sendable {
   package var hint: String?
   /// See `KernelError.isPassing`.
   package var isPassing = false
+  package var missing: KernelError.Missing?
+
+  package init(missing: KernelError.Missing, _ text: String, at span: SourceSpan, hint: String? = nil) {
+    self.init(.name, text, at: span, hint: hint)
+    self.missing = missing
+  }
 
   package init(_ kind: Kind, _ text: String, at span: SourceSpan, hint: String? = nil) {
     self.kind = kind
@@ -47,7 +54,7 @@ package struct ScriptError: Error, Sendable {
       calls.place(at: span)
     case let error as KernelError:
       self.init(Kind(rawValue: error.kind.rawValue) ?? .value, error.text, at: span, hint: error.hint)
-      isPassing = error.isPassing
+      (isPassing, missing) = (error.isPassing, error.missing)
     case let error as SyntaxError:
       self.init(.syntax, error.message, at: error.span, hint: error.hint)
       notes = error.notes.map { Note(text: $0.message, span: $0.span) }

@@ -175,6 +175,8 @@ extension Lowerer {
   private func isDatabase(_ name: String) -> Bool {
     let name = name.lowercased()
     return unitDatabases.contains(name) || session.timeSeries?.hasDatabase(name) == true
+      || session.prefersTimeSeries && !isSchema(name) && !session.globals.isDefined(name)
+        && session.shared.value(name) == nil
   }
 
   /// `t` while a time-series database is in use and no variable has the name, `db.t`.
@@ -186,7 +188,7 @@ extension Lowerer {
     }
   }
 
-  private var usesTimeSeries: Bool { unitUsesDatabase || session.timeSeriesDatabase != nil }
+  private var usesTimeSeries: Bool { unitUsesDatabase || session.timeSeriesDatabase != nil || session.prefersTimeSeries }
 
   /// Whether a variable, shared object or table of `with` has the name.
   private func hidesTable(_ name: String, _ scope: Scope) -> Bool {
@@ -484,7 +486,7 @@ final class MissingDatabaseNode: Node {
     let session = frame.session
     guard session.globals.isDefined(database) || session.shared.value(database) != nil else {
       let hint = session.hint(for: database, among: session.globals.definedNames + session.shared.names)
-      throw ScriptError(.name, "Database not exist: \(database)", at: span, hint: hint)
+      throw ScriptError(missing: .database, "Database not exist: \(database)", at: span, hint: hint)
     }
     return try table.eval(frame)
   }

@@ -92,7 +92,7 @@ extension SessionContext {
     // Only this task parses with them.
     nonisolated(unsafe) let session = self
     var names = TimeSeriesNames()
-    names.isDatabaseInUse = timeSeriesDatabase != nil
+    names.isDatabaseInUse = timeSeriesDatabase != nil || prefersTimeSeries
     names.isDatabase = { session.timeSeries?.hasDatabase($0) == true }
     names.isVariable = { session.globals.isDefined($0) || session.shared.value($0) != nil }
     return names

@@ -43,6 +43,8 @@ package final class SessionContext: TableReader {
   package internal(set) var scriptName: String?
   /// The time-series database that `use` has named.
   package var timeSeriesDatabase: String?
+  /// Whether statements are read as with a time-series database in use, also without one: for TDengine's clients.
+  package var prefersTimeSeries = false
   /// The zone that `set timezone` has named for statements on time-series tables.
   package var timeSeriesZone: TimeZone?
   /// The catalog whose databases are found by their schemas alone; empty for none.

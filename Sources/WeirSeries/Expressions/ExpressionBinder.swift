@@ -25,7 +25,7 @@ extension ExpressionScope {
 extension KernelError {
   static func noColumn(_ name: String, among known: [String]) -> KernelError {
     KernelError(
-      .name, "there is no column `\(name)`",
+      missing: .column, "there is no column `\(name)`",
       hint: Suggestion.nearest(to: name, among: known).map { "did you mean `\($0)`?" })
   }
 }

@@ -52,7 +52,7 @@ extension InformationSchema {
       return (
         [number("conn_id"), text("user"), text("app")], [[.integer(1), .text(context.owner.user), .text("weir")]]
       )
-    default: throw KernelError(.name, "Table does not exist: \(InformationSchema.name).\(table)")
+    default: throw KernelError(missing: .table, "Table does not exist: \(InformationSchema.name).\(table)")
     }
   }
 

@@ -58,6 +58,7 @@ struct SeriesResult {
     let stored = try zip(columns, values).map { try clock.shown($1, $0.type) }
     var snapshot = try TableSnapshot(names: names, columns: stored)
     snapshot.isTimeSeries = true
+    DeclaredColumns.record(self, clock.precision, shownAs: snapshot)
     return Table(snapshot)
   }
 }

@@ -17,6 +17,7 @@ struct BulkInsert {
   /// - Parameter columns: what the columns of `rows` are for; nil for all columns of the target, or what they are
   ///   called.
   func insert(_ rows: TableSnapshot, into target: SeriesSite.Found, columns: [String]?) throws {
+    session.matchedRowCount = rows.rowCount
     guard rows.rowCount > 0 else { return }
     switch target {
     case .table(let table):
@@ -37,7 +38,7 @@ struct BulkInsert {
     var given: [Int: Vector] = [:]
     for (name, values) in zip(names, rows.columns) {
       guard let place = columns.firstIndex(where: { $0.name == name || $0.name == name.lowercased() }) else {
-        throw KernelError(.name, "there is no column `\(name)`")
+        throw KernelError(missing: .column, "there is no column `\(name)`")
       }
       given[place] = try columns[place].fitting(values, SeriesClock(precision: precision, zone: zone))
     }

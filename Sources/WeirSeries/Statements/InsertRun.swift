@@ -15,6 +15,7 @@ struct InsertRun {
     var parts: [InsertPart] = []
     for target in statement.targets { parts += try self.parts(target) }
     try site.store(parts)
+    owner.session.matchedRowCount = parts.reduce(0) { $0 + $1.rows.count }
   }
 
   private func parts(_ target: InsertStatement.Target) throws -> [InsertPart] {

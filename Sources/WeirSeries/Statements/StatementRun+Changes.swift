@@ -22,7 +22,9 @@ extension StatementRun {
     let binder = context.binder(scope)
     let conditions = try statement.conditions.map { binder.condition(try binder.bind($0)) }
     let times = try TimeBounds(statement.conditions, source, context).range
-    let gone = try tables.flatMap { try keys(of: $0, times, conditions, scope.used, context) }
+    var count = 0
+    let gone = try tables.flatMap { try keys(of: $0, times, conditions, scope.used, context, counting: &count) }
+    session.matchedRowCount = count
     guard let first = tables.first, !gone.isEmpty else { return }
     try site.commit([.delete(first.family.map(SeriesPath.init) ?? SeriesPath(first), gone)])
   }
@@ -30,7 +32,7 @@ extension StatementRun {
   /// The ranges of keys for which the conditions hold.
   private func keys(
     of table: SeriesTable, _ times: ClosedRange<Int64>, _ conditions: [VectorExpression], _ used: Set<Int>,
-    _ context: QueryContext
+    _ context: QueryContext, counting count: inout Int
   ) throws -> [KeyRange] {
     let source = SeriesSource(table, name: nil)
     let rows = try source.read(used, times)
@@ -40,6 +42,7 @@ extension StatementRun {
     for row in 0..<rows.count where masks.allSatisfy({ mask in mask.pointer(Int64.self)[row] == 1 }) {
       let first = runs.last?.upperBound == row ? runs.removeLast().lowerBound : row
       runs.append(first..<row + 1)
+      count += 1
     }
     func key(_ row: Int) -> RowKey {
       RowKey(
@@ -93,7 +96,7 @@ extension StatementRun {
     let reader = ValueReader(context(table.database.precision))
     let values = try settings.map { setting in
       guard let name = setting.column.seriesName, let tag = family.tags.index(of: name) else {
-        throw ScriptError(.name, "there is no such tag", at: setting.column.span)
+        throw ScriptError(missing: .column, "there is no such tag", at: setting.column.span)
       }
       return (tag, try reader.value(setting.value, for: family.tags[tag]))
     }
@@ -169,7 +172,7 @@ extension StatementRun {
 
   private func place(_ name: Identifier, in columns: [SeriesColumn]) throws -> Int {
     guard let place = columns.index(of: name) else {
-      throw ScriptError(.name, "there is no column `\(name.text)`", at: name.span)
+      throw ScriptError(missing: .column, "there is no column `\(name.text)`", at: name.span)
     }
     return place
   }

@@ -11,7 +11,7 @@ extension StatementRun {
       let databases = try drop.names.compactMap { name -> SeriesDatabase? in
         if let database = site.database(name.last.seriesText) { return database }
         if drop.ifExists { return nil }
-        throw KernelError(.name, "Database not exist: \(name.last.text)")
+        throw KernelError(missing: .database, "Database not exist: \(name.last.text)")
       }
       try site.commit(databases.map { .dropDatabase($0.name) })
       if databases.contains(where: { $0.name == session.timeSeriesDatabase }) { session.timeSeriesDatabase = nil }
@@ -33,7 +33,7 @@ extension StatementRun {
           throw KernelError.value("Stream must be dropped first: `\(stream.name)` writes to \(name.last.text)")
         }
         if case .table = one, drop.kind == .superTable {
-          throw KernelError(.name, "STable not exist: \(name.last.text)")
+          throw KernelError(missing: .table, "STable not exist: \(name.last.text)")
         }
         found.append(one)
       } catch let error as KernelError where error.kind == .name && drop.ifExists { continue }
@@ -182,7 +182,7 @@ extension StatementRun {
   private func shownDatabase(_ show: ShowStatement) throws -> SeriesDatabase {
     guard let name = show.names.first else { return try site.databaseInUse(session.timeSeriesDatabase) }
     guard let database = site.database(name.last.seriesText) else {
-      throw KernelError(.name, "Database not exist: \(name.last.text)")
+      throw KernelError(missing: .database, "Database not exist: \(name.last.text)")
     }
     return database
   }

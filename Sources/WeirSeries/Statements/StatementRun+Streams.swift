@@ -12,7 +12,7 @@ extension StatementRun {
   func createStream(_ create: CreateStreamStatement) throws {
     let home = database(of: create)
     if let written = create.database, create.hasLocalName, site.database(written.seriesText) == nil {
-      throw ScriptError(.name, "Database not exist: \(written.text)", at: written.span)
+      throw ScriptError(missing: .database, "Database not exist: \(written.text)", at: written.span)
     }
     let isTaken = site.streams.contains { other in
       other.name == create.name.seriesText && (other.database == home || !(other.hasLocalName || create.hasLocalName))

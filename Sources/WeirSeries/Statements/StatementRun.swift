@@ -121,7 +121,7 @@ struct StatementRun {
   /// `alter`, `flush`, `trim` and `compact database`.
   private func maintain(_ statement: MaintenanceStatement) throws {
     guard let database = site.database(statement.database.seriesText) else {
-      throw ScriptError(.name, "Database not exist: \(statement.database.text)", at: statement.database.span)
+      throw ScriptError(missing: .database, "Database not exist: \(statement.database.text)", at: statement.database.span)
     }
     switch statement.work {
     case .alter:
@@ -143,7 +143,7 @@ struct StatementRun {
   private func use(_ use: UseStatement) throws {
     guard case .moduleOrDatabase(let words) = use.target, let name = words.first?.seriesText else { return }
     guard site.database(name) != nil || InformationSchema.names.contains(name) else {
-      throw KernelError(.name, "Database not exist: \(name)")
+      throw KernelError(missing: .database, "Database not exist: \(name)")
     }
     session.timeSeriesDatabase = name
   }
@@ -224,14 +224,14 @@ struct StatementRun {
   func tags(_ clause: SubtableClause, in database: SeriesDatabase) throws -> (SuperTable, [Scalar]) {
     let owner = clause.superTable.parts.count == 2 ? try site.database(of: clause.superTable, in: session) : database
     guard let family = owner.superTable(clause.superTable.last.seriesText), owner === database else {
-      throw KernelError(.name, "STable not exist: \(clause.superTable.last.text)")
+      throw KernelError(missing: .table, "STable not exist: \(clause.superTable.last.text)")
     }
     let places =
       try clause.tagNames.isEmpty
       ? Array(family.tags.indices)
       : clause.tagNames.map { name in
         guard let place = family.tags.index(of: name) else {
-          throw ScriptError(.name, "there is no tag `\(name.text)`", at: name.span)
+          throw ScriptError(missing: .column, "there is no tag `\(name.text)`", at: name.span)
         }
         return place
       }

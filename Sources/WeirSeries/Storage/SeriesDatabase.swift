@@ -58,7 +58,7 @@ final class SeriesDatabase {
 
   func noTable(_ name: String) -> KernelError {
     KernelError(
-      .name, "Table does not exist: \(self.name).\(name)",
+      missing: .table, "Table does not exist: \(self.name).\(name)",
       hint: Suggestion.nearest(to: name, among: names + views.map(\.name)).map { "did you mean `\($0)`?" })
   }
 

@@ -1,0 +1,50 @@
+import WeirHost
+import WeirTables
+
+/// Records the declared columns of the last query of a task.
+///
+/// The table that a script gets has wider types and wall-clock times. TDengine's clients need the declared types and
+/// the stored instants.
+package final class DeclaredColumns {
+  package struct Column {
+    package let name: String
+    /// As `describe` shows it, such as `INT UNSIGNED`; nil for a type of the script language.
+    package let typeName: String?
+    /// Nil for a string without a declared length.
+    package let length: Int?
+    /// The ticks of a timestamp since 1970 UTC; nil for other types.
+    package let instants: Vector?
+    package let ticksPerSecond: Int64
+  }
+
+  private static let ofTask = TaskLocal<DeclaredColumns>()
+  private var last: (columns: [Column], shown: TableSnapshot)?
+
+  /// The version that `server_version()` gives.
+  package static let serverVersion = SystemFunctions.version
+
+  package init() {}
+
+  /// Runs `body`, and records its queries.
+  package func recording<Value>(_ body: () throws -> Value) rethrows -> Value { try Self.ofTask.withValue(self, body) }
+
+  /// The declared columns of a table; nil unless it is the unchanged result of the last query.
+  package func columns(of table: TableSnapshot) -> [Column]? {
+    guard let (columns, shown) = last, table.names == shown.names, table.rowCount == shown.rowCount,
+      zip(table.columns, shown.columns).allSatisfy({ $0.type == $1.type && ($0.isEmpty || $0.raw == $1.raw) })
+    else { return nil }
+    return columns
+  }
+
+  static func record(_ result: SeriesResult, _ precision: TimePrecision, shownAs shown: TableSnapshot) {
+    guard let recorder = ofTask.value else { return }
+    let columns = zip(result.columns, result.values).map { column, values in
+      let type = column.type
+      return Column(
+        name: column.name, typeName: type.sessionElement == nil ? type.name : nil,
+        length: type.length == DataType.lengthMax ? nil : type.size, instants: type.kind == .timestamp ? values : nil,
+        ticksPerSecond: precision.ticksPerSecond)
+    }
+    recorder.last = (columns, shown)
+  }
+}
