@@ -1,0 +1,103 @@
+import WeirAnalytics
+import WeirTables
+
+/// The points of one request in InfluxDB's line protocol, as columns.
+package struct LineBatch {
+  var measurements: [LineMeasurement] = []
+
+  package var pointCount: Int { measurements.reduce(0) { $0 + $1.times.count } }
+
+  static let timeColumn = "_ts"
+  /// The tag of a line without tags.
+  static let nullTag = "_tag_null"
+  /// The limits of TDengine.
+  static let (tagsMax, fieldsMax, keyBytesMax) = (128, 4095, 64)
+
+  static func error(inLine line: Int, _ text: String) -> KernelError { .value("line \(line): \(text)") }
+}
+
+/// The points of one super table.
+final class LineMeasurement {
+  let name: String
+  /// The number of the first line, from 1.
+  let line: Int
+  /// The series in the order of their first points, with the numbers of those lines.
+  var series: [(series: LineSeries, line: Int)] = []
+  /// For each point the index in `series`.
+  @exclusivity(unchecked) var owners: [Int32] = []
+  /// Nanoseconds since 1970.
+  @exclusivity(unchecked) var times: [Int64] = []
+  @exclusivity(unchecked) var fields: [LineField] = []
+  var fieldIndices: [[UInt8]: Int] = [:]
+
+  init(_ name: String, line: Int) { (self.name, self.line) = (name, line) }
+}
+
+/// The values of one field: LONG for integers and truth values, DOUBLE, or STRING.
+final class LineField {
+  let name: String
+  /// The key as it is written, with its escapes.
+  let key: [UInt8]
+  let kind: DataType.Kind
+  /// The number of the first line with this field.
+  let line: Int
+  let values: Vector
+  private let numbers: FixedVector?
+  private let nullBits: Int64
+  /// The length of the longest string, in the unit of the type.
+  @exclusivity(unchecked) var length = 1
+
+  init(_ name: String, key: [UInt8], _ kind: DataType.Kind, line: Int) throws {
+    (self.name, self.key, self.kind, self.line) = (name, key, kind, line)
+    let form = DataType(kind).form
+    values = try form.stored.empty(capacity: 64)
+    numbers = values as? FixedVector
+    nullBits = form == .real ? Int64(bitPattern: Double.null.bitPattern) : .null
+  }
+
+  var type: DataType { DataType(kind, length: numbers == nil ? length : 0) }
+
+  /// Appends nulls for the points that lack the field.
+  func pad(to count: Int) throws {
+    let missing = count - values.count
+    guard missing > 0 else { return }
+    guard let numbers else { return try values.append(contentsOf: try Vector.nulls(.string, count: missing)) }
+    try numbers.extend(missing).initializeMemory(as: Int64.self, repeating: nullBits, count: missing)
+  }
+
+  /// - Parameter bits: an integer, or the bit pattern of a DOUBLE.
+  func append(bits: Int64) throws { try numbers?.extend(1).storeBytes(of: bits, as: Int64.self) }
+}
+
+/// A measurement with one set of tags: a child table.
+final class LineSeries {
+  /// The start of a line, up to the blank before its fields.
+  let key: [UInt8]
+  let measurement: String
+  /// Sorted by the bytes of their names.
+  let tags: [(name: String, value: String)]
+  let tableName: String
+  /// The batch that has used the series last, and the indices of the measurement and the series there.
+  @exclusivity(unchecked) var use = (batch: 0, measurement: 0, series: Int32(0))
+
+  init(key: [UInt8], measurement: String, tags: [(name: String, value: String)]) {
+    (self.key, self.measurement, self.tags) = (key, measurement, tags)
+    var digest = MD5()
+    // With the escapes, no two sets of tags have the same text.
+    func add(_ text: String, after separator: String) {
+      digest.update(separator.utf8)
+      for byte in text.utf8 {
+        if ",=\\".utf8.contains(byte) { digest.update(CollectionOfOne(UInt8(ascii: "\\"))) }
+        digest.update(CollectionOfOne(byte))
+      }
+    }
+    add(measurement, after: "")
+    for (name, value) in tags {
+      add(name, after: ",")
+      add(value, after: "=")
+    }
+    let sum = digest.finish()
+    let halves = [sum.high, sum.low].map { String($0, radix: 16) }
+    tableName = "t_" + halves.map { String(repeating: "0", count: 16 - $0.utf8.count) + $0 }.joined()
+  }
+}

@@ -1,0 +1,163 @@
+import CKernels
+import WeirAnalytics
+import WeirHost
+import WeirTables
+
+/// Parses InfluxDB's line protocol: `measurement[,tag=value]... field=value[,field=value]... [timestamp]`.
+///
+/// A parser remembers the series of earlier batches, so that a known one costs a single lookup. One thread at a time
+/// uses it.
+package final class LineParser {
+  /// Series by the hash of their keys. After a collision the later one replaces the earlier one.
+  private var known: [UInt64: LineSeries] = [:]
+  private var knownBytes = 0
+  private var batchNumber = 0
+
+  private static let knownBytesMax = 64 << 20
+  /// An estimate of the memory of a series besides its key and tags.
+  private static let seriesBytes = 320
+
+  package init() {}
+
+  /// The nanoseconds in the unit of timestamps; nil for an unknown name.
+  package static func nanoseconds(inPrecision name: String) -> Int64? {
+    switch name {
+    case "", "n", "ns": 1
+    case "u", "us": 1_000
+    case "ms": 1_000_000
+    case "s": 1_000_000_000
+    case "m": 60_000_000_000
+    case "h": 3_600_000_000_000
+    default: nil
+    }
+  }
+
+  /// - Parameters:
+  ///   - unit: the nanoseconds in the unit of timestamps.
+  ///   - now: the time of lines without a timestamp, in nanoseconds.
+  /// - Throws: `.value` with the number of the first invalid line.
+  package func parse(_ text: [UInt8], unit: Int64, now: Int64) throws -> LineBatch {
+    if knownBytes > Self.knownBytesMax { (known, knownBytes) = ([:], 0) }
+    batchNumber += 1
+    // Every scan stops at a newline, so none needs to compare with the end.
+    let text = text.last == LineScanner.newline ? text : text + [LineScanner.newline]
+    var (batch, indices) = (LineBatch(), [ByteKey: Int]())
+    try LineScanner.scanning(text) { scanner in
+      while scanner.beginLine() {
+        try Interruption.check(atRow: scanner.line)
+        let series = try series(try scanner.seriesKey(), &scanner)
+        if series.use.batch != batchNumber { add(series, to: &batch, &indices, line: scanner.line) }
+        let measurement = batch.measurements[series.use.measurement]
+        try readFields(&scanner, into: measurement)
+        measurement.times.append(try scanner.timestamp(unit: unit) ?? now)
+        measurement.owners.append(series.use.series)
+      }
+    }
+    for measurement in batch.measurements {
+      for field in measurement.fields { try field.pad(to: measurement.times.count) }
+    }
+    return batch
+  }
+
+  private func add(_ series: LineSeries, to batch: inout LineBatch, _ indices: inout [ByteKey: Int], line: Int) {
+    var index = batch.measurements.count - 1
+    if batch.measurements.last?.name.hasSameBytes(as: series.measurement) != true {
+      index = indices[ByteKey(series.measurement)] ?? batch.measurements.count
+    }
+    if index == batch.measurements.count {
+      indices[ByteKey(series.measurement)] = index
+      batch.measurements.append(LineMeasurement(series.measurement, line: line))
+    }
+    let measurement = batch.measurements[index]
+    series.use = (batchNumber, index, Int32(truncatingIfNeeded: measurement.series.count))
+    measurement.series.append((series, line))
+  }
+
+  // MARK: Series
+
+  private func series(_ key: TextBytes, _ scanner: inout LineScanner) throws -> LineSeries {
+    let hash = KeyHash.hash(key)
+    if let series = known[hash], Self.areEqual(series.key, key) { return series }
+    var parts = scanner.restarted(at: key)
+    let name = LineScanner.unescaped(parts.word(endsAtEquals: false), escaping: ", ").map {
+      $0 == UInt8(ascii: ".") ? UInt8(ascii: "_") : $0
+    }
+    guard !name.isEmpty else { throw scanner.error("a measurement is expected") }
+    var tags: [(name: String, value: String)] = []
+    while parts.take(",") {
+      let name = try parts.name(of: parts.word(endsAtEquals: true), "tag")
+      let value = parts.take("=") ? LineScanner.unescaped(parts.word(endsAtEquals: false), escaping: ", =") : []
+      guard !value.isEmpty else { throw scanner.error("the tag `\(name)` has no value") }
+      guard tags.count < LineBatch.tagsMax else { throw scanner.error("a line has \(LineBatch.tagsMax) tags at most") }
+      tags.append((name, ForeignBytes.text(value)))
+    }
+    tags.sort { $0.name.bytesPrecede($1.name) }
+    for (first, second) in zip(tags, tags.dropFirst()) where first.name == second.name {
+      throw scanner.error("the tag `\(first.name)` occurs twice")
+    }
+    let series = LineSeries(key: Array(key), measurement: ForeignBytes.text(name), tags: tags)
+    known[hash] = series
+    knownBytes += 2 * key.count + Self.seriesBytes
+    return series
+  }
+
+  @inline(__always)
+  private static func areEqual(_ known: [UInt8], _ bytes: TextBytes) -> Bool {
+    guard known.count == bytes.count, let start = bytes.baseAddress else { return false }
+    return memcmp(known, start, bytes.count) == 0
+  }
+
+  // MARK: Fields
+
+  private func readFields(_ scanner: inout LineScanner, into measurement: LineMeasurement) throws {
+    let row = measurement.times.count
+    var index = 0
+    repeat {
+      let key = scanner.word(endsAtEquals: true)
+      guard !key.isEmpty, scanner.take("=") else { throw scanner.error("`field=value` is expected") }
+      let value = try scanner.value()
+      // Lines mostly have their fields in the same order.
+      if index >= measurement.fields.count || !Self.areEqual(measurement.fields[index].key, key) {
+        index = try fieldIndex(key, value.kind, in: measurement, scanner)
+      }
+      let field = measurement.fields[index]
+      guard field.kind == value.kind else {
+        throw scanner.error("`\(field.name)` is \(DataType(value.kind).name) here and \(field.type.name) before")
+      }
+      guard field.values.count <= row else { throw scanner.error("the field `\(field.name)` occurs twice") }
+      if field.values.count < row { try field.pad(to: row) }
+      if let text = value.text { try append(text, to: field, scanner) } else { try field.append(bits: value.bits) }
+      index += 1
+    } while scanner.take(",")
+  }
+
+  private func fieldIndex(
+    _ key: TextBytes, _ kind: DataType.Kind, in measurement: LineMeasurement, _ scanner: LineScanner
+  ) throws -> Int {
+    let plain = LineScanner.unescaped(key, escaping: ", =")
+    if let index = measurement.fieldIndices[plain] { return index }
+    guard measurement.fields.count < LineBatch.fieldsMax else {
+      throw scanner.error("a measurement has \(LineBatch.fieldsMax) fields at most")
+    }
+    measurement.fieldIndices[plain] = measurement.fields.count
+    measurement.fields.append(
+      try LineField(try scanner.name(of: key, "field"), key: Array(key), kind, line: scanner.line))
+    return measurement.fields.count - 1
+  }
+
+  private func append(_ written: TextBytes, to field: LineField, _ scanner: LineScanner) throws {
+    let strings = unsafeDowncast(field.values, to: StringVector.self)
+    func append(_ text: TextBytes) throws {
+      let length = field.kind == .nchar ? text.count { $0 & 0xC0 != 0x80 } : text.count
+      guard length <= DataType.lengthMax else {
+        throw scanner.error("the value of `\(field.name)` is longer than \(DataType.lengthMax)")
+      }
+      field.length = max(field.length, length)
+      if text.isEmpty { try strings.appendEmptyText() } else { try strings.appendBytes(text) }
+    }
+    guard written.contains(LineScanner.backslash) else { return try ForeignBytes.withText(of: written, append) }
+    try LineScanner.unescaped(written, escaping: "\"\\").withUnsafeBufferPointer {
+      try ForeignBytes.withText(of: $0, append)
+    }
+  }
+}

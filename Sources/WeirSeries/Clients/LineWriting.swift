@@ -1,0 +1,140 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+extension LineBatch {
+  /// Stores the points, and creates or widens the database and the super tables for them.
+  /// - Throws: `.value` with the number of a line that does not fit its table; then nothing has changed.
+  package func write(to databaseName: String, in session: SessionContext) throws {
+    let name = databaseName.lowercased()
+    guard (1...Self.keyBytesMax).contains(name.utf8.count), !InformationSchema.names.contains(name),
+      !name.utf8.contains(where: { $0 < 0x20 || "./`".utf8.contains($0) })
+    else { throw KernelError.value("a database cannot be called `\(name.prefix(80))`") }
+    let site = SeriesSite.of(session)
+    try site.withLock(reads: false) {
+      try site.journalForWriting()
+      let database = site.database(name)
+      try database?.requireReadable()
+      var effects: [SeriesEffect] = database == nil ? [.createDatabase(name, .nanoseconds, syncDelay: nil)] : []
+      let plans = try measurements.map { try LinePlan($0, in: database) }
+      for plan in plans { effects += plan.schemaChanges(in: name) }
+      // Nobody may stop the request between its new columns and its rows.
+      try SeriesSite.whole {
+        try site.commit(effects)
+        guard !plans.isEmpty else { return }
+        let database = try site.databaseInUse(name)
+        try site.store(try plans.map { try $0.part(in: database) })
+      }
+    }
+  }
+}
+
+/// The checked changes for the points of one measurement.
+private struct LinePlan {
+  private let measurement: LineMeasurement
+  private let isNew: Bool
+  /// The columns and tags after the changes.
+  private var columns: [SeriesColumn]
+  private var tags: [SeriesColumn]
+  private var changes: [SchemaChange] = []
+  /// For each series the ordinal of its child, or `-1 - index` in `newSeries`.
+  private var ordinals: [Int32] = []
+  private var newSeries: [LineSeries] = []
+
+  init(_ measurement: LineMeasurement, in database: SeriesDatabase?) throws {
+    let family = database?.superTable(measurement.name)
+    (self.measurement, isNew) = (measurement, family == nil)
+    columns = family?.columns ?? [SeriesColumn(name: LineBatch.timeColumn, type: .timestamp)]
+    tags = family?.tags ?? []
+    guard family != nil || database?.hasTable(measurement.name) != true else {
+      throw LineBatch.error(inLine: measurement.line, "the table `\(measurement.name)` is no super table")
+    }
+    guard measurement.name.utf8.count <= SeriesDatabase.nameLengthMax else {
+      throw LineBatch.error(inLine: measurement.line, "a measurement has \(SeriesDatabase.nameLengthMax) bytes at most")
+    }
+    try findChildren(of: family, in: database)
+    for field in measurement.fields {
+      try require(SeriesColumn(name: field.name, type: field.type), isTag: false, line: field.line)
+    }
+    if family?.hasSecondKey == true, field(named: columns[1].name)?.values.hasNull != false {
+      throw LineBatch.error(inLine: measurement.line, "each line needs `\(columns[1].name)`, which belongs to the key")
+    }
+  }
+
+  private func field(named name: String) -> LineField? {
+    measurement.fieldIndices[ForeignBytes.bytes(of: name)].map { measurement.fields[$0] }
+  }
+
+  private mutating func findChildren(of family: SuperTable?, in database: SeriesDatabase?) throws {
+    // Lines may write the same tags in several orders.
+    var planned: [String: Int32] = [:]
+    ordinals.reserveCapacity(measurement.series.count)
+    for (series, line) in measurement.series {
+      try Interruption.check(atRow: ordinals.count)
+      if let ordinal = try family?.ordinal(of: series.tableName).map({ Int32($0) }) ?? planned[series.tableName] {
+        ordinals.append(ordinal)
+        continue
+      }
+      guard database?.hasTable(series.tableName) != true else {
+        throw LineBatch.error(inLine: line, "`\(series.tableName)` is no child of `\(measurement.name)`")
+      }
+      for (name, value) in series.tags.isEmpty ? [(LineBatch.nullTag, "")] : series.tags {
+        let isBytes = tags.first { $0.name == name }?.type.kind == .varchar
+        let length = max(1, isBytes ? value.utf8.count : value.unicodeScalars.count)
+        let type = DataType(isBytes ? .varchar : .nchar, length: length)
+        try require(SeriesColumn(name: name, type: type), isTag: true, line: line)
+      }
+      newSeries.append(series)
+      planned[series.tableName] = -Int32(newSeries.count)
+      ordinals.append(-Int32(newSeries.count))
+    }
+  }
+
+  /// Adds a column or tag, or widens the one of its name.
+  private mutating func require(_ column: SeriesColumn, isTag: Bool, line: Int) throws {
+    func error(_ text: String) -> KernelError { LineBatch.error(inLine: line, "`\(column.name)` \(text)") }
+    guard column.type.length <= DataType.lengthMax else { throw error("is longer than \(DataType.lengthMax)") }
+    let count = isTag ? tags.count : columns.count
+    guard let index = (isTag ? tags : columns).index(of: column.name) else {
+      guard (isTag ? columns : tags).index(of: column.name) == nil else { throw error("is both a field and a tag") }
+      guard count < (isTag ? LineBatch.tagsMax : LineBatch.fieldsMax + 1) else {
+        throw error("is one too many for `\(measurement.name)`")
+      }
+      if isTag { tags.append(column) } else { columns.append(column) }
+      return changes.append(SchemaChange(operation: .add, isTag: isTag, index: count, column: column))
+    }
+    let old = (isTag ? tags : columns)[index].type
+    guard old.kind == column.type.kind else {
+      throw error("is \(column.type.name) here and \(old.name) in the table `\(measurement.name)`")
+    }
+    guard column.type.length > old.length else { return }
+    if isTag { tags[index] = column } else { columns[index] = column }
+    changes.append(SchemaChange(operation: .changeType, isTag: isTag, index: index, column: column))
+  }
+
+  func schemaChanges(in database: String) -> [SeriesEffect] {
+    let path = SeriesPath(database, measurement.name)
+    guard isNew else { return changes.map { .alter(path, $0) } }
+    return [.createTable(path, columns: columns, tags: tags, hasSecondKey: false)]
+  }
+
+  /// - Precondition: the schema changes are committed.
+  func part(in database: SeriesDatabase) throws -> InsertPart {
+    guard let family = database.superTable(measurement.name) else { throw database.noTable(measurement.name) }
+    let (precision, count) = (database.precision, measurement.times.count)
+    let ticks = try FixedVector(.long, count: count)
+    let (target, unit) = (ticks.pointer(Int64.self), precision.nanosecondsPerTick)
+    for (row, time) in measurement.times.enumerated() { target[row] = unit == 1 ? time : time / unit }
+    let values = try columns.dropFirst().map { column in
+      try field(named: column.name).map { try column.stored($0.values, precision) }
+        ?? column.type.storage(precision).nulls(count: count)
+    }
+    let children = newSeries.map { series in
+      let values = tags.map { tag in series.tags.first { $0.name == tag.name }.map { Scalar.text($0.value) } ?? .null }
+      return InsertPart.NewChild(name: series.tableName, tags: values)
+    }
+    return InsertPart(
+      NewRows(columns: [try precision.stored(ticks)] + values), of: family, newChildren: children,
+      tables: measurement.owners.map { ordinals[Int($0)] })
+  }
+}
