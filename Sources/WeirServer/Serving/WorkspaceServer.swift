@@ -18,6 +18,8 @@ package final class WorkspaceServer: Sendable {
   package func serve(native: ListeningPort?, rest: ListeningPort?) throws {
     let nativePort = NativePort(self)
     try native?.serve { try nativePort.accept($0) }
+    let restPort = RestPort(self)
+    try rest?.serveHTTP { RestResponder(restPort, $0, $1) }
   }
 
   /// A session of the user `guest`.

@@ -1,0 +1,166 @@
+import NIOCore
+import Synchronization
+import WeirRuntime
+import WeirTables
+import WeirWire
+
+/// Answers the HTTP requests of one connection on TDengine's port. Each request runs in a new session.
+final class RestResponder: HTTPResponder {
+  private enum Route {
+    case sql(database: String)
+    case login(RestCredentials)
+    case lines, ping, socket
+
+    init?(path: String) {
+      let names = path.split(separator: "/").map { QueryString.decoded($0, plusIsBlank: false) }
+      switch (names.prefix(2), names.count) {
+      case (["rest", "sql"], 2...3): self = .sql(database: names.count == 3 ? names[2] : "")
+      case (["rest", "login"], 4): self = .login(RestCredentials(user: names[2], password: names[3]))
+      case (["influxdb", "v1"], 3) where names[2] == "write": self = .lines
+      case (["-", "ping"], 2): self = .ping
+      case (["ws"], 1): self = .socket
+      default: return nil
+      }
+    }
+
+    var methods: [String] {
+      switch self {
+      case .sql, .lines: ["POST"]
+      case .login, .socket: ["GET"]
+      case .ping: ["GET", "HEAD"]
+      }
+    }
+  }
+
+  private let port: RestPort
+  private let channel: any Channel
+  /// Nil for a connection that is refused.
+  private let client: ServerClient?
+  private let state = Mutex<(running: RestSession?, isClosed: Bool)>((nil, false))
+
+  init(_ port: RestPort, _ channel: any Channel, _ slot: ConnectionSlot?) {
+    (self.port, self.channel, client) = (port, channel, slot.map { ServerClient(channel, $0) })
+  }
+
+  func screen(_ request: HTTPRequest) -> HTTPScreening {
+    guard let client, let route = Route(path: request.path) else {
+      return .answer(response(for: ServerRefusal(404, "there is nothing at this path")))
+    }
+    guard route.methods.contains(request.method) else {
+      var answer = response(for: ServerRefusal(405, "this path takes \(route.methods[0])"))
+      answer.headers.append(("Allow", route.methods.joined(separator: ", ")))
+      return .answer(answer)
+    }
+    switch route {
+    case .ping: return .answer(HTTPResponse())
+    case .socket: return .upgrade(headers: [], RestSocket(port, client, channel))
+    case .login: return .ignoreBody
+    case .sql, .lines:
+      guard let credentials = credentials(of: request, route) else {
+        return .answer(response(route, .noCredentials, status: 401))
+      }
+      // A wrong password gets its delayed answer from `respond`.
+      guard port.server.site.logins.verifies(credentials.user, password: credentials.password) else {
+        return .ignoreBody
+      }
+      client.slot.noteLogin()
+      return .accept
+    }
+  }
+
+  private func credentials(of request: HTTPRequest, _ route: Route) -> RestCredentials? {
+    if case .login(let credentials) = route { return credentials }
+    if let credentials = request.header("authorization").flatMap(port.credentials) { return credentials }
+    guard case .lines = route, case let parameters = request.parameters, let user = parameters["u"] else { return nil }
+    return RestCredentials(user: user, password: parameters["p"] ?? "")
+  }
+
+  func respond(to request: HTTPRequest) -> HTTPResponse {
+    guard let client, let route = Route(path: request.path), let credentials = credentials(of: request, route) else {
+      return HTTPResponse(status: 404)
+    }
+    let session = RestSession(port, client)
+    state.withLock { state in
+      state.running = session
+      if state.isClosed { session.remote.close() }
+    }
+    defer { state.withLock { $0.running = nil } }
+    var answer: HTTPResponse
+    do {
+      try session.logIn(credentials)
+      answer = try run(request, route, in: session)
+    } catch let refusal as ServerRefusal {
+      answer = response(route, RestFailure(refusal.message), status: refusal.status)
+    } catch {
+      let failure = session.failure(error)
+      answer = response(route, failure, status: Self.status(of: error, failure, on: route))
+    }
+    answer.closes = session.remote.mustClose
+    return answer
+  }
+
+  /// Agents drop points after 400, and send them again after 503.
+  private static func status(of error: any Error, _ failure: RestFailure, on route: Route) -> Int {
+    guard case .lines = route else { return 200 }
+    if failure.code == RestFailure.authentication.code { return 401 }
+    return [.io, .memory, .interrupted].contains(ScriptError(error, at: .none).kind) ? 503 : 400
+  }
+
+  private func run(_ request: HTTPRequest, _ route: Route, in session: RestSession) throws -> HTTPResponse {
+    let parameters = request.parameters
+    switch route {
+    case .login(let credentials):
+      return response(route, RestFailure(code: 0, port.token(for: credentials)), status: 200)
+    case .sql(let database):
+      guard request.body.contains(where: { $0 > UInt8(ascii: " ") }) else {
+        throw ServerRefusal(400, "the body has no statement")
+      }
+      let sessionZone = try port.zone(named: parameters["conn_tz"])
+      let zone = try sessionZone ?? port.zone(named: parameters["tz"])
+      let asObjects = try Self.truth(parameters["row_with_meta"])
+      session.use(database: database, zone: sessionZone)
+      let body = try session.run(ForeignBytes.text(request.body)) {
+        try RestJSON.encoded($0, zone: zone, asObjects: asObjects)
+      }
+      return HTTPResponse(contentType: HTTPResponse.json, body: body)
+    case .lines:
+      guard let database = parameters["db"], !database.isEmpty else { throw ServerRefusal(400, "`db` is missing") }
+      guard !request.body.isEmpty else { throw ServerRefusal(400, "the body has no lines") }
+      _ = try session.write(lines: request.body, precision: parameters["precision"] ?? "", to: database)
+      return HTTPResponse(status: 204)
+    case .ping, .socket: return HTTPResponse()
+    }
+  }
+
+  private static func truth(_ text: String?) throws(ServerRefusal) -> Bool {
+    switch text?.lowercased() {
+    case nil, "", "false", "f", "0": return false
+    case "true", "t", "1": return true
+    default: throw ServerRefusal(400, "`row_with_meta` is true or false")
+    }
+  }
+
+  private func response(_ route: Route?, _ failure: RestFailure, status: Int) -> HTTPResponse {
+    guard case .lines = route else {
+      return HTTPResponse(status: status, contentType: HTTPResponse.json, body: RestJSON.encoded(failure))
+    }
+    var writer = JSONWriter()
+    writer.raw(
+      "{\"code\":\"\(status == 401 ? "unauthorized" : status == 503 ? "unavailable" : "invalid")\",\"message\":")
+    writer.string(failure.message)
+    writer.raw("}")
+    return HTTPResponse(status: status, contentType: HTTPResponse.json, body: writer.bytes)
+  }
+
+  func response(for refusal: ServerRefusal) -> HTTPResponse {
+    // TDengine's clients know one status for a request that is too large.
+    response(nil, RestFailure(refusal.message), status: refusal.status == 431 ? 413 : refusal.status)
+  }
+
+  func connectionDidClose() {
+    state.withLock { state in
+      state.isClosed = true
+      state.running?.remote.close()
+    }
+  }
+}

@@ -1,0 +1,125 @@
+import WeirHost
+import WeirRuntime
+import WeirSeries
+import WeirTables
+import WeirWire
+
+/// A remote session that reads statements as TDengine does. One worker thread at a time runs them.
+final class RestSession: Sendable {
+  let remote: RemoteSession
+  private let port: RestPort
+  // Only the thread that runs a statement uses it.
+  private nonisolated(unsafe) let output: LastValueOutput
+
+  init(_ port: RestPort, _ client: ServerClient) {
+    self.port = port
+    output = LastValueOutput(print: port.server.site.settings.notify)
+    remote = port.server.makeSession(for: client, output: output)
+    remote.context.prefersTimeSeries = true
+  }
+
+  /// - Throws: `RestFailure.authentication`, after the delay.
+  func logIn(_ credentials: RestCredentials) throws(RestFailure) {
+    do { try remote.logIn(credentials.user, password: credentials.password) } catch { throw .authentication }
+  }
+
+  /// - Parameters:
+  ///   - database: empty for none. It need not exist.
+  ///   - zone: nil for the server's.
+  func use(database: String, zone: TimeZone?) {
+    remote.context.timeSeriesDatabase = database.isEmpty ? nil : database.lowercased()
+    remote.context.timeSeriesZone = zone
+  }
+
+  /// Runs a statement, and lets `encode` take its result under the same time limit.
+  func run<Value>(_ text: String, encode: (RestResult) throws -> Value) throws(RestFailure) -> Value {
+    do {
+      return try remote.perform { session in
+        let declared = DeclaredColumns()
+        defer { output.clear() }
+        session.matchedRowCount = 0
+        try declared.recording { try session.run(text, name: "statement") }
+        guard let value = output.last else { return try encode(.update(session.matchedRowCount)) }
+        return try encode(.rows(try Self.columns(of: value.cell, declared, in: session)))
+      }
+    } catch { throw failure(error) }
+  }
+
+  /// Stores points of the line protocol.
+  /// - Parameter database: nil for the one in use.
+  /// - Returns: their number.
+  func write(lines: [UInt8], precision: String, to database: String? = nil) throws -> Int {
+    try remote.perform { session in
+      guard let unit = LineParser.nanoseconds(inPrecision: precision) else {
+        throw KernelError.value("the precision is ns, u, ms, s, m or h, not `\(precision.prefix(16))`")
+      }
+      guard let database = database ?? session.timeSeriesDatabase else {
+        throw KernelError(missing: .database, "Database not specified")
+      }
+      let batch = try port.withParser { try $0.parse(lines, unit: unit, now: session.host.clock.wallNanoseconds()) }
+      try batch.write(to: database, in: session)
+      return batch.pointCount
+    }
+  }
+
+  private static func columns(
+    of value: borrowing Cell, _ declared: DeclaredColumns, in session: SessionContext
+  ) throws -> [RestColumn] {
+    guard let table = try value.table?.snapshot ?? value.readableRows() else {
+      let isPlain = value.isScalar && value.function == nil && value.heapKind != .resource && !value.isVoid
+      let values =
+        if value.form == .vector || value.form == .pair, let vector = value.vector { vector.sharingHeader() } else {
+          try isPlain ? Vector.repeating(value, count: 1) : StringVector([RestColumn.printed(value)])
+        }
+      return [try RestColumn("value", values, zone: session.host.clock.localZone)]
+    }
+    let zone = (table.isTimeSeries ? session.timeSeriesZone : nil) ?? session.host.clock.localZone
+    guard let declarations = declared.columns(of: table) else {
+      return try zip(table.names, table.columns).map { try RestColumn($0, $1.sharingHeader(), zone: zone) }
+    }
+    return try zip(declarations, table.columns).map { declaration, values in
+      if let instants = declaration.instants {
+        return try RestColumn(declaration.name, instants: instants, ticksPerSecond: declaration.ticksPerSecond)
+      }
+      var column = try RestColumn(declaration.name, values, zone: zone)
+      if let type = declaration.typeName { try column.declare(type, length: declaration.length) }
+      return column
+    }
+  }
+
+  /// The code of an error, and its message with the source location.
+  func failure(_ error: any Error) -> RestFailure {
+    if let failure = error as? RestFailure { return failure }
+    let errors = ScriptError.list(error)
+    let source = remote.context.sources[errors[0].span]
+    // A first word that nothing defines begins no statement.
+    let start = source?.bytes.firstIndex { $0 > UInt8(ascii: " ") }
+    let isUnknown = error is UnitErrors && errors.contains { $0.kind == .name && Int($0.span.start) == start }
+    let code =
+      switch errors[0].missing {
+      case .database: RestFailure.noDatabase
+      case .table: RestFailure.noTable
+      case .column: RestFailure.noColumn
+      case nil: errors[0].kind == .syntax || isUnknown ? RestFailure.syntax : RestFailure.other
+      }
+    let position = source.map { $0.position(of: errors[0].span.start) }.map {
+      " (line \($0.line), column \($0.column))"
+    }
+    let kind = code == RestFailure.syntax ? "syntax error: " : ""
+    return RestFailure(code: code, kind + errors[0].description + (position ?? ""))
+  }
+}
+
+/// Keeps the value of the last statement.
+private final class LastValueOutput: OutputSink {
+  private(set) var last: EmbeddedValue?
+  private var shown: EmbeddedValue?
+  private let print: @Sendable (String) -> Void
+
+  init(print: @escaping @Sendable (String) -> Void) { self.print = print }
+
+  func show(_ value: borrowing Cell, in session: SessionContext) { shown = EmbeddedValue(value.copy()) }
+  func print(_ text: String, value: borrowing Cell, in session: SessionContext) { print(text) }
+  func endStatement() { last = shown.take() }
+  func clear() { (last, shown) = (nil, nil) }
+}
