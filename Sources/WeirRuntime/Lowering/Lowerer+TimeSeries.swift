@@ -173,10 +173,10 @@ extension Lowerer {
   private func isPlain(_ name: QualifiedName) -> Bool { name.parts.count == 1 && !name.last.text.contains("/") }
 
   private func isDatabase(_ name: String) -> Bool {
-    let name = name.lowercased()
-    return unitDatabases.contains(name) || session.timeSeries?.hasDatabase(name) == true
-      || session.prefersTimeSeries && !isSchema(name) && !session.globals.isDefined(name)
-        && session.shared.value(name) == nil
+    if unitDatabases.contains(name.lowercased()) || session.timeSeries?.hasDatabase(name) == true { return true }
+    // For TDengine's clients a name without another meaning is a database, perhaps a missing one.
+    return session.prefersTimeSeries && !isSchema(name) && !session.globals.isDefined(name)
+      && session.shared.value(name) == nil && session.modules.module(name) == nil
   }
 
   /// `t` while a time-series database is in use and no variable has the name, `db.t`.

@@ -114,7 +114,23 @@ package final class DatabaseCatalog: Sendable {
 
   /// A local database has a lock of its own.
   private func take(_ place: DatabasePlace) throws -> (any FileLock)? {
-    place.isInHome || home.isReadOnly ? nil : try DatabaseHome.take(place.path, home.disk)
+    if let guardedDisk, !place.isInHome {
+      try onDisk { try checkLinks(below: try guardedDisk.allowedPath(place.path, for: .move), on: guardedDisk) }
+    }
+    return place.isInHome || home.isReadOnly ? nil : try DatabaseHome.take(place.path, home.disk)
+  }
+
+  /// A partition may have the name of a link that leads out of the allowed directories.
+  private func checkLinks(below path: String, on guardedDisk: any Disk) throws {
+    switch try home.disk.entryKind(of: path) {
+    case .directory:
+      for name in try home.disk.list(path) { try checkLinks(below: FilePath.join(path, name), on: guardedDisk) }
+    case .other:
+      let target = try guardedDisk.allowedPath(path, for: .move)
+      guard try home.disk.status(of: target)?.kind == .directory else { return }
+      throw KernelError(.io, "a remote session cannot keep a database in a link to a directory: '\(path)'")
+    case .file, nil: return
+    }
   }
 
   /// Creates a database, or gives an existing one that is equal.
