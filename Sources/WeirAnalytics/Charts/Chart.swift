@@ -26,10 +26,12 @@ package struct Chart: Sendable {
   /// The label of each point: numbers, temporal values or strings.
   package let labels: Vector?
   /// The numbers or moments, in the units of their type; nil for texts.
-  private let labelNumbers: [Double]?
+  let labelNumbers: [Double]?
   package var isStacked = false
   /// Whether each series has a y axis of its own.
   package var hasOwnAxes = false
+  /// Whether the time axis of a line keeps long pauses, such as nights.
+  package var keepsPauses = false
   /// The number of bins of a histogram; nil to choose it by the values.
   package var binCount: Int?
   package var binRange: ClosedRange<Double>?
@@ -74,27 +76,6 @@ package struct Chart: Sendable {
 // MARK: What several renderers need
 
 extension Chart {
-  /// Where the points of a line lie along the x axis.
-  struct Positions {
-    let axis: ChartAxis
-    let values: [Double]
-  }
-
-  func positions(ticksMax: Int) -> Positions {
-    let places = (0..<pointCount).map { Double($0) }
-    guard let labels, pointCount > 0 else {
-      return Positions(axis: .numbers(places, ticksMax: ticksMax, isRounded: false), values: places)
-    }
-    if let numbers = labelNumbers {
-      let axis: ChartAxis =
-        labels.type.isTemporal
-        ? .moments(numbers, labels.type, ticksMax: ticksMax)
-        : .numbers(numbers, ticksMax: ticksMax, isRounded: kind == .scatter)
-      return Positions(axis: axis, values: numbers)
-    }
-    return Positions(axis: .categories(places.indices.map(labelText), ticksMax: ticksMax), values: places)
-  }
-
   /// From where to where each value of each series reaches: from 0, or stacked from the series before.
   var spans: [[(low: Double, high: Double)]] {
     var (above, below) = ([Double](repeating: 0, count: pointCount), [Double](repeating: 0, count: pointCount))
@@ -122,19 +103,6 @@ extension Chart {
   }
 
   private static let binsMax = 10_000
-
-  /// The prices of candles: by the names of the series, or in the order open, high, low, close.
-  var candles: [(open: Double, high: Double, low: Double, close: Double)] {
-    let names = series.map { $0.name.lowercased() }
-    let places = ["open", "high", "low", "close"].enumerated().map { place, name in
-      names.firstIndex { $0.hasPrefix(name) } ?? place
-    }
-    guard places.allSatisfy({ $0 < series.count }) else { return [] }
-    return (0..<pointCount).map { point in
-      let prices = places.map { series[$0].values[point] }
-      return (prices[0], prices[1], prices[2], prices[3])
-    }
-  }
 
   /// The slices of a pie: those points of the first series that are greater than 0, with their shares of the whole.
   var slices: [(point: Int, share: Double)] {

@@ -11,6 +11,11 @@ struct ChartAxis {
   let low: Double
   let high: Double
   let ticks: [Tick]
+  /// The values at which a pause is left out.
+  var breaks: [Double] = []
+
+  /// More marks would hide the chart.
+  var markedBreaks: [Double] { breaks.count <= 40 ? breaks : [] }
 
   /// Where a value lies between the ends, from 0 to 1.
   func share(_ value: Double) -> Double { (value - low) / (high - low) }
@@ -54,25 +59,12 @@ struct ChartAxis {
     return power * ([1, 2, 5].first { step <= $0 * power * (1 + 1e-9) } ?? 10)
   }
 
-  // MARK: Texts
-
-  static func categories(_ texts: [String], ticksMax: Int) -> ChartAxis {
-    let step = max(texts.count - 1, 0) / max(ticksMax, 1) + 1
-    let ticks = stride(from: 0, to: texts.count, by: step).map { Tick(value: Double($0), text: texts[$0]) }
-    return ChartAxis(low: texts.count == 1 ? -1 : 0, high: Double(max(texts.count - 1, 1)), ticks: ticks)
-  }
-
-  /// Room for a column around each text.
-  static func columns(_ texts: [String], ticksMax: Int) -> ChartAxis {
-    ChartAxis(low: -0.5, high: Double(max(texts.count, 1)) - 0.5, ticks: categories(texts, ticksMax: ticksMax).ticks)
-  }
-
   // MARK: Moments
 
-  private static let clockSteps: [Double] = [
+  static let clockSteps: [Double] = [
     1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400, 172_800, 604_800,
   ]
-  private static let monthSteps = [1, 2, 3, 6, 12, 24, 60, 120, 240, 600, 1200, 6000, 12_000]
+  static let monthSteps = [1, 2, 3, 6, 12, 24, 60, 120, 240, 600, 1200, 6000, 12_000]
 
   /// - Parameter values: of `type`, in its units.
   static func moments(_ values: [Double], _ type: ElementType, ticksMax: Int) -> ChartAxis {
@@ -87,12 +79,9 @@ struct ChartAxis {
     }
     let secondsPerUnit = Double(type.nanosecondsPerUnit) / 1e9
     let wanted = (high - low) * secondsPerUnit / Double(max(ticksMax, 1))
-    let unitsPerDay = 86_400 / secondsPerUnit
+    let unitsPerDay = type.unitsPerDay
     if wanted > 604_800, type.hasDate {
-      let month = { (value: Double) -> Int in
-        let day = CivilDate(daysSinceEpoch: Int((value / unitsPerDay).rounded(.down)))
-        return day.year * 12 + day.month - 1
-      }
+      let month = { monthNumber($0, type) }
       let start = { (month: Int) in
         Double(CivilDate(year: month / 12, month: month % 12 + 1, day: 1).daysSinceEpoch) * unitsPerDay
       }
@@ -112,17 +101,30 @@ struct ChartAxis {
     let (first, last) = (month(low), month(high))
     let step = monthSteps.first { (last - first) / $0 <= ticksMax } ?? (last - first) / max(ticksMax, 1)
     return stride(from: (first + step - 1) / step * step, through: last, by: step).compactMap { month in
-      let text = step % 12 == 0 ? String(month / 12) : "\(month / 12).\(month % 12 < 9 ? "0" : "")\(month % 12 + 1)"
-      return value(month) >= low ? Tick(value: value(month), text: text) : nil
+      value(month) >= low ? Tick(value: value(month), text: monthText(month, step: step)) : nil
     }
   }
 
+  /// The months since the year 0.
+  static func monthNumber(_ value: Double, _ type: ElementType) -> Int {
+    if type == .month { return Int(value) }
+    let day = CivilDate(daysSinceEpoch: Int((value / type.unitsPerDay).rounded(.down)))
+    return day.year * 12 + day.month - 1
+  }
+
+  /// The year alone where ticks are whole years apart.
+  static func monthText(_ month: Int, step: Int) -> String {
+    step % 12 == 0 ? String(month / 12) : "\(month / 12).\(month % 12 < 9 ? "0" : "")\(month % 12 + 1)"
+  }
+
   /// The day, or the time of day as exactly as the ticks need it.
-  private static func text(_ value: Double, _ type: ElementType, step: Double, unitsPerDay: Double) -> String {
+  static func text(_ value: Double, _ type: ElementType, step: Double, unitsPerDay: Double) -> String {
     let day = (value / unitsPerDay).rounded(.down)
     let date = TemporalText.format(Int64(day), .date)
     if step >= 86_400 { return date }
-    let nanoseconds = Int64((value - day * unitsPerDay) * Double(type.nanosecondsPerUnit))
+    var nanoseconds = Int64((value - day * unitsPerDay) * Double(type.nanosecondsPerUnit))
+    // A Double holds a NANOTIMESTAMP to 256 nanoseconds only.
+    if type == .nanotimestamp, step >= 1e-6 { nanoseconds = (nanoseconds + 500) / 1000 * 1000 }
     if nanoseconds == 0, type.hasDate { return date }
     if step >= 60 { return String(TemporalText.format(nanoseconds / 60_000_000_000, .minute).dropLast()) }
     if step >= 1 { return TemporalText.format(nanoseconds / 1_000_000_000, .second) }
@@ -132,6 +134,6 @@ struct ChartAxis {
 }
 
 extension ElementType {
-  /// Whether its values lie on a certain day.
-  fileprivate var hasDate: Bool { isTemporal && ![.time, .minute, .second, .nanotime].contains(self) }
+  /// - Precondition: the type is temporal, and not MONTH.
+  var unitsPerDay: Double { 86_400e9 / Double(nanosecondsPerUnit) }
 }

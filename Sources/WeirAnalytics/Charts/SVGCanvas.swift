@@ -18,23 +18,6 @@ struct SVGCanvas {
     return short == "-0" ? "0" : String(short)
   }
 
-  /// - Source: XML 1.0, section 2.2: most control characters cannot be written at all.
-  static func escaped(_ text: String) -> String {
-    var result = ""
-    for scalar in text.unicodeScalars {
-      switch scalar {
-      case "&": result += "&amp;"
-      case "<": result += "&lt;"
-      case ">": result += "&gt;"
-      case "\"": result += "&quot;"
-      case "\t", "\n", "\r": result += " "
-      default:
-        if scalar.value >= 0x20, scalar.value != 0xFFFE, scalar.value != 0xFFFF { result.unicodeScalars.append(scalar) }
-      }
-    }
-    return result
-  }
-
   private mutating func add(_ name: String, _ attributes: [(String, String)], content: String? = nil) {
     let list = attributes.map { " \($0.0)=\"\($0.1)\"" }.joined()
     elements.append(content.map { "<\(name)\(list)>\($0)</\(name)>" } ?? "<\(name)\(list)/>")
@@ -43,6 +26,11 @@ struct SVGCanvas {
   mutating func line(_ x1: Double, _ y1: Double, _ x2: Double, _ y2: Double, colour: String, width: Double = 1) {
     let points = zip(["x1", "y1", "x2", "y2"], [x1, y1, x2, y2]).map { ($0, SVGCanvas.number($1)) }
     add("line", points + [("stroke", colour), ("stroke-width", SVGCanvas.number(width))])
+  }
+
+  mutating func dashedLine(x: Double, from top: Double, to bottom: Double) {
+    let path = "M \(SVGCanvas.number(x)) \(SVGCanvas.number(top)) V \(SVGCanvas.number(bottom))"
+    add("path", [("d", path), ("stroke", "#bbbbbb"), ("stroke-dasharray", "3 3")])
   }
 
   mutating func rectangle(_ x: Double, _ y: Double, _ width: Double, _ height: Double, fill: String) {
@@ -85,7 +73,7 @@ struct SVGCanvas {
     if degrees != 0 {
       attributes.append(("transform", "rotate(\(degrees) \(SVGCanvas.number(x)) \(SVGCanvas.number(y)))"))
     }
-    add("text", attributes, content: SVGCanvas.escaped(text))
+    add("text", attributes, content: XMLText.escaped(text))
   }
 
   func document(width: Double, height: Double) -> String {

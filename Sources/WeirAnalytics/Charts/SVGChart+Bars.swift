@@ -21,9 +21,8 @@ extension SVGChart {
 
   mutating func drawColumns() {
     let axis = barAxis
-    let labels = (0..<chart.pointCount).map(chart.labelText)
-    drawFrame(.columns(labels, ticksMax: 12), axis)
-    let room = (right - left) / Double(labels.count)
+    drawFrame(chart.columnAxis(ticksMax: 12, width: charactersAcross), axis)
+    let room = (right - left) / Double(chart.pointCount)
     for (index, spans) in chart.spans.enumerated() {
       for (point, span) in spans.enumerated() where !span.high.isNaN {
         let (start, width) = slot(index)
@@ -36,16 +35,17 @@ extension SVGChart {
 
   mutating func drawBars() {
     let axis = barAxis
-    let labels = (0..<chart.pointCount).map(chart.labelText)
-    let room = (bottom - top) / Double(labels.count)
+    let points = Array(stride(from: 0, to: chart.pointCount, by: (chart.pointCount - 1) / 24 + 1))
+    let labels = chart.labelTexts(points, width: 24)
+    left = max(left, 32 + Double(labels.map(TextWidth.of).max() ?? 0) * SVGChart.characterWidth)
+    let room = (bottom - top) / Double(chart.pointCount)
     for tick in axis.ticks {
       let place = x(axis.share(tick.value))
       canvas.line(place, top, place, bottom, colour: "#e4e4e4")
       canvas.text(tick.text, place, bottom + 17, .middle, size: 11)
     }
-    let step = (labels.count - 1) / 24 + 1
-    for point in stride(from: 0, to: labels.count, by: step) {
-      canvas.text(SVGChart.cut(labels[point], to: 10), left - 6, top + (Double(point) + 0.5) * room + 4, .end, size: 11)
+    for (point, label) in zip(points, labels) {
+      canvas.text(label, left - 6, top + (Double(point) + 0.5) * room + 4, .end, size: 11)
     }
     for (index, spans) in chart.spans.enumerated() {
       for (point, span) in spans.enumerated() where !span.high.isNaN {
@@ -77,21 +77,6 @@ extension SVGChart {
     }
   }
 
-  mutating func drawCandles() {
-    let candles = chart.candles
-    let axis = ChartAxis.numbers(candles.flatMap { [$0.high, $0.low] }, ticksMax: 6, isRounded: true)
-    drawFrame(.columns((0..<candles.count).map(chart.labelText), ticksMax: 8), axis)
-    let room = (right - left) / Double(max(candles.count, 1))
-    for (point, candle) in candles.enumerated()
-    where ![candle.open, candle.high, candle.low, candle.close].contains(where: \.isNaN) {
-      let middle = left + (Double(point) + 0.5) * room
-      let colour = candle.close >= candle.open ? "#228833" : "#cc3344"
-      canvas.line(middle, y(axis.share(candle.high)), middle, y(axis.share(candle.low)), colour: colour)
-      let (top, bottom) = (y(axis.share(max(candle.open, candle.close))), y(axis.share(min(candle.open, candle.close))))
-      canvas.rectangle(middle - room * 0.35, top, room * 0.7, max(bottom - top, 1), fill: colour)
-    }
-  }
-
   // MARK: Pies
 
   mutating func drawPie() {
@@ -115,12 +100,11 @@ extension SVGChart {
       }
       start = end
     }
+    let labels = chart.labelTexts(slices.prefix(18).map(\.point), width: 24)
     for (index, slice) in slices.prefix(18).enumerated() {
       let line = top + 14 + Double(index) * 21
       canvas.rectangle(550, line - 9, 10, 10, fill: SVGCanvas.colour(index))
-      canvas.text(
-        "\(SVGChart.cut(chart.labelText(slice.point), to: 24))  \(NumberText.fixed(slice.share * 100, digits: 1)) %",
-        566, line)
+      canvas.text("\(labels[index])  \(NumberText.fixed(slice.share * 100, digits: 1)) %", 566, line)
     }
   }
 

@@ -5,10 +5,10 @@ import WeirTables
 package struct SVGChart {
   let chart: Chart
   var canvas = SVGCanvas()
-  let left: Double
+  var left: Double
   let right: Double
-  let top: Double
-  let bottom: Double
+  var top: Double
+  var bottom: Double
 
   static let (width, height) = (800.0, 480.0)
   /// Beside an axis.
@@ -47,7 +47,8 @@ package struct SVGChart {
     case .pie: drawPie()
     case .surface: drawSurface()
     }
-    if ![.pie, .surface, .candle].contains(chart.kind) { drawLegend() }
+    guard chart.series.count > 1, ![.pie, .surface, .candle].contains(chart.kind) else { return }
+    drawLegend(chart.series.enumerated().map { ($1.name, SVGCanvas.colour($0)) })
   }
 
   // MARK: Axes
@@ -55,24 +56,35 @@ package struct SVGChart {
   func x(_ share: Double) -> Double { left + share * (right - left) }
   func y(_ share: Double) -> Double { bottom - share * (bottom - top) }
 
+  /// The mean width of a character of the labels, in pixels.
+  static let characterWidth = 6.4
+
+  /// The length of the x axis in characters.
+  var charactersAcross: Int { Int((right - left) / SVGChart.characterWidth) }
+
   mutating func drawFrame(_ horizontal: ChartAxis, _ vertical: ChartAxis) {
-    for tick in vertical.ticks {
-      let place = y(vertical.share(tick.value))
+    drawLeft(vertical, title: chart.titles[2])
+    drawBottom(horizontal)
+  }
+
+  mutating func drawLeft(_ axis: ChartAxis, title: String) {
+    for tick in axis.ticks {
+      let place = y(axis.share(tick.value))
       canvas.line(left, place, right, place, colour: "#e4e4e4")
       canvas.text(tick.text, left - 6, place + 4, .end, size: 11)
     }
-    drawBottom(horizontal)
     canvas.line(left, top, left, bottom, colour: "#888888")
-    canvas.text(chart.titles[2], 16, (top + bottom) / 2, .middle, degrees: -90)
+    canvas.text(title, 16, (top + bottom) / 2, .middle, degrees: -90)
   }
 
-  private mutating func drawBottom(_ axis: ChartAxis) {
+  mutating func drawBottom(_ axis: ChartAxis) {
     canvas.line(left, bottom, right, bottom, colour: "#888888")
-    let room = (right - left) / Double(max(axis.ticks.count, 1))
-    for tick in axis.ticks {
+    for value in axis.markedBreaks { canvas.dashedLine(x: x(axis.share(value)), from: top, to: bottom) }
+    for tick in axis.withoutOverlaps(width: charactersAcross).ticks {
       let place = x(axis.share(tick.value))
+      let half = Double(TextWidth.of(tick.text)) * SVGChart.characterWidth / 2
       canvas.line(place, bottom, place, bottom + 4, colour: "#888888")
-      canvas.text(SVGChart.cut(tick.text, to: Int(room / 6)), place, bottom + 17, .middle, size: 11)
+      canvas.text(tick.text, min(max(place, half), SVGChart.width - half), bottom + 17, .middle, size: 11)
     }
     canvas.text(chart.titles[1], (left + right) / 2, bottom + 38, .middle)
   }
@@ -82,13 +94,13 @@ package struct SVGChart {
     text.count <= max(count, 4) ? text : text.prefix(max(count, 4) - 1) + "…"
   }
 
-  private mutating func drawLegend() {
-    guard chart.series.count > 1 else { return }
-    let room = (SVGChart.width - 40) / Double(min(chart.series.count, 8))
-    for (index, series) in chart.series.prefix(8).enumerated() {
+  mutating func drawLegend(_ entries: [(name: String, colour: String)]) {
+    let shown = entries.count > 8 ? entries.prefix(7) + [("\(entries.count - 7) more", "none")] : entries[...]
+    let room = min((SVGChart.width - 40) / Double(max(shown.count, 1)), 250)
+    for (index, entry) in shown.enumerated() {
       let place = 20 + room * Double(index)
-      canvas.rectangle(place, SVGChart.height - 21, 10, 10, fill: SVGCanvas.colour(index))
-      canvas.text(SVGChart.cut(series.name, to: Int(room / 7) - 2), place + 15, SVGChart.height - 12, size: 11)
+      canvas.rectangle(place, SVGChart.height - 21, 10, 10, fill: entry.colour)
+      canvas.text(SVGChart.cut(entry.name, to: Int(room / 7) - 2), place + 15, SVGChart.height - 12, size: 11)
     }
   }
 
@@ -104,7 +116,7 @@ package struct SVGChart {
   }
 
   private mutating func drawPoints() {
-    let positions = chart.positions(ticksMax: 8)
+    let positions = chart.positions(ticksMax: 8, width: charactersAcross)
     let spans = chart.spans
     let axes = verticalAxes(spans)
     drawFrame(positions.axis, axes[0])
@@ -120,8 +132,12 @@ package struct SVGChart {
         }
         continue
       }
-      for run in SVGChart.runs(places) { drawRun(SVGChart.thinned(run), colour) }
+      drawLine(places, colour)
     }
+  }
+
+  mutating func drawLine(_ places: [Place], _ colour: String) {
+    for run in SVGChart.runs(places) { drawRun(SVGChart.thinned(run), colour) }
   }
 
   private mutating func drawRun(_ run: [(x: Double, low: Double, high: Double)], _ colour: String) {

@@ -31,6 +31,12 @@ struct TextCanvas {
     if column >= 0, column < width, row >= 0, row < height { characters[row * width + column] = character }
   }
 
+  /// Puts a character behind those that are there.
+  mutating func putIfEmpty(_ character: Character, _ column: Int, _ row: Int) {
+    guard column >= 0, column < width, row >= 0, row < height, characters[row * width + column] == nil else { return }
+    put(character, column, row)
+  }
+
   /// The bits of a character's dots, column after column.
   ///
   /// - Source: Unicode, block Braille Patterns.

@@ -8,9 +8,8 @@ extension TextChart {
     let spans = chart.spans
     let axis = ChartAxis.numbers(spans.flatMap { $0.map(\.high) }, ticksMax: 5, isRounded: true, includesZero: true)
     var canvas = TextCanvas(width: width - margin(axis) - 2, height: TextChart.height)
-    let labels = (0..<chart.pointCount).map(chart.labelText)
     draw(spans, axis, on: &canvas)
-    return framed(canvas, .columns(labels, ticksMax: min(canvas.width / 8, labels.count)), axis)
+    return framed(canvas, chart.columnAxis(ticksMax: canvas.width / 8, width: canvas.width), axis)
   }
 
   func histogram() -> [String] {
@@ -49,10 +48,9 @@ extension TextChart {
     let shares = isPie ? chart.slices.map { (point: $0.point, series: 0, low: 0.0, high: $0.share) } : values()
     let axis = ChartAxis.numbers(
       shares.flatMap { [$0.low, $0.high] }, ticksMax: 5, isRounded: false, includesZero: true)
-    let names = shares.map {
-      TextWidth.cut(
-        chart.labelText($0.point) + (chart.series.count > 1 && !isPie ? " \(chart.series[$0.series].name)" : ""), to: 24
-      )
+    let shown = shares.prefix(TextChart.barsMax)
+    let names = zip(shown, chart.labelTexts(shown.map(\.point), width: 24)).map { share, label in
+      TextWidth.cut(label + (chart.series.count > 1 && !isPie ? " \(chart.series[share.series].name)" : ""), to: 32)
     }
     let texts = shares.map {
       isPie ? NumberText.fixed($0.high * 100, digits: 1) + " %" : NumberText.console($0.high - $0.low)
@@ -84,33 +82,6 @@ extension TextChart {
     let eighths = max(Int((high * Double(room * 8)).rounded()) - start * 8, 0)
     let end = eighths % 8 == 0 ? "" : String(TextChart.parts[eighths % 8 - 1])
     return String(repeating: " ", count: start) + String(repeating: "█", count: eighths / 8) + end
-  }
-
-  // MARK: Candles
-
-  /// Merges candles that share a terminal column.
-  func candles() -> [String] {
-    let candles = chart.candles
-    let axis = ChartAxis.numbers(candles.flatMap { [$0.high, $0.low] }, ticksMax: 5, isRounded: true)
-    var canvas = TextCanvas(width: width - margin(axis) - 2, height: TextChart.height)
-    let columns = min(candles.count, canvas.width)
-    let row = { (price: Double) in
-      TextChart.height - 1 - min(Int(axis.share(price) * Double(TextChart.height)), TextChart.height - 1)
-    }
-    for column in 0..<columns {
-      let part = candles[(column * candles.count / columns)..<((column + 1) * candles.count / columns)].filter {
-        ![$0.open, $0.high, $0.low, $0.close].contains(where: \.isNaN)
-      }
-      guard let first = part.first, let last = part.last, let high = part.map(\.high).max(),
-        let low = part.map(\.low).min()
-      else { continue }
-      let place = (2 * column + 1) * canvas.width / (2 * columns)
-      for line in row(high)...max(row(low), row(high)) { canvas.put("│", place, line) }
-      let body = [row(first.open), row(last.close)].sorted()
-      for line in body[0]...body[1] { canvas.put(last.close >= first.open ? "▒" : "█", place, line) }
-    }
-    let texts = (0..<candles.count).map(chart.labelText)
-    return framed(canvas, .columns(texts, ticksMax: canvas.width / 14), axis) + ["▒ rises   █ falls"]
   }
 
   // MARK: Surfaces

@@ -43,21 +43,29 @@ package struct TextChart {
 
   /// The canvas with numbers on its left and the axis below.
   func framed(_ canvas: TextCanvas, _ horizontal: ChartAxis, _ vertical: ChartAxis) -> [String] {
-    let margin = margin(vertical)
+    framed(rows(canvas, vertical, margin: margin(vertical)), horizontal, margin: margin(vertical))
+  }
+
+  /// The rows of a canvas with numbers on their left.
+  func rows(_ canvas: TextCanvas, _ vertical: ChartAxis, margin: Int) -> [String] {
     var names = [String](repeating: "", count: canvas.height)
     for tick in vertical.ticks {
       let row = canvas.height - 1 - min(Int(vertical.share(tick.value) * Double(canvas.height)), canvas.height - 1)
       if names.indices.contains(row) { names[row] = tick.text }
     }
-    var lines = chart.titles[2].isEmpty ? [] : [chart.titles[2]]
-    for row in 0..<canvas.height {
-      lines.append(
-        String(repeating: " ", count: max(margin - TextWidth.of(names[row]), 0)) + names[row]
-          + (names[row].isEmpty ? " │" : " ┤") + canvas.row(row))
+    return names.enumerated().map { row, name in
+      String(repeating: " ", count: max(margin - TextWidth.of(name), 0)) + name + (name.isEmpty ? " │" : " ┤")
+        + canvas.row(row)
     }
-    lines += below(horizontal, width: canvas.width).map { String(repeating: " ", count: margin + 1) + $0 }
+  }
+
+  /// Adds the x axis, the titles of the axes and the legend to the rows of a chart.
+  func framed(_ rows: [String], _ horizontal: ChartAxis, margin: Int) -> [String] {
+    let canvasWidth = width - margin - 2
+    var lines = (chart.titles[2].isEmpty ? [] : [chart.titles[2]]) + rows
+    lines += below(horizontal, width: canvasWidth).map { String(repeating: " ", count: margin + 1) + $0 }
     if !chart.titles[1].isEmpty {
-      lines.append(String(repeating: " ", count: margin + 2) + centred(chart.titles[1], in: canvas.width))
+      lines.append(String(repeating: " ", count: margin + 2) + centred(chart.titles[1], in: canvasWidth))
     }
     return lines + legend()
   }
@@ -68,12 +76,13 @@ package struct TextChart {
     var texts = " "
     for tick in axis.ticks {
       let column = min(max(Int(axis.share(tick.value) * Double(width)), 0), width - 1)
-      let text = TextWidth.cut(tick.text, to: 20)
+      let text = tick.text
       let start = min(max(column + 1 - TextWidth.of(text) / 2, 1), max(width + 1 - TextWidth.of(text), 1))
       guard start > TextWidth.of(texts) || texts == " " else { continue }
       line[column] = "┬"
       texts = TextWidth.padded(texts, to: start) + text
     }
+    for value in axis.markedBreaks { line[min(Int(axis.share(value) * Double(width)), width - 1)] = "╫" }
     return ["└" + String(line), texts]
   }
 
@@ -108,7 +117,7 @@ package struct TextChart {
       chart.hasOwnAxes ? .numbers($0.map(\.high), ticksMax: 5, isRounded: true, includesZero: includesZero) : common
     }
     var canvas = TextCanvas(width: width - margin(axes[0]) - 2, height: TextChart.height)
-    let positions = chart.positions(ticksMax: canvas.width / 14)
+    let positions = chart.positions(ticksMax: canvas.width / 14, width: canvas.width)
     for index in spans.indices {
       // One series is drawn with dots, several ones with a character each.
       let (across, down) =

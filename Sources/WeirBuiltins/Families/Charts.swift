@@ -67,10 +67,12 @@ private enum ChartArguments {
 
   private static func readExtras(_ extras: DictionaryObject, _ chart: inout Chart, _ call: borrowing Call) throws {
     let keys = try extras.keys
-    for index in 0..<keys.count where keys.text(at: index) != "multiYAxes" {
-      throw call.invalid(5, "has the unknown key `\(keys.text(at: index))`; there is `multiYAxes`")
+    for index in 0..<keys.count where !["multiYAxes", "keepPauses"].contains(keys.text(at: index)) {
+      let error = call.invalid(5, "has the unknown key `\(keys.text(at: index))`; there is `multiYAxes`")
+      throw KernelError(error.kind, error.text, hint: "for time axes also `keepPauses`")
     }
     if let flag = try extras.value(.string("multiYAxes")) { chart.hasOwnAxes = try flag.asInt64() == 1 }
+    if let flag = try extras.value(.string("keepPauses")) { chart.keepsPauses = try flag.asInt64() == 1 }
   }
 
   static func range(_ call: borrowing Call, _ index: Int) throws -> ClosedRange<Double> {
@@ -90,6 +92,11 @@ private enum ChartArguments {
     if labels == nil, ownLabels == nil, columns.count > 1, columns[0].type.isTemporal || columns[0].type.isLiteral {
       ownLabels = columns.removeFirst()
       names.removeFirst()
+    }
+    if columns.count == 1, labels?.type.isNumeric == true || labels?.type.isDecimal == true,
+      columns[0].type.isTemporal || columns[0].type.isLiteral
+    {
+      throw call.expected(0, "numbers", hint: "the data comes first, then the labels, as in `plot(price, time)`")
     }
     let series = try zip(columns, names).map {
       Chart.Series(name: $1, values: try NumberColumn.values($0, $1, call.name))

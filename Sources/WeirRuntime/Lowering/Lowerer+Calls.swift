@@ -233,7 +233,7 @@ extension Lowerer {
         elements.append(nil)
       }
       names[place] = argumentName(argument)
-      elements[place] = elementNames(argument)
+      elements[place] = function.name == "plot" ? legendNames(argument) : elementNames(argument)
       if !argument.aliases.isEmpty { aliased.insert(place) }
     }
     return ArgumentNames(names, elements: elements, aliased: aliased)
