@@ -8,7 +8,7 @@ extension Call {
     do {
       return try aggregate.whole([column], session.host.threads)
     } catch let error as KernelError where error.kind == .type {
-      throw expected(0, "numbers")
+      throw expected(0, "numbers", hint: Numbers.hint(forStrings: column))
     }
   }
 

@@ -110,14 +110,14 @@ extension SessionContext {
   func run(_ statements: [Statement]) throws {
     let lowerer = Lowerer(session: self)
     let actions = lowerer.lowerUnit(statements)
-    guard lowerer.errors.isEmpty else { throw UnitErrors(lowerer.errors) }
+    guard lowerer.errors.isEmpty else { throw UnitErrors(lowerer.errors.map(hintingAtDatabase)) }
     lowerer.publish()
     try withFrame { frame in
       for action in actions {
         defer { leases.end() }
         try site.services.settle()
         synchronizeVectors()
-        _ = try action.run(frame)
+        do { _ = try action.run(frame) } catch let error as ScriptError { throw hintingAtDatabase(error) }
         output.endStatement()
       }
     }

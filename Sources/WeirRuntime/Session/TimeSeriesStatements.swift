@@ -14,6 +14,9 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
   /// Whether the database in use has a table of this name.
   func hasTable(_ name: String, in session: SessionContext) -> Bool
 
+  /// The names of the databases that have a table or view of this name.
+  func databases(withTable name: String) -> [String]
+
   /// Whether a query has no clauses that only ordinary queries know. Any other query reads the tables as ordinary ones.
   func understands(_ query: SelectStatement) -> Bool
 

@@ -70,21 +70,33 @@ final class EngineOutput {
     let results = try timed(core.resultColumns, core, rowCount: 0, nanoseconds: 0)
     let shape = try target.columnShape()
     let columns = shape.columns
+    let hint = EngineOutput.orderHint(results, leadingCount: core.leadingColumnCount)
     guard columns.count == results.count else {
-      throw KernelError.shape("The number of result columns must match the number of metrics. RefId: S03042")
+      throw KernelError(
+        .shape, "The number of result columns must match the number of metrics. RefId: S03042", hint: hint)
     }
     for (place, column) in columns.enumerated() {
-      try EngineOutput.requireTaking(results[place], in: column, named: shape.names[place])
+      try EngineOutput.requireTaking(results[place], in: column, named: shape.names[place], hint: hint)
     }
   }
 
+  /// Results go to the columns by position, not by name.
+  private static func orderHint(_ results: [Vector], leadingCount: Int) -> String {
+    let types = results.map(Table.typeName).joined(separator: ", ")
+    guard leadingCount > 0, let first = results.first else { return "the engine writes, in this order: \(types)" }
+    let leading = !first.type.isTemporal ? "keys" : leadingCount > 1 ? "time, keys" : "time"
+    return "the engine writes \(leading), metrics in this order: \(types)"
+  }
+
   /// - Throws: `.type` when a column does not take results.
-  private static func requireTaking(_ results: Vector, in column: Vector, named name: String) throws {
+  private static func requireTaking(
+    _ results: Vector, in column: Vector, named name: String, hint: String? = nil
+  ) throws {
     let sample = try sample(like: results)
     let taken = try column.emptyLike(capacity: 1)
-    try Table.converting(sample, to: column, named: name) { try taken.append(contentsOf: sample) }
+    try Table.converting(sample, to: column, named: name, hint: hint) { try taken.append(contentsOf: sample) }
     guard keepsMeaning(sample, as: taken) else {
-      throw Table.wrongType(name, expected: Table.typeName(column), actual: Table.typeName(results))
+      throw Table.wrongType(name, expected: Table.typeName(column), actual: Table.typeName(results), hint: hint)
     }
   }
 

@@ -11,10 +11,23 @@ package enum Numbers {
       if fixed.type == .void { return try allNull(fixed.count) }
     }
     guard vector.storage == .any || vector.type.isDecimal else {
-      throw KernelError.type(
-        "numbers are expected, got \(vector.storage == .array ? "an array vector" : vector.type.name)")
+      throw KernelError(
+        .type, "numbers are expected, got \(vector.storage == .array ? "an array vector" : vector.type.name)",
+        hint: hint(forStrings: vector))
     }
     return try byElement(vector)
+  }
+
+  /// A hint for strings that were meant as numbers, such as a CSV column with one bad cell. It names that cell.
+  /// - Returns: nil for other types, and when none of the first million strings is a number.
+  package static func hint(forStrings vector: Vector) -> String? {
+    guard vector.type.isLiteral, vector.storage != .array else { return nil }
+    let rows = (0..<min(vector.count, 1_000_000)).lazy.filter { !vector.isNull(at: $0) }
+    guard rows.contains(where: { Double(vector.text(at: $0)) != nil }) else { return nil }
+    guard let row = rows.first(where: { Double(vector.text(at: $0)) == nil }) else {
+      return "`double(…)` converts strings to numbers"
+    }
+    return "\"\(TextWidth.cut(vector.text(at: row), to: 40))\" is not a number; `double(…)` converts it to null"
   }
 
   /// The same as an array.
