@@ -102,31 +102,55 @@ extension StandardCatalog {
     let session = call.session
     let disk = session.host.disk
     let path = try call.string(0)
-    var report = TestReport()
+    var results: [TestCaseResult] = []
     try naming(call.name) {
       let isDirectory = { (path: String) in try disk.status(of: path)?.kind == .directory }
-      let files =
-        try isDirectory(path) ? disk.list(path).sorted().filter(isScript).map { FilePath.join(path, $0) } : [path]
-      for file in files where try !isDirectory(file) {
-        let text = try disk.text(of: file)
-        report.add(try SessionFactory.isolatedHelper(of: session, output: session.output).test(text, name: file))
+      let names = try isDirectory(path) ? disk.list(path).sorted().filter { !$0.hasPrefix(".") } : nil
+      let entries = names?.map { FilePath.join(path, $0) }
+      for file in entries?.filter(isScript) ?? [path] where try !isDirectory(file) {
+        let helper = SessionFactory.isolatedHelper(of: session, output: session.output)
+        try helper.test(try disk.text(of: file), name: file) {
+          if $0.isCase || !$0.failures.isEmpty { results.append($0) }
+        }
       }
+      // An entry that cannot be examined has no tests to mention.
+      let folders = entries?.filter { (try? isDirectory($0)) == true } ?? []
+      warn(of: results, in: path, skipping: folders, session)
     }
+    let failed = results.filter { !$0.failures.isEmpty }
+    let failures = failed.flatMap(\.failures)
+    var names: [String] = []
+    for failure in failures where names.last != failure.name { names.append(failure.name) }
     // Scripts of build servers look for this line.
-    let summary = "#Fail/#Total Testing Cases: \(report.failedCaseCount)/\(report.caseCount)"
-    let text = (report.failures + [([summary] + report.failedNames).joined(separator: "\n  ")]).joined(separator: "\n")
+    let summary = "#Fail/#Total Testing Cases: \(failed.count)/\(results.count)"
+    let messages = failures.map { DiagnosticRenderer.render($0.error, in: session.sources) }
+    let text = (messages + [([summary] + names).joined(separator: "\n  ")]).joined(separator: "\n")
     if call.has(1), !call[1].isVoid {
       try naming(call.name) { try disk.write(Array(text.utf8) + [UInt8(ascii: "\n")], to: try call.string(1)) }
     } else {
       session.output.print(text, value: .string(text), in: session)
     }
-    guard report.failedCaseCount == 0 else {
-      throw KernelError(.assertion, "\(report.failedCaseCount) of \(report.caseCount) test cases failed in \(path)")
+    guard failed.isEmpty else {
+      throw KernelError(.assertion, "\(failed.count) of \(results.count) test cases failed in \(path)")
     }
+  }
+
+  /// Tells what `test` has not checked. Its result does not depend on that.
+  private static func warn(
+    of results: [TestCaseResult], in path: String, skipping folders: [String], _ session: SessionContext
+  ) {
+    let notify = session.site.settings.notify
+    for warning in results.flatMap(\.warnings) {
+      notify(DiagnosticRenderer.render(warning, in: session.sources, severity: "warning"))
+    }
+    if !folders.isEmpty {
+      notify("weir: `test` leaves out subfolders, which `weir test` runs: \(folders.joined(separator: ", "))")
+    }
+    if results.isEmpty { notify("weir: there is no test case in \(path)") }
   }
 
   /// Whether a file of a directory with tests is a script.
   private static func isScript(_ name: String) -> Bool {
-    !name.hasPrefix(".") && (name.hasSuffix(".dos") || name.hasSuffix(".txt"))
+    name.hasSuffix(".dos") || name.hasSuffix(".txt")
   }
 }

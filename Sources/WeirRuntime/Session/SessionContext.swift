@@ -33,8 +33,8 @@ package final class SessionContext: TableReader {
   var annotations: [String: EmbeddedValue] = [:]
   /// The test case that the last annotation named, until an assertion of it fails.
   var testCase: String?
-  /// While unit tests run, the assertions of the present case that have failed; else nil, and one ends the script.
-  var failedAssertions: [TestFailure]?
+  /// While unit tests run, the result of the present case so far; else nil, and a failed assertion ends the script.
+  var runningCase: TestCaseResult?
   /// Seeded from the host; `setRandomSeed` seeds it again.
   package var random: SeededRandom
   /// The source texts of all sessions of the process.

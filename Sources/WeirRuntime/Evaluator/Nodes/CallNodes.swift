@@ -82,6 +82,11 @@ final class CallNode: Node {
 
   override var isCall: Bool { true }
 
+  /// The function and the arguments, for assertions.
+  var parts: (function: Function, arguments: [Node]) {
+    (function, (0..<arguments.count).map { arguments[$0].takeUnretainedValue() })
+  }
+
   override func eval(_ frame: Frame) throws -> Cell {
     if mayLookAtShared, let lease = arguments[0].lease(frame), let value = try callOnShared(lease, frame) {
       return value

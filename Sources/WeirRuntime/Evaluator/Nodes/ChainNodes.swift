@@ -42,6 +42,9 @@ final class UnaryCallNode: Node {
 
   override var isCall: Bool { true }
 
+  /// The function and the argument, for assertions.
+  var parts: (function: Function, arguments: [Node]) { (function, [argument.node]) }
+
   override func eval(_ frame: Frame) throws -> Cell {
     let known = argument.words(frame)
     let value = known.isPlain ? Cell(owning: known) : try argument.node.eval(frame)

@@ -35,7 +35,7 @@ final class ComparisonChainNode: Node {
 /// says no more than whether there is a value for each row.
 final class LogicalNode: Node {
   private let operation: BinaryOperation
-  private let isAnd: Bool
+  let isAnd: Bool
   let left: Node
   let right: Node
   /// Neither null nor a vector.

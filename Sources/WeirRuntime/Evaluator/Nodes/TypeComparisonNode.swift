@@ -4,9 +4,9 @@ import WeirTables
 /// `typestr(x) == INT`: the constant of a type is a number, but beside texts it stands for the type's name.
 final class TypeComparisonNode: Node {
   private let operation: BinaryOperation
-  private let operand: Node
+  let operand: Node
   private let constant: Cell
-  private let name: Cell
+  let name: Cell
 
   /// - Parameter constant: a word such as `INT`, on either side of `==` or `!=`.
   /// - Returns: nil for other comparisons.
@@ -34,6 +34,11 @@ final class TypeComparisonNode: Node {
     self.constant = constant
     self.name = .string(name)
     super.init(span: span)
+  }
+
+  /// The same comparison with another operand, for assertions.
+  func comparing(_ other: Node) -> Node {
+    TypeComparisonNode(operation, other, constant.copy(), name: name.text, span: span)
   }
 
   override func eval(_ frame: Frame) throws -> Cell {

@@ -147,42 +147,6 @@ final class ThrowAction: Action {
   }
 }
 
-final class AssertAction: Action {
-  let label: String?
-  let node: Node
-
-  init(label: String?, _ node: Node, span: SourceSpan) {
-    self.label = label
-    self.node = node
-    super.init(span: span)
-  }
-
-  override func run(_ frame: Frame) throws -> Completion {
-    guard try !holds(frame) else { return .normal }
-    let session = frame.session
-    let name = testName(session)
-    let failure = ScriptError(.assertion, "Testing case \(name) failed", at: span)
-    guard session.failedAssertions == nil else {
-      session.failedAssertions?.append(TestFailure(name: name, error: failure))
-      return .normal
-    }
-    session.testCase = nil
-    throw failure
-  }
-
-  /// A vector holds when all its elements do.
-  private func holds(_ frame: Frame) throws -> Bool {
-    let value = try node.eval(frame)
-    guard let vector = value.vector, vector.storage.isFixedWidth else { return try Node.isTrue(value, at: node.span) }
-    return try (0..<vector.count).allSatisfy { try Node.isTrue(vector.cell(at: $0), at: node.span) }
-  }
-
-  /// The case that an annotation named, which ends with its first failure, and the label.
-  private func testName(_ session: SessionContext) -> String {
-    [session.testCase, label].compactMap { $0 }.joined(separator: "_").nonEmpty ?? "adhocTesting"
-  }
-}
-
 final class TryAction: Action {
   let body: Action
   let exception: Place
@@ -244,8 +208,4 @@ final class TimerAction: Action {
       return Int(times)
     } catch { throw ScriptError(error, at: count.span) }
   }
-}
-
-extension String {
-  fileprivate var nonEmpty: String? { isEmpty ? nil : self }
 }
