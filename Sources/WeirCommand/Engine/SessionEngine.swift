@@ -240,7 +240,10 @@ private final class UnitSink: OutputSink {
     if output.keepsLast { last = Shown(value.copy()) }
     switch output.format {
     case .json: output.show(JSONDisplay.value(value))
-    case .console: output.show(try ValueView.text(value, output.view))
+    case .console:
+      let view = output.view
+      output.show(try ValueView.text(value, view))
+      if let size = view.omittedRows(of: value) { output.noteOmittedRows(size) }
     }
   }
 

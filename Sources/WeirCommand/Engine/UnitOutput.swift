@@ -17,6 +17,9 @@ package protocol UnitOutput: AnyObject, Sendable {
   /// line.
   func print(_ text: String, jsonValue: @autoclosure () -> String)
 
+  /// The table that was just shown lacks rows, and has no line with its size.
+  func noteOmittedRows(_ size: String)
+
   /// A statement at the top level is done.
   func endStatement()
 }
@@ -24,5 +27,6 @@ package protocol UnitOutput: AnyObject, Sendable {
 extension UnitOutput {
   package var view: ValueView { .standard }
   package var keepsLast: Bool { false }
+  package func noteOmittedRows(_ size: String) {}
   package func endStatement() {}
 }

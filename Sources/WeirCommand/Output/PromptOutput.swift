@@ -93,6 +93,8 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
     tool.streams.output.writeLine(text)
   }
 
+  package func noteOmittedRows(_ size: String) { tool.streams.report("weir: \(size); `.maxrows all` shows all") }
+
   /// Shows a text, in a pager when it is larger than the screen.
   func page(_ text: String) {
     progress?.erase()

@@ -16,8 +16,8 @@ extension CommandLineTool {
     if source == .standardInput || settings.clusterPath != nil, DotCommand.stands(in: unit.text) {
       return runEntries(of: unit, on: engine)
     }
-    let outcome = run(
-      unit, on: engine, into: ConsoleOutput(streams.output, view: settings.mode.map(ValueView.whole) ?? .standard))
+    let view = settings.mode.map(ValueView.whole) ?? .standard
+    let outcome = run(unit, on: engine, into: ConsoleOutput(streams.output, view: view, notify: streams.report))
     report(outcome)
     if settings.stays, outcome.exitCode == .success, !interrupts.isEnding { stay(engine) }
     return finish(engine, after: outcome.exitCode)
@@ -74,16 +74,18 @@ extension CommandLineTool {
   }
 
   /// Runs a unit that Ctrl-C stops.
-  ///
-  /// The second Ctrl-C ends the process at once.
   func run(_ unit: SourceUnit, on engine: any Engine, into output: any UnitOutput) -> Outcome {
+    interruptibly(engine) { engine.run(unit, into: output) }
+  }
+
+  /// Runs `body`, during which Ctrl-C interrupts the engine. The second Ctrl-C ends the process at once.
+  func interruptibly<Value>(_ engine: any Engine, _ body: () -> Value) -> Value {
     let pressed = PressCounter()
-    return interrupts.whileCalling({
-      if pressed.isPressedAgain() { SystemProcess.endAtOnce(ExitCode.interrupted.rawValue) }
-      engine.interrupt()
-    }) {
-      engine.run(unit, into: output)
-    }
+    return interrupts.whileCalling(
+      {
+        if pressed.isPressedAgain() { SystemProcess.endAtOnce(ExitCode.interrupted.rawValue) }
+        engine.interrupt()
+      }, body)
   }
 
   /// Jobs that a script has started end with it when it ended well, and are stopped else; Ctrl-C stops them too. Errors

@@ -92,6 +92,14 @@ package struct ValueView: Sendable {
     return ControlCharacters.escaped(ConsoleDisplay.text(value, options: options))
   }
 
+  /// The size of a table or matrix whose text lacks rows and does not tell how many; nil for other values.
+  func omittedRows(of value: borrowing Cell) -> String? {
+    guard mode == .console, sizeNote == nil, case .most(let most) = rows,
+      let count = value.table?.snapshot.rowCount ?? value.matrix?.rows, count > most
+    else { return nil }
+    return "\(most) of \(count) rows are shown"
+  }
+
   /// The rows of a table with so many columns that are shown.
   func rowsMax(columnCount: Int) -> Int {
     switch rows {
