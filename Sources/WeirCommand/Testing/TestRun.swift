@@ -1,0 +1,107 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// One run of `weir test`: finds the files, runs them one after the other, and writes the reports.
+struct TestRun {
+  let tool: CommandLineTool
+  let request: TestRequest
+
+  func run() -> ExitCode {
+    let scripts: [(path: String, root: String)]
+    do throws(HostError) { scripts = try findScripts() } catch {
+      tool.streams.report("weir: \(error)")
+      return .inputOutput
+    }
+    let report = TestReportWriter(output: tool.streams.output, format: request.format)
+    var (files, withoutCases, status) = ([TestedFile](), [String](), ExitCode.success)
+    for (path, root) in scripts where status == .success {
+      guard let file = test(path, root: root, &withoutCases, &status) else { continue }
+      report.write(file)
+      files.append(file)
+    }
+    report.writeSummary(files, withoutCases: withoutCases, isComplete: status == .success)
+    if status == .success, files.isEmpty {
+      let filter = request.filters.isEmpty ? "" : " whose name has '\(request.filters.joined(separator: "' or '"))'"
+      tool.streams.report("weir: found no test case\(filter) in \(request.paths.joined(separator: ", "))")
+    }
+    if status == .success, files.isEmpty || files.contains(where: { $0.failedCount > 0 }) { status = .scriptError }
+    return writeJUnit(files) || status == .interrupted ? status : .inputOutput
+  }
+
+  /// Each file once, with the argument that it was found under.
+  private func findScripts() throws(HostError) -> [(path: String, root: String)] {
+    let disk = tool.host.disk
+    var (scripts, seen) = ([(path: String, root: String)](), Set<String>())
+    for root in request.paths {
+      // Fails for a path that does not exist, before any test runs.
+      _ = try disk.canonical(root)
+      for path in try ScriptFolder.files(in: root, endings: TestRequest.endings, on: disk)
+      where seen.insert(FilePath.normalized(path)).inserted {
+        scripts.append((path, root))
+      }
+    }
+    return scripts
+  }
+
+  /// - Returns: nil for a file without selected cases, of which nothing runs.
+  private func test(
+    _ path: String, root: String, _ withoutCases: inout [String], _ status: inout ExitCode
+  ) -> TestedFile? {
+    // A `.txt` file in a folder may be data of the tests.
+    let mayBeData = path != root && path.hasSuffix(".txt")
+    let unit: SourceUnit
+    do throws(ScriptReadError) { unit = try tool.reader.read(.file(path)) } catch {
+      if case .notText = error, mayBeData { return nil }
+      let problem = TestRecord.Problem(
+        code: "SYSTEM_Io", message: "\(error)", rendered: ControlCharacters.escaped("weir: \(error)"))
+      return TestedFile(path: path, records: [TestRecord(name: "(reading the file)", failures: [problem])])
+    }
+    let selected = SessionContext.testCaseNames(in: unit.text).map(request.selects)
+    if selected.isEmpty, !mayBeData { withoutCases.append(path) }
+    guard selected.contains(true) else { return nil }
+    let engine = SessionEngine(settings(for: unit, root: root))
+    if let failure = tool.startCluster(on: engine) {
+      status = failure
+      return nil
+    }
+    let run = TestFileRun(tool: tool, engine: engine, unit: unit)
+    if !run.run(selected) || tool.interrupts.isEnding { status = .interrupted }
+    return run.file
+  }
+
+  /// Each file gets a new site, and in simulated time a new clock, so it does not depend on the files before it.
+  private func settings(for unit: SourceUnit, root: String) -> EngineSettings {
+    let (before, after) = (tool.settings, request.settings)
+    let seed = after.simulationSeed ?? before.simulationSeed
+    var host = seed.map(tool.simulatedHost) ?? tool.inTime(of: unit).host
+    // `--simulate-at` without a seed.
+    if host.isSimulated, host.threads as AnyObject === tool.host.threads as AnyObject {
+      host = tool.simulatedHost(seed: RunSettings.usualSeed)
+    }
+    var site = tool.site
+    site.home = after.home ?? site.home
+    var directories = before.moduleDirectories + after.moduleDirectories
+    if directories.isEmpty {
+      let folders = [FilePath.parent(of: unit.name)] + (root == unit.name ? [] : [root]) + ["."]
+      for folder in folders.map({ FilePath.normalized(FilePath.join($0, "modules")) })
+      where !directories.contains(folder) {
+        directories.append(folder)
+      }
+    }
+    return EngineSettings(host: host, arguments: [], moduleDirectories: directories, site: site)
+  }
+
+  /// - Returns: false if the report cannot be written.
+  private func writeJUnit(_ files: [TestedFile]) -> Bool {
+    guard let path = request.junitPath else { return true }
+    do throws(HostError) {
+      try tool.host.disk.makeDirectories(FilePath.parent(of: path))
+      try tool.host.disk.write(Array(JUnitReport.text(files).utf8), to: path)
+      return true
+    } catch {
+      tool.streams.report("weir: \(error)")
+      return false
+    }
+  }
+}
