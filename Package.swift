@@ -72,12 +72,13 @@ let package = Package(
       dependencies: ["Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost"]
         + ["NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"].map { .product(name: $0, package: "swift-nio") }),
     .target(name: "WeirEditor", dependencies: ["Weir", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirHost"]),
+    .target(name: "CManual"),
     .target(name: "CEditLine", linkerSettings: [.linkedLibrary("edit")]),
     .target(
       name: "WeirCommand",
       dependencies: [
         "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
-        "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor",
+        "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor", "CManual",
       ]),
     .executableTarget(name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"]),
     .executableTarget(

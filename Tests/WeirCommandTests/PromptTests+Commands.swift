@@ -12,9 +12,8 @@ extension PromptTests {
     ("?avg", "avg(X)\r\n  The mean.\r\n\r\nExample:\r\n  avg(1 2)\r\n  1.5\r\n\r\n" + seriesAverage),
     (".help mine", "mine(x)\r\n  Defined in this session.\r\n"),
     (".help agv", "weir: there is no function `agv`; did you mean `avg`?\r\n"),
-    (".search MEAN", meanFunctions),
-    (".search nothing", "weir: no function has to do with `nothing`\r\n"),
-    (".search 平均", meanFunctions),
+    (".search xyzzy", "weir: no function and no page of the manual has to do with `xyzzy`\r\n"),
+    (".manual tseting", "weir: the manual has no `tseting`; did you mean `testing`?\r\n"),
     (".tables", "name    kind   rows  columns\r\ntrades  table  2     sym, 价格\r\n"),
     (".tables;", "name    kind   rows  columns\r\ntrades  table  2     sym, 价格\r\n"),
     (".tables x", "weir: `.tables` has nothing behind it, not `x`\r\n"),
@@ -43,6 +42,14 @@ extension PromptTests {
     let dialogue = try Dialogue(files: ["/script.dos": "show from the file"])
     dialogue.terminal.type(line + "\n")
     try dialogue.terminal.expect("\n" + answer + "weir> ")
+    dialogue.terminal.type(".quit\n")
+    #expect(dialogue.finish() == .success)
+  }
+
+  @Test(arguments: ["MEAN", "平均"]) func aSearchListsFunctionsBeforeTheManual(word: String) throws {
+    let dialogue = try Dialogue()
+    dialogue.terminal.type(".search \(word)\n")
+    try dialogue.terminal.expect("\n" + meanFunctions + "\r\nIn the manual")
     dialogue.terminal.type(".quit\n")
     #expect(dialogue.finish() == .success)
   }

@@ -22,7 +22,7 @@ enum ModuleBorders {
     "Weir": ["WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow"],
     "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"],
     "WeirEditor": ["Weir"],
-    "WeirCommand": ["WeirServer", "WeirEditor", "CEditLine"],
+    "WeirCommand": ["WeirServer", "WeirEditor", "CEditLine", "CManual"],
     "WeirMain": ["WeirCommand"],
     "WeirBench": ["Weir"],
   ]

@@ -31,8 +31,12 @@ struct DotCommand: Sendable {
     ) { $0.help($1) },
     DotCommand(
       name: "search", arguments: "WORDS", operand: .text,
-      summary: "built-in functions by what they do, also by names from SQL, pandas, numpy and kdb+"
+      summary: "built-in functions by what they do, also by names from SQL, pandas, numpy and kdb+; and the manual"
     ) { $0.search($1) },
+    DotCommand(
+      name: "manual", otherNames: ["man"], arguments: "[PAGE[#PART]]", operand: .text,
+      summary: "a page or section of the manual. Without a name, the pages"
+    ) { $0.showManual($1) },
     DotCommand(
       name: "tables", otherNames: ["dt"], statements: ["show tables"], arguments: "", operand: .none,
       summary: "the tables of the session, and of the time-series database in use"
@@ -48,7 +52,8 @@ struct DotCommand: Sendable {
       summary: "the databases and their tables"
     ) { prompt, _ in prompt.listDatabases() },
     DotCommand(
-      name: "streams", arguments: "", operand: .none, summary: "the stream tables, in memory and on disk"
+      name: "streams", arguments: "", operand: .none,
+      summary: "the stream tables, the stream engines, and the streams of time-series databases"
     ) { prompt, _ in prompt.listStreams() },
     DotCommand(
       name: "subs", arguments: "", operand: .none, summary: "the subscriptions of stream tables, and how they are doing"

@@ -10,7 +10,7 @@ extension Prompt {
       return say(paragraphs([command.usage, "  " + command.summary]))
     }
     let functions = engine.inspection.functions()
-    let topics = [LanguageTopic.named(name), LanguageTopic.seriesFunction(named: name)].compactMap { $0 }
+    let topics = LanguageTopic.all(named: name) + [LanguageTopic.seriesFunction(named: name)].compactMap { $0 }
     let topic = topics.isEmpty ? nil : topics.map(help).joined(separator: "\n\n")
     if let entry = functions.first(where: { $0.name == name }) {
       return say(([help(entry)] + (topic.map { [$0] } ?? [])).joined(separator: "\n\n"))
@@ -62,19 +62,5 @@ extension Prompt {
     let keys = TextWidth.wrapped(
       "Alt-Enter adds a line to an entry, Tab completes, Ctrl-R searches earlier entries.", to: width)
     say((lines + [""] + keys).joined(separator: "\n"))
-  }
-
-  /// Looks through functions and words of the language.
-  func search(_ text: String) {
-    let search = FunctionSearch(text)
-    guard !search.isEmpty else { return complain(".search needs a word") }
-    let topics = (LanguageTopic.all + LanguageTopic.seriesFunctions).map {
-      FunctionEntry(
-        name: $0.name, signature: $0.form, summary: $0.summary, example: nil, isBuiltIn: true,
-        foreignNames: $0.otherNames)
-    }
-    let found = search.results(in: topics + engine.inspection.functions().filter(\.isBuiltIn))
-    guard !found.isEmpty else { return complain("no function has to do with `\(text)`") }
-    say(found.map { [$0.name, $0.summary] })
   }
 }

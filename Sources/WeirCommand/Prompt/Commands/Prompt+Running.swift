@@ -22,16 +22,6 @@ extension Prompt {
     }
   }
 
-  func listStreams() {
-    show("select name, shared, persisted, loaded, rowsInMemory, totalRows from getStreamTables()")
-  }
-
-  func listSubscriptions() {
-    show(
-      "select topic, queueDepth, processedMsgCount, lastMsgId, failedMsgCount, lastErrMsg from getStreamingStat(`subWorkers)"
-    )
-  }
-
   func listNodes() { show("getSimNodes()") }
 
   func chooseNode(_ operand: String) {
@@ -47,8 +37,8 @@ extension Prompt {
   }
 
   /// Of an error only the message counts: the person has not written the query.
-  private func show(_ query: String) {
-    for failure in engine.run(SourceUnit(text: query, name: "<input>"), into: output).failures {
+  func show(_ query: String, into target: (any UnitOutput)? = nil) {
+    for failure in engine.run(SourceUnit(text: query, name: "<input>"), into: target ?? output).failures {
       complain(failure.message)
     }
   }

@@ -3,16 +3,17 @@
 package struct FunctionSearch {
   private let query: String
   /// For each word of the query, the words that mean it.
-  private let terms: [Term]
+  let terms: [Term]
 
-  private struct Term {
+  struct Term {
     let word: String
     let synonyms: [String]
   }
 
   package init(_ query: String) {
     self.query = query.lowercased()
-    terms = self.query.split(separator: " ").flatMap { Self.terms(Self.withoutModule($0)) }
+    let words = self.query.split(separator: " ").map(Self.withoutModule)
+    terms = words.flatMap { Self.terms($0.contains(where: \.isLetter) ? $0.filter { $0 != "-" } : $0) }
   }
 
   /// `mean` for `np.mean`.
@@ -53,7 +54,25 @@ package struct FunctionSearch {
     return Term(word: singular, synonyms: group?.filter { $0 != singular } ?? [])
   }
 
+  /// The words of a text in lower case. `fail-over` counts as `fail`, `over` and `failover`; so it is with `_`.
+  static func words(of text: String) -> [String] {
+    let isInWord = { (byte: UInt8) in 97...122 ~= byte || 48...57 ~= byte || byte >= 0x80 }
+    let compounds = text.lowercased().utf8.split { !isInWord($0) && $0 != 45 && $0 != 95 }
+    return compounds.flatMap { compound -> [String] in
+      let parts = compound.split { !isInWord($0) }.map { String(decoding: $0, as: UTF8.self) }
+      guard !compound.allSatisfy(isInWord) else { return parts }
+      return parts + [String(decoding: compound.filter { $0 != 45 }, as: UTF8.self)]
+    }
+  }
+
   // MARK: Scores
+
+  /// 2 if one of the words is `word` or its plural, 1 if one begins with it.
+  static func score(_ word: String, in words: [String]) -> Int {
+    let longer = words.filter { $0.utf8.starts(with: word.utf8) }
+    if longer.contains(where: { $0 == word || $0 == word + "s" }) { return 2 }
+    return word.utf8.count > 3 && !longer.isEmpty ? 1 : 0
+  }
 
   /// Nil where a word does not fit.
   private func score(_ function: FunctionEntry) -> Int? {
@@ -71,20 +90,22 @@ package struct FunctionSearch {
   private struct Texts {
     let name: String
     let foreignNames: [Substring]
-    let summary: [Substring]
+    let subjects: [Substring]
+    let summary: [String]
 
     init(_ function: FunctionEntry) {
       name = function.name.lowercased()
       foreignNames = function.foreignNames.flatMap { [$0[...]] + $0.split(separator: "_") }
-      summary = function.summary.lowercased().split { !$0.isLetter && !$0.isNumber }
+      subjects = FunctionSearch.subjectWords[function.name] ?? []
+      summary = FunctionSearch.words(of: function.summary)
     }
 
     func score(_ word: String) -> Int {
       if name == word { return 10 }
+      if subjects.contains(word[...]) { return 7 }
       if word.count > 2, name.contains(word) { return 5 }
       if foreignNames.contains(word[...]) { return 4 }
-      if summary.contains(where: { $0 == word || $0 == word + "s" }) { return 2 }
-      return word.count > 3 && summary.contains { $0.hasPrefix(word) } ? 1 : 0
+      return FunctionSearch.score(word, in: summary)
     }
   }
 
@@ -110,5 +131,8 @@ package struct FunctionSearch {
     ["database", "数据库"],
     ["partition", "分区"], ["previous", "prev", "lag", "shift"], ["delete", "remove", "drop", "删除"],
     ["append", "insert", "add", "追加", "插入"],
+    ["ohlc", "ohlcv", "candlestick", "candle", "kline", "k线"], ["chart", "plot", "图表", "画图"], ["failover", "高可用"],
+    ["stream", "streaming", "流"], ["subscribe", "subscription", "订阅"], ["engine", "引擎"], ["cluster", "集群"],
+    ["test", "测试"],
   ]
 }

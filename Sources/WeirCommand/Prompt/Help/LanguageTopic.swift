@@ -10,15 +10,21 @@ package struct LanguageTopic: Sendable {
   let summary: String
   package let example: Example?
 
-  static func named(_ name: String) -> LanguageTopic? {
-    let lowered = name.lowercased()
-    return all.first { $0.name == lowered } ?? all.first { $0.otherNames.contains(lowered) }
+  static func named(_ name: String) -> LanguageTopic? { all(named: name).first }
+
+  /// The topics of a word, which may have a meaning in each dialect.
+  static func all(named name: String) -> [LanguageTopic] {
+    let lowered = name.lowercased().split(separator: " ").joined(separator: " ")
+    let own = all.filter { $0.name == lowered }
+    return own.isEmpty ? all.filter { $0.otherNames.contains(lowered) } : own
   }
 
   /// What most examples are about.
   private static let table = "t = table(`a`b`a as sym, 1 2 3 as v)\n"
 
-  package static let all: [LanguageTopic] = [
+  package static let all = scriptLanguage + seriesClauses
+
+  private static let scriptLanguage: [LanguageTopic] = [
     LanguageTopic(
       name: "select", otherNames: [], form: "select [distinct] ITEMS from TABLE [where …] [group by …] [order by …]",
       summary: "Rows or aggregates of a table, as a table.",
@@ -191,6 +197,16 @@ package struct LanguageTopic: Sendable {
       name: "@state", otherNames: ["@jit"], form: "@state def NAME(PARAMETERS) { … }",
       summary:
         "A function for the metrics of reactive state engines: what it computes of earlier rows, as with `prev` or `mavg`, is kept for each key.",
+      example: nil),
+    LanguageTopic(
+      name: "assert", otherNames: [], form: "assert [LABEL,] CONDITION",
+      summary: "Fails unless the condition holds, or all elements of a vector do. A failure shows both sides of a "
+        + "comparison or of `eqObj`. In a test case the statements after it still run.",
+      example: Example("try { assert 1, sum(1 2) == 4 } catch (e) { print(e[1]) }", gives: "Testing case 1 failed")),
+    LanguageTopic(
+      name: "@testing", otherNames: ["testing"], form: "@testing: case=\"NAME\" [, exception=1] [, syntaxError=1]",
+      summary: "Begins a test case, which ends at the next one. `exception=1` expects an error. `weir test PATH` runs "
+        + "the cases of files and folders: see `.manual testing`.",
       example: nil),
     LanguageTopic(
       name: "use", otherNames: ["module", "#include"], form: "use FOLDER::MODULE",

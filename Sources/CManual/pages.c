@@ -1,0 +1,90 @@
+// The manual, for `.search` and `.manual`. The compiler reads the files of `docs/`, so no copy can be out of date, and
+// a change of a page compiles only this file again. `reference.md` is left out: `.help` has its content.
+#include "CManual.h"
+
+#pragma clang diagnostic ignored "-Wc23-extensions"
+
+static const WeirManualPage pages[] = {
+  {"start", (const unsigned char[]){
+#embed "../../docs/start.md" suffix(, 0)
+  }},
+  {"files", (const unsigned char[]){
+#embed "../../docs/files.md" suffix(, 0)
+  }},
+  {"charts", (const unsigned char[]){
+#embed "../../docs/charts.md" suffix(, 0)
+  }},
+  {"testing", (const unsigned char[]){
+#embed "../../docs/testing.md" suffix(, 0)
+  }},
+  {"command", (const unsigned char[]){
+#embed "../../docs/command.md" suffix(, 0)
+  }},
+  {"calendars", (const unsigned char[]){
+#embed "../../docs/calendars.md" suffix(, 0)
+  }},
+  {"storage", (const unsigned char[]){
+#embed "../../docs/storage.md" suffix(, 0)
+  }},
+  {"streams", (const unsigned char[]){
+#embed "../../docs/streams.md" suffix(, 0)
+  }},
+  {"clusters", (const unsigned char[]){
+#embed "../../docs/clusters.md" suffix(, 0)
+  }},
+  {"failover", (const unsigned char[]){
+#embed "../../docs/failover.md" suffix(, 0)
+  }},
+  {"meters", (const unsigned char[]){
+#embed "../../docs/meters.md" suffix(, 0)
+  }},
+  {"tdengine", (const unsigned char[]){
+#embed "../../docs/tdengine.md" suffix(, 0)
+  }},
+  {"datax", (const unsigned char[]){
+#embed "../../docs/datax.md" suffix(, 0)
+  }},
+  {"embedding", (const unsigned char[]){
+#embed "../../docs/embedding.md" suffix(, 0)
+  }},
+  {"dolphindb", (const unsigned char[]){
+#embed "../../docs/dolphindb.md" suffix(, 0)
+  }},
+  {"functions", (const unsigned char[]){
+#embed "../../docs/functions.md" suffix(, 0)
+  }},
+  {"limits", (const unsigned char[]){
+#embed "../../docs/limits.md" suffix(, 0)
+  }},
+  {"performance", (const unsigned char[]){
+#embed "../../docs/performance.md" suffix(, 0)
+  }},
+#if __has_embed("../../docs/editors.md")
+  {"editors", (const unsigned char[]){
+#embed "../../docs/editors.md" suffix(, 0)
+  }},
+#endif
+#if __has_embed("../../docs/python.md")
+  {"python", (const unsigned char[]){
+#embed "../../docs/python.md" suffix(, 0)
+  }},
+#endif
+#if __has_embed("../../docs/serve.md")
+  {"serve", (const unsigned char[]){
+#embed "../../docs/serve.md" suffix(, 0)
+  }},
+#endif
+#if __has_embed("../../docs/serve-dolphindb.md")
+  {"serve-dolphindb", (const unsigned char[]){
+#embed "../../docs/serve-dolphindb.md" suffix(, 0)
+  }},
+#endif
+#if __has_embed("../../docs/search.md")
+  {"search", (const unsigned char[]){
+#embed "../../docs/search.md" suffix(, 0)
+  }},
+#endif
+  {0, 0},
+};
+
+const WeirManualPage *weir_manual_pages(void) { return pages; }

@@ -1,0 +1,71 @@
+import Weir
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+// `.search` and `.manual`.
+extension Prompt {
+  private static let sectionsMax = 5
+  /// Up to so many functions that are not built are listed with their advice; more are counted.
+  private static let unbuiltMax = 3
+
+  /// Looks through functions, words of the language and the manual.
+  func search(_ text: String) {
+    let search = FunctionSearch(text)
+    guard !search.isEmpty else { return complain(".search needs a word") }
+    let topics = (LanguageTopic.all + LanguageTopic.seriesFunctions).map {
+      FunctionEntry(
+        name: $0.name, signature: $0.form, summary: $0.summary, example: nil, isBuiltIn: true,
+        foreignNames: $0.otherNames)
+    }
+    let found = search.results(in: topics + engine.inspection.functions().filter(\.isBuiltIn))
+    let unbuiltNames = Set(LanguageCatalog.functions.unbuilt.all)
+    let isUnbuilt = { (entry: FunctionEntry) in unbuiltNames.contains(entry.name) && entry.summary.hasPrefix("(") }
+    let parts = [
+      columns(found.filter { !isUnbuilt($0) }), manualText(search.sections(in: ManualSection.all)),
+      unbuiltText(found.filter(isUnbuilt)),
+    ].filter { !$0.isEmpty }
+    guard !parts.isEmpty else { return complain("no function and no page of the manual has to do with `\(text)`") }
+    say(parts.joined(separator: "\n\n"))
+  }
+
+  private func columns(_ entries: [FunctionEntry]) -> String {
+    TextColumns.text(entries.map { [$0.name, $0.summary] }, width: width)
+  }
+
+  private func manualText(_ found: [(section: ManualSection, line: Substring)]) -> String {
+    guard !found.isEmpty else { return "" }
+    let lines = found.prefix(Self.sectionsMax).flatMap { section, line in
+      [".manual \(section.address)", TextWidth.cut("  \(line.drop { $0 == " " })", to: min(width, 160))]
+    }
+    let count = found.count > Self.sectionsMax ? " (\(Self.sectionsMax) of \(found.count) sections)" : ""
+    return (["In the manual\(count):"] + lines).joined(separator: "\n")
+  }
+
+  private func unbuiltText(_ entries: [FunctionEntry]) -> String {
+    guard entries.count > Self.unbuiltMax else { return columns(entries) }
+    let line = "\(entries.count) more functions are documented and not built, such as `\(entries[0].name)`."
+    return TextWidth.wrapped(line, to: width).joined(separator: "\n")
+  }
+
+  /// Shows a page or a section of the manual; without an address, the list of the pages.
+  func showManual(_ address: String) {
+    let all = ManualSection.all
+    guard !address.isEmpty else { return say(all.filter { $0.address == $0.page }.map { [$0.page, $0.heading] }) }
+    let sections = ManualSection.at(address)
+    guard !sections.isEmpty else {
+      let nearest = Suggestion.nearest(to: address, among: all.map(\.address))
+      let advice = nearest.map { "did you mean `\($0)`?" } ?? ".manual lists the pages"
+      return complain("the manual has no `\(address)`; \(advice)")
+    }
+    var (lines, isCode) = ([String](), false)
+    for line in sections.flatMap(\.lines) where !line.hasPrefix("<!--") {
+      if line.hasPrefix("```") {
+        isCode.toggle()
+      } else {
+        lines += isCode ? ["    \(line)"] : TextWidth.wrapped(String(line), to: width)
+      }
+    }
+    say(lines.dropLast(lines.last == "" ? 1 : 0).joined(separator: "\n"))
+  }
+}

@@ -1,0 +1,76 @@
+import Testing
+import Weir
+import WeirCommand
+import WeirHost
+
+/// `.help`, `.search`, `.manual`, and the commands that list streams.
+@Suite struct HelpTests {
+  private func output(_ lines: String) throws -> String {
+    let sandbox = try Sandbox()
+    try sandbox.disk.write(Array(lines.utf8), to: sandbox.path + "/input")
+    return try sandbox.run("weir < input")
+  }
+
+  @Test func knowsTheWordsOfBothDialects() throws {
+    let words = [
+      "create database", "CREATE  STABLE", "stable", "tags", "tbname", "_wstart", "partition by", "fill", "watermark",
+      "session", "state_window", "show", "assert", "@testing", "use",
+    ]
+    let text = try output(words.map { ".help \($0)\n" }.joined())
+    #expect(!text.contains("weir: "))
+    #expect(text.contains("use FOLDER::MODULE") && text.contains("use DATABASE"))
+  }
+
+  @Test(arguments: [
+    ("ohlc", "bar"), ("candlestick", "plot"), ("minute bars", "bar"), ("tumbling", "createTimeSeriesEngine"),
+    ("fail-over", "haStreamTable"), ("stream window", "createTimeSeriesEngine"), ("join", "wj"), ("K线", "plot"),
+  ])
+  func aSubjectFindsItsFunctions(query: String, function: String) throws {
+    let names = try output(".search \(query)").split(separator: "\n").prefix(10).map { $0.prefix { $0 != " " } }
+    #expect(names.contains(function[...]))
+  }
+
+  @Test func subjectsNameFunctionsThatExist() {
+    let known = Set(LanguageCatalog.declarations.map(\.name) + LanguageTopic.all.map(\.name))
+    let named = FunctionSearch.subjects.flatMap { $0.functions.split(separator: " ") }
+    #expect(named.filter { !known.contains(String($0)) } == [])
+  }
+
+  @Test func countsUnbuiltFunctionsLast() throws {
+    let text = try output(".search cluster")
+    #expect(text.contains("\n.manual clusters\n") && !text.contains("(documented"))
+    #expect(text.split(separator: "\n").last?.contains("more functions are documented and not built") == true)
+  }
+
+  /// A new page must be added to `Sources/CManual/pages.c`.
+  @Test func theExecutableHasEveryPageOfTheManual() throws {
+    let (disk, folder) = (LocalDisk(), FilePath.parent(of: #filePath) + "/../../docs")
+    for name in try disk.list(folder) where name.hasSuffix(".md") && name != "reference.md" {
+      let lines = ManualSection.all.filter { $0.page + ".md" == name }.flatMap(\.lines)
+      let isSame = try lines.joined(separator: "\n").utf8.elementsEqual(disk.contents(of: "\(folder)/\(name)"))
+      #expect(isSame, "\(name)")
+    }
+  }
+
+  @Test func listsStreamsEnginesAndSubscriptions() throws {
+    let text = try output(
+      """
+      share streamTable(1:0, `time`v, [TIMESTAMP, INT]) as ticks
+      createTimeSeriesEngine("bars", 10, 10, <sum(v)>, ticks, table(1:0, `time`v, [TIMESTAMP, LONG]), `time)
+      subscribeTable(tableName=`ticks, actionName=`watch, handler=def(msg) { select * from msg })
+      insert into ticks values(now(), 1)
+      create database power; use power; create table d (ts timestamp, v int);
+      create stream sums into o as select _wstart, sum(v) from d interval(1m);
+      .streams
+      .subs
+      """)
+    for part in ["\nticks ", "\nbars ", "\nsums   power", "\nlocal8848 ticks     watch ", "\nticks/watch: a query"] {
+      #expect(text.contains(part), "\(text)")
+    }
+  }
+
+  @Test func aShortenedTableTellsItsSizeOnStandardError() throws {
+    let text = try Sandbox().run("weir -c 'table(1..100 as a); table(1..30 as a)' 2>&1 >/dev/null")
+    #expect(text == "weir: 30 of 100 rows are shown; `--mode console` shows all\n")
+  }
+}
