@@ -1,4 +1,5 @@
 import Synchronization
+import WeirHost
 import WeirTables
 
 /// What every call and every turn of a loop looks at: the cells of all frames, one behind the other, how deep the
@@ -104,7 +105,9 @@ struct ExecutionState {
     attention.pointee.store(false, ordering: .sequentiallyConsistent)
     if flag.pointee.load(ordering: .sequentiallyConsistent) {
       attention.pointee.store(true, ordering: .relaxed)
-      throw ExecutionState.interrupted
+      if session._withUnsafeGuaranteedRef({ !$0.stopsWithTaskOnly }) || StopFlag.isRaised {
+        throw ExecutionState.interrupted
+      }
     }
     session._withUnsafeGuaranteedRef { $0.synchronizeVectors() }
     try MemoryWatch.checkShortage()

@@ -188,7 +188,9 @@ extension Lowerer {
     }
   }
 
-  private var usesTimeSeries: Bool { unitUsesDatabase || session.timeSeriesDatabase != nil || session.prefersTimeSeries }
+  private var usesTimeSeries: Bool {
+    unitUsesDatabase || session.timeSeriesDatabase != nil || session.prefersTimeSeries
+  }
 
   /// Whether a variable, shared object or table of `with` has the name.
   private func hidesTable(_ name: String, _ scope: Scope) -> Bool {

@@ -12,7 +12,7 @@ final class ProgramSession {
   /// - Throws: `ScriptError` when a module of the author cannot be taken along.
   init(author: SessionContext) throws {
     self.author = author
-    session = SessionFactory.helper(of: author, output: ProgramOutput(author.output))
+    session = SessionFactory.engineHelper(of: author, output: ProgramOutput(author.output))
     try session.receive(Definitions(of: author))
   }
 

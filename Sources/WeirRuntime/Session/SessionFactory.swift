@@ -63,6 +63,14 @@ package struct SessionFactory: Sendable {
     SessionFactory(inheriting: parent).makeHelper(of: parent, output)
   }
 
+  /// A helper for an engine, which runs on the task that appends rows. Cancelling the request of a client does not
+  /// stop the rows of other clients.
+  package static func engineHelper(of parent: SessionContext, output: any OutputSink) -> SessionContext {
+    let session = helper(of: parent, output: output)
+    session.stopsWithTaskOnly = parent.peer != nil
+    return session
+  }
+
   /// A helper for code that must not depend on the database that `parent` uses.
   package static func isolatedHelper(of parent: SessionContext, output: any OutputSink) -> SessionContext {
     SessionFactory(forClient: parent).makeHelper(of: parent, output)

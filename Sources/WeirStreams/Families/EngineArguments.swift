@@ -93,7 +93,7 @@ extension Call {
     to handler: Function, asTable: Bool, names: [String], timing: EngineOutput.Timing = .none
   ) throws -> EngineOutput {
     try session.checkArgumentCount(handler, 1)
-    let home = SessionFactory.helper(of: session, output: session.output)
+    let home = SessionFactory.engineHelper(of: session, output: session.output)
     return EngineOutput(
       to: try PortableCall(sharing: handler, of: session).makeFunction(in: home), in: home, asTable: asTable,
       names: names, timing: timing)
