@@ -20,24 +20,12 @@ extension Session {
   ///     threads call it at once.
   /// - Throws: `WeirError` of kind `syntax` for an invalid signature.
   public func register(_ signature: String, _ body: @escaping @Sendable ([Value]) throws -> Value) throws {
-    guard let parsed = HostSignature(signature) else {
-      throw WeirError(kind: "syntax", message: "`\(signature)` is no signature, as in `name(x, [y])`")
+    let parameterCount = HostSignature(signature)?.parameterCount ?? 0
+    let function = try HostFunction.make(signature) { arguments in
+      let leftOut = Array(repeating: Value.null, count: max(0, parameterCount - arguments.count))
+      return try body(arguments.map { $0 ?? .null } + leftOut)
     }
-    let declaration = Builtin(signature, summary: "A function of the host.") { call in
-      try call.session.checkUserFunction()
-      let arguments = (0..<call.count).map { call.has($0) ? Value(call[$0].deepCopy()) : Value.null }
-      let leftOut = Array(repeating: Value.null, count: max(0, parsed.parameterCount - arguments.count))
-      do {
-        return try body(arguments + leftOut).cell.deepCopy()
-      } catch let error as WeirError {
-        throw error.asScriptError(in: call.session)
-      } catch let error as KernelError {
-        throw error
-      } catch {
-        throw KernelError(.user, "\(error)")
-      }
-    }
-    context.functions[parsed.name] = BuiltinFunction(declaration.takingRowByRow(0...))
+    context.functions[function.name] = function
   }
 
   /// Calls a function: a built-in, or one defined by a script or by `register`.
@@ -54,16 +42,47 @@ extension Session {
       guard let found = context.function(named: function) else {
         throw KernelError(.name, "there is no function `\(function)`")
       }
-      let slab = ArgumentSlab(count: arguments.count)
-      for (index, argument) in arguments.enumerated() { slab[index] = argument.cell.deepCopy() }
-      return Value(try context.callFromOutside(found, slab.cells, count: slab.count).deepCopy())
+      return try call(found, arguments)
     }
+  }
+
+  /// - Precondition: called within `run`.
+  package func call(_ function: Function, _ arguments: [Value]) throws -> Value {
+    let slab = ArgumentSlab(count: arguments.count)
+    for (index, argument) in arguments.enumerated() { slab[index] = argument.cell.deepCopy() }
+    return Value(try context.callFromOutside(function, slab.cells, count: slab.count).deepCopy())
+  }
+}
+
+/// Makes functions that call the host program.
+package enum HostFunction {
+  /// - Parameter body: gets nil for an argument that is omitted before the last one.
+  /// - Throws: `WeirError` of kind `syntax` for an invalid signature.
+  package static func make(
+    _ signature: String, _ body: @escaping @Sendable ([Value?]) throws -> Value
+  ) throws -> BuiltinFunction {
+    guard HostSignature(signature) != nil else {
+      throw WeirError(kind: "syntax", message: "`\(signature)` is no signature, as in `name(x, [y])`")
+    }
+    let declaration = Builtin(signature, summary: "A function of the host.") { call in
+      try call.session.checkUserFunction()
+      let arguments = (0..<call.count).map { call.has($0) ? Value(call[$0].deepCopy()) : nil }
+      do {
+        return try body(arguments).cell.deepCopy()
+      } catch let error as WeirError {
+        throw error.asScriptError(in: call.session)
+      } catch let error as KernelError {
+        throw error
+      } catch {
+        throw KernelError(.user, "\(error)")
+      }
+    }
+    return BuiltinFunction(declaration.takingRowByRow(0...))
   }
 }
 
 /// The signature of a function of the host program, such as `f(x, [y=1])` or `f(x, rest...)`.
 private struct HostSignature {
-  let name: String
   let parameterCount: Int
 
   /// Nil for a text that is none.
@@ -87,7 +106,6 @@ private struct HostSignature {
       }
       guard HostSignature.isName(name), known.insert(name).inserted else { return nil }
     }
-    self.name = String(text[..<open])
     parameterCount = parameters.count
   }
 

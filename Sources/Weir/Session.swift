@@ -58,19 +58,29 @@ public final class Session {
   /// - Throws: `WeirError`.
   @discardableResult
   public func evaluate(_ script: String, name: String = "script", timeLimit: Swift.Duration? = nil) throws -> Value? {
+    try values(of: script, name: name, timeLimit: timeLimit).last
+  }
+
+  /// Runs a script, and gives the value of its last statement; nil when that has none.
+  package func valueOfLastStatement(_ script: String, name: String) throws -> Value? {
+    let values = try values(of: script, name: name, timeLimit: nil)
+    return values.statementsSinceLast == 1 ? values.last : nil
+  }
+
+  private func values(of script: String, name: String, timeLimit: Swift.Duration?) throws -> LastValueSink.Values {
     // The output of a script may evaluate another one.
-    let outer = collector.last
-    collector.last = nil
-    defer { collector.last = outer }
+    let outer = collector.values
+    collector.values = LastValueSink.Values()
+    defer { collector.values = outer }
     return try run(timeLimit) {
       try context.run(script, name: name)
-      return collector.last
+      return collector.values
     }
   }
 
   /// Runs `body`, in which the session computes.
   /// - Throws: `WeirError`.
-  func run<Result>(_ timeLimit: Swift.Duration? = nil, _ body: () throws -> Result) throws -> Result {
+  package func run<Result>(_ timeLimit: Swift.Duration? = nil, _ body: () throws -> Result) throws -> Result {
     guard workspace != nil else { throw WeirError(kind: "runtime", message: "the session is closed") }
     // A request to stop is meant for the outermost script, and for all within it.
     if runCount == 0 { context.cancellation.reset() }
@@ -84,7 +94,7 @@ public final class Session {
         guard let caller = SessionContext.ofTask.value, caller !== context else { return try body() }
         return try caller.cancellation.whileFollowed(by: context.cancellation, body)
       }
-    } catch { throw WeirError(error, in: context) }
+    } catch { throw error as? WeirError ?? WeirError(error, in: context) }
   }
 
   /// Ends the session: a running script stops, and variables and functions are gone. Later calls throw a `WeirError` of
@@ -124,12 +134,19 @@ public struct Canceller: Sendable {
 
 /// Keeps the last value that a script showed.
 private final class LastValueSink: OutputSink {
+  struct Values {
+    var last: Value?
+    /// The number of statements that have ended since `last` was shown, its own included.
+    var statementsSinceLast = 0
+  }
+
   let output: (String) -> Void
-  var last: Value?
+  var values = Values()
   let takesHandles = true
 
   init(output: @escaping (String) -> Void) { self.output = output }
 
-  func show(_ value: borrowing Cell, in session: SessionContext) { last = Value(value.deepCopy()) }
+  func show(_ value: borrowing Cell, in session: SessionContext) { values = Values(last: Value(value.deepCopy())) }
+  func endStatement() { values.statementsSinceLast += 1 }
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) { output(text) }
 }

@@ -18,13 +18,21 @@ extension Value {
     return (0..<vector.count).map { vector.isNull(at: $0) ? nil : vector.text(at: $0) }
   }
 
-  /// The element of a vector, pair or set at `index`; of an array vector, a row as a vector.
-  /// - Precondition: this is one of them, and `index` is below `count`.
+  /// The element of a vector, pair or set at `index`; of an array vector, a row as a vector; of a table, a row as a
+  /// dictionary by column names.
+  /// - Precondition: this is one of them, and `index` is below `count`. `element(at:)` checks that instead.
   public subscript(index: Int) -> Value {
-    guard let vector = content.vector ?? content.pair?.elements ?? content.set?.elements, index >= 0,
-      index < vector.count
-    else { preconditionFailure("no element \(index) in a \(form) of \(count)") }
-    return Value(vector.cell(at: index))
+    guard let element = element(at: index) else { preconditionFailure("no element \(index) in a \(form) of \(count)") }
+    return element
+  }
+
+  /// The element or row that the subscript gives; nil for other values, and when there is none at `index`.
+  public func element(at index: Int) -> Value? {
+    guard index >= 0, index < count else { return nil }
+    // A row that exists fails only when memory does not hold its names.
+    if form == .table { return try? Value(Indexing.read(content, .long(index))) }
+    let vector = content.vector ?? content.pair?.elements ?? content.set?.elements
+    return vector.map { Value($0.cell(at: index)) }
   }
 
   /// The elements of a pair or set, the values of a dictionary, or the numbers of a matrix column by column, as a

@@ -27,7 +27,7 @@ public struct Value: CustomStringConvertible {
   package init(_ cell: consuming Cell) { box = Box(cell) }
 
   package var cell: Cell { box.cell.copy() }
-  var content: Cell { box.content.copy() }
+  package var content: Cell { box.content.copy() }
 
   /// NULL.
   public static var null: Value { Value(.void) }

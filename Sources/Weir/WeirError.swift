@@ -50,7 +50,7 @@ public struct WeirError: Error, CustomStringConvertible {
     origin = (errors[0], context.sources)
   }
 
-  init(kind: String, message: String) {
+  package init(kind: String, message: String) {
     self.kind = kind
     self.message = message
     place = nil

@@ -33,6 +33,15 @@ public final class Workspace: Sendable {
     home: String? = nil, isReadOnly: Bool = false, moduleDirectories: [String] = ["modules"],
     configuration: String = "", messages: @escaping @Sendable (String) -> Void = { print($0) }
   ) throws {
+    try self.init(
+      on: .system, home: home, isReadOnly: isReadOnly, moduleDirectories: moduleDirectories,
+      configuration: configuration, messages: messages)
+  }
+
+  package convenience init(
+    on host: Host, home: String?, isReadOnly: Bool, moduleDirectories: [String], configuration: String,
+    messages: @escaping @Sendable (String) -> Void
+  ) throws {
     var settings = SiteSettings(home: home, isReadOnly: isReadOnly)
     settings.notify = messages
     settings.configuration = try WeirError.catching {
@@ -40,11 +49,11 @@ public final class Workspace: Sendable {
       if let size = configuration.memoryMax { try MemoryLimit.set(gigabytes: size) }
       return configuration
     }
-    self.init(settings, moduleDirectories: moduleDirectories)
+    self.init(settings, moduleDirectories: moduleDirectories, on: host)
   }
 
-  init(_ settings: SiteSettings = SiteSettings(), moduleDirectories: [String] = ["modules"]) {
-    site = Site(on: .system, settings: settings)
+  init(_ settings: SiteSettings = SiteSettings(), moduleDirectories: [String] = ["modules"], on host: Host = .system) {
+    site = Site(on: host, settings: settings)
     self.moduleDirectories = moduleDirectories
   }
 

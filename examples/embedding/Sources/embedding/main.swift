@@ -9,12 +9,8 @@ session["trades"] = try Value(columns: [
   "qty": Value([100, 200, 300, 100, 200] as [Int32]),
 ])
 
-// A function of the program, called from a script. A query passes whole columns.
-try session.register("fee(amount, [rate])") { arguments in
-  let rate = arguments[1].number ?? 0.001
-  if let amounts = arguments[0].column(of: Double.self) { return try Value(amounts.map { $0.map { $0 * rate } }) }
-  return arguments[0].number.map { Value($0 * rate) } ?? .null
-}
+// A function of the program, called from a script. A query applies it to each row.
+try session.register("fee(amount, [rate])") { (amount: Double, rate: Double?) in amount * (rate ?? 0.001) }
 let fees = try session.evaluate("exec fee(price * qty, 0.002) from trades")
 print("fees: \(fees?.description ?? "")")
 
