@@ -60,7 +60,8 @@ let package = Package(
       dependencies: [
         "WeirStreams", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
       ]),
-    .target(name: "WeirArrow", dependencies: ["WeirRuntime", "WeirTables", "WeirHost"]),
+    .target(name: "CWeir"),
+    .target(name: "WeirArrow", dependencies: ["WeirRuntime", "WeirTables", "WeirHost", "CWeir"]),
     .target(
       name: "Weir",
       dependencies: [
@@ -71,7 +72,9 @@ let package = Package(
       name: "WeirServer",
       dependencies: ["Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost"]
         + ["NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"].map { .product(name: $0, package: "swift-nio") }),
-    .target(name: "WeirEditor", dependencies: ["Weir", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirHost"]),
+    .target(
+      name: "WeirEditor",
+      dependencies: ["Weir", "WeirSeries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables", "WeirHost"]),
     .target(name: "CManual"),
     .target(name: "CEditLine", linkerSettings: [.linkedLibrary("edit")]),
     .target(
@@ -79,6 +82,11 @@ let package = Package(
       dependencies: [
         "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
         "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor", "CManual",
+      ]),
+    .target(
+      name: "WeirC",
+      dependencies: [
+        "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
       ]),
     .executableTarget(name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"]),
     .executableTarget(
@@ -122,6 +130,25 @@ if Context.environment["WEIR_STATIC"] != nil {
     case "WeirMain": target.linkerSettings = [.unsafeFlags(["-static-executable"])]
     // A static library comes before those that it needs.
     case "CEditLine": target.linkerSettings = ["edit", "tinfo", "bsd", "md"].map { .linkedLibrary($0) }
+    default: break
+    }
+  }
+}
+
+// The library of the wheel, which needs neither Swift nor libedit: see `Sources/Python/hatch_build.py`. Only linking is
+// new after a release build. It exports the functions of `weir.h`.
+if Context.environment["WEIR_SHARED"] != nil {
+  package.products.append(.library(name: "weir-shared", type: .dynamic, targets: ["WeirC"]))
+  let options = [
+    "-soname=libweir.so", "--version-script=\(Context.packageDirectory)/Sources/Python/libweir.map", "--gc-sections",
+  ]
+  for target in package.targets {
+    switch target.name {
+    case "WeirC":
+      target.linkerSettings = [.unsafeFlags(["-static-stdlib", "-use-ld=lld"] + options.flatMap { ["-Xlinker", $0] })]
+    // Debian's libtinfo.a cannot go into a shared library.
+    case "CEditLine":
+      target.linkerSettings = [":libedit.a", ":libbsd.a", ":libmd.a", "tinfo"].map { .linkedLibrary($0) }
     default: break
     }
   }

@@ -12,7 +12,7 @@ extension StandardCatalog {
       UnbuiltNames.Group(
         advice: "there are no plug-ins",
         names: """
-          createExternalTable getLoadedPlugins installPlugin listPluginsByCluster listRemotePlugins loadPlugin
+          createExternalTable getLoadedPlugins listPluginsByCluster listRemotePlugins
           """),
       UnbuiltNames.Group(
         advice: "`getBackupList` shows the copies",

@@ -17,13 +17,14 @@ enum ModuleBorders {
     "WeirWide": ["WeirRuntime", "WeirAnalytics"],
     "WeirSearch": ["WeirRuntime", "WeirAnalytics"],
     "WeirWire": ["WeirStreams", "WeirAnalytics"],
-    "WeirArrow": ["WeirRuntime"],
+    "WeirArrow": ["WeirRuntime", "CWeir"],
     "WeirCluster": ["WeirStreams", "WeirRaft"],
     "Weir": ["WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow"],
     "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"],
     "WeirEditor": ["Weir"],
     "WeirCommand": ["WeirServer", "WeirEditor", "CEditLine", "CManual"],
     "WeirMain": ["WeirCommand"],
+    "WeirC": ["WeirCommand"],
     "WeirBench": ["Weir"],
   ]
 

@@ -14,7 +14,8 @@ package struct TextDestination {
     if let ending = TextDestination.binaryEndings.first(where: { name.hasSuffix("." + $0) }) {
       let hint =
         ["xlsx", "xlsm", "ods"].contains(ending)
-        ? "spreadsheets open a .csv file that `saveText` writes with `spreadsheet=true`" : "write .csv or .csv.gz"
+        ? "spreadsheets open a .csv file that `saveText` writes with `spreadsheet=true`"
+        : ending == "parquet" ? "`parquet::saveParquet(table, fileName)` writes one" : "write .csv or .csv.gz"
       throw KernelError.unsupported("'\(path)' would be text, not a .\(ending) file; \(hint)")
     }
     file = try UserFile(path, on: disk)

@@ -71,7 +71,7 @@ package struct TextInput: Sendable {
         "it is an Excel workbook or a zip archive; save the sheet as CSV, or unpack the archive"
       ),
       ([0xD0, 0xCF, 0x11, 0xE0], "it is an old Excel workbook; save the sheet as CSV"),
-      (Array("PAR1\u{15}".utf8), "it is a Parquet file; write it as CSV with the program that made it"),
+      (Array("PAR1\u{15}".utf8), "it is a Parquet file; read it with `parquet::loadParquet(\"\(path)\")`"),
     ]
     return kinds.first { bytes.starts(with: $0.mark) }?.advice
   }

@@ -64,6 +64,9 @@ extension Lowerer {
       return ConstantNode(.function(own), span: span)
     }
     guard let named = moduleName == module?.name ? module : session.knownModule(moduleName) else {
+      if let function = session.catalog.function("\(moduleName)::\(name.text)") {
+        return ConstantNode(.function(function), span: span)
+      }
       if let function = session.catalog.unbuilt.function(name.text, ofPlugIn: moduleName) {
         return ConstantNode(.function(function), span: span)
       }

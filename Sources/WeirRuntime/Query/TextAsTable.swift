@@ -9,7 +9,8 @@ enum TextAsTable {
       let parts = text.dropFirst(databasePrefix.count).split(separator: "/")
       return loading(databasePrefix + (parts.first ?? "name"), parts.count > 1 ? String(parts[1]) : "table")
     }
-    if [".parquet", ".xlsx"].contains(where: text.hasSuffix) { return "save the file as CSV, which `loadText` reads" }
+    if text.hasSuffix(".parquet") { return "`parquet::loadParquet(\"\(text)\")` reads a Parquet file" }
+    if text.hasSuffix(".xlsx") { return "save the file as CSV, which `loadText` reads" }
     return text.contains { $0 == "." || $0 == "/" }
       ? "`loadText(\"\(text)\")` reads a file" : "the name of a table stands without quotes"
   }

@@ -1,0 +1,247 @@
+/* Weir in C99. Link with -lweir.
+ *
+ * A function that can fail returns 0 for success; weir_last_error describes a failure. Strings are UTF-8.
+ * Every function may be called on any thread. Values never change, and may outlive their session.
+ * The caller owns each value that it gets through a `weir_value **`, and gives it to weir_release.
+ */
+#ifndef WEIR_H
+#define WEIR_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* Arrow's C data and C stream interfaces, under the guards of their specification. */
+
+#ifndef ARROW_C_DATA_INTERFACE
+#define ARROW_C_DATA_INTERFACE
+
+#define ARROW_FLAG_DICTIONARY_ORDERED 1
+#define ARROW_FLAG_NULLABLE 2
+#define ARROW_FLAG_MAP_KEYS_SORTED 4
+
+struct ArrowSchema {
+  const char *format;
+  const char *name;
+  const char *metadata;
+  int64_t flags;
+  int64_t n_children;
+  struct ArrowSchema **children;
+  struct ArrowSchema *dictionary;
+  void (*release)(struct ArrowSchema *);
+  void *private_data;
+};
+
+struct ArrowArray {
+  int64_t length;
+  int64_t null_count;
+  int64_t offset;
+  int64_t n_buffers;
+  int64_t n_children;
+  const void **buffers;
+  struct ArrowArray **children;
+  struct ArrowArray *dictionary;
+  void (*release)(struct ArrowArray *);
+  void *private_data;
+};
+
+#endif
+
+#ifndef ARROW_C_STREAM_INTERFACE
+#define ARROW_C_STREAM_INTERFACE
+
+struct ArrowArrayStream {
+  int (*get_schema)(struct ArrowArrayStream *, struct ArrowSchema *out);
+  int (*get_next)(struct ArrowArrayStream *, struct ArrowArray *out);
+  const char *(*get_last_error)(struct ArrowArrayStream *);
+  void (*release)(struct ArrowArrayStream *);
+  void *private_data;
+};
+
+#endif
+
+typedef struct weir_session weir_session;
+typedef struct weir_task weir_task;
+typedef struct weir_value weir_value;
+
+/* Errors */
+
+typedef struct weir_error {
+  const char *kind;    /* "syntax", "name", "type", "interrupted", "exit" and so on */
+  const char *message; /* one sentence */
+  const char *text;    /* the message with its location, source line and caret */
+  int line;            /* from 1; 0 for an error outside of a script */
+  int column;
+} weir_error;
+
+/* The last failure of a call on `session`; for NULL, the last failure on the calling thread. NULL if there was none.
+ * The next failure of that session or thread frees it, so threads that share a session pass NULL. */
+const weir_error *weir_last_error(weir_session *session);
+
+/* Sessions */
+
+/* Gets `length` bytes without a final newline, on a thread of Weir. */
+typedef void (*weir_output)(void *context, const char *text, size_t length);
+
+/* Zero is the default of each member. */
+typedef struct weir_options {
+  const char *home;               /* the directory of databases; NULL: a temporary one, removed at the end */
+  bool read_only;                 /* scripts may change no database */
+  const char *const *module_dirs; /* where `use` looks, up to a NULL; NULL: "modules" */
+  const char *config;             /* lines `name=value` */
+  weir_output print;              /* gets what scripts print; NULL: standard output */
+  weir_output notify;             /* gets notices, and what subscription handlers print; NULL: standard output */
+  void *context;                  /* for `print` and `notify` */
+} weir_options;
+
+/* Opens a session in a new workspace. `options` may be NULL. The session runs scripts on a thread of its own. */
+int weir_open(const weir_options *options, weir_session **session);
+/* Opens another session in the workspace of `other`: they share databases, shared tables, subscriptions and jobs. */
+int weir_open_beside(weir_session *other, weir_session **session);
+/* Stops the running script, and makes later calls fail. Waits up to `milliseconds`, and tells whether the session has
+ * ended. The workspace ends with its last session; after that no callback is called. */
+bool weir_shutdown(weir_session *session, int milliseconds);
+/* Shuts the session down, waits for its end (except inside a callback), and frees it. */
+void weir_close(weir_session *session);
+/* Stops the running script, which fails with the kind "interrupted". Later scripts are not affected. */
+void weir_interrupt(weir_session *session);
+
+/* Callers of one session take turns. `result` may be NULL. */
+
+/* Runs a script. `*result` is the value of its last statement; NULL when that has none. */
+int weir_run(weir_session *session, const char *script, weir_value **result);
+/* Calls the function that an expression gives, such as "sum" or "tableInsert{t}". */
+int weir_call(weir_session *session, const char *function, weir_value *const *arguments, size_t count,
+              weir_value **result);
+/* Sets a variable; NULL removes it. A value from weir_new_function is defined as a function. */
+int weir_set(weir_session *session, const char *name, weir_value *value);
+/* Reads a variable or a shared object. `*result` is NULL when there is none. */
+int weir_get(weir_session *session, const char *name, weir_value **result);
+
+/* Tasks: the four calls above without waiting. Each task ends in weir_finish or weir_abandon. */
+
+weir_task *weir_start(weir_session *session, const char *script);
+weir_task *weir_start_call(weir_session *session, const char *function, weir_value *const *arguments, size_t count);
+weir_task *weir_start_set(weir_session *session, const char *name, weir_value *value);
+weir_task *weir_start_get(weir_session *session, const char *name);
+/* Waits up to `milliseconds`, and tells whether the task is done. */
+bool weir_wait(weir_task *task, int milliseconds);
+/* Stops this task, whether it runs or waits for its turn. */
+void weir_cancel(weir_task *task);
+/* Waits for the task, gives its outcome, and frees it. */
+int weir_finish(weir_task *task, weir_value **result);
+/* Cancels the task and frees it, without waiting. */
+void weir_abandon(weir_task *task);
+
+/* Functions of the host program */
+
+/* The arguments are borrowed; an omitted one is NULL. A query passes whole columns. The function stores a value that
+ * it owns in `*result`, or leaves it NULL, or calls weir_fail. It may call its own session. Jobs and subscriptions may
+ * call it on several threads at once. */
+typedef void (*weir_function)(void *context, weir_value *const *arguments, size_t count, weir_value **result);
+
+/* Defines a function for scripts. `signature` is like "fee(amount, [rate])" or "total(values...)". */
+int weir_register(weir_session *session, const char *signature, weir_function function, void *context);
+/* Makes a function as a value, for the workspace of `session`. */
+int weir_new_function(weir_session *session, const char *signature, weir_function function, void *context,
+                      weir_value **result);
+/* Inside a weir_function: makes the call fail with this message. */
+void weir_fail(const char *message);
+/* Inside a weir_function: whether the running task of `session` has called it, and not a job or a subscription. */
+bool weir_in_task(weir_session *session);
+
+/* Values */
+
+typedef enum weir_form {
+  WEIR_SCALAR,
+  WEIR_VECTOR,
+  WEIR_TUPLE,
+  WEIR_PAIR,
+  WEIR_MATRIX,
+  WEIR_SET,
+  WEIR_DICTIONARY,
+  WEIR_TABLE,
+  WEIR_CHART,
+  WEIR_OTHER
+} weir_form;
+
+/* Adds an owner to the value, and returns it. */
+weir_value *weir_retain(weir_value *value);
+/* Accepts NULL. */
+void weir_release(weir_value *value);
+
+weir_form weir_value_form(weir_value *value);
+/* The type of the elements, such as "INT", "DECIMAL64(2)" or "DOUBLE[]". Strings live as long as their value. */
+const char *weir_value_type(weir_value *value);
+/* The number of elements, or of rows of a table or matrix; 1 for a scalar. */
+size_t weir_value_count(weir_value *value);
+/* The number of columns of a table or matrix; else 0. */
+size_t weir_value_column_count(weir_value *value);
+bool weir_value_is_null(weir_value *value);
+/* A BOOL, an integer, or a time in the unit of its type; INT64_MIN for null and for other values. */
+int64_t weir_value_integer(weir_value *value);
+/* A number; NaN for null and for other values. */
+double weir_value_double(weir_value *value);
+/* The bytes of a STRING, SYMBOL or BLOB; of other values the text at the prompt. `length` may be NULL. */
+const char *weir_value_text(weir_value *value, size_t *length);
+
+/* An element of a vector, tuple, pair or set, or a row of a table as a dictionary. */
+int weir_value_element(weir_value *value, size_t index, weir_value **result);
+/* A column of a table or matrix. */
+int weir_value_column(weir_value *value, size_t index, weir_value **result);
+/* The keys of a dictionary, or the column names of a table. */
+int weir_value_keys(weir_value *value, weir_value **result);
+/* The values of a dictionary, the elements of a pair or set, or those of a matrix column by column. */
+int weir_value_values(weir_value *value, weir_value **result);
+/* The SVG document of a chart, as a STRING. */
+int weir_value_svg(weir_value *value, weir_value **result);
+
+int weir_new_null(weir_value **result);
+/* `type` is BOOL, an integer type or a temporal type, such as "DATE" for days since 1970. */
+int weir_new_integer(const char *type, int64_t number, weir_value **result);
+/* NaN is null. */
+int weir_new_double(double number, weir_value **result);
+/* `type` is "STRING", "BLOB", or a type that is parsed from the text, such as "UUID" or "DECIMAL64(2)". */
+int weir_new_text(const char *type, const char *bytes, size_t length, weir_value **result);
+/* `form` is WEIR_TUPLE, WEIR_SET or WEIR_VECTOR. Elements without a common type give a tuple instead of a vector. */
+int weir_new_collection(weir_form form, weir_value *const *elements, size_t count, weir_value **result);
+/* `values` is a vector of the elements, column by column. */
+int weir_new_matrix(weir_value *values, size_t rows, size_t columns, weir_value **result);
+int weir_new_dictionary(weir_value *keys, weir_value *values, weir_value **result);
+
+/* Arrow */
+
+/* Exports a table as a stream of one struct array, or a vector or scalar as a stream of one array. Numbers are not
+ * copied. The stream and its arrays may outlive the value, and may be released on any thread. */
+int weir_export_stream(weir_value *value, struct ArrowArrayStream *stream);
+/* Exports the schema and the array of that stream. */
+int weir_export_array(weir_value *value, struct ArrowSchema *schema, struct ArrowArray *array);
+/* Copies a stream of structs into a table, any other stream into a vector. Releases the stream, also after a failure.
+ * `session` gets the error, and may be NULL. */
+int weir_import_stream(struct ArrowArrayStream *stream, weir_value **result, weir_session *session);
+/* Copies one array in the same way, and releases it and its schema. */
+int weir_import_array(struct ArrowSchema *schema, struct ArrowArray *array, weir_value **result,
+                      weir_session *session);
+
+/* The process */
+
+const char *weir_version(void);
+/* Runs the command `weir` and ends the process. An absolute `argv[0]` is the path that starts the command again.
+ * Only this function changes the process's signal handlers, limits and allocator. */
+int weir_main(int argc, char **argv);
+/* `locate` gives the path of a library with DuckDB's C API, or NULL. Parquet functions call it unless $WEIR_DUCKDB is
+ * set, until a library is loaded. */
+void weir_locate_duckdb(const char *(*locate)(void));
+/* In a Python process, with the GIL held: a new PyCapsule of a zeroed Arrow struct, whose destructor releases the
+ * struct. `name` is "arrow_schema", "arrow_array" or "arrow_array_stream". */
+void *weir_new_capsule(const char *name);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

@@ -1,0 +1,61 @@
+import CWeir
+import WeirHost
+
+/// The state of an exported `ArrowArrayStream`: an `ArrowColumn` in batches.
+package final class ArrowBatches {
+  private let column: ArrowColumn
+  private let batchRows: Int
+  private let isStopped: () -> Bool
+  /// The first row of the next batch; nil at the end. A column without rows gives one empty batch.
+  private var nextRow: Int? = 0
+
+  /// - Parameter isStopped: asked before each batch, on the consumer's thread; true fails the stream.
+  package init(_ column: ArrowColumn, batchRows: Int = .max, isStopped: @escaping () -> Bool = { false }) {
+    (self.column, self.batchRows, self.isStopped) = (column, batchRows, isStopped)
+  }
+
+  /// A stream that keeps the batches until it is released.
+  package var stream: ArrowArrayStream {
+    var stream = borrowedStream
+    stream.private_data = Unmanaged.passRetained(self).toOpaque()
+    stream.release = { stream in
+      guard let stream else { return }
+      Unmanaged<ArrowBatches>.fromOpaque(stream.pointee.private_data).release()
+      stream.pointee.release = nil
+    }
+    return stream
+  }
+
+  /// A stream that is valid while this object lives. DuckDB copies a stream, and may release each copy.
+  var borrowedStream: ArrowArrayStream {
+    ArrowArrayStream(
+      get_schema: { stream, schema in
+        schema?.pointee = ArrowBatches.of(stream).column.schema
+        return 0
+      },
+      get_next: { stream, array in
+        guard let next = ArrowBatches.of(stream).next() else { return ArrowBatches.interruptedCode }
+        array?.pointee = next
+        return 0
+      },
+      get_last_error: { _ in
+        UnsafeRawPointer(("interrupted" as StaticString).utf8Start).assumingMemoryBound(to: CChar.self)
+      }, release: { $0?.pointee.release = nil }, private_data: Unmanaged.passUnretained(self).toOpaque())
+  }
+
+  /// `EINTR`
+  private static let interruptedCode: Int32 = 4
+
+  private static func of(_ stream: UnsafeMutablePointer<ArrowArrayStream>?) -> ArrowBatches {
+    Unmanaged<ArrowBatches>.fromOpaque(stream.unsafelyUnwrapped.pointee.private_data).takeUnretainedValue()
+  }
+
+  /// A released array marks the end; nil, a stop.
+  private func next() -> ArrowArray? {
+    guard !isStopped() else { return nil }
+    guard let start = nextRow else { return ArrowArray() }
+    let end = start + min(batchRows, column.length - start)
+    nextRow = end < column.length ? end : nil
+    return column.array(start..<end)
+  }
+}

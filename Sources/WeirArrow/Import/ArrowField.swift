@@ -1,0 +1,111 @@
+import CWeir
+import WeirHost
+import WeirTables
+
+/// A copy of an `ArrowSchema`.
+struct ArrowField {
+  var name: String
+  var format: String
+  var extensionName: String?
+  var children: [ArrowField] = []
+  /// The type of the dictionary's values, if the array holds indices. At most one element.
+  var dictionary: [ArrowField] = []
+
+  /// A table of lists of dictionaries has four levels. Deeper types are refused without being read.
+  private static let levelsMax = 4
+
+  /// - Throws: `.value` for a schema that is released or incomplete.
+  init(_ schema: ArrowSchema, level: Int = 1) throws {
+    guard let format = schema.format, schema.n_children >= 0, schema.n_children == 0 || schema.children != nil else {
+      throw KernelError.invalidArrow("a schema is incomplete")
+    }
+    self.format = String(cString: format)
+    name = schema.name.map { String(cString: $0) } ?? ""
+    extensionName = schema.metadata.flatMap { ArrowField.extensionName(in: UnsafeRawPointer($0)) }
+    guard level < ArrowField.levelsMax else { return }
+    children = try (0..<Int(schema.n_children)).map { index in
+      try ArrowField(schema.children[index]?.pointee ?? ArrowSchema(), level: level + 1)
+    }
+    if let values = schema.dictionary { dictionary = [try ArrowField(values.pointee, level: level + 1)] }
+  }
+
+  private static func extensionName(in metadata: UnsafeRawPointer) -> String? {
+    var position = metadata
+    func number() -> Int {
+      defer { position += 4 }
+      return max(0, Int(position.loadUnaligned(as: Int32.self)))
+    }
+    func text() -> String {
+      let count = number()
+      defer { position += count }
+      return String(decoding: UnsafeRawBufferPointer(start: position, count: count), as: UTF8.self)
+    }
+    for _ in 0..<number() {
+      let (key, value) = (text(), text())
+      if key == ArrowColumn.extensionKey { return value }
+    }
+    return nil
+  }
+}
+
+/// Some rows of an `ArrowArray`, whose buffers its producer keeps.
+struct ArrowRows {
+  let array: ArrowArray
+  /// The index of the first row in the buffers.
+  let start: Int
+  let count: Int
+  /// Nil when no row is null.
+  let validity: UnsafePointer<UInt8>?
+
+  /// - Parameter rows: nil for all.
+  /// - Throws: `.value` when the array does not have these rows.
+  init(_ array: ArrowArray?, _ rows: Range<Int>? = nil) throws {
+    let limit = Int64(1) << 48
+    guard let array, (0..<limit).contains(array.length), (0..<limit).contains(array.offset),
+      rows.map({ $0.lowerBound >= 0 && $0.upperBound <= array.length }) ?? true
+    else { throw KernelError.invalidArrow("an array is missing or too short") }
+    self.array = array
+    start = Int(array.offset) + (rows?.lowerBound ?? 0)
+    count = rows?.count ?? Int(array.length)
+    let hasBitmap = array.null_count != 0 && array.n_buffers > 0 && array.buffers != nil
+    validity = hasBitmap ? array.buffers[0]?.assumingMemoryBound(to: UInt8.self) : nil
+  }
+
+  @inline(__always)
+  static func bit(_ index: Int, of bits: UnsafePointer<UInt8>) -> Bool {
+    bits[index >> 3] &>> UInt8(index & 7) & 1 != 0
+  }
+
+  @inline(__always)
+  func isValid(_ row: Int) -> Bool { validity.map { ArrowRows.bit(start &+ row, of: $0) } ?? true }
+
+  /// - Throws: `.value` when the array lacks the buffer.
+  func buffer(_ index: Int) throws -> UnsafeRawPointer {
+    guard let buffer = optionalBuffer(index) else { throw KernelError.invalidArrow("a buffer is missing") }
+    return buffer
+  }
+
+  /// A buffer without bytes may be nil.
+  func optionalBuffer(_ index: Int) -> UnsafeRawPointer? {
+    index >= 0 && index < array.n_buffers ? array.buffers?[index] : nil
+  }
+
+  func child(_ index: Int) -> ArrowArray? { index < array.n_children ? array.children?[index]?.pointee : nil }
+
+  /// The range of a row's bytes or elements.
+  /// - Parameter width: the bytes of an offset, 4 or 8.
+  @inline(__always)
+  func range(_ row: Int, offsets: UnsafeRawPointer, width: Int) throws -> Range<Int> {
+    let address = offsets + (start &+ row) &* width
+    let (first, end) =
+      width == 4
+      ? (Int(address.loadUnaligned(as: Int32.self)), Int((address + 4).loadUnaligned(as: Int32.self)))
+      : (address.loadUnaligned(as: Int.self), (address + 8).loadUnaligned(as: Int.self))
+    guard first >= 0, first <= end else { throw KernelError.invalidArrow("offsets do not ascend") }
+    return first..<end
+  }
+}
+
+extension KernelError {
+  static func invalidArrow(_ reason: String) -> KernelError { .value("the Arrow data is invalid: \(reason)") }
+}

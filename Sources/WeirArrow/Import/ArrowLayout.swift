@@ -1,0 +1,172 @@
+import WeirHost
+import WeirTables
+
+/// The encoding of an Arrow array without children, as its format string says.
+enum ArrowLayout {
+  case null
+  case bits
+  /// Signed integers with the width of their Weir type.
+  case signed
+  /// Unsigned integers of so many bytes.
+  case unsigned(Int)
+  case half, float, double
+  /// 64-bit counts of a unit of time. They are shifted into `zone`, multiplied by `factor` and divided by `divisor`.
+  case time(unitsPerSecond: Int64, zone: ArrowZone?, factor: Int64, divisor: Int64)
+  /// Decimals of so many bytes.
+  case decimal(Int)
+  case bytes(ArrowBytes.Encoding)
+
+  /// The layout of a field, and the Weir type that holds its values.
+  /// - Throws: `.type` when there is no such type.
+  static func of(_ field: ArrowField, on disk: any Disk) throws -> (layout: ArrowLayout, type: ElementType, scale: Int)
+  {
+    let parts = field.format.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+    let parameter = parts.count > 1 ? String(parts[1]) : ""
+    if parts[0] == "d" { return try decimal(parameter) }
+    guard let (layout, type) = try plain(parts[0], parameter) ?? temporal(parts[0], parameter, disk) else {
+      let names = ["+s": "a struct", "+m": "a map", "+u": "a union", "+r": "run-end encoding", "ti": "an interval"]
+      let kind = names[String(field.format.prefix(2))] ?? "the Arrow format '\(field.format)'"
+      throw KernelError.type("Weir has no type for \(kind); convert or drop the column")
+    }
+    if type == .blob, field.extensionName == ArrowColumn.uuidExtension { return (layout, .uuid, 0) }
+    return (layout, type == .char && field.extensionName == "arrow.bool8" ? .bool : type, 0)
+  }
+
+  private static func plain(_ code: Substring, _ parameter: String) -> (ArrowLayout, ElementType)? {
+    switch code {
+    case "n": (.null, .double)
+    case "b": (.bits, .bool)
+    case "c": (.signed, .char)
+    case "s": (.signed, .short)
+    case "i": (.signed, .int)
+    case "l": (.signed, .long)
+    case "C": (.unsigned(1), .short)
+    case "S": (.unsigned(2), .int)
+    case "I": (.unsigned(4), .long)
+    case "L": (.unsigned(8), .long)
+    case "e": (.half, .float)
+    case "f": (.float, .float)
+    case "g": (.double, .double)
+    case "u", "z": (.bytes(.offsets(width: 4)), code == "u" ? .string : .blob)
+    case "U", "Z": (.bytes(.offsets(width: 8)), code == "U" ? .string : .blob)
+    case "vu", "vz": (.bytes(.views), code == "vu" ? .string : .blob)
+    case "w": UInt16(parameter).map { (.bytes(.fixed(Int($0))), .blob) }
+    default: nil
+    }
+  }
+
+  private static func temporal(
+    _ code: Substring, _ zone: String, _ disk: any Disk
+  ) throws -> (ArrowLayout, ElementType)? {
+    func time(_ unitsPerSecond: Int64 = 1, factor: Int64 = 1, divisor: Int64 = 1) throws -> ArrowLayout {
+      .time(unitsPerSecond: unitsPerSecond, zone: try ArrowZone(zone, on: disk), factor: factor, divisor: divisor)
+    }
+    switch code {
+    case "tdD": return (.signed, .date)
+    case "tdm": return (try time(divisor: 86_400_000), .date)
+    case "tts": return (.signed, .second)
+    case "ttm": return (.signed, .time)
+    case "ttu": return (try time(factor: 1000), .nanotime)
+    case "ttn": return (.signed, .nanotime)
+    case "tss": return (try time(), .datetime)
+    case "tsm": return (try time(1000), .timestamp)
+    case "tsu": return (try time(1_000_000, factor: 1000), .nanotimestamp)
+    case "tsn": return (try time(1_000_000_000), .nanotimestamp)
+    case "tDs": return (try time(factor: 1_000_000_000), .long)
+    case "tDm": return (try time(factor: 1_000_000), .long)
+    case "tDu": return (try time(factor: 1000), .long)
+    case "tDn": return (.signed, .long)
+    default: return nil
+    }
+  }
+
+  /// - Parameter parameter: `precision,scale` or `precision,scale,bits`.
+  private static func decimal(_ parameter: String) throws -> (ArrowLayout, ElementType, Int) {
+    let numbers = parameter.split(separator: ",").compactMap { Int($0) } + [128]
+    guard numbers.count >= 3, numbers[1] >= 0, [32, 64, 128, 256].contains(numbers[2]),
+      let type = [ElementType.decimal32, .decimal64, .decimal128].first(where: {
+        DecimalScale.max($0) >= max(numbers[0], numbers[1])
+      })
+    else { throw KernelError.type("a decimal has at most 38 digits and no negative scale, got decimal(\(parameter))") }
+    return (.decimal(numbers[2] / 8), type, numbers[1])
+  }
+}
+
+/// The zone of an Arrow timestamp.
+enum ArrowZone {
+  case offset(seconds: Int)
+  case named(TimeZone)
+
+  /// Nil for no zone and for UTC.
+  /// - Parameter name: a name of the zone database, or an offset such as `+08:00`.
+  /// - Throws: `.value` for an unknown zone.
+  init?(_ name: String, on disk: any Disk) throws {
+    guard !["", "UTC", "Etc/UTC", "Z"].contains(name) else { return nil }
+    let numbers = name.dropFirst().split(separator: ":").map { UInt8($0) }
+    if name.first == "+" || name.first == "-", numbers.count == 2, let hours = numbers[0], let minutes = numbers[1] {
+      self = .offset(seconds: (name.first == "-" ? -60 : 60) * (Int(hours) * 60 + Int(minutes)))
+    } else if let zone = TimeZone.named(name, on: disk) {
+      self = .named(zone)
+    } else {
+      throw KernelError.value("the time zone '\(name)' is not known; is tzdata installed?")
+    }
+  }
+
+  func offsetSeconds(atUTC seconds: Int64) -> Int64 {
+    // The rules of a zone compute with years, which must not overflow.
+    let limit: Int64 = 1 << 40
+    switch self {
+    case .offset(let offset): return Int64(offset)
+    case .named(let zone): return Int64(zone.offsetSeconds(atUTC: min(max(seconds, -limit), limit)))
+    }
+  }
+}
+
+/// The strings or binary values of some rows.
+struct ArrowBytes {
+  enum Encoding {
+    case offsets(width: Int)
+    case views
+    case fixed(Int)
+  }
+
+  private let rows: ArrowRows
+  private let encoding: Encoding
+  private let first: UnsafeRawPointer?
+  private let data: UnsafeRawPointer?
+
+  init(_ rows: ArrowRows, _ encoding: Encoding) {
+    (self.rows, self.encoding, first, data) = (rows, encoding, rows.optionalBuffer(1), rows.optionalBuffer(2))
+  }
+
+  /// The bytes of a row; none for null.
+  /// - Throws: `.value` for a reference outside of the buffers, where their sizes are known.
+  func bytes(_ row: Int) throws -> TextBytes {
+    guard rows.isValid(row), let first else { return TextBytes(start: nil, count: 0) }
+    switch encoding {
+    case .fixed(let width): return try ArrowBytes.bytes(first + (rows.start + row) * width, width)
+    case .offsets(let width):
+      let range = try rows.range(row, offsets: first, width: width)
+      return try ArrowBytes.bytes(data.map { $0 + range.lowerBound }, range.count)
+    case .views: return try viewed(first + (rows.start + row) * 16)
+    }
+  }
+
+  /// A view has the length, then up to 12 bytes, or 4 bytes with the index of a buffer and an offset in it.
+  private func viewed(_ view: UnsafeRawPointer) throws -> TextBytes {
+    func word(_ index: Int) -> Int { Int(view.loadUnaligned(fromByteOffset: index * 4, as: UInt32.self)) }
+    let count = word(0)
+    guard count > 12 else { return try ArrowBytes.bytes(view + 4, count) }
+    // The last buffer has the sizes of the data buffers, which follow the bitmap and the views.
+    let last = Int(rows.array.n_buffers) - 1
+    guard word(2) + 2 < last,
+      try word(3) + count <= rows.buffer(last).loadUnaligned(fromByteOffset: word(2) * 8, as: Int.self)
+    else { throw KernelError.invalidArrow("a view points outside of its buffers") }
+    return try ArrowBytes.bytes(rows.buffer(word(2) + 2) + word(3), count)
+  }
+
+  private static func bytes(_ start: UnsafeRawPointer?, _ count: Int) throws -> TextBytes {
+    guard start != nil || count == 0 else { throw KernelError.invalidArrow("a buffer is missing") }
+    return TextBytes(start: start?.assumingMemoryBound(to: UInt8.self), count: count)
+  }
+}

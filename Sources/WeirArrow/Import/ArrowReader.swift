@@ -1,0 +1,88 @@
+import CWeir
+import WeirHost
+import WeirTables
+
+/// Copies Arrow batches into a table, if they are structs, or else into a vector.
+package final class ArrowReader {
+  private let isTable: Bool
+  /// The index of each column among the children of a batch.
+  private let childIndices: [Int]
+  private let names: [String]
+  private let columns: [ArrowColumnReader]
+  private let threads: any Threads
+  private var rowCount = 0
+
+  /// - Throws: `.type`, with the name of a column whose type Weir does not have.
+  init(_ field: ArrowField, on host: Host) throws {
+    isTable = field.format == "+s"
+    childIndices = field.children.indices.filter { !ArrowReader.isPandasIndex(field.children[$0].name) }
+    let fields = isTable ? childIndices.map { field.children[$0] } : [field]
+    names = fields.map(\.name)
+    threads = host.threads
+    columns =
+      isTable || !field.name.isEmpty
+      ? try threads.forColumns(names, rows: 0) { try ArrowColumnReader(fields[$0], on: host.disk) }
+      : [try ArrowColumnReader(field, on: host.disk)]
+  }
+
+  /// pandas adds these columns for an index without a name, as a filter leaves it.
+  static func isPandasIndex(_ name: String) -> Bool {
+    name.hasPrefix("__index_level_") && name.hasSuffix("__") && Int(name.dropFirst(14).dropLast(2)) != nil
+  }
+
+  /// Reads a stream to its end, and releases it.
+  /// - Throws: `.type` and `.range` with the name of the column; `.io` for a failure of the producer.
+  package static func read(_ stream: UnsafeMutablePointer<ArrowArrayStream>, on host: Host) throws -> Cell {
+    defer { stream.pointee.releaseOnce() }
+    guard stream.pointee.release != nil, let getSchema = stream.pointee.get_schema,
+      let getNext = stream.pointee.get_next
+    else { throw KernelError.invalidArrow("the stream is released already") }
+    func check(_ code: Int32) throws {
+      guard code != 0 else { return }
+      let reason = stream.pointee.get_last_error?(stream).map { String(cString: $0) } ?? "error \(code)"
+      throw KernelError(.io, "the Arrow stream failed: \(reason)")
+    }
+    var schema = ArrowSchema()
+    try check(getSchema(stream, &schema))
+    defer { schema.releaseOnce() }
+    let reader = try ArrowReader(ArrowField(schema), on: host)
+    while true {
+      var array = ArrowArray()
+      try check(getNext(stream, &array))
+      guard array.release != nil else { return try reader.finish() }
+      defer { array.releaseOnce() }
+      try reader.append(array)
+    }
+  }
+
+  /// Reads one array. The caller releases it.
+  /// - Throws: as the reading of a stream.
+  package static func read(_ schema: ArrowSchema, _ array: ArrowArray, on host: Host) throws -> Cell {
+    guard schema.release != nil, array.release != nil else {
+      throw KernelError.invalidArrow("the array is released already")
+    }
+    let reader = try ArrowReader(ArrowField(schema), on: host)
+    try reader.append(array)
+    return try reader.finish()
+  }
+
+  func append(_ array: ArrowArray) throws {
+    let batch = try ArrowRows(array)
+    rowCount += batch.count
+    guard rowCount <= Table.rowsMax else { throw KernelError.range("a table has at most \(Table.rowsMax) rows") }
+    guard isTable || !names[0].isEmpty else { return try columns[0].append(batch) }
+    if isTable, batch.validity != nil, let row = (0..<batch.count).first(where: { !batch.isValid($0) }) {
+      throw KernelError.value("a table has no null rows, but row \(rowCount - batch.count + row) of the struct is null")
+    }
+    let rows = batch.start..<batch.start + batch.count
+    _ = try threads.forColumns(names, rows: batch.count) { index in
+      try columns[index].append(isTable ? ArrowRows(batch.child(childIndices[index]), rows) : batch)
+    }
+  }
+
+  var vectors: [Vector] { columns.map(\.vector) }
+
+  private func finish() throws -> Cell {
+    isTable ? .table(try Table(names: names, columns: vectors)) : .vector(columns[0].vector)
+  }
+}

@@ -1,0 +1,132 @@
+import CWeir
+import WeirHost
+import WeirTables
+
+/// An error that DuckDB reports.
+struct DuckDBFailure: Error {
+  let message: String
+
+  /// Keeps the first line: the others quote the query.
+  init(_ text: DuckDBLibrary.Text) {
+    message = text.map { String(String(cString: $0).prefix { $0 != "\n" }) } ?? "DuckDB gives no reason"
+  }
+}
+
+/// An empty DuckDB database in memory, for one Parquet file.
+final class DuckDBConnection {
+  private let library: DuckDBLibrary
+  private let host: Host
+  private var database: OpaquePointer?
+  private var connection: OpaquePointer?
+
+  init(on host: Host) throws {
+    library = try DuckDBLibrary.shared()
+    self.host = host
+    guard library.open(nil, &database) == 0, library.connect(database, &connection) == 0 else {
+      throw KernelError.memory("DuckDB cannot open a database in memory")
+    }
+    // DuckDB must not download extensions, nor spill into the working directory.
+    for setting in ["autoinstall_known_extensions = false", "autoload_known_extensions = false", "temp_directory = ''"]
+    {
+      try run("set " + setting)
+    }
+  }
+
+  deinit {
+    library.disconnect(&connection)
+    library.close(&database)
+  }
+
+  /// A string literal of SQL.
+  static func literal(_ text: String) -> String {
+    "'" + text.unicodeScalars.map { $0 == "'" ? "''" : String($0) }.joined() + "'"
+  }
+
+  /// - Throws: `DuckDBFailure`
+  func run(_ sql: String) throws { try withResult(sql, isStreaming: false) { _ in } }
+
+  /// Runs `body` while the view `name` reads the batches.
+  func withView(_ name: String, of batches: ArrowBatches, _ body: () throws -> Void) throws {
+    var stream = batches.borrowedStream
+    try withUnsafeMutablePointer(to: &stream) { stream in
+      guard library.scan(connection, name, stream) == 0 else { throw KernelError.type("DuckDB refuses the columns") }
+      try withExtendedLifetime(batches, body)
+    }
+  }
+
+  /// The Arrow types of the columns of a query.
+  func fields(of sql: String) throws -> [ArrowField] {
+    try withResult(sql + " limit 0", isStreaming: false) { result in
+      try withOptions(result) { try field(result, $0).children }
+    }
+  }
+
+  /// The columns of a query.
+  /// - Parameter adjust: may change how the Arrow data of each column is read.
+  /// - Throws: `DuckDBFailure`; the errors of `ArrowReader`; `.interrupted`.
+  func query(_ sql: String, adjust: (Int, inout ArrowField) -> Void = { _, _ in }) throws -> [Vector] {
+    try withResult(sql, isStreaming: true) { result in
+      try withOptions(result) { options in
+        var field = try field(result, options)
+        for index in field.children.indices { adjust(index, &field.children[index]) }
+        let reader = try ArrowReader(field, on: host)
+        while let fetched = library.fetchChunk(result.pointee) {
+          var (chunk, array) = (Optional(fetched), ArrowArray())
+          defer {
+            array.releaseOnce()
+            library.destroyChunk(&chunk)
+          }
+          try Interruption.check()
+          try check(library.toArray(options, chunk, &array))
+          try reader.append(array)
+        }
+        if let message = library.resultError(result) { throw DuckDBFailure(message) }
+        return reader.vectors
+      }
+    }
+  }
+
+  private func withResult<Value>(
+    _ sql: String, isStreaming: Bool, _ body: (DuckDBLibrary.Rows) throws -> Value
+  ) throws -> Value {
+    var statement: OpaquePointer?
+    defer { library.destroyStatement(&statement) }
+    guard library.prepare(connection, sql, &statement) == 0 else {
+      throw DuckDBFailure(library.prepareError(statement))
+    }
+    var result = weir_duckdb_result()
+    return try withUnsafeMutablePointer(to: &result) { result in
+      defer { library.destroyResult(result) }
+      let state = isStreaming ? library.executeStreaming(statement, result) : library.execute(statement, result)
+      guard state == 0 else { throw DuckDBFailure(library.resultError(result)) }
+      return try body(result)
+    }
+  }
+
+  private func withOptions<Value>(
+    _ result: DuckDBLibrary.Rows, _ body: (OpaquePointer?) throws -> Value
+  ) throws -> Value {
+    var options = library.arrowOptions(result)
+    defer { library.destroyOptions(&options) }
+    return try body(options)
+  }
+
+  private func field(_ result: DuckDBLibrary.Rows, _ options: OpaquePointer?) throws -> ArrowField {
+    let count = library.columnCount(result)
+    var types = (0..<count).map { library.columnType(result, $0) }
+    var schema = ArrowSchema()
+    defer {
+      schema.releaseOnce()
+      for index in types.indices { library.destroyType(&types[index]) }
+    }
+    try check(library.toSchema(options, &types, (0..<count).map { library.columnName(result, $0) }, count, &schema))
+    return try ArrowField(schema)
+  }
+
+  private func check(_ error: OpaquePointer?) throws {
+    var error = error
+    guard error != nil else { return }
+    defer { library.destroyError(&error) }
+    throw DuckDBFailure(library.errorMessage(error))
+  }
+}

@@ -1,0 +1,174 @@
+import Synchronization
+import Weir
+import WeirHost
+import WeirRuntime
+
+/// A `weir_task`: one use of a session.
+final class ForeignTask: ForeignObject, @unchecked Sendable {
+  // Unchecked: the monitor of the session guards the variables.
+  typealias Work = (Session) throws -> ForeignValue?
+
+  let session: ForeignSession?
+  fileprivate var work: Work?
+  fileprivate var isCancelled = false
+  fileprivate(set) var outcome: Result<ForeignValue?, any Error>?
+
+  fileprivate init(_ session: ForeignSession, _ work: @escaping Work) { (self.session, self.work) = (session, work) }
+
+  /// A task that could not start.
+  init(failing error: any Error, in session: ForeignSession?) {
+    (self.session, outcome, isRefused) = (session, .failure(error), true)
+  }
+
+  private var isRefused = false
+
+  /// - Returns: whether the task is done.
+  func wait(until deadline: Deadline) -> Bool { isRefused || session?.wait(for: self, until: deadline) == true }
+
+  func cancel() { if !isRefused { session?.cancel(self) } }
+}
+
+/// A `weir_session`: a `Session` on a thread of its own, which has the stack of the command and runs tasks in order.
+final class ForeignSession: ForeignObject, @unchecked Sendable {
+  // Unchecked: the monitor guards the variables, but `session`, which only the session's thread uses.
+  let lastError = Mutex<ForeignError?>(nil)
+  /// Marks the values that come from this session.
+  let origin = ForeignOrigin()
+  private let processID = SystemProcess.id
+  private let cancellation: Cancellation
+  private let monitor = Monitor()
+  private var session: Session?
+  private var workspace: ForeignWorkspace?
+  private var waiting: [ForeignTask] = []
+  private var running: ForeignTask?
+  private var isClosed = false
+  private var hasEnded = false
+
+  private static let ofThread = TaskLocal<ForeignSession>()
+  /// Waking a thread takes about this long, and a short script less.
+  private static let attentionNanoseconds: Int64 = 50_000
+  private static let closed = KernelError(.runtime, "the session is closed")
+
+  init(in workspace: ForeignWorkspace) throws {
+    guard let shared = workspace.workspace else { throw ForeignSession.closed }
+    let session = Session(in: shared, output: workspace.print)
+    (self.session, self.workspace, cancellation) = (session, workspace, session.context.cancellation)
+    _ = try Host.system.threads.start(name: "weir session", stackBytes: sessionStackBytes) { self.serve() }
+  }
+
+  /// Whether this is a forked child, which has neither the session's thread nor a usable monitor.
+  private var isInherited: Bool { processID != SystemProcess.id }
+
+  /// Whether the calling thread works for the running task: helpers of a session share its cancellation.
+  var isInTask: Bool {
+    ForeignSession.ofThread.value === self || SessionContext.ofTask.value?.cancellation === cancellation
+  }
+
+  private func checkProcess() throws {
+    guard isInherited else { return }
+    throw KernelError(.runtime, "the session was opened before a fork and belongs to the parent; open a new one")
+  }
+
+  /// - Throws: `.runtime` when the session is closed or inherited.
+  func openWorkspace() throws -> ForeignWorkspace {
+    try checkProcess()
+    guard let workspace = monitor.withLock({ isClosed ? nil : workspace }) else { throw ForeignSession.closed }
+    return workspace
+  }
+
+  /// Queues a task. One that comes from a function of the running script is run at once.
+  func start(_ work: @escaping ForeignTask.Work) throws -> ForeignTask {
+    try checkProcess()
+    let task = ForeignTask(self, work)
+    let isNested = ForeignSession.ofThread.value === self
+    guard isNested || !isInTask else {
+      throw KernelError(.runtime, "a function cannot call its session from a parallel loop of that session")
+    }
+    try monitor.withLock {
+      guard !isClosed else { throw ForeignSession.closed }
+      guard !isNested else { return }
+      waiting.append(task)
+      monitor.wakeAll()
+    }
+    if isNested { perform(task) }
+    return task
+  }
+
+  fileprivate func wait(for task: ForeignTask, until deadline: Deadline) -> Bool {
+    monitor.withLock {
+      while task.outcome == nil, !deadline.isOver {
+        // A function of a script that is stopped must not go on waiting for another session.
+        if StopFlag.isRaised { stop(task) }
+        guard task.outcome == nil else { break }
+        monitor.waitAttentively(
+          until: min(deadline, Deadline(milliseconds: 50)), attention: ForeignSession.attentionNanoseconds)
+      }
+      return task.outcome != nil
+    }
+  }
+
+  /// - Parameter task: nil for the one that runs.
+  func cancel(_ task: ForeignTask?) {
+    guard !isInherited else { return }
+    monitor.withLock { if let task = task ?? running { stop(task) } }
+  }
+
+  private func stop(_ task: ForeignTask, with error: KernelError = Interruption.error) {
+    task.isCancelled = true
+    if task === running { cancellation.request() }
+    guard let index = waiting.firstIndex(where: { $0 === task }) else { return }
+    waiting.remove(at: index)
+    (task.work, task.outcome) = (nil, .failure(error))
+    monitor.wakeAll()
+  }
+
+  /// - Returns: whether the session has ended.
+  func shutDown(waitingUntil deadline: Deadline) -> Bool {
+    guard !isInherited else { return true }
+    return monitor.withLock {
+      isClosed = true
+      for task in waiting + [running].compactMap({ $0 }) { stop(task, with: ForeignSession.closed) }
+      monitor.wakeAll()
+      while !hasEnded, !deadline.isOver { monitor.wait(until: min(deadline, Deadline(milliseconds: 1000))) }
+      return hasEnded
+    }
+  }
+
+  private func serve() {
+    ForeignSession.ofThread.withValue(self) { while let task = nextTask() { perform(task) } }
+    session?.close()
+    session = nil
+    // The end of a workspace waits for callbacks, which may take the monitor.
+    withExtendedLifetime(monitor.withLock { workspace.take() }) {}
+    monitor.withLock {
+      hasEnded = true
+      monitor.wakeAll()
+    }
+  }
+
+  private func nextTask() -> ForeignTask? {
+    monitor.withLock {
+      while waiting.isEmpty, !isClosed {
+        monitor.waitAttentively(until: .never, attention: ForeignSession.attentionNanoseconds)
+      }
+      running = waiting.isEmpty ? nil : waiting.removeFirst()
+      return running
+    }
+  }
+
+  private func perform(_ task: ForeignTask) {
+    let outcome = Result<ForeignValue?, any Error> {
+      guard let session, let work = task.work.take() else { throw ForeignSession.closed }
+      return try session.run {
+        // `run` has reset the cancellation, and with it a request that came just before.
+        guard !monitor.withLock({ task.isCancelled }) else { throw Interruption.error }
+        return try work(session)
+      }
+    }
+    monitor.withLock {
+      task.outcome = outcome
+      if running === task { running = nil }
+      monitor.wakeAll()
+    }
+  }
+}

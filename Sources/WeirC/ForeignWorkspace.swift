@@ -1,0 +1,85 @@
+import CWeir
+import Synchronization
+import Weir
+import WeirHost
+
+/// The workspace of some `weir_session`s. It ends with the thread of the last one.
+final class ForeignWorkspace: @unchecked Sendable {
+  // Unchecked: only `deinit` changes a variable, and the host program makes its callbacks thread-safe.
+  private(set) var workspace: Workspace?
+  let gate: CallbackGate
+  let print: @Sendable (String) -> Void
+  private let home: String
+  private let isHomeTemporary: Bool
+  private let notify: @Sendable (String) -> Void
+
+  private struct ProcessState {
+    var id = SystemProcess.id
+    var host = Host.system
+    var openHomes: [String] = []
+    /// The homes that were open when this process was forked. The child shares their locks, which so do not stop it.
+    var inheritedHomes: [String] = []
+  }
+
+  private static let process = Mutex(ProcessState())
+
+  private static func withProcess<Value>(_ body: (inout ProcessState) -> Value) -> Value {
+    process.withLock { state in
+      if state.id != SystemProcess.id {
+        // The workers of the parent's pool do not exist in the child.
+        (state.id, state.host.threads) = (SystemProcess.id, SystemThreads())
+        (state.inheritedHomes, state.openHomes) = (state.inheritedHomes + state.openHomes, [])
+      }
+      return body(&state)
+    }
+  }
+
+  static var host: Host { withProcess { $0.host } }
+
+  init(_ options: weir_options) throws {
+    let gate = CallbackGate()
+    self.gate = gate
+    print = ForeignWorkspace.output(options.print, options.context, gate)
+    notify = ForeignWorkspace.output(options.notify, options.context, gate)
+    isHomeTemporary = options.home == nil
+    let disk = Host.system.disk
+    let path = try options.home.map(SystemProcess.text) ?? SystemProcess.makeTemporaryDirectory(prefix: "weir-")
+    // A program may change its directory while the workspace is open.
+    home = FilePath.normalized(path.hasPrefix("/") ? path : FilePath.join(try disk.canonical("."), path))
+    let isInherited = ForeignWorkspace.withProcess { [home] in
+      $0.openHomes.append(home)
+      return $0.inheritedHomes.contains(home)
+    }
+    guard !isInherited else {
+      throw KernelError(.runtime, "the home '\(home)' was open at the fork; start this process by spawn instead")
+    }
+    var directories: [String] = []
+    while let directory = options.module_dirs?[directories.count] { directories.append(SystemProcess.text(directory)) }
+    workspace = try Workspace(
+      on: ForeignWorkspace.host, home: home, isReadOnly: options.read_only,
+      moduleDirectories: directories.isEmpty ? ["modules"] : directories,
+      configuration: options.config.map(SystemProcess.text) ?? "", messages: notify)
+    for warning in workspace?.site.settings.configuration.warnings ?? [] { notify("weir: \(warning)") }
+  }
+
+  deinit {
+    workspace = nil
+    do { if isHomeTemporary { try Host.system.disk.removeTree(home) } } catch { notify("weir: \(error)") }
+    gate.close()
+    ForeignWorkspace.withProcess { state in
+      if let index = state.openHomes.firstIndex(of: home) { state.openHomes.remove(at: index) }
+    }
+  }
+
+  private static func output(
+    _ callback: weir_output?, _ context: UnsafeMutableRawPointer?, _ gate: CallbackGate
+  ) -> @Sendable (String) -> Void {
+    guard let callback else { return { Swift.print($0) } }
+    let address = UInt(bitPattern: context)
+    return { line in
+      let text = ForeignText(line)
+      gate.pass { callback(UnsafeMutableRawPointer(bitPattern: address), text.start, text.count) }
+      withExtendedLifetime(text) {}
+    }
+  }
+}

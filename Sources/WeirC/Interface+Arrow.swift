@@ -1,0 +1,57 @@
+import CWeir
+import Weir
+import WeirArrow
+import WeirTables
+
+// The functions of weir.h for Arrow's C data interface. The header documents them.
+
+private func encoded(_ pointer: OpaquePointer?) throws -> ArrowColumn {
+  let value = try ForeignValue.required(pointer).value
+  if let table = value.content.table { return try .encoding(table.snapshot, ForeignWorkspace.host.threads) }
+  if let vector = value.content.vector { return try .encoding(vector) }
+  guard value.form == .scalar else { throw KernelError.type("Arrow takes a table or a vector, got a \(value.form)") }
+  return try .encoding(Vector.repeating(value.content, count: 1))
+}
+
+@c @implementation
+package func weir_export_stream(_ value: OpaquePointer?, _ stream: UnsafeMutablePointer<ArrowArrayStream>?) -> Int32 {
+  ForeignError.status {
+    let stream = try required(stream, "stream")
+    stream.initialize(to: ArrowBatches(try encoded(value)).stream)
+  }
+}
+
+@c @implementation
+package func weir_export_array(
+  _ value: OpaquePointer?, _ schema: UnsafeMutablePointer<ArrowSchema>?, _ array: UnsafeMutablePointer<ArrowArray>?
+) -> Int32 {
+  ForeignError.status {
+    let (schema, array, column) = (try required(schema, "schema"), try required(array, "array"), try encoded(value))
+    schema.initialize(to: column.schema)
+    array.initialize(to: column.array)
+  }
+}
+
+@c @implementation
+package func weir_import_stream(
+  _ stream: UnsafeMutablePointer<ArrowArrayStream>?, _ result: ForeignResult?, _ session: OpaquePointer?
+) -> Int32 {
+  ForeignValue.give(result, ForeignSession.of(session)) {
+    ForeignValue(Value(try ArrowReader.read(required(stream, "stream"), on: ForeignWorkspace.host)))
+  }
+}
+
+@c @implementation
+package func weir_import_array(
+  _ schema: UnsafeMutablePointer<ArrowSchema>?, _ array: UnsafeMutablePointer<ArrowArray>?, _ result: ForeignResult?,
+  _ session: OpaquePointer?
+) -> Int32 {
+  defer {
+    schema?.pointee.releaseOnce()
+    array?.pointee.releaseOnce()
+  }
+  return ForeignValue.give(result, ForeignSession.of(session)) {
+    let (schema, array) = (try required(schema, "schema"), try required(array, "array"))
+    return ForeignValue(Value(try ArrowReader.read(schema.pointee, array.pointee, on: ForeignWorkspace.host)))
+  }
+}

@@ -1,0 +1,64 @@
+import CWeir
+import Weir
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+// The functions of weir.h for functions of the host program. The header documents them.
+
+/// One call of a `weir_function`.
+private final class ForeignCall {
+  /// The message of `weir_fail`.
+  var failure: String?
+
+  static let current = TaskLocal<ForeignCall>()
+
+  static func perform(
+    _ function: weir_function, _ context: UnsafeMutableRawPointer?, _ arguments: [Value?], _ origin: ForeignOrigin,
+    _ gate: CallbackGate
+  ) throws -> Value {
+    let pointers = arguments.map { $0.map { ForeignValue($0, from: origin).retained() } }
+    defer { for pointer in pointers { ForeignValue.taking(pointer) } }
+    let call = ForeignCall()
+    var result: OpaquePointer?
+    let isCalled = gate.pass { current.withValue(call) { function(context, pointers, pointers.count, &result) } }
+    let value = ForeignValue.taking(result)
+    guard isCalled else { throw KernelError(.runtime, "the session of this function is closed") }
+    if let failure = call.failure { throw KernelError(.user, failure) }
+    return try value?.value(for: origin) ?? .null
+  }
+}
+
+@c @implementation
+package func weir_new_function(
+  _ session: OpaquePointer?, _ signature: UnsafePointer<CChar>?, _ function: weir_function?,
+  _ context: UnsafeMutableRawPointer?, _ result: ForeignResult?
+) -> Int32 {
+  ForeignValue.give(result, ForeignSession.of(session)) {
+    let (session, function) = (try required(ForeignSession.of(session), "session"), try required(function, "function"))
+    let (origin, gate, address) = (session.origin, try session.openWorkspace().gate, UInt(bitPattern: context))
+    let made = try HostFunction.make(requiredText(signature, "signature")) { arguments in
+      try ForeignCall.perform(function, UnsafeMutableRawPointer(bitPattern: address), arguments, origin, gate)
+    }
+    return ForeignValue(Value(.function(made)))
+  }
+}
+
+@c @implementation
+package func weir_register(
+  _ session: OpaquePointer?, _ signature: UnsafePointer<CChar>?, _ function: weir_function?,
+  _ context: UnsafeMutableRawPointer?
+) -> Int32 {
+  var value: OpaquePointer?
+  guard weir_new_function(session, signature, function, context, &value) == 0 else { return 1 }
+  defer { weir_release(value) }
+  return weir_set(session, ForeignValue.of(value)?.value.cell.function?.name ?? "", value)
+}
+
+@c @implementation
+package func weir_fail(_ message: UnsafePointer<CChar>?) {
+  ForeignCall.current.value?.failure = message.map(SystemProcess.text) ?? "the function failed"
+}
+
+@c @implementation
+package func weir_in_task(_ session: OpaquePointer?) -> Bool { ForeignSession.of(session)?.isInTask ?? false }

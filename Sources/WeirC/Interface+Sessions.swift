@@ -1,0 +1,149 @@
+import CWeir
+import Weir
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+// The functions of weir.h for sessions and tasks. The header documents them.
+
+package typealias ForeignResult = UnsafeMutablePointer<OpaquePointer?>
+
+@c @implementation
+package func weir_open(_ options: UnsafePointer<weir_options>?, _ session: ForeignResult?) -> Int32 {
+  open(session) { try ForeignWorkspace(options?.pointee ?? weir_options()) }
+}
+
+@c @implementation
+package func weir_open_beside(_ other: OpaquePointer?, _ session: ForeignResult?) -> Int32 {
+  open(session) { try required(ForeignSession.of(other), "other").openWorkspace() }
+}
+
+private func open(_ session: ForeignResult?, in workspace: () throws -> ForeignWorkspace) -> Int32 {
+  session?.pointee = nil
+  return ForeignError.status {
+    let result = try required(session, "session")
+    result.pointee = try ForeignSession(in: workspace()).retained()
+  }
+}
+
+@c @implementation
+package func weir_shutdown(_ session: OpaquePointer?, _ milliseconds: Int32) -> Bool {
+  ForeignSession.of(session)?.shutDown(waitingUntil: Deadline(milliseconds: Int(milliseconds))) ?? true
+}
+
+@c @implementation
+package func weir_close(_ session: OpaquePointer?) {
+  let deadline = CallbackGate.current.value == nil ? Deadline.never : Deadline(milliseconds: 0)
+  _ = ForeignSession.taking(session)?.shutDown(waitingUntil: deadline)
+}
+
+@c @implementation
+package func weir_interrupt(_ session: OpaquePointer?) { ForeignSession.of(session)?.cancel(nil) }
+
+/// - Parameter prepare: reads the arguments on the caller's thread, and gives the work for the session's thread.
+private func start(_ pointer: OpaquePointer?, _ prepare: (ForeignOrigin) throws -> ForeignTask.Work) -> OpaquePointer {
+  let session = ForeignSession.of(pointer)
+  do {
+    let session = try required(session, "session")
+    return try session.start(prepare(session.origin)).retained()
+  } catch {
+    return ForeignTask(failing: error, in: session).retained()
+  }
+}
+
+@c @implementation
+package func weir_start(_ session: OpaquePointer?, _ script: UnsafePointer<CChar>?) -> OpaquePointer? {
+  start(session) { origin in
+    let script = try requiredText(script, "script")
+    return { try $0.valueOfLastStatement(script, name: "script").map { ForeignValue($0, from: origin) } }
+  }
+}
+
+@c @implementation
+package func weir_start_call(
+  _ session: OpaquePointer?, _ function: UnsafePointer<CChar>?, _ arguments: UnsafePointer<OpaquePointer?>?,
+  _ count: Int
+) -> OpaquePointer? {
+  start(session) { origin in
+    let expression = try requiredText(function, "function")
+    let values = try ForeignValue.all(arguments, count: count).map { try $0.value(for: origin) }
+    return { session in
+      guard let function = try session.valueOfLastStatement(expression, name: "function")?.cell.function else {
+        throw KernelError.type("`\(expression)` is no function, so it takes no arguments")
+      }
+      let result = try session.call(function, values)
+      return result.cell.isMissing ? nil : ForeignValue(result, from: origin)
+    }
+  }
+}
+
+@c @implementation
+package func weir_start_set(
+  _ session: OpaquePointer?, _ name: UnsafePointer<CChar>?, _ value: OpaquePointer?
+) -> OpaquePointer? {
+  start(session) { origin in
+    let (name, value) = (try requiredText(name, "name"), try ForeignValue.of(value)?.value(for: origin))
+    guard name.first?.isNumber == false, name.allSatisfy({ $0 == "_" || $0.isLetter || $0.isNumber }) else {
+      throw KernelError(.name, "`\(name)` is no name for a variable")
+    }
+    return { session in
+      let function = value?.cell.function as? BuiltinFunction
+      if let function { session.context.functions[name] = function }
+      session[name] = function == nil ? value : nil
+      return nil
+    }
+  }
+}
+
+@c @implementation
+package func weir_start_get(_ session: OpaquePointer?, _ name: UnsafePointer<CChar>?) -> OpaquePointer? {
+  start(session) { origin in
+    let name = try requiredText(name, "name")
+    return { session in
+      // A statement waits for the handlers of the rows that the session has appended.
+      try session.evaluate("NULL")
+      return session[name].map { ForeignValue($0, from: origin) }
+    }
+  }
+}
+
+@c @implementation
+package func weir_wait(_ task: OpaquePointer?, _ milliseconds: Int32) -> Bool {
+  ForeignTask.of(task)?.wait(until: Deadline(milliseconds: Int(milliseconds))) ?? true
+}
+
+@c @implementation
+package func weir_cancel(_ task: OpaquePointer?) { ForeignTask.of(task)?.cancel() }
+
+@c @implementation
+package func weir_abandon(_ task: OpaquePointer?) { ForeignTask.taking(task)?.cancel() }
+
+@c @implementation
+package func weir_finish(_ task: OpaquePointer?, _ result: ForeignResult?) -> Int32 {
+  let task = ForeignTask.taking(task)
+  _ = task?.wait(until: .never)
+  return ForeignValue.give(result, task?.session) { try required(task?.outcome, "task").get() }
+}
+
+@c @implementation
+package func weir_run(_ session: OpaquePointer?, _ script: UnsafePointer<CChar>?, _ result: ForeignResult?) -> Int32 {
+  weir_finish(weir_start(session, script), result)
+}
+
+@c @implementation
+package func weir_call(
+  _ session: OpaquePointer?, _ function: UnsafePointer<CChar>?, _ arguments: UnsafePointer<OpaquePointer?>?,
+  _ count: Int, _ result: ForeignResult?
+) -> Int32 {
+  weir_finish(weir_start_call(session, function, arguments, count), result)
+}
+
+@c @implementation
+package func weir_set(_ session: OpaquePointer?, _ name: UnsafePointer<CChar>?, _ value: OpaquePointer?) -> Int32 {
+  weir_finish(weir_start_set(session, name, value), nil)
+}
+
+@c @implementation
+package func weir_get(_ session: OpaquePointer?, _ name: UnsafePointer<CChar>?, _ result: ForeignResult?) -> Int32 {
+  weir_finish(weir_start_get(session, name), result)
+}
