@@ -1,0 +1,44 @@
+"""Weir in Python: DolphinDB scripts and TDengine's time-series SQL, inside this process.
+
+with weir.connect() as s:
+    s["trades"] = frame
+    s.run("select avg(price) from trades group by sym").df()
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from . import _native
+from ._errors import Error, Interrupted, ParseError
+from ._paths import get_include, get_library_dir
+from ._session import Session, connect, default_session, run
+from ._subscription import Subscription
+from ._values import Chart, Matrix, Table, Value, Vector
+
+__all__ = [
+    "Chart",
+    "Error",
+    "Interrupted",
+    "Matrix",
+    "ParseError",
+    "Session",
+    "Subscription",
+    "Table",
+    "Value",
+    "Vector",
+    "connect",
+    "default_session",
+    "get_include",
+    "get_library_dir",
+    "run",
+]
+
+__version__: str = _native.lib.weir_version().decode()
+
+
+def load_ipython_extension(shell: Any) -> None:
+    """Called by `%load_ext weir`: adds the cell magic `%%weir`."""
+    from ._jupyter import register_magic
+
+    register_magic(shell)

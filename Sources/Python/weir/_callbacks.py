@@ -1,0 +1,152 @@
+"""The calls of the library into Python: printing, and functions that scripts call. They come on threads of Weir."""
+
+from __future__ import annotations
+
+import ctypes
+import itertools
+import sys
+import threading
+from collections import deque
+from collections.abc import Callable
+from typing import Any
+
+from . import _native
+from ._convert import Converter
+from ._errors import Error
+from ._native import Handle, c_string, lib
+from ._values import to_python
+
+
+def _print(context: int | None, start: int, length: int) -> None:
+    print(ctypes.string_at(start, length).decode(errors="replace"))
+
+
+def _notify(context: int | None, start: int, length: int) -> None:
+    text = ctypes.string_at(start, length).decode(errors="replace")
+    print(text, file=sys.stderr if text.startswith("weir: ") else sys.stdout)
+
+
+class _Stopped(BaseException):
+    """Raised inside a function whose script is stopped."""
+
+
+class _Function:
+    def __init__(self, function: Callable[..., object], names: list[str], owner: Functions) -> None:
+        self.function, self.names, self.owner = function, names, owner
+
+    def __call__(self, arguments: list[Handle]) -> object:
+        """Arguments after an omitted one are passed by name, so that the function's own defaults apply."""
+        given = sum(1 for _ in itertools.takewhile(bool, arguments))
+        later = zip(self.names[given:], arguments[given:], strict=False)
+        named = {name: to_python(argument) for name, argument in later if argument}
+        return self.function(*map(to_python, arguments[:given]), **named)
+
+
+# The functions of all open workspaces, by the number that the library has as their context.
+_functions: dict[int, _Function] = {}
+_numbers = itertools.count(1)
+# For each thread that is inside a function: its owner, and whether the owner's running script has called it.
+_running: dict[int, tuple[Functions, bool]] = {}
+
+
+def _invoke(number: int, arguments: Any, count: int, result: Any) -> None:
+    function, thread = _functions[number], threading.get_ident()
+    is_outermost = thread not in _running
+    try:
+        try:
+            if is_outermost:
+                _running[thread] = function.owner, lib.weir_in_task(function.owner.session)
+            value = function([Handle(lib.weir_retain(argument)) for argument in arguments[:count]])
+        finally:
+            if is_outermost:
+                _running.pop(thread, None)
+        handle = function.owner.convert(value)
+        result[0] = lib.weir_retain(handle)
+    except BaseException as exception:
+        lib.weir_fail(function.owner.remember(exception).replace("\0", "").encode(errors="replace"))
+
+
+PRINT, NOTIFY, _INVOKE = _native.Output(_print), _native.Output(_notify), _native.Function(_invoke)
+
+
+def is_in_function() -> bool:
+    return threading.get_ident() in _running
+
+
+class SessionHandle(ctypes.c_void_p):
+    """Owns a `weir_session`. Other threads may use it until it is unreachable, so only then is it freed."""
+
+    _shutdown, _close = lib.weir_shutdown, lib.weir_close
+
+    def __del__(self) -> None:
+        # A session that is stuck in a function is left to the end of the process.
+        if self._shutdown(self, 0):
+            self._close(self)
+
+
+class Functions:
+    """The Python functions that one session has handed to scripts. They are kept until its workspace ends."""
+
+    def __init__(self, session: SessionHandle, raised: deque[tuple[str, BaseException]]) -> None:
+        self.session = session
+        self._raised = raised
+        self._numbers: dict[int, int] = {}
+
+    def convert(self, value: object) -> Handle:
+        return Converter(self.make)(value)
+
+    def make(self, function: Callable[..., object], name: str | None = None) -> Handle:
+        """A function of the language that calls `function`."""
+        names, parameters = _parameters(function)
+        number = self._numbers.setdefault(id(function), next(_numbers))
+        _functions[number] = _Function(function, names, self)
+        if name is None:
+            own_name = getattr(function, "__name__", "")
+            name = own_name if own_name.isidentifier() else "python"
+        signature = c_string(f"{name}({', '.join(parameters)})", "a name")
+        return Handle.of(lib.weir_new_function, self.session, signature, _INVOKE, number)
+
+    def is_empty(self) -> bool:
+        return not self._numbers
+
+    def forget(self) -> None:
+        while self._numbers:
+            del _functions[self._numbers.popitem()[1]]
+
+    def remember(self, exception: BaseException) -> str:
+        """Keeps an exception as the cause of a later error, and gives the message for the script."""
+        try:
+            detail = exception.message if isinstance(exception, Error) else str(exception)
+        except Exception:
+            detail = "(its text cannot be shown)"
+        message = type(exception).__name__ + (f": {detail}" if detail else "")
+        if not isinstance(exception, _Stopped):
+            self._raised.append((message, exception))
+        return message
+
+    def cause(self, error: Error) -> BaseException | None:
+        """The exception that a script has failed with."""
+        return next((raised for message, raised in reversed(self._raised.copy()) if message in error.message), None)
+
+    def is_running(self) -> bool:
+        return any(owner is self for owner, _ in _running.copy().values())
+
+    def stop(self, everywhere: bool = False) -> None:
+        """Raises an exception in the functions of the running script, since a loop in Python sees no stop flag."""
+        for thread, (owner, is_in_task) in _running.copy().items():
+            if owner is self and (is_in_task or everywhere) and thread != threading.get_ident():
+                ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(_Stopped))
+
+
+def _parameters(function: Callable[..., object]) -> tuple[list[str], list[str]]:
+    """The names of the positional parameters, and all parameters as a signature of the language has them."""
+    import inspect
+
+    try:
+        declared = inspect.signature(function).parameters.values()
+    except (TypeError, ValueError):
+        return [], ["args..."]
+    positional = [each for each in declared if each.kind in (each.POSITIONAL_ONLY, each.POSITIONAL_OR_KEYWORD)]
+    parameters = [each.name if each.default is each.empty else f"[{each.name}]" for each in positional]
+    rest = [f"{each.name}..." for each in declared if each.kind == each.VAR_POSITIONAL]
+    return [each.name for each in positional], parameters + rest

@@ -1,0 +1,43 @@
+"""The exceptions of the package."""
+
+from __future__ import annotations
+
+
+class Error(RuntimeError):
+    """An error of a script or of a value. Its text has the source line and a caret.
+
+    `kind` is `syntax`, `name`, `type` and so on. `line` and `column` count from 1, and are None outside of a script.
+    """
+
+    __module__ = "weir"
+
+    def __init__(
+        self,
+        text: str,
+        kind: str = "runtime",
+        message: str | None = None,
+        line: int | None = None,
+        column: int | None = None,
+    ) -> None:
+        super().__init__(text)
+        self.kind = kind
+        self.message = text if message is None else message
+        self.line = line
+        self.column = column
+
+
+class ParseError(Error):
+    """A script has syntax errors, so none of it has run."""
+
+    __module__ = "weir"
+
+
+class Interrupted(Error):
+    """A script was stopped by its `timeout` or by `Session.interrupt`."""
+
+    __module__ = "weir"
+
+
+def refusal(kind: str, message: str) -> Error:
+    """An error that has no location, in the form of the library's errors."""
+    return Error(f"{kind} error: {message}", kind, message)

@@ -1,0 +1,314 @@
+"""Sessions and their workspaces."""
+
+from __future__ import annotations
+
+import atexit
+import os
+import sys
+import threading
+import time
+import weakref
+from collections import deque
+from collections.abc import Callable, Iterable, Mapping
+from ctypes import byref, c_char_p
+from typing import Any, cast
+
+from . import _callbacks, _native, _subscription
+from ._callbacks import Functions, SessionHandle
+from ._errors import Error, Interrupted, refusal
+from ._native import Handle, c_string, check, lib, pointers
+from ._subscription import Subscription
+from ._values import Table, to_python
+
+# Python handles Ctrl-C only between two calls of the library, so a caller waits in slices.
+_SLICE_MILLISECONDS = 50
+# The time that a stopped script gets to end. It takes longer only while a Python function blocks.
+_GRACE_SECONDS = 1.0
+
+Path = str | os.PathLike[str]
+
+
+class _Workspace:
+    """The Python state that the sessions of a workspace share."""
+
+    def __init__(self) -> None:
+        self.process = os.getpid()
+        # The last exceptions of functions; one of them may become the cause of an error.
+        self.raised: deque[tuple[str, BaseException]] = deque(maxlen=8)
+        self.functions: set[Functions] = set()
+        self.open_sessions: set[int] = set()
+
+
+_open_sessions: weakref.WeakSet[Session] = weakref.WeakSet()
+
+
+class Session:
+    """Variables and functions of scripts, and a thread that runs them. `connect` makes one.
+
+    Any thread may call a session; its callers take turns.
+    """
+
+    __module__ = "weir"
+
+    def __init__(self, handle: SessionHandle, workspace: _Workspace) -> None:
+        self._handle, self._workspace = handle, workspace
+        self._functions = Functions(handle, workspace.raised)
+        self._subscriptions: set[Subscription] = set()
+        self._has_ended = False
+        workspace.functions.add(self._functions)
+        workspace.open_sessions.add(id(self))
+        _open_sessions.add(self)
+
+    def run(self, script: str, *arguments: object, timeout: float | None = None) -> Any:
+        """Runs a script, and gives the value of its last statement, or None.
+
+        With `arguments`, `script` is a function to call with them, such as `tableInsert{t}`. After `timeout` seconds
+        the script is stopped with `Interrupted`.
+        """
+        if timeout is not None and not timeout >= 0:
+            raise ValueError(f"timeout must be a number of seconds that is not negative, got {timeout}")
+        text = c_string(script, "a script")
+        if not arguments:
+            return to_python(self._finish(lib.weir_start(self._handle, text), timeout))
+        handles = [self._functions.convert(argument) for argument in arguments]
+        task = lib.weir_start_call(self._handle, text, pointers(handles), len(handles))
+        return to_python(self._finish(task, timeout))
+
+    def upload(self, variables: Mapping[str, object]) -> None:
+        """Copies values into variables. If one does not fit, no variable changes."""
+        handles = {_variable_name(name): self._functions.convert(value) for name, value in variables.items()}
+        for name, handle in handles.items():
+            self._finish(lib.weir_start_set(self._handle, name, handle))
+
+    def __setitem__(self, name: str, value: object) -> None:
+        self.upload({name: value})
+
+    def __getitem__(self, name: str) -> Any:
+        """A variable, or an object that a session of the workspace has shared."""
+        if handle := self._get(name):
+            return to_python(handle)
+        raise KeyError(name)
+
+    def __contains__(self, name: str) -> bool:
+        return bool(self._get(name))
+
+    def __delitem__(self, name: str) -> None:
+        if name not in self:
+            raise KeyError(name)
+        self._finish(lib.weir_start_set(self._handle, _variable_name(name), None))
+
+    def _get(self, name: str) -> Handle:
+        return self._finish(lib.weir_start_get(self._handle, c_string(name, "a name")))
+
+    def register(self, name: str, function: Callable[..., object]) -> None:
+        """Lets scripts call `function`. A query passes whole columns, as `Vector`s."""
+        if not callable(function):
+            raise TypeError(f"a function is expected, got {type(function).__name__}")
+        encoded = _variable_name(name)
+        self._finish(lib.weir_start_set(self._handle, encoded, self._functions.make(function, name)))
+
+    def subscribe(
+        self,
+        table: str,
+        handler: Callable[[Table], object],
+        offset: int = -1,
+        batch_size: int = 0,
+        throttle: float = 1.0,
+    ) -> Subscription:
+        """Passes the rows of a shared stream table to `handler`, in order, on another thread.
+
+        `offset` is the first row, or -1 for new rows only. With a `batch_size`, rows wait until there are so many, or
+        for `throttle` seconds.
+        """
+        if not callable(handler):
+            raise TypeError(f"a function is expected, got {type(handler).__name__}")
+        subscription = Subscription(self, table, handler)
+        subscription._start(offset, batch_size, throttle)
+        return subscription
+
+    def session(self) -> Session:
+        """Another session of this workspace. They share databases, shared tables, subscriptions and jobs."""
+        handle = SessionHandle()
+        check(lib.weir_open_beside(self._handle, byref(handle)))
+        return Session(handle, self._workspace)
+
+    def interrupt(self) -> None:
+        """Stops the running script, whose caller gets `Interrupted`."""
+        lib.weir_interrupt(self._handle)
+        self._functions.stop()
+
+    def close(self) -> None:
+        """Stops the running script and the session's subscriptions. The workspace ends with its last session."""
+        if self._has_ended or self._workspace.process != os.getpid():
+            return
+        subscriptions = list(self._subscriptions)
+        for subscription in subscriptions:
+            subscription._stop()
+        self._has_ended = self._shut_down()
+        for subscription in subscriptions:
+            subscription._join()
+        if self._has_ended:
+            self._leave_workspace()
+
+    def _shut_down(self) -> bool:
+        """Waits for the end of the session, unless a Python function keeps it from ending."""
+        workspace, deadline = self._workspace, time.monotonic() + _GRACE_SECONDS
+        if _callbacks.is_in_function():
+            return bool(lib.weir_shutdown(self._handle, 0))
+        while not lib.weir_shutdown(self._handle, _SLICE_MILLISECONDS):
+            is_last = workspace.open_sessions <= {id(self)}
+            owners = workspace.functions.copy() if is_last else {self._functions}
+            blocking = [functions for functions in owners if functions.is_running()]
+            for functions in blocking:
+                functions.stop(everywhere=is_last)
+            if blocking and time.monotonic() > deadline:
+                return False
+        return True
+
+    def _leave_workspace(self) -> None:
+        workspace = self._workspace
+        workspace.open_sessions.discard(id(self))
+        _open_sessions.discard(self)
+        # Jobs and engines of the workspace may still call the functions of a closed session.
+        if not workspace.open_sessions:
+            for functions in workspace.functions.copy():
+                functions.forget()
+            workspace.raised.clear()
+        elif self._functions.is_empty():
+            workspace.functions.discard(self._functions)
+
+    def __enter__(self) -> Session:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def __del__(self, is_finalizing: Callable[[], bool] = sys.is_finalizing) -> None:
+        if not is_finalizing():
+            self.close()
+
+    def __reduce__(self) -> str:
+        raise TypeError("a weir.Session cannot be copied or pickled; `session()` makes another one")
+
+    def _finish(self, task: int, timeout: float | None = None) -> Handle:
+        """Waits for a task, and gives its value. An exception while it waits, such as Ctrl-C, stops the task."""
+        is_late = False
+        try:
+            with _subscription.handler_waits():
+                is_late = not _wait(task, timeout)
+                is_done = not is_late or self._stop(task)
+        except BaseException:
+            try:
+                self._stop(task)
+            finally:
+                lib.weir_abandon(task)
+            raise
+        result, late = Handle(), f"the script was interrupted after its timeout of {timeout} s"
+        if not is_done:
+            lib.weir_abandon(task)
+            raise Interrupted(late, "interrupted")
+        if lib.weir_finish(task, byref(result)) == 0:
+            return result
+        error = _native.last_error()
+        if is_late and isinstance(error, Interrupted):
+            raise Interrupted(f"{error}\n{late}", error.kind, late, error.line, error.column)
+        raise error from self._functions.cause(error)
+
+    def _stop(self, task: int) -> bool:
+        """Cancels a task, and tells whether it has ended. Later tasks wait for one that has not."""
+        lib.weir_cancel(task)
+        if lib.weir_wait(task, _SLICE_MILLISECONDS):
+            return True
+        self._functions.stop()
+        return _wait(task, _GRACE_SECONDS / 4)
+
+
+def _wait(task: int, seconds: float | None) -> bool:
+    deadline = float("inf") if seconds is None else time.monotonic() + seconds
+    while not lib.weir_wait(task, int(min(_SLICE_MILLISECONDS, max(deadline - time.monotonic(), 0) * 1000 + 1))):
+        if time.monotonic() >= deadline:
+            return False
+    return True
+
+
+def _variable_name(name: str) -> bytes:
+    encoded = c_string(name, "a name")
+    if not name.isidentifier():
+        raise refusal("name", f"`{name}` is no name for a variable")
+    return encoded
+
+
+def connect(
+    home: Path | None = None,
+    read_only: bool = False,
+    module_dirs: Iterable[Path] = (),
+    config: Path | Mapping[str, object] | None = None,
+) -> Session:
+    """Opens a session in a new workspace.
+
+    `home` is the directory of databases; without it a temporary one is used, and removed at the end. `module_dirs` are
+    searched by `use`. `config` is a configuration file, its lines `name=value`, or a dictionary of settings.
+    """
+    is_one = isinstance(module_dirs, (str, os.PathLike))
+    directories = [_path(path) for path in cast("Iterable[Path]", [module_dirs] if is_one else module_dirs)]
+    options = _native.Options(
+        home=None if home is None else _path(home),
+        read_only=read_only,
+        module_dirs=(c_char_p * (len(directories) + 1))(*directories),
+        config=c_string(_configuration(config), "config"),
+        print=_callbacks.PRINT,
+        notify=_callbacks.NOTIFY,
+    )
+    handle = SessionHandle()
+    check(lib.weir_open(byref(options), byref(handle)))
+    return Session(handle, _Workspace())
+
+
+def _path(path: Path) -> bytes:
+    return c_string(os.path.abspath(os.path.expanduser(os.fsdecode(path))), "a path")
+
+
+def _configuration(config: Path | Mapping[str, object] | None) -> str:
+    if isinstance(config, Mapping):
+        settings = {name: str(value).lower() if isinstance(value, bool) else value for name, value in config.items()}
+        lines = [f"{name}={value}" for name, value in settings.items()]
+        if invalid := [line for line in lines if any(sign in line for sign in "\r\n#")]:
+            raise refusal("value", f"a setting cannot contain a line break or '#': {invalid[0]!r}")
+        return "\n".join(lines)
+    if not config:
+        return ""
+    if isinstance(config, str) and "=" in config and not os.path.isfile(config):
+        return config
+    try:
+        with open(config, encoding="utf-8-sig", errors="surrogateescape") as file:
+            return file.read()
+    except OSError as error:
+        raise refusal("io", f"cannot read the configuration: {error}") from error
+
+
+_default: Session | None = None
+_default_lock = threading.Lock()
+
+
+def default_session() -> Session:
+    """The session of `weir.run` and `%%weir`. It is opened at its first use, and again after `close`."""
+    global _default
+    with _default_lock:
+        if _default is None or _default._has_ended:
+            _default = connect()
+        return _default
+
+
+def run(script: str, *arguments: object, timeout: float | None = None) -> Any:
+    """`Session.run` in the default session."""
+    return default_session().run(script, *arguments, timeout=timeout)
+
+
+@atexit.register
+def _close_all() -> None:
+    """Runs while Python still serves callbacks. Afterwards no workspace calls it."""
+    for session in list(_open_sessions):
+        try:
+            session.close()
+        except Error as error:
+            print(f"weir: {error}", file=sys.stderr)

@@ -1,0 +1,263 @@
+"""The results of scripts: snapshots that do not change, and that outlive their session."""
+
+from __future__ import annotations
+
+import importlib
+import operator
+from collections.abc import Callable, Iterator
+from typing import Any, NoReturn
+
+from . import _arrow, _native
+from ._errors import Error, refusal
+from ._native import Handle, lib
+
+
+def _optional_module(name: str, extra: str) -> Any:
+    try:
+        return importlib.import_module(name)
+    except ModuleNotFoundError as error:
+        raise ImportError(f"this needs {name}: pip install 'weirdb[{extra}]'", name=name) from error
+
+
+class Value:
+    """A value without a counterpart in Python, such as a function. It prints as at the prompt."""
+
+    __module__ = "weir"
+
+    def __init__(self, handle: Handle) -> None:
+        self._handle = handle
+
+    def __repr__(self) -> str:
+        return self._handle.data().decode(errors="replace")
+
+    def __copy__(self) -> Value:
+        return self
+
+    def __deepcopy__(self, memo: object) -> Value:
+        return self
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError(f"a weir.{type(self).__name__} cannot be pickled; convert it first, as with `arrow()`")
+
+
+class Chart(Value):
+    """The result of `plot`. Jupyter shows it as SVG."""
+
+    __module__ = "weir"
+
+    def _repr_svg_(self) -> str:
+        return Handle.of(lib.weir_value_svg, self._handle).text()
+
+
+def _numpy_operator(function: Callable[[Any, Any], Any], is_reflected: bool = False) -> Callable[[Any, Any], Any]:
+    def method(self: _Elements, other: Any) -> Any:
+        own = self.__array__()
+        other = other.__array__() if isinstance(other, _Elements) else other
+        return function(other, own) if is_reflected else function(own, other)
+
+    return method
+
+
+class _Elements(Value):
+    """A vector or matrix. Arithmetic and ordering give numpy arrays, so `lambda x, y: x * y` works in a query."""
+
+    @property
+    def type(self) -> str:
+        """The type of the elements in the language, such as `INT` or `DOUBLE[]`."""
+        return self._handle.type
+
+    def __len__(self) -> int:
+        return self._handle.count
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(self.to_list())
+
+    def to_list(self) -> list[Any]:
+        raise NotImplementedError
+
+    def _to_numpy(self) -> Any:
+        raise NotImplementedError
+
+    def __array__(self, dtype: Any = None, copy: bool | None = None) -> Any:
+        array = self._to_numpy()
+        return array.astype(array.dtype if dtype is None else dtype, copy=bool(copy))
+
+    def __neg__(self) -> Any:
+        return -self.__array__()
+
+    __add__, __radd__ = _numpy_operator(operator.add), _numpy_operator(operator.add, True)
+    __sub__, __rsub__ = _numpy_operator(operator.sub), _numpy_operator(operator.sub, True)
+    __mul__, __rmul__ = _numpy_operator(operator.mul), _numpy_operator(operator.mul, True)
+    __truediv__, __rtruediv__ = _numpy_operator(operator.truediv), _numpy_operator(operator.truediv, True)
+    __floordiv__, __mod__ = _numpy_operator(operator.floordiv), _numpy_operator(operator.mod)
+    __pow__, __rpow__ = _numpy_operator(operator.pow), _numpy_operator(operator.pow, True)
+    __lt__, __le__ = _numpy_operator(operator.lt), _numpy_operator(operator.le)
+    __gt__, __ge__ = _numpy_operator(operator.gt), _numpy_operator(operator.ge)
+
+
+class Vector(_Elements):
+    """A vector, or a column of a table."""
+
+    __module__ = "weir"
+
+    def to_list(self) -> list[Any]:
+        """The elements as Python's own values, with None for null."""
+        return _elements(self._handle)
+
+    def __getitem__(self, index: int | slice) -> Any:
+        if isinstance(index, slice):
+            return self.to_list()[index]
+        element = to_python(self._handle.element(range(len(self))[index]))
+        return element.to_list() if isinstance(element, Vector) else element
+
+    def _to_numpy(self) -> Any:
+        return _arrow.ExportedArray.of(self._handle).to_numpy()
+
+    def __arrow_c_array__(self, requested_schema: object = None) -> tuple[object, object]:
+        return _arrow.export_array(self._handle)
+
+
+class Matrix(_Elements):
+    """A matrix, without its labels. Its length is the number of rows."""
+
+    __module__ = "weir"
+
+    @property
+    def shape(self) -> tuple[int, int]:
+        return len(self), lib.weir_value_column_count(self._handle)
+
+    def to_list(self) -> list[Any]:
+        """A list for each row."""
+        values, rows = _elements(Handle.of(lib.weir_value_values, self._handle)), len(self)
+        return [values[row::rows] for row in range(rows)]
+
+    def _to_numpy(self) -> Any:
+        return Vector(Handle.of(lib.weir_value_values, self._handle))._to_numpy().reshape(self.shape, order="F")
+
+
+class Table(Value):
+    """The rows of a table at one moment."""
+
+    __module__ = "weir"
+
+    @property
+    def columns(self) -> list[str]:
+        """The names of the columns."""
+        return [name or "" for name in _elements(Handle.of(lib.weir_value_keys, self._handle))]
+
+    def __len__(self) -> int:
+        return self._handle.count
+
+    def __iter__(self) -> Iterator[tuple[Any, ...]]:
+        return iter(self.fetchall())
+
+    def __getitem__(self, column: str) -> Vector:
+        """A column by its name: an exact match, else one that ignores case, as in scripts."""
+        for key in (str, str.lower):
+            names = [key(name) for name in self.columns]
+            if isinstance(column, str) and key(column) in names:
+                return Vector(self._handle.column(names.index(key(column))))
+        raise KeyError(column)
+
+    def fetchall(self) -> list[tuple[Any, ...]]:
+        """A tuple for each row, with None for null."""
+        columns = []
+        for index, name in enumerate(self.columns):
+            try:
+                columns.append(_elements(self._handle.column(index)))
+            except Error as error:
+                raise refusal(error.kind, f"column `{name}`: {error.message}") from None
+        return list(zip(*columns, strict=True))
+
+    def __arrow_c_stream__(self, requested_schema: object = None) -> object:
+        return _arrow.export_stream(self._handle)
+
+    def arrow(self) -> Any:
+        """A `pyarrow.Table`, which shares the memory of numeric columns."""
+        return _optional_module("pyarrow", "pandas").table(self)
+
+    def pl(self) -> Any:
+        """A `polars.DataFrame`, which shares the memory of numeric columns."""
+        return _optional_module("polars", "polars").DataFrame(self)
+
+    def df(self) -> Any:
+        """A `pandas.DataFrame`. Integers and BOOL with nulls get pandas' nullable types; NANOTIME is `timedelta64`."""
+        pandas, pyarrow = _optional_module("pandas", "pandas"), _optional_module("pyarrow", "pandas")
+        table = self.arrow()
+        series = {name: _series(table.column(index), pandas, pyarrow) for index, name in enumerate(table.column_names)}
+        # The copy is writable, as users of pandas expect.
+        return pandas.DataFrame(series, copy=True)
+
+    def _repr_html_(self) -> str:
+        from ._jupyter import table_html
+
+        return table_html(self.columns, self._handle)
+
+
+def _series(column: Any, pandas: Any, pyarrow: Any) -> Any:
+    kind = column.type
+    if kind == pyarrow.time64("ns"):
+        column = column.cast(pyarrow.int64()).cast(pyarrow.duration("ns"))
+    elif column.null_count and (pyarrow.types.is_integer(kind) or kind == pyarrow.bool_()):
+        name = "boolean" if kind == pyarrow.bool_() else f"Int{kind.bit_width}"
+        return column.to_pandas(types_mapper={kind: pandas.api.types.pandas_dtype(name)}.get)
+    elif kind == pyarrow.large_list(pyarrow.time64("ns")):
+        column = column.cast(pyarrow.large_list(pyarrow.int64())).cast(pyarrow.large_list(pyarrow.duration("ns")))
+    elif isinstance(kind, pyarrow.BaseExtensionType) or _has_null_integers(column, pyarrow):
+        return pandas.Series(column.to_pylist(), dtype=object)
+    return column.to_pandas()
+
+
+def _has_null_integers(lists: Any, pyarrow: Any) -> bool:
+    """Whether pyarrow would give the integers of these lists as floats."""
+    is_integers = pyarrow.types.is_large_list(lists.type) and pyarrow.types.is_integer(lists.type.value_type)
+    return bool(is_integers and any(chunk.values.null_count for chunk in lists.chunks))
+
+
+def _elements(vector: Handle) -> list[Any]:
+    if vector.type == "ANY":
+        return [to_python(vector.element(index)) for index in range(vector.count)]
+    return _arrow.ExportedArray.of(vector).to_list()
+
+
+_INTEGERS = {"CHAR", "SHORT", "INT", "LONG"}
+
+
+def _scalar(handle: Handle) -> Any:
+    if lib.weir_value_is_null(handle):
+        return None
+    kind = handle.type
+    if kind in _INTEGERS:
+        return lib.weir_value_integer(handle)
+    if kind in ("DOUBLE", "FLOAT"):
+        return lib.weir_value_double(handle)
+    if kind == "BOOL":
+        return lib.weir_value_integer(handle) != 0
+    if kind in ("STRING", "SYMBOL"):
+        return handle.text()
+    return Value(handle) if kind in ("DURATION", "COMPLEX", "POINT") else _elements(handle)[0]
+
+
+def _dictionary(handle: Handle) -> dict[Any, Any]:
+    keys, values = (_elements(Handle.of(part, handle)) for part in (lib.weir_value_keys, lib.weir_value_values))
+    return dict(zip(keys, values, strict=True))
+
+
+_CONVERSIONS: dict[int, Callable[[Handle], Any]] = {
+    _native.SCALAR: _scalar,
+    _native.VECTOR: Vector,
+    _native.TUPLE: lambda handle: tuple(_elements(handle)),
+    _native.MATRIX: Matrix,
+    _native.SET: lambda handle: set(_elements(Handle.of(lib.weir_value_values, handle))),
+    _native.DICTIONARY: _dictionary,
+    _native.TABLE: Table,
+    _native.CHART: Chart,
+}
+
+
+def to_python(handle: Handle) -> Any:
+    """Python's own value where there is one, else a `Value`."""
+    try:
+        return _CONVERSIONS.get(lib.weir_value_form(handle), Value)(handle) if handle else None
+    except RecursionError:
+        raise refusal("depth", "the value is nested too deeply for Python") from None
