@@ -9,7 +9,7 @@ struct PageRun {
   /// Printed after each block of a session, to cut the session's output into that of its blocks.
   private static let separator = "-- end of block --"
   /// The commands of `sh` blocks build or measure, so the test cannot run them.
-  private static let unrunCommands = ["swift ", ".ci/", "WEIR_", "export PATH=", "weir-bench "]
+  private static let unrunCommands = ["swift ", ".ci/", "WEIR_", "export PATH=", "weir-bench ", "pip install "]
 
   /// - Throws: `PageError` for a block that cannot be checked, and for a session that fails.
   init(_ parts: [PagePart], in shell: ScratchShell) throws {
@@ -40,6 +40,8 @@ struct PageRun {
     case "console":
       try finishSession()
       parts[index] = .block(info: info, lines: try transcript(lines))
+    // Tests/Python/test_package_manual.py runs these.
+    case "pycon": break
     case "swift": try Self.requireCompiled(lines)
     case "sh" where lines.allSatisfy({ line in Self.unrunCommands.contains(where: line.hasPrefix) }): break
     default: throw PageError(description: "no test checks the block `\(info)` that begins with: \(lines.first ?? "")")
