@@ -1,10 +1,24 @@
 /// Which names the text so far made variables or functions; see `ParserOptions.isFunction`.
 struct NameShapes {
   private var isFunctionHere: [String: Bool] = [:]
+  /// An undo log: a copy of the names for each function would take quadratic time.
+  private var changes: [(name: String, before: Bool?)] = []
 
-  mutating func defineFunction(_ name: String) { isFunctionHere[name] = true }
+  mutating func defineFunction(_ name: String) {
+    changes.append((name, isFunctionHere.updateValue(true, forKey: name)))
+  }
 
-  mutating func defineVariable(_ name: String) { isFunctionHere[name] = false }
+  mutating func defineVariable(_ name: String) {
+    let before = isFunctionHere.updateValue(false, forKey: name)
+    if before != false { changes.append((name, before)) }
+  }
+
+  /// The present state, for `restore`.
+  var mark: Int { changes.count }
+
+  mutating func restore(to mark: Int) {
+    while changes.count > mark, let change = changes.popLast() { isFunctionHere[change.name] = change.before }
+  }
 
   /// Nil for a name of which the text said nothing.
   func isFunction(_ name: String) -> Bool? { isFunctionHere[name] }

@@ -41,6 +41,9 @@ package func parseUnit(_ source: SourceText, options: ParserOptions = ParserOpti
     unit: ScriptUnit(statements: statements, source: source), diagnostics: diagnostics, openEnd: parser.openEnd)
 }
 
+/// The tokens of a text; the last one is `.endOfText`.
+package func tokenize(_ source: SourceText) -> [Token] { Lexer.tokenize(source, ParserOptions()).tokens }
+
 /// Parses a text with a single expression or query (`parseExpr`), optionally followed by `as` and a name.
 package func parseExpressionText(
   _ source: SourceText, options: ParserOptions = ParserOptions()
@@ -77,26 +80,40 @@ extension Parser {
   /// grammar: unit
   mutating func parseStatements() -> (statements: [Statement], errors: [SyntaxError]) {
     var statements: [Statement] = []
-    var errors: [SyntaxError] = []
     while true {
       while take(.semicolon) {}
-      if isAt(.endOfText) || errors.count >= Self.errorsMax { return (statements, errors) }
+      if isAt(.endOfText) || recovered.count >= Self.errorsMax { return (statements, distinctErrors) }
       let start = index
       let isSource = startsSource()
       do throws(SyntaxError) {
         let statement = try parseStatement()
         try expectStatementEnd()
         if isAt(.rightBrace), tokens[index - 1].kind != .rightBrace || !current.hasNewlineBefore {
-          throw SyntaxError("`}` closes nothing", at: span(current))
+          let error = SyntaxError("`}` closes nothing", at: span(current))
+          guard options.recoversInBlocks else { throw error }
+          recovered.append(error)
+          advance()
         }
         statements.append(statement)
         // The file may make databases and tables, which later statements need when they are bound.
         if isSource { statements.append(Statement(.go, span: statement.span)) }
       } catch {
-        errors.append(explained(error, from: start))
-        recover(from: start)
+        if options.recoversInBlocks {
+          (mode, nesting) = (.script, 0)
+          statements += salvage(from: start, after: error)
+        } else {
+          recovered.append(explained(error, from: start))
+          recover(from: start)
+        }
       }
     }
+  }
+
+  /// The first error of each location: the end of the text is one for every open block.
+  private var distinctErrors: [SyntaxError] {
+    guard options.recoversInBlocks else { return recovered }
+    var seen: Set<UInt32> = []
+    return recovered.filter { seen.insert($0.span.start).inserted }.sorted { $0.span.start < $1.span.start }
   }
 
   /// Goes to the border of the statement that began at token `start`: a `;` or a new line outside of its brackets, or a
@@ -129,13 +146,14 @@ extension Parser {
       && ![.comma, .leftParenthesis, .leftBracket].contains(tokens[index - 1].kind)
   }
 
-  private func startsStatementForSure() -> Bool {
-    guard current.flags.contains(.lowerCase) else { return false }
-    switch current.keyword {
+  func startsStatementForSure(_ other: Token? = nil) -> Bool {
+    let token = other ?? current
+    guard token.flags.contains(.lowerCase) else { return false }
+    switch token.keyword {
     case .def, .defg, .class, .go, .module, .use, .share: break
     default: return false
     }
-    return beginsAtMargin(current)
+    return beginsAtMargin(token)
   }
 
   /// Only such lines start a new statement, so that indented lines in an open block do not.

@@ -184,6 +184,7 @@ extension Parser {
   private mutating func parseTransactionBlock() throws(SyntaxError) -> ([Statement], isCommitted: Bool) {
     try enter()
     defer { nesting -= 1 }
+    let brace = index
     let opening = try expect(.leftBrace)
     let saved = mode
     mode = .script
@@ -191,7 +192,7 @@ extension Parser {
     var statements: [Statement] = []
     while true {
       while take(.semicolon) {}
-      if take(.rightBrace) { return (statements, true) }
+      if endsWithoutBrace(brace) || take(.rightBrace) { return (statements, true) }
       if isAt(.endOfText) { try expectClosing(.rightBrace, for: opening) }
       if isTransactionEnd() {
         let isCommitted = advance().keyword == .commit
@@ -199,8 +200,7 @@ extension Parser {
         try expectClosing(.rightBrace, for: opening)
         return (statements, isCommitted)
       }
-      statements.append(try parseStatement())
-      try expectStatementEnd()
+      try readStatement(into: &statements)
     }
   }
 

@@ -106,6 +106,7 @@ extension Parser {
     let name = try parseIdentifier("the class's name")
     names.defineFunction(name.text)
     let base = take(.colon) ? try parseName() : nil
+    let brace = index
     let opening = try expect(.leftBrace)
     let saved = mode
     mode = .script
@@ -113,12 +114,19 @@ extension Parser {
     var definition = ClassDefinition(name: name, base: base, attributes: [], methods: [])
     while true {
       while take(.semicolon) {}
-      if take(.rightBrace) {
+      if endsWithoutBrace(brace) || take(.rightBrace) {
         definition.span = span(from: start)
         return definition
       }
       if isAt(.endOfText) { try expectClosing(.rightBrace, for: opening) }
-      try parseClassMember(&definition)
+      let (member, outerNesting) = (index, nesting)
+      do throws(SyntaxError) { try parseClassMember(&definition) } catch {
+        guard options.recoversInBlocks else { throw error }
+        (mode, nesting) = (.script, outerNesting)
+        for statement in salvage(from: member, after: error) {
+          if case .function(let method) = statement.kind { definition.methods.append(method) }
+        }
+      }
     }
   }
 

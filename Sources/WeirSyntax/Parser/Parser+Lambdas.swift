@@ -80,8 +80,8 @@ extension Parser {
   }
 
   private mutating func parseLambdaBody(_ parameters: [Parameter]) throws(SyntaxError) -> FunctionBody {
-    let savedNames = names
-    defer { names = savedNames }
+    let mark = names.mark
+    defer { names.restore(to: mark) }
     for parameter in parameters { names.defineVariable(parameter.name.text) }
     if isAt(.leftBrace), !isLambdaBrace(), !isDictionaryBrace() { return .block(try parseFunctionBlock()) }
     return .expression(try parseExpression())
@@ -107,8 +107,8 @@ extension Parser {
   ///
   /// grammar: functionBody
   mutating func parseFunctionBody(_ parameters: [Parameter]) throws(SyntaxError) -> FunctionBody {
-    let savedNames = names
-    defer { names = savedNames }
+    let mark = names.mark
+    defer { names.restore(to: mark) }
     for parameter in parameters { names.defineVariable(parameter.name.text) }
     if isAt(.leftBrace) { return .block(try parseFunctionBlock()) }
     guard isAt(.colon) || isAt(.arrow), !endsLine(current) else { return .none }

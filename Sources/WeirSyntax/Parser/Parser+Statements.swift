@@ -206,6 +206,7 @@ extension Parser {
   mutating func parseBlock() throws(SyntaxError) -> [Statement] {
     try enter()
     defer { nesting -= 1 }
+    let brace = index
     let opening = try expect(.leftBrace)
     let saved = mode
     mode = .script
@@ -213,10 +214,9 @@ extension Parser {
     var statements: [Statement] = []
     while true {
       while take(.semicolon) {}
-      if take(.rightBrace) { return statements }
+      if endsWithoutBrace(brace) || take(.rightBrace) { return statements }
       if isAt(.endOfText) { try expectClosing(.rightBrace, for: opening) }
-      statements.append(try parseStatement())
-      try expectStatementEnd()
+      try readStatement(into: &statements)
     }
   }
 

@@ -15,6 +15,10 @@ struct Parser {
   var names = NameShapes()
   /// What the next line may bring for the last statement; nil where it has all that it needs.
   private(set) var openEnd: OpenEnd?
+  /// The errors after which parsing has gone on.
+  var recovered: [SyntaxError] = []
+  /// With `recoversInBlocks`: how many more `{` than `}` the text has, less those that are reported.
+  var missingBraces = 0
 
   /// The context that decides how tokens are read.
   struct Mode {
@@ -47,6 +51,8 @@ struct Parser {
     self.source = source
     self.tokens = tokens
     self.options = options
+    guard options.recoversInBlocks else { return }
+    missingBraces = tokens.reduce(0) { $0 + ($1.kind == .leftBrace ? 1 : $1.kind == .rightBrace ? -1 : 0) }
   }
 
   // MARK: Tokens

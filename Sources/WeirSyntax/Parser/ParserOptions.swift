@@ -18,6 +18,9 @@ package struct ParserOptions: Sendable {
   /// Reads the text by the rules of the release that wrote time-series journals of format 2. The statements are marked
   /// (`Statement.isFormat2`), so that they also run by those rules.
   package var readsFormat2Statements = false
+  /// Goes on after an error within a block, and keeps the names that a statement with an error defines. The tree is
+  /// then for tools only, and must not run.
+  package var recoversInBlocks = false
 
   package init(
     isFunction: (@Sendable (String) -> Bool)? = nil, nestingMax: Int = 160, isStopped: (@Sendable () -> Bool)? = nil,
