@@ -58,11 +58,11 @@ final class StubEngine: Engine {
 
   var inspection: any Inspection { StubInspection() }
 
-  func check(_ unit: SourceUnit) -> [CheckFinding] {
+  func check(_ unit: SourceUnit, _ options: CheckOptions) -> [CheckFinding] {
     unit.text.split(separator: "\n").compactMap { line in
       line.hasPrefix("fail") || line.hasPrefix("note")
         ? CheckFinding(
-          isError: line.hasPrefix("fail"),
+          line.hasPrefix("fail") ? .error : .note,
           ScriptFailure(code: "stub", message: String(line), line: 1, rendered: "\(unit.name): \(line)")) : nil
     }
   }

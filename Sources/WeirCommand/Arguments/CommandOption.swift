@@ -4,7 +4,7 @@ package struct CommandOption: Sendable {
   package enum Kind: Sendable {
     case text, json, mode, check, moduleDirectory, home, readOnly, stay, simulate, configuration, noInit, completions,
       manual, cluster,
-      version, help, simulateAt
+      version, help, simulateAt, portable
   }
 
   /// What follows an option on the command line.
@@ -51,7 +51,10 @@ package struct CommandOption: Sendable {
         + "spreadsheet is csv for Excel, whose strings cannot run as formulas"),
     CommandOption(
       kind: .check, names: ["--check"], operand: .files,
-      summary: "parse only: report the errors of all files; with --json as one record each"),
+      summary: "parse only: report the errors and warnings of files and folders; with --json as one record each"),
+    CommandOption(
+      kind: .portable, names: ["--portable"], operand: .none,
+      summary: "with --check or lsp: warn of functions that only Weir has"),
     CommandOption(
       kind: .moduleDirectory, names: ["--module-dir"], operand: .directory,
       summary: "look for modules in DIR, otherwise in the folder modules beside the script and in the working directory"

@@ -21,7 +21,8 @@ extension Invocation {
       case .json: format = .json
       case .noInit: readsInit = false
       // These are taken out before.
-      case .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster:
+      case .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster,
+        .portable:
         throw UsageError(description: "'\(word)' stands too late")
       case .text: self = try Self.runText(&reader, format); return
       case .check: self = try Self.checkFiles(&reader, format); return
@@ -43,6 +44,14 @@ extension Invocation {
       self = .subcommand(script, arguments: (format == .json ? ["--json"] : []) + reader.takeRest())
     } else {
       self = .run(Self.source(script), arguments: reader.takeRest(), format: format)
+    }
+  }
+
+  /// - Throws: for `--portable` beside a script that would run unchecked.
+  func requireChecking() throws(UsageError) {
+    switch self {
+    case .check, .subcommand("lsp", _), .help: return
+    default: throw UsageError(description: "'--portable' goes with '--check' or 'lsp'")
     }
   }
 

@@ -5,6 +5,8 @@ package struct RunSettings: Equatable, Sendable {
   /// The directory of databases; nil for the default.
   package var home: String?
   package var isReadOnly = false
+  /// Whether checks warn of functions that only Weir has.
+  package var isPortable = false
   /// What a script has started goes on until Ctrl-C.
   package var stays = false
   package var configurationPath: String?
@@ -32,6 +34,7 @@ package struct RunSettings: Equatable, Sendable {
       }
       let word = words.remove(at: place)
       switch option.operand {
+      case .none where option.kind == .portable: isPortable = true
       case .none: if option.kind == .stay { stays = true } else { isReadOnly = true }
       case .number: simulationSeed = try Self.number(of: word)
       default:
@@ -41,10 +44,15 @@ package struct RunSettings: Equatable, Sendable {
         try take(words.remove(at: place), for: option.kind)
       }
     }
+    // The files of `--check` have no arguments that the option could be one of.
+    if words[..<place].contains("--check"), words.contains("--portable") {
+      words.removeAll { $0 == "--portable" }
+      isPortable = true
+    }
   }
 
   private static let kinds: Set<CommandOption.Kind> = [
-    .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster,
+    .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster, .portable,
   ]
 
   static let usualSeed: UInt64 = 1

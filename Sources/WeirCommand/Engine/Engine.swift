@@ -56,8 +56,9 @@ package protocol Engine: AnyObject, Sendable {
   /// Information about the session.
   var inspection: any Inspection { get }
 
-  /// The errors and notes of a unit that is only parsed, in the order of their places.
-  func check(_ unit: SourceUnit) -> [CheckFinding]
+  /// The errors, notes and warnings of a unit that is only parsed, in the order of their places. The engine runs no
+  /// unit afterwards.
+  func check(_ unit: SourceUnit, _ options: CheckOptions) -> [CheckFinding]
 }
 
 /// What is parsed at once.
@@ -144,12 +145,19 @@ package struct TextRange: Equatable, Sendable {
 
 /// What `--check` found.
 package struct CheckFinding: Sendable {
-  /// False for what may be right all the same, such as a function that a plugin could bring.
-  package var isError: Bool
+  package var severity: AnalysisFinding.Severity
   package var failure: ScriptFailure
 
-  package init(isError: Bool, _ failure: ScriptFailure) {
-    self.isError = isError
+  package init(_ severity: AnalysisFinding.Severity, _ failure: ScriptFailure) {
+    self.severity = severity
     self.failure = failure
   }
+}
+
+/// The settings of `--check` for one script.
+package struct CheckOptions: Sendable {
+  /// Whether functions that only Weir has get a warning.
+  var isPortable: Bool
+  /// Nil for the directories that the engine was made with.
+  var moduleDirectories: [String]?
 }

@@ -1,5 +1,6 @@
 import Weir
 import WeirCluster
+import WeirEditor
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -16,6 +17,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
   /// The session that runs units.
   var session: SessionContext { nodes.current }
   private let sink = UnitSink()
+  private let moduleDirectories: [String]
   private let errorStyle: @Sendable () -> DiagnosticStyle
 
   init(_ settings: EngineSettings) {
@@ -24,6 +26,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
     client.scriptArguments = settings.arguments
     nodes = NodeSessions(of: client)
     errorStyle = settings.errorStyle
+    moduleDirectories = settings.moduleDirectories
   }
 
   func run(_ unit: SourceUnit, into output: any UnitOutput) -> Outcome {
@@ -214,11 +217,17 @@ final class SessionEngine: Engine, @unchecked Sendable {
   var inspection: any Inspection { sessionInspection }
   var sessionInspection: SessionInspection { SessionInspection(session: session) }
 
-  func check(_ unit: SourceUnit) -> [CheckFinding] {
-    let (errors, notes) = session.check(unit.text, name: unit.name)
-    let findings = errors.map { ($0, true) } + notes.map { ($0, false) }
-    return findings.sorted { $0.0.span.start < $1.0.span.start }.map { error, isError in
-      CheckFinding(isError: isError, failure(error, in: unit, severity: isError ? nil : "note"))
+  func check(_ unit: SourceUnit, _ options: CheckOptions) -> [CheckFinding] {
+    let directories = options.moduleDirectories ?? moduleDirectories
+    if directories != session.modules.directories {
+      session.modules.directories = directories
+      session.modules.clear()
+    }
+    let analysis = session.analyze(unit.text, name: unit.name)
+    let findings = analysis.findings + (options.isPortable ? analysis.portabilityWarnings : [])
+    return findings.sorted { $0.error.span.start < $1.error.span.start }.map { finding in
+      let label = finding.severity == .error ? nil : finding.severity.rawValue
+      return CheckFinding(finding.severity, failure(finding.error, in: unit, severity: label))
     }
   }
 }

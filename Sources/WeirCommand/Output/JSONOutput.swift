@@ -19,7 +19,7 @@ package final class JSONOutput: UnitOutput {
 
   /// What `--check` found in a file.
   package func report(_ finding: CheckFinding, in file: String) {
-    let severity = finding.isError ? "error" : "note"
+    let severity = finding.severity.rawValue
     write(#"{"file":\#(jsonString(file)),"severity":"\#(severity)",\#(Self.members(finding.failure))}"#)
   }
 

@@ -49,30 +49,6 @@ extension CommandLineTool {
     return finish(engine, after: status)
   }
 
-  /// Parses scripts and reports what is wrong with them, all files in one run.
-  func check(_ sources: [ScriptSource], _ format: OutputFormat) -> ExitCode {
-    var status = ExitCode.success
-    let records = JSONOutput(streams.output)
-    let engine = engine(of: sources.first)
-    for source in sources {
-      do throws(ScriptReadError) {
-        let findings = engine.check(try reader.read(source))
-        for finding in findings {
-          if format == .json {
-            records.report(finding, in: source.name)
-          } else {
-            streams.report(finding.failure)
-          }
-        }
-        if status == .success, findings.contains(where: \.isError) { status = .scriptError }
-      } catch {
-        streams.report("weir: \(error)")
-        status = .inputOutput
-      }
-    }
-    return status
-  }
-
   /// Runs a unit that Ctrl-C stops.
   func run(_ unit: SourceUnit, on engine: any Engine, into output: any UnitOutput) -> Outcome {
     interruptibly(engine) { engine.run(unit, into: output) }

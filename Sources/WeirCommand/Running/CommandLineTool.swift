@@ -35,6 +35,7 @@ package struct CommandLineTool: Sendable {
         tool.host = tool.simulatedHost(seed: tool.settings.simulationSeed ?? RunSettings.usualSeed)
       }
       let invocation = try Invocation(parsing: rest, isScript: isScript)
+      if tool.settings.isPortable { try invocation.requireChecking() }
       if let failure = tool.readConfiguration() { status = failure } else { status = try tool.run(invocation) }
     } catch {
       streams.report("weir: \(error)\nTry 'weir --help'.")

@@ -303,7 +303,8 @@ extension Lowerer {
   }
 
   private func methodHint(_ name: String) -> String? {
-    session.catalog.foreignHint(".\(name)") ?? session.hint(for: name, among: functionNames)
+    guard takeHint() else { return nil }
+    return session.catalog.foreignHint(".\(name)") ?? session.hint(for: name, among: functionNames)
   }
 }
 

@@ -7,6 +7,7 @@ extension Lowerer {
     guard !NestingLimit.isNearStackEnd else {
       return failed(.depth, "nested too deeply for this thread", at: span, hint: "use variables for the parts")
     }
+    if let recorder { observe(expression, scope, nil, recorder) }
     switch expression.kind {
     case .constant(let constant): return lowerConstant(constant, at: span)
     case .constants(let constants): return lowerConstants(constants, at: span)

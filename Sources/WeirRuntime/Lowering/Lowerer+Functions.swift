@@ -76,6 +76,7 @@ extension Lowerer {
   func lowerBody(_ definition: FunctionDefinition, into code: FunctionCode, _ scope: Scope) {
     checkParameters(definition)
     for parameter in definition.parameters { scope.addParameter(parameter.name.text, isMutable: parameter.isMutable) }
+    if let recorder { observeParameters(of: definition, scope, recorder) }
     code.defaults = defaults(definition, scope)
     switch definition.body {
     case .expression(let expression): code.body = ReturnAction(lower(expression, scope), span: expression.span)
@@ -83,6 +84,8 @@ extension Lowerer {
     case .none: break
     }
     code.body = session.confined(code.body, of: definition)
+    // The nodes of a recursive function hold the function itself, and an editor lowers it after every key.
+    if isEditing, code.body != nil { code.body = EmptyAction(span: definition.span) }
     code.frameSize = scope.frameSize
     code.captureSlots = scope.captures.map(\.slot)
     code.captureNames = scope.captures.map(\.name)
@@ -124,7 +127,7 @@ extension Lowerer {
 
   /// A default such as `-1`, `1..3` or `date(2020.01.01)`.
   private func evaluatedNow(_ node: Node, _ span: SourceSpan) -> ConstantNode? {
-    guard errors.isEmpty else { return nil }
+    guard errors.isEmpty, !isProbing, !isEditing else { return nil }
     do {
       return ConstantNode(try session.withFrame { try node.eval($0) }, span: span)
     } catch {

@@ -86,10 +86,11 @@ extension Lowerer {
     if scope.columns?.results.contains(name) == true {
       return "`\(name)` is a result of this query: `having` sees those of groups, a query around this one sees all"
     }
+    guard takeHint() else { return nil }
     let columns = scope.columns?.names ?? []
     let statements = scope.columns == nil ? Lowerer.statementWords : []
     let known =
-      statements + scope.visibleNames + columns + session.globals.definedNames + unitNames.sorted() + functionNames
+      statements + scope.visibleNames + columns + session.globals.definedNames + Array(unitNames) + functionNames
       + session.shared.names
     let standsAlone = !isCalled && scope.columns != nil
     if standsAlone, columns.isEmpty { return "the query has no `from`" }
@@ -117,9 +118,9 @@ extension Lowerer {
 
   /// The functions that are visible without a module's name, for suggestions.
   var functionNames: [String] {
-    let scripted = module == nil ? session.functions.keys.sorted() : []
-    return unitFunctions.keys.sorted() + imports.flatMap { $0.functions.keys.sorted() } + scripted
-      + session.catalog.names.sorted() + session.catalog.unbuilt.all
+    let scripted = module == nil ? Array(session.functions.keys) : []
+    let imported: [String] = imports.flatMap(\.functions.keys)
+    return Array(unitFunctions.keys) + imported + scripted + session.catalog.names + session.catalog.unbuilt.all
   }
 
   /// The place that `name = …` assigns to. That it may be assigned to is checked.
@@ -127,9 +128,11 @@ extension Lowerer {
     checkChangeable(name, scope, at: span)
     if scope.isTopLevel {
       unitNames.insert(name)
+      recorder?.assign(name, scope, at: span)
       return Place(kind: .global(session.globals.slot(of: name)), name: name)
     }
     if let field = field(name, scope, at: span) { return Place(kind: .field(field), name: name) }
+    recorder?.assign(name, scope, at: span)
     return Place(kind: .local(scope.makeSlot(name)), name: name)
   }
 }

@@ -8,6 +8,11 @@ extension Lowerer {
   }
 
   func lower(_ statement: Statement, _ scope: Scope) -> Action {
+    guard let recorder else { return lowerStatement(statement, scope) }
+    return lowerObserved(statement, scope, recorder)
+  }
+
+  func lowerStatement(_ statement: Statement, _ scope: Scope) -> Action {
     let span = statement.span
     if let action = lowerTimeSeries(statement, scope) { return action }
     switch statement.kind {

@@ -41,6 +41,10 @@ final class Lowerer {
   var rowAround: OuterRow?
   /// See `besideText`.
   var isBesideText = false
+  /// Gets the symbols and references of a text that is analysed; nil for one that runs.
+  var recorder: SymbolRecorder?
+  /// See `probing`.
+  private(set) var isProbing = false
 
   init(session: SessionContext, module: Module? = nil) {
     self.session = session
@@ -49,7 +53,26 @@ final class Lowerer {
     methodNames = session.methodNames
   }
 
-  func report(_ error: ScriptError) { errors.append(error) }
+  func report(_ error: ScriptError) { if !isProbing { errors.append(error) } }
+
+  /// See `AnalysisOptions.isEditing`.
+  var isEditing: Bool { session.modules.analysis?.isEditing == true }
+
+  /// Lowers only to learn what names mean: errors are dropped, and unknown names are allowed.
+  func probing<Value>(_ body: () -> Value) -> Value {
+    let outer = (isProbing, allowsLateNames)
+    (isProbing, allowsLateNames) = (true, true)
+    defer { (isProbing, allowsLateNames) = outer }
+    return body()
+  }
+
+  /// Whether the next error is worth a search for similar names.
+  func takeHint() -> Bool {
+    guard let recorder else { return true }
+    guard !isProbing, recorder.hintsLeft > 0 else { return false }
+    recorder.hintsLeft -= 1
+    return true
+  }
 
   /// Gives the errors from `first` on that lie within `span` another hint.
   func explain(errorsFrom first: Int, within span: SourceSpan, _ hint: String) {

@@ -14,6 +14,8 @@ enum ReservedConstants {
     }
   }
 
+  static var names: [String] { ["pi"] + Array(numbers.keys) + rights.sorted() + ElementType.allCases.map(\.name) }
+
   /// What users may be allowed to do: arguments of `grant` and its kin, of which only the names matter.
   private static let rights = Set(
     """

@@ -31,6 +31,8 @@ final class Scope {
   var commonTables: [String: CommonTableNode] = [:]
   /// While the expressions of a query are bound, long after the function around it was lowered: its frame has its size.
   var isSealed = false
+  /// The parameters and variables, while a text is analysed.
+  var symbols: [String: ScriptSymbol] = [:]
 
   init(enclosing: Scope?, isTopLevel: Bool, module: Module? = nil) {
     self.enclosing = enclosing

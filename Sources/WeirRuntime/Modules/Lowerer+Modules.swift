@@ -35,8 +35,10 @@ extension Lowerer {
     case .moduleOrDatabase(let path): words = path
     }
     do {
-      add(import: try session.modules.load(words.map(\.text), session, at: span))
+      let used = try session.modules.load(words.map(\.text), session, at: span)
+      add(import: used)
       methodNames.formUnion(session.methodNames)
+      guard used.errors.isEmpty else { throw UnitErrors(used.errors) }
     } catch {
       for var error in ScriptError.list(error) {
         if error.span != span { error.notes.append(.init(text: "the module is used here", span: span)) }

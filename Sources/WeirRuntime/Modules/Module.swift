@@ -6,6 +6,8 @@ struct ModuleText: Sendable {
   let path: [String]
   /// Those of the file, the declaration included.
   let statements: [Statement]
+  /// The syntax errors; only an analysis goes on with such a text.
+  var errors: [ScriptError] = []
 
   var name: String { path.joined(separator: "::") }
 }
@@ -18,6 +20,8 @@ package final class Module {
   package internal(set) var functions: [String: Function] = [:]
   /// The modules whose functions are found here without their module's name.
   var imports: [Module] = []
+  /// The errors of a module that an analysis has loaded; each `use` reports them.
+  var errors: [ScriptError] = []
 
   init(_ text: ModuleText) { self.text = text }
 

@@ -22,6 +22,8 @@ package final class ModuleLibrary {
   private(set) var texts: [String: String] = [:]
   /// The names of the modules that are being read, outermost first.
   private var loading: [String] = []
+  /// Set in a session that analyses texts and runs none: modules are then loaded in spite of their errors.
+  var analysis: AnalysisOptions?
 
   package init() {}
 
@@ -93,6 +95,10 @@ package final class ModuleLibrary {
     if let text = texts[name] { return session.addSource(text, name: name) }
     let file = path.joined(separator: "/") + ModuleLibrary.textEnding
     do {
+      for candidate in directories.map({ FilePath.join($0, file) }) {
+        if let text = try analysis?.textOfFile(candidate) { return session.addSource(text, name: candidate) }
+        if try analysis == nil || session.host.disk.exists(candidate) { break }
+      }
       if let found = try self.file(path, [ModuleLibrary.textEnding, ModuleLibrary.packedEnding], session.host.disk) {
         let bytes = try session.host.disk.contents(of: found)
         let isPacked = found.hasSuffix(ModuleLibrary.packedEnding)
@@ -111,6 +117,8 @@ package final class ModuleLibrary {
       at: span)
   }
 
+  /// Modules that use each other would multiply their errors without a limit.
+  private static let errorsMax = 100
   private static let textEnding = ".dos"
   /// Of the files that `saveModule` writes.
   private static let packedEnding = ".dom"
@@ -147,7 +155,9 @@ package final class ModuleLibrary {
 
   /// - Throws: `UnitErrors`.
   private func read(_ source: SourceText, _ path: [String], _ session: SessionContext) throws -> ModuleText {
-    ModuleText(path: path, statements: try UnitReader(session, isModule: true).read(source))
+    let (statements, errors) = UnitReader(session, isModule: true).readSound(source)
+    guard errors.isEmpty || analysis != nil else { throw UnitErrors(errors) }
+    return ModuleText(path: path, statements: statements, errors: errors)
   }
 
   /// - Throws: `UnitErrors`.
@@ -155,7 +165,8 @@ package final class ModuleLibrary {
     let module = Module(text)
     let lowerer = Lowerer(session: session, module: module)
     lowerer.lowerModule(text.statements)
-    guard lowerer.errors.isEmpty else { throw UnitErrors(lowerer.errors) }
+    guard lowerer.errors.isEmpty || analysis != nil else { throw UnitErrors(lowerer.errors) }
+    module.errors = Array((text.errors + lowerer.errors).prefix(ModuleLibrary.errorsMax))
     lowerer.publish()
     return module
   }

@@ -37,9 +37,13 @@ struct UnitReader {
   }
 
   private func options(knowing functions: Set<String>) -> ParserOptions {
-    guard isModule else { return session.parserOptions(knowing: functions) }
     let catalog = session.catalog
-    return ParserOptions(ofTask: { functions.contains($0) || catalog.documents($0) })
+    var options =
+      isModule
+      ? ParserOptions(ofTask: { functions.contains($0) || catalog.documents($0) })
+      : session.parserOptions(knowing: functions)
+    options.recoversInBlocks = session.modules.analysis != nil
+    return options
   }
 
   /// One pass over a text and the files in it.
@@ -86,7 +90,7 @@ struct UnitReader {
       }
       let text: String
       do {
-        text = try session.host.disk.text(of: file)
+        text = try session.modules.analysis?.textOfFile(file) ?? session.host.disk.text(of: file)
       } catch {
         errors.append(ScriptError(.io, "`\(path)` cannot be included: \(ScriptError(error, at: span).text)", at: span))
         return []

@@ -60,22 +60,6 @@ extension SessionContext {
     return try asTask { try call(function, arguments, count: count) }
   }
 
-  /// Checks a text without running it.
-  /// - Returns: errors, and notes on what may be valid at run time: names that a module could define, statements that
-  ///   are not supported yet.
-  package func check(_ text: String, name: String) -> (errors: [ScriptError], notes: [ScriptError]) {
-    measureStack()
-    let statements: [Statement]
-    do { statements = try UnitReader(self).read(addSource(text, name: name)) } catch {
-      return (ScriptError.list(ScriptError.explained(error, in: sources)), [])
-    }
-    let lowerer = Lowerer(session: self)
-    _ = lowerer.lowerUnit(statements.filter { !$0.isGo })
-    let isNote = { (error: ScriptError) in error.kind == .name || error.kind == .unsupported }
-    let errors = lowerer.errors.map { $0.explained(in: sources) }
-    return (errors.filter { !isNote($0) }, errors.filter(isNote))
-  }
-
   /// The names that the parser has to know: functions that no variable hides.
   package func parserOptions(knowing more: Set<String> = []) -> ParserOptions {
     let catalog = catalog

@@ -1,0 +1,56 @@
+import WeirEditor
+import WeirHost
+
+extension CommandLineTool {
+  /// The endings of the files that count as scripts in a folder.
+  static let scriptEndings = [".dos", ".sql"]
+
+  /// Reports what is wrong with scripts, and with those in folders, without running them. Notes and warnings do not
+  /// change the status.
+  func check(_ sources: [ScriptSource], _ format: OutputFormat) -> ExitCode {
+    var status = ExitCode.success
+    let records = JSONOutput(streams.output)
+    let engine = engine(of: sources.first)
+    func check(_ source: ScriptSource, in folder: String?) {
+      do throws(ScriptReadError) {
+        let unit = try reader.read(source)
+        let directories = folder.flatMap { moduleDirectories(of: unit, in: $0) }
+        let findings = engine.check(unit, CheckOptions(isPortable: settings.isPortable, moduleDirectories: directories))
+        for finding in findings {
+          if format == .json { records.report(finding, in: source.name) } else { streams.report(finding.failure) }
+        }
+        if status == .success, findings.contains(where: { $0.severity == .error }) { status = .scriptError }
+      } catch { refuse("\(error)") }
+    }
+    func refuse(_ reason: String) {
+      streams.report("weir: \(reason)")
+      status = .inputOutput
+    }
+    for source in sources {
+      // A path that cannot be looked at is reported when it is read.
+      guard case .file(let folder) = source, (try? host.disk.status(of: folder))?.kind == .directory else {
+        check(source, in: nil)
+        continue
+      }
+      do throws(HostError) {
+        let files = try ScriptFolder.files(in: folder, endings: Self.scriptEndings, on: host.disk)
+        if files.isEmpty { refuse("there is no .dos or .sql file in '\(folder)'") }
+        for file in files { check(.file(file), in: folder) }
+      } catch { refuse("\(error)") }
+    }
+    return status
+  }
+
+  /// For a script in a folder: the folders `modules` from the script up to that folder and in the working directory,
+  /// and for a module the folder that it is found in. Nil with `--module-dir`.
+  private func moduleDirectories(of unit: SourceUnit, in folder: String) -> [String]? {
+    guard settings.moduleDirectories.isEmpty else { return nil }
+    var directories = ScriptFolderLayout.moduleRoot(of: unit.name, text: Array(unit.text.utf8)).map { [$0] } ?? []
+    var parent = unit.name
+    repeat {
+      parent = FilePath.parent(of: parent)
+      directories.append(FilePath.normalized(FilePath.join(parent, "modules")))
+    } while parent.utf8.count > folder.utf8.count
+    return directories.contains("modules") ? directories : directories + ["modules"]
+  }
+}

@@ -1,0 +1,127 @@
+import Weir
+import WeirRuntime
+import WeirSeries
+import WeirSyntax
+
+/// The explanation of a name, for hover, signature help and completion.
+package struct EditorHelp {
+  /// A line of code: a signature, or the form of a statement.
+  let heading: String
+  let summary: String
+  let example: Example?
+  /// The parameters as the heading shows them, with their names.
+  private(set) var parameters: [(label: String, name: String)] = []
+
+  package init(heading: String, summary: String, example: Example? = nil) {
+    (self.heading, self.summary, self.example) = (heading, summary, example)
+  }
+
+  /// - Parameter name: the name or alias by which the function is called.
+  private init(_ name: String, signature: String, summary: String, example: Example?) {
+    let list = signature.drop { $0 != "(" }
+    self.init(heading: name + list, summary: summary, example: example)
+    var depth = 0
+    let labels = list.dropFirst().dropLast().split { character in
+      if "({".contains(character) { depth += 1 } else if ")}".contains(character) { depth -= 1 }
+      return character == "," && depth == 0
+    }
+    parameters = labels.map { part in
+      let label = part.drop { $0 == " " }
+      let name = label.drop { $0 == "[" }.trimmingPrefix("mutable ").prefix { $0.isLetter || $0.isNumber || $0 == "_" }
+      return (String(label), String(name))
+    }
+  }
+
+  init?(builtin name: String) {
+    guard let declaration = LanguageCatalog.functions.function(name)?.declaration else {
+      guard let unbuilt = LanguageCatalog.functions.unbuilt.function(name) else { return nil }
+      self.init(heading: "\(name)(…)", summary: "This function is \(unbuilt.explanation).")
+      return
+    }
+    let summary = declaration.summary + (LanguageCatalog.ownNames.contains(name) ? " Only Weir has it." : "")
+    self.init(name, signature: declaration.signature, summary: summary, example: declaration.example)
+  }
+
+  /// For a function of time-series statements.
+  init?(seriesFunction written: String) {
+    let name = written.lowercased()
+    guard let known = SeriesFunctionDeclaration.all.first(where: { $0.name == name || $0.aliases.contains(name) })
+    else { return nil }
+    self.init(name, signature: known.signature, summary: known.summary, example: known.example)
+  }
+
+  /// - Parameter written: the word that names the symbol.
+  init?(_ symbol: ScriptSymbol, written: String, in analysis: ScriptAnalysis) {
+    guard symbol.kind != .builtin else {
+      guard let help = EditorHelp(builtin: written) ?? EditorHelp(builtin: symbol.name) else { return nil }
+      self = help
+      return
+    }
+    let source = analysis.source(of: symbol.span)
+    let isDocumented = ![.parameter, .column].contains(symbol.kind)
+    let comment = isDocumented ? source?.comment(above: symbol.extent) ?? "" : ""
+    let columns = symbol.members.filter { $0.kind == .column }.map { "`\($0.name)`" + ($0.type.map { " " + $0 } ?? "") }
+    let paragraphs = [comment, columns.isEmpty ? "" : "Columns: " + columns.joined(separator: ", ")]
+    self.init(
+      heading: Self.heading(of: symbol, source), summary: paragraphs.filter { !$0.isEmpty }.joined(separator: "\n\n"))
+    parameters = symbol.definition.map(Self.parameters) ?? []
+  }
+
+  static func heading(of symbol: ScriptSymbol, _ source: SourceText?) -> String {
+    if let definition = symbol.definition {
+      let word = symbol.kind == .class ? "class" : definition.isAggregate ? "defg" : "def"
+      let name = symbol.function?.name ?? symbol.name
+      return "\(word) \(name)(\(parameters(of: definition).map(\.label).joined(separator: ", ")))"
+    }
+    guard [.variable, .constant].contains(symbol.kind), symbol.extent != symbol.span, let source else {
+      return "\(symbol.kind.rawValue) \(symbol.name)" + (symbol.type.map { " :: " + $0 } ?? "")
+    }
+    let text = source.text(symbol.extent)
+    let line = text.prefix(120).prefix { !$0.isNewline }
+    return line.count < text.count ? line + " …" : text
+  }
+
+  private static func parameters(of definition: FunctionDefinition) -> [(label: String, name: String)] {
+    definition.parameters.map { parameter in
+      let value = parameter.defaultValue.map { "=" + definition.source.text($0.span) } ?? ""
+      return ((parameter.isMutable ? "mutable " : "") + parameter.name.text + value, parameter.name.text)
+    }
+  }
+
+  /// The help as `MarkupContent`.
+  func markup(isMarkdown: Bool, withHeading: Bool = true) -> EditorJSON {
+    func code(_ text: String) -> String {
+      // A fence is longer than any run of backquotes within it.
+      let longest = text.split { $0 != "`" }.map(\.count).max() ?? 0
+      let fence = String(repeating: "`", count: max(3, longest + 1))
+      return isMarkdown ? "\(fence)weir\n\(text)\n\(fence)" : text
+    }
+    let sample = example.map { example in
+      let lines = example.result.split(separator: "\n", omittingEmptySubsequences: false)
+      return code(([example.script] + lines.map { "//> " + $0 }).joined(separator: "\n"))
+    }
+    let parts = [withHeading ? code(heading) : "", summary, sample ?? ""].filter { !$0.isEmpty }
+    return ["kind": isMarkdown ? "markdown" : "plaintext", "value": .string(parts.joined(separator: "\n\n"))]
+  }
+}
+
+extension SourceText {
+  /// The comment directly above a definition, without its signs. Links and tags in it stay text.
+  fileprivate func comment(above span: SourceSpan) -> String {
+    var (number, lines, isInBlock) = (position(of: span.start).line - 1, [Substring](), false)
+    while number > 0, lines.count < 60 {
+      var text = line(number).drop(while: \.isWhitespace)
+      while text.last?.isWhitespace == true { text.removeLast() }
+      number -= 1
+      if lines.isEmpty, text.hasPrefix("@") { continue }
+      if text.hasSuffix("*/"), text.hasPrefix("/*") || !text.contains("/*") {
+        (text, isInBlock) = (text.dropLast(2), true)
+      }
+      guard isInBlock || text.hasPrefix("//") else { break }
+      if text.contains("/*") { isInBlock = false }
+      lines.append(text.drop { $0 == "/" || $0 == "*" }.drop { $0 == " " })
+    }
+    let text = lines.reversed().drop(while: \.isEmpty).joined(separator: "\n")
+    return text.replacing("<", with: "\\<").replacing("](", with: "]\\(")
+  }
+}

@@ -1,0 +1,77 @@
+import WeirAnalytics
+import WeirRuntime
+
+/// A JSON value that the server sends, written with Swift's literals.
+enum EditorJSON: Sendable {
+  /// JSON text, such as the digits of a request's id.
+  case raw(String)
+  case string(String)
+  case array([EditorJSON])
+  case object([(String, EditorJSON?)])
+
+  static let null = EditorJSON.raw("null")
+
+  static func number(_ value: Int) -> EditorJSON { .raw(String(value)) }
+
+  var text: String {
+    var writer = JSONWriter()
+    write(to: &writer)
+    return writer.text
+  }
+
+  private func write(to writer: inout JSONWriter) {
+    switch self {
+    case .raw(let text): writer.raw(text)
+    case .string(let text): writer.string(text)
+    case .array(let elements):
+      writer.raw("[")
+      writer.commaSeparated(elements.count) { elements[$0].write(to: &$1) }
+      writer.raw("]")
+    case .object(let members):
+      let present = members.filter { $0.1 != nil }
+      writer.raw("{")
+      writer.commaSeparated(present.count) { index, writer in
+        writer.string(present[index].0)
+        writer.raw(":")
+        present[index].1?.write(to: &writer)
+      }
+      writer.raw("}")
+    }
+  }
+}
+
+/// A member whose value is nil is left out.
+extension EditorJSON: ExpressibleByDictionaryLiteral, ExpressibleByArrayLiteral, ExpressibleByStringLiteral,
+  ExpressibleByBooleanLiteral
+{
+  init(dictionaryLiteral members: (String, EditorJSON?)...) { self = .object(members) }
+  init(arrayLiteral elements: EditorJSON...) { self = .array(elements) }
+  init(stringLiteral text: String) { self = .string(text) }
+  init(booleanLiteral value: Bool) { self = .raw(value ? "true" : "false") }
+}
+
+/// An error response of JSON-RPC.
+struct EditorRequestError: Error {
+  enum Code: Int {
+    case parseError = -32700
+    case invalidRequest = -32600
+    case methodNotFound = -32601
+    case invalidParams = -32602
+    case serverNotInitialized = -32002
+    case requestFailed = -32803
+  }
+
+  let code: Code
+  let message: String
+
+  init(_ code: Code, _ message: String) { (self.code, self.message) = (code, message) }
+}
+
+extension JSONValue {
+  /// The member at a path of names.
+  func member(at path: String...) -> JSONValue? { path.reduce(self) { $0?.member($1) } }
+
+  var wholeNumber: Int? { number.flatMap { Int($0) } }
+
+  var isTrue: Bool { if case .bool(true) = self { true } else { false } }
+}
