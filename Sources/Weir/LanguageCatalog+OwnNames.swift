@@ -14,6 +14,8 @@ extension LanguageCatalog {
     createWideTable deleteRow dropWideTable getWideTableChangelog loadWideTable putRow runDataxJob setChangelogHours
     updateRow
 
+    hape searchSql
+
     cumimax cumimin explainAccess getMvccStat isDict isMatrix isPair isSet isTuple saveChart scriptDirectory
     """.split(whereSeparator: \.isWhitespace).map(String.init))
 }

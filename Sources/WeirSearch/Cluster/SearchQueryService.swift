@@ -1,0 +1,158 @@
+import Synchronization
+import WeirAnalytics
+import WeirHost
+import WeirLog
+import WeirRuntime
+
+/// Answers the requests that reach a qrs. Any number of threads may use it at once.
+package final class SearchQueryService: Sendable {
+  let state = Mutex(SearchClusterState())
+  private let host: Host
+  private let site: Site
+  private let idleSessions = Mutex<[Lent]>([])
+  private let syncing: JournalSyncing
+  private let unsyncedTopics = Mutex<[SearchTopic]>([])
+  /// Calls `cancelLateQueries` at the next deadline.
+  private let alarm: JournalSyncing
+  private let deadlines = Mutex<[(nanoseconds: Int64, query: Cancellation)]>([])
+
+  /// One thread at a time has the session.
+  private struct Lent: @unchecked Sendable {
+    let session: SessionContext
+  }
+
+  /// A power failure loses at most the writes of this time.
+  private static let syncDelayNanoseconds: Int64 = 1_000_000_000
+
+  init(on host: Host) {
+    (self.host, site) = (host, Site(on: host))
+    (syncing, alarm) = (JournalSyncing(host), JournalSyncing(host))
+  }
+
+  /// Answers `SQL&&kvpair=…` in the form that it asks for.
+  /// - Parameter caller: stops the query when it is requested.
+  package func respond(to assembly: String, caller: Cancellation? = nil) -> (body: [UInt8], isJSON: Bool) {
+    let request = SearchRequest(assembly: assembly)
+    return (answer(request, caller: caller).bytes(as: request.format), request.format != .string)
+  }
+
+  func answer(_ request: SearchRequest, caller: Cancellation?) -> SearchAnswer {
+    let start = host.clock.monotonicNanoseconds()
+    let lent =
+      idleSessions.withLock { $0.popLast() }
+      ?? Lent(session: SessionFactory(catalog: SearchFunctions.catalog).makeSession(at: site))
+    let session = lent.session
+    var coverage = 0.0
+    let outcome = Result {
+      let body = { try session.asTask { try self.run(request, session, start: start, coverage: &coverage) } }
+      return try caller?.whileFollowed(by: session.cancellation, body) ?? body()
+    }
+    session.cancellation.reset()
+    idleSessions.withLock { $0.append(lent) }
+    let milliseconds = Double(host.clock.monotonicNanoseconds() - start) / 1e6
+    return SearchAnswer(outcome: outcome.mapError { SearchFailure($0) }, coverage: coverage, milliseconds: milliseconds)
+  }
+
+  private func run(
+    _ request: SearchRequest, _ session: SessionContext, start: Int64, coverage: inout Double
+  ) throws -> SearchRows {
+    let statement = try request.statement()
+    let isPartial = try request.flag("lackResultEnable", default: false)
+    let run = SearchQueryRun(state.withLock { $0 }, session, allowsPartialResult: isPartial)
+    let timeout = try request.number("timeout")
+    let rows: SearchRows
+    switch statement {
+    case .select(let select):
+      rows = try limited(to: timeout, from: start, session) { try SearchSelectPlan(select, run).rows() }
+    case .write(let write):
+      // A change that is in the log must not be reported as failed, so the time limit ends before it.
+      let (table, batch) = try limited(to: timeout, from: start, session) { try run.messages(of: write) }
+      try table.write(batch)
+      syncSoon(table.topic)
+      rows = SearchRows(
+        names: ["ROWCOUNT"], types: [SearchValueType(.int64)], columns: [try .ofSearchIntegers([Int64(batch.count)])])
+    }
+    coverage = run.coverage
+    return rows
+  }
+
+  /// The answer to `/sqlClientInfo`.
+  package func clientInfo() -> String {
+    let tables = state.withLock { $0.tables }.sorted { $0.key < $1.key }.filter(\.value.isLoaded).flatMap {
+      name, table in
+      [(name, table.schema.columns.indices.filter { table.schema.columns[$0].hasIndex }, table)]
+        + (table.schema.summaryColumns.map { [(name + "_summary_", $0, table)] } ?? [])
+    }
+    let described = tables.map { name, columns, table -> (String, JSONValue) in
+      let fields = columns.map { table.schema.columns[$0] }.map {
+        JSONValue.fields(["field_name": .string($0.name), "field_type": .string($0.valueType.name)])
+      }
+      return (
+        name, .fields(["table_name": .string(name), "shards": .whole(table.shards.count), "fields": .array(fields)])
+      )
+    }
+    let database = JSONValue.fields(["database": .fields(["tables": .fields(named: described)])])
+    return JSONValue.fields([
+      "error_code": .whole(0), "error_message": .string(""), "result": .fields(["default": database]),
+    ]).indentedText()
+  }
+
+  func close() {
+    syncing.stop()
+    alarm.stop()
+  }
+
+  // MARK: Time limits
+
+  private func limited<Value>(
+    to milliseconds: Int?, from start: Int64, _ session: SessionContext, _ body: () throws -> Value
+  ) throws -> Value {
+    guard let milliseconds else { return try body() }
+    let (end, query) = (start + Int64(milliseconds) * 1_000_000, session.cancellation)
+    deadlines.withLock { $0.append((end, query)) }
+    defer { deadlines.withLock { $0.removeAll { $0.query === query } } }
+    try setAlarm(end)
+    let outcome = Result(catching: body)
+    guard host.clock.monotonicNanoseconds() < end else {
+      throw SearchFailure("the query took longer than its timeout of \(milliseconds) ms")
+    }
+    return try outcome.get()
+  }
+
+  private func setAlarm(_ time: Int64) throws {
+    try alarm.sync(within: time - host.clock.monotonicNanoseconds()) { [weak self] in self?.cancelLateQueries() }
+  }
+
+  private func cancelLateQueries() {
+    let now = host.clock.monotonicNanoseconds()
+    let next = deadlines.withLock { deadlines in
+      for entry in deadlines where entry.nanoseconds <= now { entry.query.request() }
+      return deadlines.map(\.nanoseconds).filter { $0 > now }.min()
+    }
+    // Only the start of the alarm's thread can fail, and this is that thread.
+    if let next { try? setAlarm(next) }
+  }
+
+  // MARK: Syncing
+
+  private func syncSoon(_ topic: SearchTopic) {
+    let isKnown = unsyncedTopics.withLock { topics in
+      defer { if !topics.contains(where: { $0 === topic }) { topics.append(topic) } }
+      return !topics.isEmpty
+    }
+    guard !isKnown else { return }
+    do { try syncing.sync(within: Self.syncDelayNanoseconds) { [weak self] in self?.syncTopics() } } catch {
+      // Without a thread, the writer waits for the disk itself.
+      syncTopics()
+    }
+  }
+
+  private func syncTopics() {
+    let topics = unsyncedTopics.withLock { topics in
+      defer { topics = [] }
+      return topics
+    }
+    // A log whose sync has failed refuses all later writes, which reports the failure.
+    for topic in topics { try? topic.sync() }
+  }
+}

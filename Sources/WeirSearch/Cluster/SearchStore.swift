@@ -1,0 +1,98 @@
+import WeirHost
+
+/// The folders of a cluster on the disk, locked for this process. Used by one command at a time.
+package final class SearchStore {
+  let root: String
+  private let topicRoot: String
+  private let disk: any Disk
+  private let locks: [any FileLock]
+  private var openTopics: [String: SearchTopic] = [:]
+
+  /// The lock whose holder is the server of a store.
+  package static func lockPath(in root: String) -> String { root + "/havenask.lock" }
+
+  init(_ configuration: SearchConfiguration, on disk: any Disk) throws {
+    (root, topicRoot, self.disk) = (configuration.storeRoot, configuration.topicRoot, disk)
+    locks = try [Self.lockPath(in: root), topicRoot + "/swift.lock"].map { path in
+      try disk.makeDurableDirectories(FilePath.parent(of: path))
+      var holder: Int?
+      // Commands take the lock for a moment, to see whether a server runs.
+      for _ in 0..<20 {
+        switch try disk.lock(path) {
+        case .taken(let lock): return lock
+        case .refused(let process): holder = process
+        }
+        disk.waitForOthers(milliseconds: 10)
+      }
+      throw Self.inUse(FilePath.parent(of: path), by: holder)
+    }
+  }
+
+  package static func inUse(_ root: String, by process: Int?) -> SearchFailure {
+    SearchFailure("the store '\(root)' is in use by \(process.map { "process \($0)" } ?? "another process")")
+  }
+
+  private var tablesDirectory: String { root + "/havenask-tables" }
+  private var topicsDirectory: String { topicRoot + "/swift-topics" }
+  func directory(ofTable name: String) -> String { "\(tablesDirectory)/\(name)" }
+
+  func tableNames() throws -> [String] { try names(in: tablesDirectory) }
+  func topicNames() throws -> [String] { try names(in: topicsDirectory) }
+
+  private func names(in directory: String) throws -> [String] {
+    guard try disk.exists(directory) else { return [] }
+    return try disk.list(directory).filter {
+      try disk.status(of: "\(directory)/\($0)")?.kind == .directory
+        && disk.exists("\(directory)/\($0)/\(SearchTopic.manifestName)")
+    }
+  }
+
+  /// Opens a topic; nil when there is none.
+  func topic(_ name: String) throws -> SearchTopic? {
+    if openTopics[name] == nil, try topicNames().contains(name) {
+      openTopics[name] = try SearchTopic.open("\(topicsDirectory)/\(name)", on: disk)
+    }
+    return openTopics[name]
+  }
+
+  func makeTopic(_ name: String, keyName: String, partitions: Int) throws -> SearchTopic {
+    let topic = try SearchTopic.create("\(topicsDirectory)/\(name)", keyName: keyName, partitions: partitions, on: disk)
+    openTopics[name] = topic
+    return topic
+  }
+
+  /// Syncs the topics and closes their files.
+  func closeTopics() throws {
+    defer { openTopics = [:] }
+    for topic in openTopics.values { try topic.sync() }
+  }
+
+  func removeTable(_ name: String) throws { try remove(directory(ofTable: name)) }
+
+  func removeTopic(_ name: String) throws {
+    openTopics[name] = nil
+    try remove("\(topicsDirectory)/\(name)")
+  }
+
+  /// Removes all tables and their topics.
+  func removeTables() throws {
+    for name in try tableNames() {
+      try removeTable(name)
+      try removeTopic(name)
+    }
+    try disk.removeTree(tablesDirectory)
+  }
+
+  func removeTopics() throws {
+    for name in try topicNames() { try removeTopic(name) }
+    try disk.removeTree(topicsDirectory)
+  }
+
+  /// The manifest goes first, so that a crash leaves no table or topic that lacks files.
+  private func remove(_ directory: String) throws {
+    guard try disk.exists(directory) else { return }
+    try disk.removeTree("\(directory)/\(SearchTopic.manifestName)")
+    try disk.syncDirectory(directory)
+    try disk.removeTree(directory)
+  }
+}

@@ -1,0 +1,219 @@
+import Synchronization
+import WeirHost
+import WeirTables
+
+/// The documents of one shard, with their indexes. One writer at a time; readers take snapshots.
+final class SearchShard: Sendable {
+  private let contents: Mutex<SearchShardContents>
+
+  /// Fewer removed rows are not worth a compaction.
+  private static let removedRowsMin = 4096
+
+  init(_ schema: SearchSchema) throws { contents = Mutex(try SearchShardContents(schema)) }
+
+  /// Applies the messages of a log record. Messages that do not fit the schema are skipped: they were written for an
+  /// earlier table of this name.
+  func apply(_ record: TextBytes) throws {
+    let current = try contents.withLock { contents in
+      let message = SearchMessage(contents.schema)
+      var offset = SearchBatch.headerBytes
+      while offset < record.count {
+        let start = offset
+        try message.decode(record, at: &offset)
+        if message.fault() == nil { try contents.apply(message, encoded: record.part(start, offset)) }
+      }
+      return contents
+    }
+    guard current.isLive.count - current.liveCount > max(current.liveCount, Self.removedRowsMin) else { return }
+    // Readers go on meanwhile: only this writer changes the contents.
+    let compacted = try current.compacted()
+    contents.withLock { $0 = compacted }
+  }
+
+  func removeAll() throws { try contents.withLock { $0 = try SearchShardContents($0.schema) } }
+
+  /// The rows of this moment, and `matches` with the postings of their terms.
+  func snapshot(resolving matches: [SearchMatch]) -> (SearchSnapshot, [SearchMatch]) {
+    contents.withLock { contents in (contents.snapshot(), matches.map { $0.resolved(in: contents) }) }
+  }
+}
+
+/// The postings of one index.
+final class SearchInvertedIndex {
+  @exclusivity(unchecked) private var terms = SearchTermTable()
+  @exclusivity(unchecked) private var postings: [SearchPostings] = []
+  /// The number of terms in each row, as INT.
+  let lengths: FixedVector
+  /// The sum of the lengths of the live rows.
+  @exclusivity(unchecked) var totalLength = 0
+
+  init() throws { lengths = try FixedVector(.int, count: 0) }
+
+  func postings(of term: TextBytes) -> SearchPostings { terms.number(of: term).map { postings[$0] } ?? [] }
+
+  @inline(__always)
+  func add(_ term: TextBytes, row: Int, position: Int) {
+    let number = terms.number(adding: term)
+    if number == postings.count { postings.append([]) }
+    postings[number].append(UInt64(truncatingIfNeeded: row << 32 | position))
+  }
+}
+
+/// Rows are only appended. A change marks the old row as removed, and appends a new one.
+final class SearchShardContents: @unchecked Sendable {
+  // Unchecked: it changes under the lock of its shard.
+  let schema: SearchSchema
+  /// The encoded `add` message of each row.
+  private let documents: StringVector
+  /// The values of each column that has an ATTRIBUTE, a RANGE index or the key.
+  private let columns: [Vector?]
+  /// For each of the schema's indexes; nil for the key and for ranges.
+  let inverted: [SearchInvertedIndex?]
+  @exclusivity(unchecked) private(set) var isLive: [Bool] = []
+  @exclusivity(unchecked) private(set) var liveCount = 0
+  @exclusivity(unchecked) private var keys = SearchTermTable()
+  /// The row of each key; -1 after a delete.
+  @exclusivity(unchecked) private var keyRows: [Int32] = []
+  @exclusivity(unchecked) private var scratch: [UInt8] = []
+
+  init(_ schema: SearchSchema) throws {
+    self.schema = schema
+    documents = try StringVector(.blob, count: 0)
+    let indexed = Set(schema.indexes.filter { !$0.hasPostings }.flatMap(\.columns))
+    columns = try schema.columns.enumerated().map { number, column in
+      column.hasAttribute || indexed.contains(number) ? try Vector.empty(column.valueType.storage) : nil
+    }
+    inverted = try schema.indexes.map { $0.hasPostings ? try SearchInvertedIndex() : nil }
+  }
+
+  func row(of key: TextBytes) -> Int? { keys.number(of: key).flatMap { keyRows[$0] < 0 ? nil : Int(keyRows[$0]) } }
+
+  func snapshot() -> SearchSnapshot {
+    SearchSnapshot(
+      schema: schema, documents: documents.sharingHeader(), columns: columns.map { $0?.sharingHeader() },
+      lengths: inverted.map { $0.map { ($0.lengths.sharingHeader(), $0.totalLength) } }, isLive: isLive,
+      liveCount: liveCount)
+  }
+
+  /// - Precondition: the message has no fault.
+  func apply(_ message: SearchMessage, encoded: TextBytes) throws {
+    guard let key = message.key() else { return }
+    switch message.command {
+    case .add: try add(message, key: key, encoded: encoded)
+    case .delete: if let number = keys.number(of: key) { remove(number) }
+    case .update:
+      guard let row = row(of: key) else { return }
+      let whole = try document(at: row)
+      for column in schema.columns.indices where schema.columns[column].hasAttribute {
+        whole.values[column] = message.values[column] ?? whole.values[column]
+      }
+      var bytes: [UInt8] = []
+      whole.encode(into: &bytes)
+      try bytes.withUnsafeBufferPointer { try add(whole, key: key, encoded: $0) }
+    }
+  }
+
+  /// A copy without the removed rows.
+  func compacted() throws -> SearchShardContents {
+    let copy = try SearchShardContents(schema)
+    for row in isLive.indices where isLive[row] {
+      try copy.apply(try document(at: row), encoded: documents.bytes(at: row))
+    }
+    return copy
+  }
+
+  private func document(at row: Int) throws -> SearchMessage {
+    let message = SearchMessage(schema)
+    var offset = 0
+    try message.decode(documents.bytes(at: row), at: &offset)
+    return message
+  }
+
+  private func remove(_ keyNumber: Int) {
+    let row = Int(keyRows[keyNumber])
+    guard row >= 0 else { return }
+    (isLive[row], keyRows[keyNumber]) = (false, -1)
+    liveCount -= 1
+    for case let index? in inverted { index.totalLength -= Int(index.lengths.pointer(Int32.self)[row]) }
+  }
+
+  private func add(_ message: SearchMessage, key: TextBytes, encoded: TextBytes) throws {
+    let row = isLive.count
+    guard row < Int32.max else { throw KernelError.memory("a shard holds at most \(Int32.max) rows") }
+    try documents.appendBytes(encoded)
+    for column in columns.indices {
+      guard let vector = columns[column] else { continue }
+      try message.withValue(of: column) { try schema.columns[column].append($0, to: vector, &scratch) }
+    }
+    for number in inverted.indices {
+      guard let index = inverted[number] else { continue }
+      let length = addTerms(of: message, row: row, schema.indexes[number].columns, to: index)
+      try index.lengths.extend(1).storeBytes(of: Int32(clamping: length), as: Int32.self)
+      index.totalLength += length
+    }
+    let keyNumber = keys.number(adding: key)
+    if keyNumber == keyRows.count { keyRows.append(-1) }
+    remove(keyNumber)
+    keyRows[keyNumber] = Int32(row)
+    isLive.append(true)
+    liveCount += 1
+  }
+
+  /// - Returns: the number of terms.
+  private func addTerms(of message: SearchMessage, row: Int, _ members: [Int], to index: SearchInvertedIndex) -> Int {
+    var (position, length) = (0, 0)
+    for member in members {
+      let column = schema.columns[member]
+      message.withValue(of: member) { text in
+        if let analyzer = column.analyzer {
+          analyzer.forEachTerm(of: text, position: &position) {
+            index.add($0, row: row, position: $1)
+            length += 1
+          }
+          // The gap keeps a phrase within one column.
+          position += 1
+          return
+        }
+        func add(_ value: TextBytes) {
+          column.term(value)?.withUnsafeBufferPointer { index.add($0, row: row, position: length) }
+          length += 1
+        }
+        if column.isList { text.forEachListValue(separator: column.separator, add) } else { add(text) }
+      }
+    }
+    return length
+  }
+}
+
+extension SearchMessage {
+  /// Calls `body` with the text of a column, or with its default.
+  @inline(__always)
+  func withValue(of column: Int, _ body: (TextBytes) throws -> Void) rethrows {
+    if let text = values[column] { return try body(text) }
+    try schema.columns[column].defaultValue.withUnsafeBufferPointer(body)
+  }
+}
+
+extension SearchColumn {
+  /// Appends a valid value in the representation of `SearchValueType`. A TEXT is its tokens, joined by TAB.
+  /// - Precondition: `vector` has the storage of this column.
+  func append(_ text: TextBytes, to vector: Vector, _ scratch: inout [UInt8]) throws {
+    guard vector.storage == .string else {
+      let numbers = unsafeDowncast(vector, to: FixedVector.self)
+      return try numbers.extend(1).storeBytes(of: type.bits(of: text) ?? 0, as: Int64.self)
+    }
+    scratch.removeAll(keepingCapacity: true)
+    scratch.append(SearchValueType.mark)
+    if let analyzer {
+      analyzer.forEachToken(of: text) { token, _ in
+        if scratch.count > 1 { scratch.append(9) }
+        scratch.append(contentsOf: token)
+      }
+    } else if isList {
+      text.forEachListValue(separator: separator) { scratch += (term($0) ?? []) + [SearchValueType.listEnd] }
+    } else {
+      scratch.append(contentsOf: text)
+    }
+    try scratch.withUnsafeBufferPointer { try unsafeDowncast(vector, to: StringVector.self).appendBytes($0) }
+  }
+}

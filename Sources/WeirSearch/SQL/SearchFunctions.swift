@@ -1,0 +1,99 @@
+import WeirAnalytics
+import WeirHost
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// The functions that bound queries call. Their sessions know no others, so that no query reaches a script function.
+enum SearchFunctions {
+  static let catalog = FunctionCatalog(aggregates + others)
+
+  private static let aggregates: [Builtin] = [
+    aggregate("count", .count, .count), aggregate("sum", .sum, .sum), aggregate("avg", .average, .average),
+    aggregate("min", .minimum, .minimum), aggregate("max", .maximum, .maximum),
+  ]
+
+  private static func aggregate(_ name: String, _ kernel: Aggregate, _ merge: MergeForm) -> Builtin {
+    Builtin("\(name)(X)", summary: "An aggregate of SQL.", isAggregate: true, grouped: kernel.byGroup, merge: merge) {
+      try kernel.whole([try $0.vectorOrScalar(0)], $0.session.host.threads)
+    }
+  }
+
+  private static let others: [Builtin] = [
+    Builtin("iif(cond, X, Y)", summary: "A branch of CASE.") { try Conditional.select($0[0], $0[1], $0[2]) },
+    Builtin("among(X, Y)", summary: "IN with a list of values.") { try InOperator.contains($0[0], in: $0[1]) },
+    Builtin("spread(X, rows)", summary: "A constant for each row.") {
+      .vector(try $0[0].vector ?? Vector.repeating($0[0], count: $0[1].vector?.count ?? 1))
+    },
+    Builtin("filled(X, zero)", summary: "Replaces the nulls of a left join or of an aggregate over no rows.") {
+      try filled($0[0], with: $0[1])
+    },
+    Builtin("quotient(X, Y, isGuarded)", summary: "Division. Integers are rounded towards zero.") { call in
+      let result = try quotient(call[0], call[1])
+      guard result.vector?.hasNull ?? result.isNull else { return result }
+      // The engine computes both branches of a condition, so a division in one of them must not fail.
+      guard call[2].isTrue else { throw KernelError.value("division by zero") }
+      return try filled(result, with: .long(0))
+    },
+    Builtin("fits(X, pattern)", summary: "LIKE.") { call in
+      let pattern = WildcardPattern(try call.string(1), ignoresCase: false, single: UInt8(ascii: "_"))
+      return try test(call) { pattern.matches($0) }
+    },
+    Builtin("holds(X, values)", summary: "Whether a list has one of the values.") { call in
+      var wanted = SearchTermTable()
+      for value in try call.strings(1) { _ = value.withSearchBytes { wanted.number(adding: $0.unmarked) } }
+      return try test(call) { list in
+        var isFound = false
+        list.forEachListValue { isFound = isFound || wanted.number(of: $0) != nil }
+        return isFound
+      }
+    },
+  ]
+
+  private static func filled(_ value: borrowing Cell, with zero: borrowing Cell) throws -> Cell {
+    guard let vector = value.vector else { return value.isNull ? zero.copy() : value.copy() }
+    guard vector.hasNull else { return value.copy() }
+    return try Conditional.select(try OperatorKernel.apply(.equal, value, .null(vector.type)), zero, value)
+  }
+
+  private static func quotient(_ left: borrowing Cell, _ right: borrowing Cell) throws -> Cell {
+    let floor = try OperatorKernel.apply(.divide, left, right)
+    guard !floor.elementType.isFloating else { return floor }
+    let isInexact = try OperatorKernel.apply(.notEqual, try OperatorKernel.apply(.modulo, left, right), .long(0))
+    let isRoundedDown = try OperatorKernel.apply(.and, isInexact, try OperatorKernel.apply(.less, floor, .long(0)))
+    return try Conditional.select(isRoundedDown, try OperatorKernel.apply(.add, floor, .long(1)), floor)
+  }
+
+  /// Tests each string of the first argument.
+  private static func test(_ call: borrowing Call, _ holds: (TextBytes) -> Bool) throws -> Cell {
+    if let text = call[0].stringValue { return .bool(text.withSearchBytes { holds($0.unmarked) }) }
+    guard let strings = call[0].vector as? StringVector else { throw call.expected(0, "strings") }
+    let result = try FixedVector(.bool, count: strings.count)
+    for row in 0..<strings.count {
+      try Interruption.check(atRow: row)
+      result.pointer(Int8.self)[row] = holds(strings.bytes(at: row).unmarked) ? 1 : 0
+    }
+    return .vector(result)
+  }
+}
+
+/// Short forms for the engine's syntax tree.
+enum SearchTree {
+  static func column(_ name: String) -> Expression { Expression(.name(Name(name))) }
+  static func value(_ cell: consuming Cell) -> Expression { Expression(.embedded(EmbeddedValue(cell))) }
+
+  static func call(_ name: String, _ arguments: Expression...) -> Expression {
+    Expression(.call(column(name), arguments.map { Argument(value: $0) }))
+  }
+
+  static func item(_ expression: Expression, as name: String) -> SelectItem {
+    SelectItem(expression: expression, aliases: [Identifier(name, span: .none)])
+  }
+
+  /// Joins operands as a balanced tree, whose depth stays small.
+  static func joined(_ operation: BinaryOperator, _ parts: ArraySlice<Expression>) -> Expression {
+    guard parts.count > 1 else { return parts.first ?? value(.bool(operation == .and)) }
+    let middle = parts.startIndex + parts.count / 2
+    return Expression(.binary(operation, joined(operation, parts[..<middle]), joined(operation, parts[middle...])))
+  }
+}
