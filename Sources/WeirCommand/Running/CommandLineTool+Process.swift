@@ -10,6 +10,7 @@ extension CommandLineTool {
     SystemProcess.prepareDescriptors()
     InterruptSignal.handle()
     BufferPool.keepFreedMemory()
+    allowSearchPorts()
     do {
       try SessionStack.run(on: Host.system.threads) {
         let tool = CommandLineTool(

@@ -1,0 +1,65 @@
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import WeirHost
+import WeirSearch
+
+/// Posts one request, for `hape` and `sql_query`.
+enum SearchHTTPClient {
+  /// - Parameter timeout: the time to wait for the answer; nil for as long as the connection lasts.
+  static func post(
+    _ body: String, host: String, port: Int, path: String, timeout: TimeAmount? = nil
+  ) throws -> (status: Int, body: String) {
+    let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+    // The outcome of the request is known by then.
+    defer { try? loop.syncShutdownGracefully() }
+    let answer = loop.next().makePromise(of: (status: Int, body: String).self)
+    let authority = host.utf8.contains(UInt8(ascii: ":")) ? "[\(host)]:\(port)" : "\(host):\(port)"
+    let bootstrap = ClientBootstrap(group: loop).channelInitializer { channel in
+      channel.eventLoop.makeCompletedFuture {
+        try channel.pipeline.syncOperations.addHTTPClientHandlers()
+        try channel.pipeline.syncOperations.addHandler(SearchAnswerCollector(answer))
+      }
+    }
+    let headers = HTTPHeaders([
+      ("Host", authority), ("Content-Length", String(body.utf8.count)), ("Connection", "close"),
+    ])
+    let head = HTTPRequestHead(version: .http1_1, method: .POST, uri: path, headers: headers)
+    bootstrap.connect(host: host, port: port).map { channel in
+      channel.write(HTTPClientRequestPart.head(head), promise: nil)
+      channel.write(HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(string: body))), promise: nil)
+      channel.writeAndFlush(HTTPClientRequestPart.end(nil), promise: nil)
+      if let timeout { channel.eventLoop.scheduleTask(in: timeout) { answer.fail(SearchFailure("it took too long")) } }
+    }.cascadeFailure(to: answer)
+    do { return try answer.futureResult.wait() } catch {
+      let cause = (error as? NIOConnectionError)?.connectionErrors.first?.error ?? error
+      let reason = (cause as? IOError).map { HostError("", path: "", code: $0.errnoCode).reason } ?? "\(cause)"
+      throw SearchFailure("no answer from \(authority): \(reason)")
+    }
+  }
+}
+
+/// Puts the parts of one response together.
+private final class SearchAnswerCollector: ChannelInboundHandler {
+  typealias InboundIn = HTTPClientResponsePart
+
+  private let answer: EventLoopPromise<(status: Int, body: String)>
+  private var status = 0
+  private var body = ByteBuffer()
+
+  private static let bytesMax = 1 << 30
+
+  init(_ answer: EventLoopPromise<(status: Int, body: String)>) { self.answer = answer }
+
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    switch unwrapInboundIn(data) {
+    case .head(let head): status = Int(head.status.code)
+    case .body where body.readableBytes > Self.bytesMax: answer.fail(SearchFailure("the answer is larger than 1 GiB"))
+    case .body(let part): body.writeImmutableBuffer(part)
+    case .end: answer.succeed((status, String(buffer: body)))
+    }
+  }
+
+  func errorCaught(context: ChannelHandlerContext, error: any Error) { answer.fail(error) }
+  func channelInactive(context: ChannelHandlerContext) { answer.fail(SearchFailure("the connection was closed")) }
+}
