@@ -27,7 +27,7 @@ class Converter:
     def __call__(self, value: object) -> Handle:
         try:
             return self._convert(value)
-        except RecursionError:
+        except _native.TOO_DEEP:
             raise refusal("depth", "the value contains itself, or is nested too deeply") from None
 
     def _convert(self, value: Any) -> Handle:
@@ -114,6 +114,8 @@ def _scalar(value: Any) -> Handle | None:
     if isinstance(value, int):
         return _integer("BOOL" if isinstance(value, bool) else "LONG", value, value)
     if isinstance(value, float):
+        if value == -sys.float_info.max:
+            raise refusal("range", f"{value} is the null of DOUBLE")
         return Handle.of(lib.weir_new_double, value)
     if isinstance(value, str):
         return _text("STRING", encode(value))

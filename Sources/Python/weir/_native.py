@@ -12,6 +12,9 @@ from ._paths import library_path
 
 SCALAR, VECTOR, TUPLE, PAIR, MATRIX, SET, DICTIONARY, TABLE, CHART, OTHER = range(10)
 
+# ctypes wraps a RecursionError that occurs while it converts an argument.
+TOO_DEEP = (RecursionError, ctypes.ArgumentError)
+
 Output = CFUNCTYPE(None, c_void_p, c_void_p, c_size_t)
 Function = CFUNCTYPE(None, c_void_p, POINTER(c_void_p), c_size_t, POINTER(c_void_p))
 Locator = CFUNCTYPE(c_void_p)
@@ -33,6 +36,18 @@ class _Failure(Structure):
     _fields_ = [("kind", c_char_p), ("message", c_char_p), ("text", c_char_p), ("line", c_int), ("column", c_int)]
 
 
+class Task(c_void_p):
+    """Owns a `weir_task`. One that is dropped, as by Ctrl-C just after its start, is stopped."""
+
+    def __del__(self) -> None:
+        if self:
+            lib.weir_abandon(self)
+
+    def finish(self) -> Handle:
+        pointer, self.value = self.value, None
+        return Handle.of(lib.weir_finish, pointer)
+
+
 _P = c_void_p
 # The result type and the parameter types of each function.
 _PROTOTYPES: dict[str, tuple[Any, ...]] = {
@@ -42,10 +57,10 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "shutdown": (c_bool, _P, c_int),
     "close": (None, _P),
     "interrupt": (None, _P),
-    "start": (_P, _P, c_char_p),
-    "start_call": (_P, _P, c_char_p, _P, c_size_t),
-    "start_set": (_P, _P, c_char_p, _P),
-    "start_get": (_P, _P, c_char_p),
+    "start": (Task, _P, c_char_p),
+    "start_call": (Task, _P, c_char_p, _P, c_size_t),
+    "start_set": (Task, _P, c_char_p, _P),
+    "start_get": (Task, _P, c_char_p),
     "wait": (c_bool, _P, c_int),
     "cancel": (None, _P),
     "finish": (c_int, _P, _P),

@@ -16,7 +16,7 @@ from typing import Any, cast
 from . import _callbacks, _native, _subscription
 from ._callbacks import Functions, SessionHandle
 from ._errors import Error, Interrupted, refusal
-from ._native import Handle, c_string, check, lib, pointers
+from ._native import Handle, Task, c_string, check, lib, pointers
 from ._subscription import Subscription
 from ._values import Table, to_python
 
@@ -69,16 +69,15 @@ class Session:
             raise ValueError(f"timeout must be a number of seconds that is not negative, got {timeout}")
         text = c_string(script, "a script")
         if not arguments:
-            return to_python(self._finish(lib.weir_start(self._handle, text), timeout))
+            return to_python(self._perform(lib.weir_start, text, timeout=timeout))
         handles = [self._functions.convert(argument) for argument in arguments]
-        task = lib.weir_start_call(self._handle, text, pointers(handles), len(handles))
-        return to_python(self._finish(task, timeout))
+        return to_python(self._perform(lib.weir_start_call, text, pointers(handles), len(handles), timeout=timeout))
 
     def upload(self, variables: Mapping[str, object]) -> None:
         """Copies values into variables. If one does not fit, no variable changes."""
         handles = {_variable_name(name): self._functions.convert(value) for name, value in variables.items()}
         for name, handle in handles.items():
-            self._finish(lib.weir_start_set(self._handle, name, handle))
+            self._perform(lib.weir_start_set, name, handle)
 
     def __setitem__(self, name: str, value: object) -> None:
         self.upload({name: value})
@@ -95,17 +94,17 @@ class Session:
     def __delitem__(self, name: str) -> None:
         if name not in self:
             raise KeyError(name)
-        self._finish(lib.weir_start_set(self._handle, _variable_name(name), None))
+        self._perform(lib.weir_start_set, _variable_name(name), None)
 
     def _get(self, name: str) -> Handle:
-        return self._finish(lib.weir_start_get(self._handle, c_string(name, "a name")))
+        return self._perform(lib.weir_start_get, c_string(name, "a name"))
 
     def register(self, name: str, function: Callable[..., object]) -> None:
         """Lets scripts call `function`. A query passes whole columns, as `Vector`s."""
         if not callable(function):
             raise TypeError(f"a function is expected, got {type(function).__name__}")
         encoded = _variable_name(name)
-        self._finish(lib.weir_start_set(self._handle, encoded, self._functions.make(function, name)))
+        self._perform(lib.weir_start_set, encoded, self._functions.make(function, name))
 
     def subscribe(
         self,
@@ -190,31 +189,28 @@ class Session:
     def __reduce__(self) -> str:
         raise TypeError("a weir.Session cannot be copied or pickled; `session()` makes another one")
 
-    def _finish(self, task: int, timeout: float | None = None) -> Handle:
-        """Waits for a task, and gives its value. An exception while it waits, such as Ctrl-C, stops the task."""
-        is_late = False
+    def _perform(self, start: Callable[..., Task], *arguments: object, timeout: float | None = None) -> Handle:
+        """Starts a task, and waits for its value. An exception meanwhile, such as Ctrl-C, stops the task."""
+        task = Task()
         try:
             with _subscription.handler_waits():
+                task = start(self._handle, *arguments)
                 is_late = not _wait(task, timeout)
                 is_done = not is_late or self._stop(task)
         except BaseException:
-            try:
-                self._stop(task)
-            finally:
-                lib.weir_abandon(task)
+            self._stop(task)
             raise
-        result, late = Handle(), f"the script was interrupted after its timeout of {timeout} s"
-        if not is_done:
-            lib.weir_abandon(task)
-            raise Interrupted(late, "interrupted")
-        if lib.weir_finish(task, byref(result)) == 0:
-            return result
-        error = _native.last_error()
-        if is_late and isinstance(error, Interrupted):
-            raise Interrupted(f"{error}\n{late}", error.kind, late, error.line, error.column)
-        raise error from self._functions.cause(error)
+        try:
+            if not is_done:
+                raise Interrupted("a Python function is still running", "interrupted")
+            return task.finish()
+        except Error as error:
+            if not (is_late and isinstance(error, Interrupted)):
+                raise error from self._functions.cause(error)
+            late = f"the script was interrupted after its timeout of {timeout} s"
+            raise Interrupted(f"{error}\n{late}", error.kind, late, error.line, error.column) from None
 
-    def _stop(self, task: int) -> bool:
+    def _stop(self, task: Task) -> bool:
         """Cancels a task, and tells whether it has ended. Later tasks wait for one that has not."""
         lib.weir_cancel(task)
         if lib.weir_wait(task, _SLICE_MILLISECONDS):
@@ -223,7 +219,7 @@ class Session:
         return _wait(task, _GRACE_SECONDS / 4)
 
 
-def _wait(task: int, seconds: float | None) -> bool:
+def _wait(task: Task, seconds: float | None) -> bool:
     deadline = float("inf") if seconds is None else time.monotonic() + seconds
     while not lib.weir_wait(task, int(min(_SLICE_MILLISECONDS, max(deadline - time.monotonic(), 0) * 1000 + 1))):
         if time.monotonic() >= deadline:

@@ -9,7 +9,7 @@ from typing import Any, NoReturn
 
 from . import _arrow, _native
 from ._errors import Error, refusal
-from ._native import Handle, lib
+from ._native import TOO_DEEP, Handle, lib
 
 
 def _optional_module(name: str, extra: str) -> Any:
@@ -59,7 +59,7 @@ def _numpy_operator(function: Callable[[Any, Any], Any], is_reflected: bool = Fa
 
 
 class _Elements(Value):
-    """A vector or matrix. Arithmetic and ordering give numpy arrays, so `lambda x, y: x * y` works in a query."""
+    """A vector or matrix. Operators give numpy arrays, so `lambda x, y: x * y` works in a query."""
 
     @property
     def type(self) -> str:
@@ -91,6 +91,7 @@ class _Elements(Value):
     __truediv__, __rtruediv__ = _numpy_operator(operator.truediv), _numpy_operator(operator.truediv, True)
     __floordiv__, __mod__ = _numpy_operator(operator.floordiv), _numpy_operator(operator.mod)
     __pow__, __rpow__ = _numpy_operator(operator.pow), _numpy_operator(operator.pow, True)
+    __eq__, __ne__ = _numpy_operator(operator.eq), _numpy_operator(operator.ne)
     __lt__, __le__ = _numpy_operator(operator.lt), _numpy_operator(operator.le)
     __gt__, __ge__ = _numpy_operator(operator.gt), _numpy_operator(operator.ge)
 
@@ -259,5 +260,5 @@ def to_python(handle: Handle) -> Any:
     """Python's own value where there is one, else a `Value`."""
     try:
         return _CONVERSIONS.get(lib.weir_value_form(handle), Value)(handle) if handle else None
-    except RecursionError:
-        raise refusal("depth", "the value is nested too deeply for Python") from None
+    except TOO_DEEP:
+        raise refusal("depth", "the value contains itself, or is nested too deeply for Python") from None
