@@ -3,8 +3,11 @@ import WeirTables
 
 /// Rows as bytes, one BLOB for each: what `replay` writes where tables with different columns go into one.
 ///
-/// For each column a byte for the type, one for the digits of a DECIMAL, and the value: numbers as they are stored,
-/// texts behind their length, array vectors as the number of their elements and the elements.
+/// The layout is the one that the deserializers of DolphinDB's clients read: the cells one after another, numbers as
+/// they are stored, a STRING or SYMBOL with a closing NUL, a BLOB after its length, and an array as a block of one row.
+///
+/// Persisted tables of release 0.1.0 hold the *tagged* layout: each cell follows a byte for its type and one for its
+/// scale, and every string and array follows its length.
 enum RowBytes {
   static func encode(_ columns: [Vector], _ rows: Range<Int>) throws -> Vector {
     let result = try StringVector(.blob, count: 0)
@@ -12,13 +15,13 @@ enum RowBytes {
       try Interruption.check(atRow: row)
       var encoder = ByteEncoder()
       for column in columns {
-        encoder.add(column.type.rawValue)
-        encoder.add(UInt8(truncatingIfNeeded: column.scale))
         guard let lists = column as? ArrayVector else {
           try add(column, row, to: &encoder)
           continue
         }
         let list = lists.offsets[row]..<lists.offsets[row + 1]
+        // One row, whose count has four bytes.
+        encoder.add([1, 0, 4, 0])
         encoder.add(UInt32(list.count))
         for index in list { try add(lists.values, index, to: &encoder) }
       }
@@ -29,12 +32,11 @@ enum RowBytes {
 
   private static func add(_ column: Vector, _ row: Int, to encoder: inout ByteEncoder) throws {
     if let texts = column as? StringVector {
-      let bytes = texts.bytes(at: row)
-      encoder.add(UInt32(bytes.count))
-      encoder.add(UnsafeRawBufferPointer(bytes))
-    } else if column.type.isLiteral {
+      try add(texts.bytes(at: row), isBlob: column.type == .blob, to: &encoder)
+    } else if let symbols = column as? SymbolVector {
       // A SYMBOL is written as its text: its code means nothing in another table.
-      encoder.add(column.cell(at: row).stringValue ?? "")
+      var text = symbols.symbol(at: row)
+      try text.withUTF8 { try add($0, isBlob: false, to: &encoder) }
     } else if column.type.storage.isFixedWidth {
       let width = column.storage.width
       encoder.add(UnsafeRawBufferPointer(start: column.raw + row * width, count: width))
@@ -43,47 +45,95 @@ enum RowBytes {
     }
   }
 
+  private static func add(_ text: TextBytes, isBlob: Bool, to encoder: inout ByteEncoder) throws {
+    guard isBlob || !text.contains(0) else {
+      throw KernelError.value("replay: a string with a NUL character goes into a message only from a column of BLOB")
+    }
+    ForeignBytes.withBytes(of: text) { bytes in
+      if isBlob { encoder.add(UInt32(bytes.count)) }
+      encoder.add(UnsafeRawBufferPointer(bytes))
+      if !isBlob { encoder.add(UInt8(0)) }
+    }
+  }
+
   /// - Parameters:
-  ///   - blobs: as `encode` made them.
+  ///   - blobs: in either layout.
   ///   - rows: those to be read.
   ///   - schema: the columns that the rows had, without rows.
-  /// - Throws: `.type` for rows of other columns.
+  /// - Throws: `.type` for rows of other columns, as far as their length shows it.
   static func decode(_ blobs: StringVector, _ rows: [Int], like schema: TableSnapshot) throws -> TableSnapshot {
     let columns = try schema.columns.map { try $0.emptyLike(capacity: rows.count) }
     for row in rows {
       try Interruption.check(atRow: row)
       try ForeignBytes.withBytes(of: blobs.bytes(at: row)) { bytes in
-        var decoder = ByteDecoder(UnsafeRawBufferPointer(bytes), at: FilePlace("row \(row)"))
-        for (column, name) in zip(columns, schema.names) { try read(column, name, &decoder) }
-        guard decoder.isAtEnd else { throw KernelError.type("the rows have more columns than `msgSchema` says") }
+        // A row is tagged when all its tags and its length fit the schema.
+        var trial = RowCells(bytes, isTagged: true, stores: false)
+        var cells = RowCells(
+          bytes, isTagged: try columns.allSatisfy { try trial.read($0) } && trial.isAtEnd, stores: true)
+        for (column, name) in zip(columns, schema.names) where try !cells.read(column) {
+          throw KernelError.type("the rows have no \(column.type.name) for the column `\(name)` of `msgSchema`")
+        }
+        guard cells.isAtEnd else { throw KernelError.type("the rows have more or wider columns than `msgSchema` says") }
       }
     }
     return try TableSnapshot(names: schema.names, columns: columns)
   }
+}
 
-  /// Reads the value of a column and adds it.
-  private static func read(_ column: Vector, _ name: String, _ decoder: inout ByteDecoder) throws {
-    let (type, scale) = (try decoder.number(UInt8.self), try decoder.number(UInt8.self))
-    let written = ElementType(rawValue: type)
-    let isText = written?.isLiteral == true && column.type.isLiteral
-    guard written == column.type && Int(scale) == column.scale || isText else {
-      let found = written?.name ?? "another type"
-      throw KernelError.type("the column `\(name)` is \(column.type.name) in `msgSchema`, and \(found) in the rows")
+/// Reads the cells of one row.
+private struct RowCells {
+  private var rest: Slice<TextBytes>
+  private let isTagged: Bool
+  /// False to check the layout only.
+  private let stores: Bool
+
+  init(_ bytes: TextBytes, isTagged: Bool, stores: Bool) {
+    (rest, self.isTagged, self.stores) = (bytes[...], isTagged, stores)
+  }
+
+  var isAtEnd: Bool { rest.isEmpty }
+
+  /// Appends the next cell to `column`.
+  /// - Returns: false when the bytes are no such cell.
+  mutating func read(_ column: Vector) throws -> Bool {
+    if isTagged {
+      guard let tag = take(2), let type = ElementType(rawValue: tag[0]),
+        type == column.type && Int(tag[1]) == column.scale || type.isLiteral && column.type.isLiteral
+      else { return false }
     }
-    guard column.storage == .array else {
-      try column.append(try value(column, &decoder))
-      return
+    guard column.storage == .array else { return try readElement(column) }
+    guard let width = isTagged ? 4 : take(4).map({ Int($0[2]) }), width <= 4, let count = number(width) else {
+      return false
     }
     let list = try Vector.empty(column.type, scale: column.scale)
-    for _ in 0..<(try decoder.number(UInt32.self)) { try list.append(try value(list, &decoder)) }
-    try column.append(.vector(list))
+    for _ in 0..<count where try !readElement(list) { return false }
+    if stores { try column.append(.vector(list)) }
+    return true
   }
 
-  private static func value(_ model: Vector, _ decoder: inout ByteDecoder) throws -> Cell {
-    if model.type.isLiteral { return .string(try decoder.text()) }
-    let one = try Vector.make(model.type, count: 1, scale: model.scale)
-    let bytes = try decoder.run(model.type.storage.width)
-    if let base = bytes.baseAddress { one.raw.copyMemory(from: base, byteCount: bytes.count) }
-    return one.cell(at: 0)
+  private mutating func readElement(_ column: Vector) throws -> Bool {
+    if let numbers = column as? FixedVector {
+      guard let bytes = take(column.storage.width), let start = bytes.baseAddress else { return false }
+      if stores { try numbers.extend(1).copyMemory(from: start, byteCount: bytes.count) }
+      return true
+    }
+    let hasLength = isTagged || column.type == .blob
+    guard column.type.isLiteral,
+      let length = hasLength ? number(4) : rest.firstIndex(of: 0).map({ $0 - rest.startIndex }),
+      let bytes = take(length), hasLength || take(1) != nil
+    else { return false }
+    // The tagged layout has strings as they are in memory, with their foreign bytes escaped.
+    if stores {
+      try column.append(.string(isTagged ? String(decoding: bytes, as: UTF8.self) : ForeignBytes.text(bytes)))
+    }
+    return true
   }
+
+  private mutating func take(_ count: Int) -> TextBytes? {
+    guard count <= rest.count else { return nil }
+    defer { rest = rest.dropFirst(count) }
+    return TextBytes(rebasing: rest.prefix(count))
+  }
+
+  private mutating func number(_ width: Int) -> Int? { take(width)?.reversed().reduce(0) { $0 << 8 | Int($1) } }
 }
