@@ -9,6 +9,8 @@ extension LanguageCatalog {
     runScriptOnNode runSimUntil setDiskFault setLinkFault setNodeClock startNemesis stepSim stopNemesis submitOnNode
     transferStreamingLeader unclogNode useSimCluster
 
+    generateTextFromTable getRequiredAPIVersion isNodeInitialized
+
     flushStreaming lateRows seriesTable setStreamingMode streamNotices verifyStream
 
     createWideTable deleteRow dropWideTable getWideTableChangelog loadWideTable putRow runDataxJob setChangelogHours

@@ -29,7 +29,7 @@ extension StandardCatalog {
           getIPBlackList getIPConnectionLimit getIPWhiteList getOauthClientSecret
           getTableAccessByCluster getUserAccessByCluster getUserHardwareUsage
           getUserListOfAllClusters getUserPasswordStatus
-          getUserTableAccessRecords isClientAuth oauthLogin removeIPBlackList removeIPWhiteList
+          getUserTableAccessRecords oauthLogin removeIPBlackList removeIPWhiteList
           rotateTDEKey scramClientFinal scramClientFirst setIPConnectionLimit setSystem
           setTableSensitiveColumn updateStreamGraphUserTickets
           """),
@@ -96,7 +96,7 @@ extension StandardCatalog {
       UnbuiltNames.Group(
         advice: "Ctrl-C stops a statement, `getRecentJobs` lists jobs and `cancelJob` stops them",
         names: """
-          cancelConsoleJob closeSessions getCompletedQueries getQueryStatus getRunningQueries
+          closeSessions getCompletedQueries getQueryStatus getRunningQueries
           """),
       UnbuiltNames.Group(
         advice: "run programs in the shell that starts `weir`, which can pass on their output: `weir FILE $(ls)`",
@@ -144,7 +144,7 @@ extension StandardCatalog {
           backupSettings disableDynamicScriptOptimization disableResourceTracking dumpHeapSample
           enableDynamicScriptOptimization enableResourceTracking generateMachineFingerprint
           getLicenseExpiration getMachineFingerprint
-          getRawScriptLog getSupportBundle license restoreSettings
+          getRawScriptLog getSupportBundle restoreSettings
           startHeapSample stopHeapSample updateLicense
           """),
       UnbuiltNames.Group(

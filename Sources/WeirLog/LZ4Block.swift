@@ -69,22 +69,28 @@ package enum LZ4Block {
     _ block: UnsafeRawBufferPointer, count: Int, at place: FilePlace
   ) throws -> [UInt8] {
     try [UInt8](unsafeUninitializedCapacity: count) { target, written in
-      var reader = BlockReader(block: block)
-      while written < count {
-        guard let plain = reader.plainRun(), plain.count <= count - written else { throw damaged(place) }
-        UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(target)[written...]).copyMemory(
-          from: plain)
-        written += plain.count
-        if reader.isAtEnd { break }
-        guard let match = reader.match(), match.distance > 0, match.distance <= written,
-          match.length <= count - written
-        else { throw damaged(place) }
-        // Byte by byte: the copy may overlap what it copies.
-        for offset in written..<written + match.length { target[offset] = target[offset - match.distance] }
-        written += match.length
-      }
-      guard written == count, reader.isAtEnd else { throw damaged(place) }
+      let bytes = UnsafeMutableRawBufferPointer(start: target.baseAddress, count: count)
+      guard decompress(block, into: bytes) == count else { throw damaged(place) }
+      written = count
     }
+  }
+
+  /// - Returns: the number of bytes written; nil for bytes that are no block, or that expand to more than `target`.
+  package static func decompress(_ block: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer) -> Int? {
+    var (reader, written) = (BlockReader(block: block), 0)
+    while !reader.isAtEnd {
+      guard let plain = reader.plainRun(), plain.count <= target.count - written else { return nil }
+      UnsafeMutableRawBufferPointer(rebasing: target[written...]).copyMemory(from: plain)
+      written += plain.count
+      if reader.isAtEnd { break }
+      guard let match = reader.match(), match.distance > 0, match.distance <= written,
+        match.length <= target.count - written
+      else { return nil }
+      // Byte by byte: the copy may overlap what it copies.
+      for offset in written..<written + match.length { target[offset] = target[offset - match.distance] }
+      written += match.length
+    }
+    return written
   }
 
   private static func damaged(_ place: FilePlace) -> KernelError { place.damaged("its compressed bytes are no block") }

@@ -191,7 +191,8 @@ private enum SHA2 {
       let choice = s[4] & s[5] ^ ~s[4] & s[6]
       let sum = s[7] &+ turn(s[4], shifts.second) &+ choice &+ constants[round] &+ words[round]
       let majority = s[0] & s[1] ^ s[0] & s[2] ^ s[1] & s[2]
-      s = [sum &+ turn(s[0], shifts.first) &+ majority, s[0], s[1], s[2], s[3] &+ sum, s[4], s[5], s[6]]
+      (s[7], s[6], s[5], s[4]) = (s[6], s[5], s[4], s[3] &+ sum)
+      (s[3], s[2], s[1], s[0]) = (s[2], s[1], s[0], sum &+ turn(s[0], shifts.first) &+ majority)
     }
     for index in state.indices { state[index] = state[index] &+ s[index] }
   }

@@ -308,15 +308,8 @@ private enum BytePacking {
   }
 }
 
-/// The code of a message and a key (RFC 2104).
-private enum MessageCode {
-  static func compute(_ key: [UInt8], _ message: [UInt8], blockSize: Int, _ digest: ([UInt8]) -> [UInt8]) -> [UInt8] {
-    let short = key.count > blockSize ? digest(key) : key
-    let full = short + Array(repeating: 0, count: blockSize - short.count)
-    return digest(full.map { $0 ^ 0x5C } + digest(full.map { $0 ^ 0x36 } + message))
-  }
-
-  static func md5(_ message: [UInt8]) -> [UInt8] {
+extension MessageCode {
+  fileprivate static func md5(_ message: [UInt8]) -> [UInt8] {
     var digest = MD5()
     digest.update(message)
     let result = digest.finish()

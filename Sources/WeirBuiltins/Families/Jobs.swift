@@ -53,15 +53,11 @@ extension StandardCatalog {
       let session = call.session
       return .table(try board(call).withLastJobs(count) { try statusTable($0, session) })
     },
-    emptyReport(
-      "getConsoleJobs()", "only a server lists the statements that its clients run",
-      [
-        ("node", .string), ("userID", .string), ("rootJobId", .uuid), ("jobType", .string), ("desc", .string),
-        ("priority", .int), ("parallelism", .int), ("receiveTime", .timestamp), ("sessionId", .long),
-        ("remoteIP", .ipAddress), ("remotePort", .int), ("totalTasks", .int), ("finishedTasks", .int),
-        ("runningTask", .int), ("firstTaskStartTime", .timestamp), ("latestTaskStartTime", .timestamp),
-        ("queue", .string),
-      ]),
+    Builtin(
+      "getConsoleJobs()",
+      summary: "The requests that clients of `weir serve` are running. Only `admin` and `root` see those of other users.",
+      example: Example("size(getConsoleJobs())", gives: "0")
+    ) { call in .table(try ServerReport(call.session).consoleJobs()) },
     Builtin(
       "getJobMessage(jobId)", summary: "What a job has printed, and when it began and ended, each line with its time.",
       example: Example(

@@ -59,8 +59,10 @@ extension StandardCatalog {
       example: Example("t = table(1 2 3 as a)\ndelete from t where a > 1\nmatchedRowCount()", gives: "2")
     ) { call in .int(call.session.matchedRowCount) },
     Builtin(
-      "version()", summary: "The version of this interpreter.", example: Example("typestr(version())", gives: "STRING")
-    ) { _ in .string(WeirVersion.text) },
+      "version()",
+      summary: "The version of this interpreter. For a client it follows the version of DolphinDB that the client expects.",
+      example: Example("typestr(version())", gives: "STRING")
+    ) { call in .string(call.session.isRemote ? WeirVersion.textForClients : WeirVersion.text) },
     Builtin(
       "undef(obj, [objType])",
       summary:
@@ -146,4 +148,6 @@ extension StandardCatalog {
 /// The version of the project, in one place.
 package enum WeirVersion {
   package static let text = "0.1.0"
+  /// Clients choose their way to subscribe by the first number, and refuse to with that of Weir.
+  static let textForClients = "3.00.4 2025.09.01 LINUX x86_64 weir/\(text)"
 }

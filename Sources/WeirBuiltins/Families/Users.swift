@@ -47,10 +47,11 @@ extension StandardCatalog {
       example: Example("getCurrentSessionAndUser()[1]", gives: "admin")
     ) { call in
       let tuple = AnyVector(capacity: 4)
-      tuple.push(.long(call.session.number))
+      let client = call.session.peer
+      tuple.push(.long(client?.id ?? call.session.number))
       tuple.push(.string(call.session.user))
-      tuple.push(.string("127.0.0.1"))
-      tuple.push(.int(0))
+      tuple.push(.string(client?.address ?? "127.0.0.1"))
+      tuple.push(.int(client?.port ?? 0))
       return .vector(tuple)
     },
     Builtin(

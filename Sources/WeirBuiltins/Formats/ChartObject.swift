@@ -6,7 +6,7 @@ import WeirTables
 final class ChartObject: HeapObject, Drawing, Sendable {
   let chart: Chart
   /// A column per series, the labels of the points as those of the rows.
-  private let data: EmbeddedValue
+  let data: EmbeddedValue
 
   init(_ chart: Chart) throws {
     self.chart = chart

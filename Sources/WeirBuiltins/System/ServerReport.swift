@@ -41,10 +41,12 @@ struct ServerReport {
   /// One measure by its documented name; null if it is not measured.
   func measure(_ name: String) -> Cell {
     let site = session.site
+    // Clients reconnect to this address.
+    let address = session.peer.map { (host: $0.localAddress, port: $0.localPort) } ?? site.address
     switch name {
-    case "host", "publicName": return .string(site.address.host)
-    case "port": return .int(site.address.port)
-    case "site": return .string("\(site.address.host):\(site.address.port):\(site.alias)")
+    case "host", "publicName": return .string(address.host)
+    case "port": return .int(address.port)
+    case "site": return .string("\(address.host):\(address.port):\(site.alias)")
     case "name": return .string(site.alias)
     case "agentSite": return .string("")
     case "mode": return .int(3)
@@ -76,6 +78,38 @@ struct ServerReport {
         try column(.timestamp, .null(.timestamp), .null(.timestamp)),
         try column(.timestamp, .null(.timestamp), .integer(now, .timestamp)),
       ])
+  }
+
+  /// A row for each running request of a client.
+  func consoleJobs() throws -> Table {
+    let jobs = ConsoleJobs.of(session.site).list(for: session)
+    let toLocal = session.host.clock.localNanoseconds() - session.host.clock.monotonicNanoseconds()
+    var (names, columns) = ([String](), [Vector]())
+    func add(_ name: String, _ type: ElementType, _ value: (ConsoleJob) -> Cell) throws {
+      let column = try Vector.empty(type, capacity: jobs.count)
+      for job in jobs { try column.append(value(job)) }
+      names.append(name)
+      columns.append(column)
+    }
+    func start(_ job: ConsoleJob) -> Cell { .integer((job.startNanoseconds + toLocal) / 1_000_000, .timestamp) }
+    try add("node", .string) { _ in .string(session.site.alias) }
+    try add("userID", .string) { .string($0.user) }
+    try add("rootJobId", .uuid) { .wide($0.id, .uuid) }
+    try add("jobType", .string) { _ in .string("unknown") }
+    try add("desc", .string) { .string(String($0.text.prefix(200))) }
+    try add("priority", .int) { .int($0.priority) }
+    try add("parallelism", .int) { .int($0.parallelism) }
+    try add("receiveTime", .timestamp, start)
+    try add("sessionId", .long) { .long($0.client.id) }
+    try add("remoteIP", .ipAddress) { .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress) }
+    try add("remotePort", .int) { .int($0.client.port) }
+    for (name, count) in [("totalTasks", 1), ("finishedTasks", 0), ("runningTask", 1)] {
+      try add(name, .int) { _ in .int(count) }
+    }
+    try add("firstTaskStartTime", .timestamp, start)
+    try add("latestTaskStartTime", .timestamp, start)
+    try add("queue", .string) { _ in .string("normal") }
+    return try Table(names: names, columns: columns)
   }
 
   private func bytes(_ value: consuming Cell?) throws -> Int {

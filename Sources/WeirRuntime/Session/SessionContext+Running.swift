@@ -7,13 +7,14 @@ extension SessionContext {
   ///
   /// - Throws: `UnitErrors` with all syntax errors and undefined names of a unit, before any of its statements run; a
   ///   `ScriptError` when a statement fails.
-  package func run(_ text: String, name: String) throws {
+  package func run(_ text: String, name: String, linesBefore: Int = 0) throws {
     measureStack()
     do {
       // Functions of the host program may run texts within texts.
       try state.pointee.checkDepth()
       try asTask {
-        let statements = try interruptibly { try UnitReader(self).read(addSource(text, name: name)) }
+        let source = addSource(text, name: name, linesBefore: linesBefore)
+        let statements = try interruptibly { try UnitReader(self).read(source) }
         for part in statements.split(whereSeparator: { $0.isGo }) { try interruptibly { try run(Array(part)) } }
       }
     } catch { throw ScriptError.explained(error, in: sources) }

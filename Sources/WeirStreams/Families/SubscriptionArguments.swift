@@ -43,8 +43,8 @@ enum SubscriptionArguments {
     }
     return SubscriptionRequest(
       tableName: name, table: table, actionName: try actionName(call), offset: offset,
-      handler: try handler(call, needsOffset: options.needsOffset), filter: try filter(call, filterColumn),
-      options: options, remote: remote)
+      handler: try handler(call, needsOffset: options.needsOffset),
+      filter: try filter(call, Place.filter, filterColumn), options: options, remote: remote)
   }
 
   private static func remoteStream(_ name: String, _ call: borrowing Call) throws -> (any RemoteStream)? {
@@ -164,35 +164,35 @@ enum SubscriptionArguments {
 
   // MARK: Filters
 
-  private static func filter(_ call: borrowing Call, _ column: String?) throws -> MessageFilter? {
-    guard call.has(Place.filter), !call[Place.filter].isVoid else { return nil }
-    if let function = try filterFunction(call) {
+  static func filter(_ call: borrowing Call, _ index: Int, _ column: String?) throws -> MessageFilter? {
+    guard call.has(index), !call[index].isVoid else { return nil }
+    if let function = try filterFunction(call, index) {
       try call.session.checkArgumentCount(function, 1)
       return .function(try PortableCall(function, from: call.session))
     }
     guard let column else {
       throw KernelError.value("Failed to filter the table. Please set a filtering column first.RefId: S03028")
     }
-    return .column(ColumnFilter(column: column, test: try test(call)))
+    return .column(ColumnFilter(column: column, test: try test(call, index)))
   }
 
   /// A function, its name, or its text.
-  private static func filterFunction(_ call: borrowing Call) throws -> Function? {
-    if let function = call[Place.filter].function { return function }
-    guard let text = call[Place.filter].stringValue else { return nil }
+  private static func filterFunction(_ call: borrowing Call, _ index: Int) throws -> Function? {
+    if let function = call[index].function { return function }
+    guard let text = call[index].stringValue else { return nil }
     if let function = call.session.function(named: text) { return function }
     let metacode = try call.session.parseMetacode(text, of: call.name)
     guard let function = try call.session.evaluate(CodeObject(metacode)).function else {
-      throw call.invalid(Place.filter, "must name a function, or be the text of one, got '\(text)'")
+      throw call.invalid(index, "must name a function, or be the text of one, got '\(text)'")
     }
     return function
   }
 
-  private static func test(_ call: borrowing Call) throws -> ColumnFilter.Test {
-    if let bounds = call[Place.filter].pair { return .between(bounds) }
-    guard let buckets = call[Place.filter].tuple else { return .among(try call.vector(Place.filter)) }
+  private static func test(_ call: borrowing Call, _ index: Int) throws -> ColumnFilter.Test {
+    if let bounds = call[index].pair { return .between(bounds) }
+    guard let buckets = call[index].tuple else { return .among(try call.vector(index)) }
     let expected = "as a tuple must be the number of buckets and a bucket, or a pair of buckets"
-    guard buckets.count == 2 else { throw call.invalid(Place.filter, expected) }
+    guard buckets.count == 2 else { throw call.invalid(index, expected) }
     let count = Int(try buckets.cell(at: 0).asInt64())
     let chosen = buckets.cell(at: 1)
     let (first, end): (Int, Int)
@@ -200,9 +200,9 @@ enum SubscriptionArguments {
       (first, end) = (Int(try range.elements.cell(at: 0).asInt64()), Int(try range.elements.cell(at: 1).asInt64()))
     } else {
       first = Int(try chosen.asInt64())
-      end = first + 1
+      end = first &+ 1
     }
-    guard count > 0, first >= 0, first < end, end <= count else { throw call.invalid(Place.filter, expected) }
+    guard count > 0, first >= 0, first < end, end <= count else { throw call.invalid(index, expected) }
     return .inBuckets(first..<end, of: count)
   }
 }

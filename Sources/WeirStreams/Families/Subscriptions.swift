@@ -62,7 +62,9 @@ extension StreamCatalog {
         let topic = hub.topic(table, action, at: nil, site)
         if site.names.contains(address), try hub.unsubscribe(topic) {
           if try call.bool(4, default: true) { _ = try hub.removeOffset(of: topic) }
-        } else if network?.stopPublishing(table, action, to: address, at: site) != true {
+        } else if network?.stopPublishing(table, action, to: address, at: site) != true,
+          !hub.stopPublishing(table, action, to: address, for: call.session)
+        {
           throw KernelError.value("The subscription of \(address) to \(table)/\(action) doesn't exist.")
         }
       }

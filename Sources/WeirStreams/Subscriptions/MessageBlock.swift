@@ -11,6 +11,7 @@ package struct MessageBlock: QueuedRows, Sendable {
   var arrival = 0
 
   var rowCount: Int { columns.first?.count ?? 0 }
+  package var lastOffset: Int { offsets.upperBound - 1 }
 
   init(names: [String], columns: [Vector], offsets: Range<Int>) {
     (self.names, self.columns, self.offsets) = (names, columns, offsets)

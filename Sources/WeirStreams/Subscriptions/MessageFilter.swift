@@ -8,6 +8,33 @@ enum MessageFilter: Sendable {
   case function(PortableCall)
 }
 
+/// Applies a filter, always in the same session.
+final class FilterRunner {
+  let filter: MessageFilter
+  private var function: Function?
+
+  init(_ filter: MessageFilter) { self.filter = filter }
+
+  var isFunction: Bool { if case .function = filter { true } else { false } }
+
+  /// - Throws: what the filter throws.
+  func apply(to block: MessageBlock, in session: SessionContext) throws -> MessageBlock {
+    switch filter {
+    case .column(let filter): return try filter.apply(to: block)
+    case .function(let call):
+      let function = try function ?? call.makeFunction(in: session)
+      self.function = function
+      let slab = ArgumentSlab(count: 1)
+      slab[0] = try block.message(asTable: true)
+      let result = try session.callFromOutside(function, slab.cells, count: 1)
+      guard let rows = result.table?.snapshot else {
+        throw KernelError.type("the filter of a subscription must give a table, got \(ValueDescription.short(result))")
+      }
+      return MessageBlock(names: rows.names, columns: rows.columns, offsets: block.offsets)
+    }
+  }
+}
+
 /// Chooses rows by their value in the filter column of the table.
 struct ColumnFilter: Sendable {
   enum Test: Sendable {

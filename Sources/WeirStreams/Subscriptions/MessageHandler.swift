@@ -14,43 +14,27 @@ final class HandlerRunner: @unchecked Sendable {
   // Unchecked: the worker of the subscription uses it, and nobody else but for the cancellation, which is atomic.
   let cancellation = Cancellation()
   private let handler: MessageHandler
-  private let filter: MessageFilter?
+  private let filter: FilterRunner?
   private let options: SubscriptionOptions
   private let session: SessionContext
   private var handlerFunction: Function?
-  private var filterFunction: Function?
 
   /// - Parameter notify: gets what the handler prints.
   init(
     _ request: SubscriptionRequest, topic: String, for session: SessionContext,
     _ notify: @escaping @Sendable (String) -> Void
   ) {
-    (handler, filter, options) = (request.handler, request.filter, request.options)
+    (handler, filter, options) = (request.handler, request.filter.map(FilterRunner.init), request.options)
     self.session = SessionFactory(inheriting: session).makeSession(
       at: session.site, output: HandlerOutput(topic, subscriber: session, notify), cancellation: cancellation)
   }
 
   var hasFilter: Bool { filter != nil }
   /// Empty for rows that are not told apart by a column.
-  var filterColumn: String { if case .column(let filter)? = filter { filter.column } else { "" } }
+  var filterColumn: String { if case .column(let filter)? = filter?.filter { filter.column } else { "" } }
 
   /// - Throws: what the filter throws.
-  func filtered(_ block: MessageBlock) throws -> MessageBlock {
-    switch filter {
-    case nil: return block
-    case .column(let filter): return try filter.apply(to: block)
-    case .function(let call):
-      let function = try filterFunction ?? call.makeFunction(in: session)
-      filterFunction = function
-      let slab = ArgumentSlab(count: 1)
-      slab[0] = try block.message(asTable: true)
-      let result = try session.callFromOutside(function, slab.cells, count: 1)
-      guard let rows = result.table?.snapshot else {
-        throw KernelError.type("the filter of a subscription must give a table, got \(ValueDescription.short(result))")
-      }
-      return MessageBlock(names: rows.names, columns: rows.columns, offsets: block.offsets)
-    }
-  }
+  func filtered(_ block: MessageBlock) throws -> MessageBlock { try filter?.apply(to: block, in: session) ?? block }
 
   /// - Throws: what the handler throws.
   func handle(_ block: MessageBlock) throws {

@@ -32,9 +32,13 @@ extension StreamHub {
     // A cluster must not be asked under the monitor: it takes the monitor itself to deliver rows.
     let publishers = publisherAliases(session.site.alias)
     let others = (session.site.network as? any PublishingNetwork)?.subscribers(of: session.site) ?? []
+    let clients = monitor.withLock { publications }.map {
+      TableSubscriber(
+        tableName: $0.tableName, actionName: $0.actionName, address: $0.address, lastOffset: $0.table.endOffset - 1)
+    }
     return try monitor.withLock {
       isStatusSeen = true
-      let subscribers = ownSubscribers(address) + others
+      let subscribers = ownSubscribers(address) + clients + others
       return StreamingStatus([
         "pubTables": try publishedTables(subscribers), "subWorkers": try subscriptionWorkers(),
         "pubConns": try publishingConnections(subscribers),

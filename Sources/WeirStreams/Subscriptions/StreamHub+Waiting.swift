@@ -84,6 +84,7 @@ extension StreamHub {
 
   /// Ends the subscriptions of a table whose name another one takes: a script that is run again subscribes again.
   package func willReplace(_ name: String) throws {
+    endPublications(of: name, because: "Another table is shared as '\(name)'.")
     let topics = monitor.withLock { subscriptions.filter { $0.tableName == name }.map(\.topic) }
     guard !topics.isEmpty else { return }
     for topic in topics where try unsubscribe(topic) { _ = try removeOffset(of: topic) }

@@ -12,6 +12,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   let notify: @Sendable (String) -> Void
   /// In the order in which they were made.
   private(set) var subscriptions: [Subscription] = []
+  /// The subscriptions of clients in other processes.
+  var publications: [Publication] = []
   let workers: [StreamWorker]
   /// The receivers of dispatch engines.
   var lanes: [DispatchLane] = []
@@ -157,20 +159,28 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// - Returns: the offset of its first row.
   /// - Throws: `.value` when the first of them is not there.
   private func begin(_ subscription: Subscription, at offset: Int, _ table: TableSnapshot) throws -> Int {
-    let end = table.firstOffset + table.rowCount
     let files = (subscription.table.sink as? TablePersistence)?.files
-    let available = min(table.firstOffset, files?.offsets.lowerBound ?? table.firstOffset)
-    let first = offset == MessageBlock.latest ? end : offset == MessageBlock.earliest ? available : offset
-    guard first >= available else { throw MessageBlock.gone(first, first: available) }
-    guard first <= end else {
-      throw KernelError.value("The offset \(first) is beyond the last row: the next one gets the offset \(end).")
-    }
+    let first = try StreamHub.firstOffset(offset, of: subscription.table, table)
     monitor.withLock {
       if first < table.firstOffset { subscription.begin(with: RowHistory(files, first..<table.firstOffset)) }
       if let rows = MessageBlock(table, from: max(first, table.firstOffset)) {
         subscription.add(WaitingRows(rows), from: RowOrigin.current)
       }
       monitor.wakeAll()
+    }
+    return first
+  }
+
+  /// The offset of the first row for a subscriber that asks for `offset`.
+  /// - Throws: `.value` when that row is not there.
+  static func firstOffset(_ offset: Int, of table: Table, _ rows: TableSnapshot) throws -> Int {
+    let end = rows.firstOffset + rows.rowCount
+    let files = (table.sink as? TablePersistence)?.files
+    let available = min(rows.firstOffset, files?.offsets.lowerBound ?? rows.firstOffset)
+    let first = offset == MessageBlock.latest ? end : offset == MessageBlock.earliest ? available : offset
+    guard first >= available else { throw MessageBlock.gone(first, first: available) }
+    guard first <= end else {
+      throw KernelError.value("The offset \(first) is beyond the last row: the next one gets the offset \(end).")
     }
     return first
   }
@@ -203,7 +213,9 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   }
 
   func hasSubscribers(_ table: String) -> Bool {
-    monitor.withLock { subscriptions.contains { $0.tableName == table } }
+    monitor.withLock {
+      subscriptions.contains { $0.tableName == table } || publications.contains { $0.tableName == table }
+    }
   }
 
   func hasSubscription(_ topic: String) -> Bool { monitor.withLock { subscriptions.contains { $0.topic == topic } } }
@@ -243,6 +255,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
 
   /// Ends all subscriptions, and stops the handlers that run.
   func unsubscribeAll() {
+    endPublications(because: "The server stops.")
     let ended = monitor.withLock {
       let ended = subscriptions
       for subscription in ended {

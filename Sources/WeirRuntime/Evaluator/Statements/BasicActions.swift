@@ -49,7 +49,9 @@ final class ShowAction: Action {
       if frame.session.output.takesHandles { try frame.session.output.show(value, in: frame.session) }
       return .normal
     }
-    if value.segmentedTable != nil { throw placed(KernelError.segmentedAccess) }
+    if value.segmentedTable != nil, !(frame.session.output is any ClientOutput) {
+      throw placed(KernelError.segmentedAccess)
+    }
     do {
       if value.heapKind == .instance {
         try InstanceObject.show(value, by: "repr", in: frame.session) {

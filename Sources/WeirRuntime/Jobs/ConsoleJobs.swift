@@ -1,0 +1,97 @@
+import Synchronization
+import WeirHost
+import WeirTables
+
+/// The output of a session that answers a client. It also takes partitioned tables, which a console refuses to show.
+package protocol ClientOutput: OutputSink {}
+
+/// A running request of a client.
+package struct ConsoleJob: Sendable {
+  package let id: Wide
+  package let client: RemotePeer
+  package let user: String
+  /// The script, or the name of the function.
+  package let text: String
+  package let priority: Int
+  package let parallelism: Int
+  /// On the monotonic clock.
+  package let startNanoseconds: Int64
+  fileprivate let cancellation: Cancellation
+}
+
+/// The running requests of all clients of a site.
+package final class ConsoleJobs: SiteService {
+  private let jobs = Mutex<[Wide: ConsoleJob]>([:])
+  private let count = Atomic<UInt64>(0)
+
+  package static func of(_ site: Site) -> ConsoleJobs { site.services.service { ConsoleJobs() } }
+
+  /// Runs `body` as a request of the session's client, which other sessions can list and cancel meanwhile.
+  package func run<Value: ~Copyable>(
+    _ text: String, in session: SessionContext, priority: Int, parallelism: Int,
+    _ body: () throws -> Value
+  ) rethrows -> Value {
+    guard let client = session.peer else { return try body() }
+    let id = Wide(low: count.wrappingAdd(1, ordering: .relaxed).newValue, high: UInt64(client.id))
+    let job = ConsoleJob(
+      id: id, client: client, user: session.user, text: text, priority: priority, parallelism: parallelism,
+      startNanoseconds: session.host.clock.monotonicNanoseconds(), cancellation: session.cancellation)
+    jobs.withLock { $0[id] = job }
+    defer { jobs.withLock { $0[id] = nil } }
+    return try body()
+  }
+
+  /// The requests that the user of `session` may see, oldest first.
+  package func list(for session: SessionContext) -> [ConsoleJob] {
+    jobs.withLock { Array($0.values) }.filter { session.controlsClients(of: $0.user) }.sorted { $0.id.low < $1.id.low }
+  }
+
+  /// Cancels a request if it still runs.
+  /// - Throws: `.value` for a request of another user.
+  package func cancel(_ id: Wide, for session: SessionContext) throws {
+    try jobs.withLock { jobs in
+      guard let job = jobs[id] else { return }
+      guard session.controlsClients(of: job.user) else {
+        throw KernelError.value("<NoPrivilege>Only admin and root cancel the jobs of other users")
+      }
+      // Under the lock, so that the next request of the connection is never cancelled instead.
+      job.cancellation.request()
+    }
+  }
+
+  package func checkRemoval(of name: String) {}
+  package func settle() {}
+  package func finish(isWanted: Bool) -> [ScriptError] { [] }
+}
+
+extension SessionContext {
+  /// Whether this session may see and stop the requests and subscriptions of clients that `owner` is logged in at.
+  package func controlsClients(of owner: String) -> Bool {
+    if user == owner || user == UserDirectory.administrator || user == "root" { return true }
+    return user == RemoteLogins.guest && !site.logins.areRequired
+  }
+
+  package static func isIdentifier(_ name: String) -> Bool {
+    let isLetter = { (byte: UInt8) in byte >= 0x80 || byte == UInt8(ascii: "_") || 0x61...0x7A ~= byte | 0x20 }
+    return name.utf8.first.map(isLetter) == true && name.utf8.allSatisfy { isLetter($0) || 0x30...0x39 ~= $0 }
+  }
+
+  /// Checks the names of the variables that a client uploads, before any of them is set.
+  package func checkUpload(of names: [String]) throws {
+    for name in names {
+      guard SessionContext.isIdentifier(name) else { throw KernelError(.name, "'\(name)' is not a name of a variable") }
+      guard !globals.constants.contains(name) else {
+        throw KernelError(.immutable, "`\(name)` is a constant, and an upload cannot replace it")
+      }
+    }
+  }
+
+  /// Calls a function for a client. Like a statement, the call first waits for the handlers of the session's rows.
+  package func callAsStatement(_ function: Function, _ arguments: borrowing ArgumentSlab) throws -> Cell {
+    try asTask {
+      try site.services.settle()
+      synchronizeVectors()
+      return try callFromOutside(function, arguments.cells, count: arguments.count)
+    }
+  }
+}
