@@ -1,8 +1,101 @@
 import NIOCore
+import WeirHost
+import WeirRuntime
+import WeirWire
+
+import struct NIOCore.ByteBuffer
 
 /// The port for DolphinDB's clients.
 final class NativePort: Sendable {
-  init(_ server: WorkspaceServer) {}
+  let server: WorkspaceServer
+  let answers: AnswerLedger
+  let jobs: ConsoleJobs
+  /// The salts of SCRAM are derived from it.
+  let secret: [UInt8]
 
-  func accept(_ channel: any Channel) throws { channel.close(promise: nil) }
+  init(_ server: WorkspaceServer) {
+    self.server = server
+    (answers, jobs) = (AnswerLedger(clock: server.site.host.clock), ConsoleJobs.of(server.site))
+    secret = ScramExchange.randomBytes(server.site.host.entropy)
+  }
+
+  func accept(_ channel: any Channel) throws {
+    let admission = Result { () throws(ServerRefusal) in try server.resources.admit(channel) }
+    switch admission {
+    case .success(let slot): slot.watch { channel.writeAndFlush(NativePort.errorLine($0), promise: nil) }
+    case .failure: channel.closeAfterLinger()
+    }
+    try channel.pipeline.syncOperations.addHandler(TransportDetector(self, admission))
+  }
+
+  /// An error outside of any request, after which the connection closes.
+  static func errorLine(_ reason: String) -> ByteBuffer { ByteBuffer(string: "0 0 1\nio error: \(reason)\n") }
+}
+
+/// Chooses raw TCP or HTTP by the first bytes of a connection, and then leaves the pipeline.
+private final class TransportDetector: ChannelInboundHandler, RemovableChannelHandler {
+  typealias InboundIn = ByteBuffer
+
+  private let port: NativePort
+  private let admission: Result<ConnectionSlot, ServerRefusal>
+  /// Nil once the connection is refused.
+  private var received: ByteBuffer? = ByteBuffer()
+
+  /// The longest method of HTTP that is looked for, `OPTIONS`.
+  private static let wordBytesMax = 7
+
+  init(_ port: NativePort, _ admission: Result<ConnectionSlot, ServerRefusal>) {
+    (self.port, self.admission) = (port, admission)
+  }
+
+  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    guard var bytes = received.take() else { return }
+    bytes.writeImmutableBuffer(unwrapInboundIn(data))
+    let word = bytes.readableBytesView.prefix(Self.wordBytesMax).prefix { 0x41...0x5A ~= $0 || $0 == UInt8(ascii: "2") }
+    guard word.count < bytes.readableBytes else { return received = bytes }
+    guard bytes.readableBytesView[word.endIndex] == UInt8(ascii: " "), !word.isEmpty else {
+      return context.close(promise: nil)
+    }
+    let (isRaw, channel) = (word.starts(with: "API".utf8), context.channel)
+    do {
+      let slot = try admission.get()
+      if isRaw {
+        try channel.pipeline.syncOperations.addHandler(NativeTransport(channel, slot, port, isWebSocket: false))
+      } else {
+        try HTTPConnection.install(
+          on: channel, port.server.resources, slot, NativeUpgrade(channel: channel, slot: slot, port: port))
+      }
+      context.fireChannelRead(NIOAny(bytes))
+      channel.pipeline.syncOperations.removeHandler(context: context, promise: nil)
+    } catch let refusal as ServerRefusal {
+      var response = HTTPResponse(status: refusal.status, body: Array(refusal.message.utf8))
+      response.closes = true
+      let answer = isRaw ? NativePort.errorLine(refusal.message) : ByteBuffer(bytes: response.head + response.body)
+      channel.writeAndFlush(answer, promise: nil)
+    } catch { context.close(promise: nil) }
+  }
+
+  func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+    if event as? ChannelEvent == .inputClosed { context.close(promise: nil) }
+  }
+
+  func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+}
+
+/// Answers HTTP on the port: it takes WebSockets and nothing else.
+private struct NativeUpgrade: HTTPResponder {
+  let channel: any Channel
+  let slot: ConnectionSlot
+  let port: NativePort
+
+  func screen(_ request: HTTPRequest) -> HTTPScreening {
+    guard request.asksForWebSocket else { return .answer(HTTPResponse(status: 404)) }
+    let offered = request.head.headers[canonicalForm: "sec-websocket-protocol"]
+    guard !offered.contains("python"), !offered.contains("q") else {
+      return .answer(response(for: ServerRefusal(400, "unsupported parser")))
+    }
+    return .upgrade(
+      headers: offered.contains("streaming") ? [("Sec-WebSocket-Protocol", "streaming")] : [],
+      NativeTransport(channel, slot, port, isWebSocket: true))
+  }
 }

@@ -1,0 +1,71 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+import WeirWire
+
+// Logins, and the requests that a session may make before a required one.
+extension NativeConversation {
+  static let loginRequired = "Login is required."
+  private static let openFunctions: Set = ["getRequiredAPIVersion", "isNodeInitialized", "version", "isClientAuth"]
+  /// The forms of login that are not offered. This error makes clients try the next form.
+  private static let missingFunctions: Set = [
+    "getDynamicPublicKey", "getAuthenticatedUserTicket", "authenticateByTicket",
+  ]
+
+  /// - Returns: nil for a request that is no login, and that the session may make.
+  func answerLogin(_ request: WireRequest) throws -> WireAnswer? {
+    let isPlain =
+      request.refusal == nil
+      && request.arguments.allSatisfy { $0.cell.stringValue != nil || $0.cell.moment(.bool) != nil }
+    switch request.command {
+    case .connect: return .done
+    case .login(let user, let password): return try logIn(user, password)
+    case .function("login") where isPlain:
+      let texts = try strings(2, of: request, "login(userId, password)")
+      return try logIn(texts[0], texts[1])
+    case .function("scramClientFirst") where isPlain:
+      return try beginScram(try strings(2, of: request, "scramClientFirst(user, nonce)"))
+    case .function("scramClientFinal") where isPlain:
+      return try endScram(try strings(3, of: request, "scramClientFinal(user, nonce, proof)"))
+    case .function(let name) where Self.missingFunctions.contains(name): throw Self.unknownFunction(name)
+    case .function(let name) where isPlain && session.needsLogin && Self.openFunctions.contains(name):
+      // The built-in, whatever the session has defined before a `logout`.
+      guard let function = session.context.catalog.function(name) else { throw Self.unknownFunction(name) }
+      return .value(EmbeddedValue(try session.perform { try call(function, request, in: $0) }))
+    default: return session.needsLogin ? .error(Self.loginRequired) : nil
+    }
+  }
+
+  private func strings(_ count: Int, of request: WireRequest, _ usage: String) throws -> [String] {
+    let texts = request.arguments.prefix(count).compactMap { $0.cell.stringValue }
+    guard texts.count == count else { throw KernelError.arguments("Usage: \(usage)") }
+    return texts
+  }
+
+  private func logIn(_ user: String, _ password: String) throws -> WireAnswer {
+    try session.logIn(user, password: password)
+    return .value(EmbeddedValue(.bool(true)))
+  }
+
+  private func beginScram(_ texts: [String]) throws -> WireAnswer {
+    let exchange = try ScramExchange(
+      user: texts[0], clientNonce: texts[1], secret: port.secret, entropy: session.context.host.entropy)
+    scram = exchange
+    let answer = AnyVector(capacity: 3)
+    answer.push(.string(try exchange.saltText))
+    answer.push(.int(ScramExchange.iterations))
+    answer.push(.string(exchange.nonce))
+    return .value(EmbeddedValue(.vector(answer)))
+  }
+
+  private func endScram(_ texts: [String]) throws -> WireAnswer {
+    let exchange = scram.take().flatMap { $0.user == texts[0] && $0.nonce == texts[1] ? $0 : nil }
+    return try session.perform(timeLimit: nil) { context in
+      // An unknown user takes as long as a known one.
+      let password = context.site.logins.password(of: texts[0])
+      let signature = try exchange?.signature(forProof: texts[2], password: password ?? "")
+      try context.completeLogin(as: texts[0], isVerified: password != nil && signature != nil)
+      return .value(EmbeddedValue(.string(signature ?? "")))
+    }
+  }
+}

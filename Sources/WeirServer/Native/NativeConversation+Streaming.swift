@@ -1,0 +1,60 @@
+import WeirHost
+import WeirRuntime
+import WeirStreams
+import WeirTables
+import WeirWire
+
+// Subscriptions of clients. After `publishTable` a connection carries only the messages of its subscription.
+extension NativeConversation {
+  /// The function that subscribes this connection. It is not in the catalog, because a script has no connection to give.
+  func publishTable(_ request: WireRequest) -> Function {
+    let takesMessages = request.wantsAnswer && (transport.isWebSocket || request.flags.contains(.streaming))
+    // The function is called on this thread, and does not outlive the request.
+    nonisolated(unsafe) let conversation = self
+    let signature = "publishTable(host, port, tableName, [actionName], [offset=-1], [filter], [allowExists], others...)"
+    return BuiltinFunction(
+      Builtin(signature, summary: "Sends the rows of a stream table on this connection.") { call in
+        guard try call.int(1) == 0, takesMessages else {
+          throw KernelError.unsupported("publishTable: the server does not connect back to subscribers; use port 0")
+        }
+        let publication = try Publication(call, for: conversation.session.peer)
+        conversation.publication = publication
+        return .vector(try StringVector(publication.columnNames))
+      })
+  }
+
+  /// Sends the schema and then rows, until the subscription or the connection ends.
+  func stream(_ publication: Publication, decimalsAsDoubles: Bool) throws {
+    func send(_ message: borrowing Cell, offset: Int = -1) throws {
+      try WireAnswer.write(
+        message: message, topic: publication.topic, offset: offset,
+        sentMilliseconds: session.context.host.clock.wallNanoseconds() / 1_000_000,
+        decimalsAsDoubles: decimalsAsDoubles,
+        to: writer)
+    }
+    transport.dropInput()
+    let stop = { [session] in
+      publication.end(because: "The connection is closed.")
+      session.close()
+    }
+    try transport.stopping(onClose: stop) {
+      try send(try publication.schema())
+      while true {
+        let next: (message: EmbeddedValue, offset: Int)?
+        do { next = try nextMessage(of: publication) } catch {
+          let error = ScriptError.list(error)[0]
+          return try send(.string("error.\(error.kind.rawValue): \(error)"))
+        }
+        if let next { try send(next.message.cell, offset: next.offset) }
+      }
+    }
+  }
+
+  /// - Returns: nil when the filter has let no rows pass.
+  private func nextMessage(of publication: Publication) throws -> (message: EmbeddedValue, offset: Int)? {
+    let rows = try publication.nextRows()
+    guard let message = try session.perform({ try publication.message(of: rows, in: $0) }) else { return nil }
+    try WireEncoder.check(message.cell, isInColumn: true)
+    return (message, rows.lastOffset)
+  }
+}

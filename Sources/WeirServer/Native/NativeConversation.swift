@@ -1,0 +1,194 @@
+import WeirHost
+import WeirRuntime
+import WeirStreams
+import WeirTables
+import WeirWire
+
+/// The session of one connection: reads its requests, runs them and answers, on one worker thread at a time.
+final class NativeConversation {
+  let transport: NativeTransport
+  let port: NativePort
+  let session: RemoteSession
+  let writer: WireWriter
+  private let client: ServerClient
+  private let reader: WireReader
+  private let output: NativeOutput
+  /// The login by SCRAM that the client has begun.
+  var scram: ScramExchange?
+  /// The subscription that the current request has made.
+  var publication: Publication?
+
+  init(_ transport: NativeTransport, _ client: ServerClient, _ port: NativePort) {
+    (self.transport, self.client, self.port) = (transport, client, port)
+    output = NativeOutput(notify: port.server.site.settings.notify)
+    session = port.server.makeSession(for: client, output: output)
+    (reader, writer) = (WireReader(transport), WireWriter(to: transport.send))
+  }
+
+  var hasBufferedInput: Bool { reader.hasBufferedBytes }
+
+  /// Reads and serves one request.
+  /// - Returns: false when the connection has to close.
+  func serveRequest() -> Bool {
+    defer { publication.take()?.end(because: "The connection is closed.") }
+    let limit = session.needsLogin ? ServerLimits.requestBytesBeforeLogin : .max
+    reader.begin(limit: min(limit, client.slot.requestBytesMax))
+    do {
+      let request: WireRequest
+      do { request = try WireRequest(from: reader, resolve: resolve) } catch {
+        try send(failure(error))
+        return false
+      }
+      let answer = answer(request)
+      guard request.wantsAnswer else {
+        if case .error(let text) = answer, !session.needsLogin {
+          port.server.site.settings.notify("weir: an asynchronous request failed: \(ControlCharacters.escaped(text))")
+        }
+        return !session.mustClose
+      }
+      do { try send(answer) } catch {
+        // Asynchronous requests may follow. They run also after the client has gone.
+        guard transport.isGone else { throw error }
+      }
+      if let publication { try stream(publication, decimalsAsDoubles: request.flags.contains(.decimalsAsDoubles)) }
+      return publication == nil && !session.mustClose
+    } catch {
+      // The connection is closed or a message is incomplete, so the client cannot be told.
+      return false
+    }
+  }
+
+  private func send(_ answer: WireAnswer) throws { try answer.write(session: Int64(session.peer.id), to: writer) }
+
+  func failure(_ error: any Error) -> WireAnswer {
+    // Clients look for this text as it is.
+    if (error as? KernelError)?.text == RemoteLogins.failure.text { return .error(RemoteLogins.failure.text) }
+    return WireAnswer(error, in: session.context.sources)
+  }
+
+  /// The value of a function or of metacode among the arguments.
+  private func resolve(_ type: ElementType, _ text: String) throws -> Cell {
+    guard !session.needsLogin else { throw KernelError.value(NativeConversation.loginRequired) }
+    return try session.perform { context in
+      guard type == .code else {
+        guard let function = context.function(named: text) else { throw NativeConversation.unknownFunction(text) }
+        return .function(function)
+      }
+      let plain = text.hasPrefix("<") && text.hasSuffix(">") ? String(text.dropFirst().dropLast()) : text
+      return .code(CodeObject(try context.parseMetacode(plain, of: "argument")))
+    }
+  }
+
+  static func unknownFunction(_ name: String) -> KernelError {
+    KernelError(.name, "Can't recognize function name \(name)")
+  }
+
+  // MARK: Requests
+
+  private func answer(_ request: WireRequest) -> WireAnswer {
+    do {
+      if let answer = try answerLogin(request) { return answer }
+      guard request.isNumbered, !request.flags.contains(.streaming) else { return attempt(request) }
+      return try port.answers.answer(request, of: session.context.user) { attempt(request) }
+    } catch { return failure(error) }
+  }
+
+  private func attempt(_ request: WireRequest) -> WireAnswer {
+    do {
+      if let refusal = request.refusal { throw refusal }
+      guard request.flags.isDisjoint(with: .otherParser) else { throw KernelError.unsupported("unsupported parser") }
+      return try session.perform { context in
+        guard !request.isNumbered, request.wantsAnswer else { return try run(request, in: context) }
+        return try transport.stopping(onClose: session.cancel) { try run(request, in: context) }
+      }
+    } catch {
+      // `exit` stops a script as an interruption does.
+      return session.mustClose && ScriptError.list(error)[0].kind == .interrupted ? .done : failure(error)
+    }
+  }
+
+  private func run(_ request: WireRequest, in context: SessionContext) throws -> WireAnswer {
+    let known = request.flags.contains(.clearsVariables) ? Set(context.globals.definedNames) : nil
+    output.begin(printingTo: request.takesPrints && request.wantsAnswer ? writer : nil)
+    defer {
+      output.end()
+      if let known {
+        for name in context.globals.definedNames where !known.contains(name) { context.globals.remove(name) }
+      }
+    }
+    return try port.jobs.run(request.summary, in: context, priority: request.priority, parallelism: request.parallelism)
+    {
+      let result = try evaluate(request, in: context)
+      return request.wantsAnswer ? try WireAnswer(result, to: request) : .done
+    }
+  }
+
+  private func evaluate(_ request: WireRequest, in context: SessionContext) throws -> Cell {
+    switch request.command {
+    case .connect, .login: return .missing
+    case .script(let text, let firstLine):
+      try context.run(text, name: "script", linesBefore: firstLine - 1)
+      return output.takeResult()
+    case .function(let name): return try call(try function(name, request, in: context), request, in: context)
+    case .variables(let names):
+      try context.checkUpload(of: names)
+      for (name, value) in zip(names, request.arguments) {
+        context.globals.set(name, value.cell.isMissing ? .void : value.cell.copy())
+      }
+      return .missing
+    }
+  }
+
+  /// The name in a request may be any expression whose value is a function.
+  private func function(_ name: String, _ request: WireRequest, in context: SessionContext) throws -> Function {
+    if name == "publishTable" { return publishTable(request) }
+    if !context.globals.isDefined(name), let function = context.function(named: name) { return function }
+    if SessionContext.isIdentifier(name), !context.globals.isDefined(name) { throw Self.unknownFunction(name) }
+    try context.run(name, name: "function")
+    guard let function = output.takeResult().function else { throw KernelError.type("\(name) is not a function") }
+    return function
+  }
+
+  func call(_ function: Function, _ request: WireRequest, in context: SessionContext) throws -> Cell {
+    let arguments = ArgumentSlab(count: request.arguments.count)
+    let parameters = function.parameters.list
+    for (index, argument) in request.arguments.enumerated() {
+      // Python sends `None` as an omitted argument. For a required parameter it is NULL.
+      let isOptional = index < parameters.count && parameters[index].isOptional && !parameters[index].isVariadic
+      arguments[index] = argument.cell.isMissing && !isOptional ? .void : argument.cell.copy()
+    }
+    return try context.callAsStatement(function, arguments)
+  }
+}
+
+/// Keeps the value of the last statement, and sends the output of `print` to the client.
+private final class NativeOutput: ClientOutput {
+  let takesHandles = true
+  private let notify: @Sendable (String) -> Void
+  private var writer: WireWriter?
+  private var shown: EmbeddedValue?
+  private var result: EmbeddedValue?
+
+  /// Engines that the session has made keep this output, and use it from other threads.
+  private static let ofTask = TaskLocal<NativeOutput>()
+  private var isCurrent: Bool { NativeOutput.ofTask.value === self }
+
+  init(notify: @escaping @Sendable (String) -> Void) { self.notify = notify }
+
+  /// - Parameter writer: nil for a client that takes no prints.
+  func begin(printingTo writer: WireWriter?) { (self.writer, NativeOutput.ofTask.value) = (writer, self) }
+  func end() { (writer, shown, result, NativeOutput.ofTask.value) = (nil, nil, nil, nil) }
+
+  func takeResult() -> Cell { result.take()?.cell.copy() ?? .missing }
+
+  func show(_ value: borrowing Cell, in session: SessionContext) {
+    if isCurrent { shown = EmbeddedValue(value.copy()) }
+  }
+  func endStatement() { if isCurrent { result = shown.take() } }
+
+  func print(_ text: String, value: borrowing Cell, in session: SessionContext) {
+    guard isCurrent, let writer else { return notify(text) }
+    // A write fails only on a closed connection, which cancels the request or lets it run on by itself.
+    do { try WireAnswer.write(printed: text, to: writer) } catch { self.writer = nil }
+  }
+}
