@@ -1,3 +1,0 @@
-extension Subcommand {
-  static let remote: [Subcommand] = []
-}
