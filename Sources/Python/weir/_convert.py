@@ -232,7 +232,7 @@ def _producer_failure(value: Any, error: Exception) -> str:
     if _is_instance(value, "pandas", "DataFrame"):
         for name, column in value.items():
             try:
-                column.__arrow_c_stream__()
+                column.reset_index(drop=True).to_frame().__arrow_c_stream__()
             except Exception as failure:
                 return f"column `{name}`: {failure}"
     return f"the {type(value).__name__} cannot be converted: {error}"
