@@ -16,7 +16,6 @@ final class EditorWorkspace {
   var moduleDirectories: [String] = []
   /// The open documents, the one that was changed last at the end.
   private(set) var documents: [EditorDocument] = []
-  private let catalog: FunctionCatalog
   private let settings: SiteSettings
 
   init(host: Host) {
@@ -25,13 +24,6 @@ final class EditorWorkspace {
     var settings = SiteSettings(isReadOnly: true)
     settings.databaseDisk = MemoryDisk()
     self.settings = settings
-    // A site and its time-series service hold each other. With one service for all analyses, their sites are freed.
-    let language = LanguageCatalog.functions
-    let series = SessionFactory(catalog: language).makeSession(at: Site(on: host, settings: settings)).timeSeries
-    let foreignNames = language.foreignNames
-    catalog = FunctionCatalog(
-      language.declarations, unbuilt: language.unbuilt, foreignNames: { foreignNames },
-      timeSeries: series.map { series in { @Sendable _ in series } })
   }
 
   // MARK: Documents
@@ -92,7 +84,8 @@ final class EditorWorkspace {
       dependencies.insert(path)
       return try documents.first { $0.path == path }?.text.string ?? fileText(path)
     }
-    let session = SessionFactory(catalog: catalog, moduleDirectories: searchDirectories(for: document))
+    let directories = searchDirectories(for: document)
+    let session = SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: directories)
       .makeSession(at: Site(on: host, settings: settings))
     let text = document.text.bytes.count <= Self.fileBytesMax ? document.text.string : ""
     let analysis = session.analyze(text, name: document.path, options: options)
