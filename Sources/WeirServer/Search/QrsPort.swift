@@ -1,3 +1,5 @@
+import NIOCore
+import Synchronization
 import WeirAnalytics
 import WeirRuntime
 import WeirSearch
@@ -14,7 +16,7 @@ package final class QrsPort: SearchPort {
     resources = .forSearch()
     do {
       let listener = try ListeningPort(address: address, port: port, resources)
-      try listener.serveHTTP { _, _ in QrsResponder(service: service) }
+      try listener.serveHTTP { channel, _ in QrsResponder(service, channel) }
       self.port = listener.port
     } catch {
       resources.shutDown()
@@ -37,18 +39,27 @@ extension ServerResources {
 }
 
 /// The routes of a qrs, for one connection.
-private struct QrsResponder: HTTPResponder {
-  let service: SearchQueryService
+private final class QrsResponder: HTTPResponder {
+  private let service: SearchQueryService
   /// Stops the query of a client that has gone.
   private let departure = Cancellation()
+  /// The uptime in nanoseconds by which the body has to be complete. The limits of the server only ask for progress.
+  private let bodyDeadline = Atomic(UInt64.max)
 
-  init(service: SearchQueryService) { self.service = service }
+  init(_ service: SearchQueryService, _ channel: any Channel) {
+    self.service = service
+    let timer = channel.eventLoop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { [self] _ in
+      if NIODeadline.now().uptimeNanoseconds >= bodyDeadline.load(ordering: .relaxed) { channel.close(promise: nil) }
+    }
+    channel.closeFuture.whenComplete { _ in timer.cancel() }
+  }
 
   private static let methods = [
     "/QrsService/searchSql": ["POST"], "/sql": ["GET", "POST"], "/sqlClientInfo": ["GET", "POST"],
   ]
 
   func screen(_ request: HTTPRequest) -> HTTPScreening {
+    bodyDeadline.store((NIODeadline.now() + .seconds(30)).uptimeNanoseconds, ordering: .relaxed)
     guard let allowed = Self.methods[request.path] else {
       let paths = Self.methods.keys.sorted().joined(separator: ", ")
       return .answer(response(for: ServerRefusal(404, "a qrs has the paths \(paths)")))
@@ -73,6 +84,7 @@ private struct QrsResponder: HTTPResponder {
   }
 
   func respond(to request: HTTPRequest) -> HTTPResponse {
+    bodyDeadline.store(.max, ordering: .relaxed)
     guard request.path != "/sqlClientInfo" else {
       return HTTPResponse(contentType: HTTPResponse.json, body: Array((service.clientInfo() + "\n").utf8))
     }
