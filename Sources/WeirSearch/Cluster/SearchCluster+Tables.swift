@@ -47,7 +47,7 @@ extension SearchCluster {
       if old == nil { try store.removeTopic(name) }
       throw error
     }
-    report.output.append("the \(dataPath == nil ? "direct" : "full") table \(name) is created with \(shards) shards")
+    report.output.append("the \(dataPath == nil ? "direct" : "full") table \(name) is created")
     if dataPath != nil { reportBuild(of: name, &report) }
   }
 

@@ -25,7 +25,9 @@ package struct SearchFailure: Error, CustomStringConvertible {
 
 extension StringProtocol {
   /// The string in backquotes for a message, shortened when it is long.
-  var cited: String { "`\(String(String.UnicodeScalarView(unicodeScalars.prefix(80))))\(unicodeScalars.dropFirst(80).isEmpty ? "" : "…")`" }
+  var cited: String {
+    "`\(String(String.UnicodeScalarView(unicodeScalars.prefix(80))))\(unicodeScalars.dropFirst(80).isEmpty ? "" : "…")`"
+  }
 
   var withoutOuterSpace: String {
     var text = drop(while: \.isWhitespace)

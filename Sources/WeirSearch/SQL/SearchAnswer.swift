@@ -21,58 +21,71 @@ struct SearchAnswer {
     return "{\n\"errorCode\": \(message == nil ? 0 : Self.failureCode),\n\"errorMsg\": \(text)\n}\n"
   }
 
+  private var hasSoftFailure: Bool { rows != nil && coverage < 1 }
+
   func bytes(as format: SearchRequest.Format) -> [UInt8] {
     guard format != .string else { return Array(text.utf8) }
-    var json = JSONWriter()
-    json.raw(#"{"total_time":\#(time),"covered_percent":\#(coverage),"row_count":\#(rows?.count ?? 0),"#)
-    json.raw(#""format_type":"\#(format.rawValue)","has_soft_failure":\#(coverage < 1),"soft_failure_codes":[],"#)
-    json.raw(#""search_info":{},"rpc_info":"","trace":[],"sql_result":"#)
+    var json: [UInt8] = []
+    json.reserveCapacity(512 + (rows.map { $0.count * $0.columns.count * 10 } ?? 0))
+    json += #"{"total_time":\#(time),"covered_percent":\#(coverage),"row_count":\#(rows?.count ?? 0),"#.utf8
+    json += #""format_type":"\#(format.rawValue)","has_soft_failure":\#(hasSoftFailure),"#.utf8
+    json += #""soft_failure_codes":[],"search_info":{},"rpc_info":"","trace":[],"sql_result":"#.utf8
     if format == .json {
-      var inner = JSONWriter()
+      var inner: [UInt8] = []
       writeResult(to: &inner)
-      inner.bytes.withUnsafeBufferPointer { json.string($0) }
-      json.raw(#","error_info":"#)
-      json.string(errorText)
+      inner.withUnsafeBufferPointer { Self.write(string: $0, to: &json) }
+      json += #","error_info":\#(JSONDisplay.string(errorText))"#.utf8
     } else {
       writeResult(to: &json)
-      json.raw(#","error_info":{"ErrorCode":"#)
-      json.raw(message == nil ? #"0,"Error":"ERROR_NONE""# : #"\#(Self.failureCode),"Error":"\#(Self.failureName)""#)
-      json.raw(#","Message":"#)
-      json.string(message ?? "")
-      json.raw("}")
+      let (code, name) = message == nil ? (0, "ERROR_NONE") : (Self.failureCode, Self.failureName)
+      json += #","error_info":{"ErrorCode":\#(code),"Error":"\#(name)","#.utf8
+      json += #""Message":\#(JSONDisplay.string(message ?? ""))}"#.utf8
     }
-    json.raw("}\n")
-    return json.bytes
+    json += "}\n".utf8
+    return json
   }
 
-  private func writeResult(to json: inout JSONWriter) {
-    let (names, types, columns) = (rows?.names ?? [], rows?.types ?? [], rows?.columns ?? [])
-    json.raw(#"{"column_name":["#)
-    json.commaSeparated(names.count) { $1.string(names[$0]) }
-    json.raw(#"],"column_type":["#)
-    json.commaSeparated(types.count) { $1.string(types[$0].name) }
-    json.raw(#"],"data":["#)
-    json.commaSeparated(rows?.count ?? 0) { row, json in
-      json.raw("[")
-      json.commaSeparated(columns.count) { Self.write(columns[$0], row, types[$0], to: &$1) }
-      json.raw("]")
+  private func writeResult(to json: inout [UInt8]) {
+    let (types, columns) = (rows?.types ?? [], rows?.columns ?? [])
+    let list = { (names: [String]) in names.map(JSONDisplay.string).joined(separator: ",") }
+    json += #"{"column_name":[\#(list(rows?.names ?? []))],"column_type":[\#(list(types.map(\.name)))],"data":["#.utf8
+    let integers = columns.map { $0.type == .long ? $0.pointer(Int64.self) : nil }
+    withUnsafeTemporaryAllocation(of: UInt8.self, capacity: NumberText.integerBytesMax) { digits in
+      for row in 0..<(rows?.count ?? 0) {
+        if row > 0 { json.append(UInt8(ascii: ",")) }
+        for column in integers.indices {
+          json.append(UInt8(ascii: column == 0 ? "[" : ","))
+          if let values = integers[column] {
+            json.append(contentsOf: TextBytes(rebasing: digits[..<NumberText.write(values[row], to: digits)]))
+          } else {
+            Self.write(columns[column], row, types[column], to: &json)
+          }
+        }
+        json.append(UInt8(ascii: "]"))
+      }
     }
-    json.raw("]}")
+    json += "]}".utf8
   }
 
-  private static func write(_ column: Vector, _ row: Int, _ type: SearchValueType, to json: inout JSONWriter) {
-    if column.type == .long { return json.integer(column.pointer(Int64.self)[row]) }
-    guard let bytes = (column as? StringVector)?.bytes(at: row).unmarked else { return json.raw(number(column, row)) }
-    guard type.isList else { return json.string(bytes) }
-    var separator = "["
+  private static func write(_ column: Vector, _ row: Int, _ type: SearchValueType, to json: inout [UInt8]) {
+    guard let bytes = (column as? StringVector)?.bytes(at: row).unmarked else {
+      return json += number(column, row).utf8
+    }
+    guard type.isList else { return write(string: bytes, to: &json) }
+    json.append(UInt8(ascii: "["))
     bytes.forEachListValue { value in
-      json.raw(separator)
-      separator = ","
-      guard type.element.isNumber else { return json.string(value) }
+      if json.last != UInt8(ascii: "[") { json.append(UInt8(ascii: ",")) }
+      guard type.element.isNumber else { return write(string: value, to: &json) }
       let digits = String(decoding: value, as: UTF8.self)
-      json.raw(type.element.isFloating ? Double(digits)?.description ?? digits : digits)
+      json += (type.element.isFloating ? Double(digits)?.description ?? digits : digits).utf8
     }
-    json.raw(separator == "[" ? "[]" : "]")
+    json.append(UInt8(ascii: "]"))
+  }
+
+  private static func write(string: TextBytes, to json: inout [UInt8]) {
+    var writer = JSONWriter()
+    writer.string(string)
+    json += writer.bytes
   }
 
   /// A number or a truth value. A double always has a point or an exponent.
@@ -84,7 +97,7 @@ struct SearchAnswer {
   // MARK: Text
 
   private var text: String {
-    var text = "USE_TIME: \(time)ms, ROW_COUNT: \(rows?.count ?? 0), HAS_SOFT_FAILURE: \(coverage < 1 ? 1 : 0), "
+    var text = "USE_TIME: \(time)ms, ROW_COUNT: \(rows?.count ?? 0), HAS_SOFT_FAILURE: \(hasSoftFailure ? 1 : 0), "
     text += "SOFT_FAILURE_CODES: [], COVERAGE: \(NumberText.console(coverage))\n"
     if message != nil { text += errorText }
     text += "\n------------------------------- TABLE INFO ---------------------------\n"

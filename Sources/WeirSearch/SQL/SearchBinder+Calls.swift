@@ -39,6 +39,10 @@ extension SearchBinder {
     let candidates =
       try (texts[0].isEmpty ? nil : owner(ofIndex: texts[0])).map { [$0] }
       ?? sources.prefix(visibleCount).filter { !$0.isSummary }
+    if let schema = candidates.first?.table?.schema, !texts[0].isEmpty, schema.index(named: texts[0]) == nil {
+      let known = candidates.flatMap { $0.table?.schema.indexes ?? [] }.map(\.name.cited).joined(separator: ", ")
+      throw SearchFailure("there is no index \(texts[0].cited) to search, only \(known)")
+    }
     let outcomes = candidates.compactMap { source in
       source.table.map { table in
         Result {
