@@ -24,8 +24,17 @@ package enum MemoryLimit {
   /// - Parameter pooled: bytes of blocks in use, which need not have been touched yet.
   static func holds(_ more: Int, pooled: Int) -> Bool {
     let limit = bytes
-    return limit == .max || max(SystemMemory.usedBytes, pooled) <= limit - more
+    if limit == .max { return true }
+    // Measuring reads a file of the system, so small blocks share one measurement.
+    let step = limit / 512
+    if more < step, unmeasuredBytes.add(more, ordering: .relaxed).newValue < step { return true }
+    let fits = max(SystemMemory.usedBytes, pooled) <= limit - more
+    unmeasuredBytes.store(fits ? 0 : step, ordering: .relaxed)
+    return fits
   }
+
+  /// The bytes that were granted since the last measurement.
+  private static let unmeasuredBytes = Atomic<Int>(0)
 
   /// Whether the process holds more than it may.
   static var isExceeded: Bool {
