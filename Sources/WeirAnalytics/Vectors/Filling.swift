@@ -5,34 +5,19 @@ package enum Filling {
   /// Replaces nulls by the last value before them, at most `limit` consecutive ones.
   package static func forward(_ values: Vector, limit: Int?) throws -> Vector {
     if let lists = values as? ArrayVector { return try forwardRows(lists) }
-    guard values.hasNull else { return values.sharingHeader() }
-    let limit = limit ?? .max
-    var last = -1
-    return try values.gather(
-      (0..<values.count).mapRows { row in
-        if !values.isNull(at: row) {
-          last = row
-          return row
-        }
-        return last >= 0 && row - last <= limit ? last : row
-      })
+    return try filled(values, from: .previous, limit: limit)
   }
 
   /// Replaces nulls by the first value after them, at most `limit` consecutive ones.
   package static func backward(_ values: Vector, limit: Int?) throws -> Vector {
     if let lists = values as? ArrayVector { return try backwardRows(lists) }
+    return try filled(values, from: .next, limit: limit)
+  }
+
+  private static func filled(_ values: Vector, from source: GapFiller.Source, limit: Int?) throws -> Vector {
     guard values.hasNull else { return values.sharingHeader() }
-    let limit = limit ?? .max
-    var rows = Array(0..<values.count)
-    var next = -1
-    for row in rows.indices.reversed() {
-      if !values.isNull(at: row) {
-        next = row
-      } else if next >= 0, next - row <= limit {
-        rows[row] = next
-      }
-    }
-    return try values.gather(rows)
+    let filler = try GapFiller(count: values.count) { values.isNull(at: $0) }
+    return try values.gather(filler.rows(from: source, reach: Int64(limit ?? .max)))
   }
 
   /// An empty row of an array vector takes the last row that is not; a null in a column the last value of the column.
@@ -81,16 +66,9 @@ package enum Filling {
     let input = numbers.pointer(Double.self)
     let result = try FixedVector(.double, count: numbers.count)
     let output = result.pointer(Double.self)
-    var last = -1
-    for row in 0..<numbers.count {
-      try Interruption.check(atRow: row)
-      output[row] = input[row].hasValue ? input[row] : .null
-      guard input[row].hasValue else { continue }
-      if last >= 0, last + 1 < row {
-        let slope = (input[row] - input[last]) / Double(row - last)
-        for between in (last + 1)..<row { output[between] = input[last] + slope * Double(between - last) }
-      }
-      last = row
+    for row in 0..<numbers.count { output[row] = input[row].hasValue ? input[row] : .null }
+    try GapFiller(count: numbers.count) { !input[$0].hasValue }.forEachEnclosed { row, before, after in
+      output[row] = input[before] + (input[after] - input[before]) / Double(after - before) * Double(row - before)
     }
     return values.type == .double ? result : try result.cast(to: values.type, scale: values.scale)
   }

@@ -34,26 +34,12 @@ package struct GapFilling {
     let axis: (Int) -> Double = { row in places.map { $0.pointer(Double.self)[row] } ?? Double(row) }
     for row in 0..<numbers.count { output[row] = input[row].hasValue ? input[row] : .null }
     guard !known.isEmpty else { return result }
-    fill(input, output, known, axis, count: numbers.count)
-    return result
-  }
-
-  private func fill(
-    _ input: UnsafePointer<Double>, _ output: UnsafeMutablePointer<Double>, _ known: [Int], _ axis: (Int) -> Double,
-    count: Int
-  ) {
-    // How many of the known rows lie before the row.
-    var passed = 0
-    for row in 0..<count {
-      if input[row].hasValue {
-        passed += 1
-        continue
+    for gap in try GapFiller(count: numbers.count, isMissing: { !input[$0].hasValue }).gaps {
+      for row in gap.rows where mayFill(row, gap.before, gap.after) {
+        output[row] = guess(row, gap.before, gap.after, input, axis, known)
       }
-      let before = passed > 0 ? known[passed - 1] : nil
-      let after = passed < known.count ? known[passed] : nil
-      guard mayFill(row, before, after) else { continue }
-      output[row] = guess(row, before, after, input, axis, known)
     }
+    return result
   }
 
   private func mayFill(_ row: Int, _ before: Int?, _ after: Int?) -> Bool {

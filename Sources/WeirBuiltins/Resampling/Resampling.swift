@@ -82,11 +82,21 @@ enum Resampling {
     func label(_ window: Int) throws -> Int { try grid.knownDay(start + window * step + labelOffset) }
   }
 
+  /// Windows of one length, each shown by its start or its end.
+  struct ClockWindows {
+    let grid: TimeGrid
+    let labelsRight: Bool
+    var length: Int64 { grid.step }
+
+    /// The label of the window that contains `value`.
+    func label(_ value: Int64) -> Int64 { grid.start(before: value) &+ (labelsRight ? grid.step : 0) }
+  }
+
   static func windows(
     _ call: borrowing Call, _ places: Places, _ rule: SamplingRule, _ nanoseconds: Int64, _ type: ElementType,
     _ first: Int64, _ last: Int64,
     labelFollowsOrigin: Bool
-  ) throws -> SamplingWindows {
+  ) throws -> ClockWindows {
     let unit = type.nanosecondsPerUnit
     let (total, overflow) = nanoseconds.multipliedReportingOverflow(by: Int64(rule.count))
     guard unit > 0, !overflow, total % unit == 0 else {
@@ -95,8 +105,8 @@ enum Resampling {
     let place = try originPlace(call, places.origin, type, first, last)
     let closesRight = try side(call, places.closed) ?? place.isEnd
     let labelsRight = try side(call, places.label) ?? (place.isEnd && labelFollowsOrigin)
-    return SamplingWindows(
-      origin: place.value, length: total / unit, closesRight: closesRight, labelsRight: labelsRight)
+    return ClockWindows(
+      grid: TimeGrid(origin: place.value, step: total / unit, closesRight: closesRight), labelsRight: labelsRight)
   }
 
   static func side(_ call: borrowing Call, _ index: Int?) throws -> Bool? {

@@ -118,49 +118,24 @@ struct IntervalKey {
   }
 
   private func filled(_ column: Vector, _ windows: WindowFrame) throws -> Vector {
+    let (values, length) = (try column.gather(windows.rows), windows.windowCount)
+    let series = stride(from: 0, to: values.count, by: max(1, length)).map { $0..<$0 + length }
     // A window whose result is null is filled as one without rows.
-    var frame = windows
-    for (place, row) in windows.rows.enumerated() where row >= 0 && column.isNull(at: row) { frame.rows[place] = -1 }
+    let filler = try GapFiller(count: values.count, series: series) { windows.rows[$0] < 0 || values.isNull(at: $0) }
     switch filling {
-    case .none, .null: return try column.gather(frame.rows)
-    case .previous: return try column.gather(carried(frame, backwards: false))
-    case .next: return try column.gather(carried(frame, backwards: true))
-    case .value(let value):
-      let gathered = try column.gather(frame.rows)
-      let gaps = frame.rows.indices.filter { frame.rows[$0] < 0 }
-      return try gathered.replacing(gaps, with: try value.gather([Int](repeating: 0, count: gaps.count)))
-    case .linear:
-      guard column.type.isNumeric else { return try column.gather(carried(frame, backwards: false)) }
-      return try interpolated(column, frame)
-    }
-  }
-
-  private func carried(_ frame: WindowFrame, backwards: Bool) -> [Int] {
-    var rows = frame.rows
-    let places = backwards ? Array(rows.indices.reversed()) : Array(rows.indices)
-    for (step, place) in places.enumerated() where rows[place] < 0 && step % frame.windowCount != 0 {
-      rows[place] = rows[places[step - 1]]
-    }
-    return rows
-  }
-
-  private func interpolated(_ column: Vector, _ frame: WindowFrame) throws -> Vector {
-    let before = carried(frame, backwards: false)
-    let after = carried(frame, backwards: true)
-    let gathered = try column.gather(frame.rows).cast(to: .double)
-    let result = try Vector.empty(.double, capacity: gathered.count)
-    var sinceKnown = 0
-    for place in frame.rows.indices {
-      sinceKnown = frame.rows[place] >= 0 ? 0 : sinceKnown + 1
-      guard frame.rows[place] < 0, before[place] >= 0, after[place] >= 0 else {
-        try result.append(gathered.cell(at: place))
-        continue
+    case .none, .null: return values
+    case .linear where column.type.isNumeric:
+      let (numbers, result) = (try values.doubles(), try values.cast(to: .double).sharingHeader())
+      try filler.forEachEnclosed { row, before, after in
+        let (first, last) = (numbers.pointer(Double.self)[before], numbers.pointer(Double.self)[after])
+        try result.set(row, .double(first + (last - first) * Double(row - before) / Double(after - before)))
       }
-      let toKnown = (place..<frame.rows.count).first { frame.rows[$0] >= 0 }.map { $0 - place } ?? 0
-      let first = try column.cell(at: before[place]).asDouble()
-      let last = try column.cell(at: after[place]).asDouble()
-      try result.append(.double(first + (last - first) * Double(sinceKnown) / Double(sinceKnown + toKnown)))
+      return result
+    case .previous, .linear: return try values.gather(filler.rows(from: .previous))
+    case .next: return try values.gather(filler.rows(from: .next))
+    case .value(let value):
+      let gaps = filler.gaps.flatMap(\.rows)
+      return try values.replacing(gaps, with: try value.gather([Int](repeating: 0, count: gaps.count)))
     }
-    return result
   }
 }

@@ -129,10 +129,8 @@ private struct WindowLine {
 struct IntervalWindows {
   private let line: WindowLine
   private let length: Int64
-  private let step: Int64
-  /// Where window 0 begins on the line.
-  private let origin: Int64
-  private let closesRight: Bool
+  /// The starts of the windows on the line.
+  private let grid: TimeGrid
   private let labelsRight: Bool
   /// The numbers of all windows.
   private(set) var all: Range<Int64>
@@ -144,11 +142,11 @@ struct IntervalWindows {
       throw ScriptError(.arguments, "`interval` needs a duration", at: call.span)
     }
     self.length = length
-    step = try call.units("step", of: type, or: line.calendar) ?? length
+    let step = try call.units("step", of: type, or: line.calendar) ?? length
     guard length % step == 0 else {
       throw ScriptError(.value, "the duration of `interval` must be a multiple of its step", at: call.span)
     }
-    closesRight = try call.text("closed", default: "left", among: ["left", "right"]) == "right"
+    let closesRight = try call.text("closed", default: "left", among: ["left", "right"]) == "right"
     labelsRight = try call.text("label", default: "left", among: ["left", "right"]) == "right"
     let bounds = try IntervalBounds(call, query, type)
     let values = try moments.cast(to: .long)
@@ -157,8 +155,9 @@ struct IntervalWindows {
     let first = bounds.lowest ?? present.min()
     let last = bounds.highest ?? present.max()
     let explicit = try call.isTrue("explicitOffset")
-    origin = line.position(
+    let origin = line.position(
       explicit ? first ?? 0 : try IntervalWindows.origin(call, line, present.min(), present.max()))
+    grid = TimeGrid(origin: origin, step: step, closesRight: closesRight)
     all = 0..<0
     guard let first, let last else { return }
     do { for moment in [first, last] { try line.require(moment) } } catch { throw ScriptError(error, at: call.span) }
@@ -194,16 +193,13 @@ struct IntervalWindows {
   }
 
   /// The last window that begins before a moment, or at it.
-  private func number(_ moment: Int64) -> Int64 {
-    TemporalConversion.floorDivide(
-      line.position(moment).clampedDifference(origin).clampedSum(closesRight ? -1 : 0), step)
-  }
+  private func number(_ moment: Int64) -> Int64 { grid.number(of: line.position(moment)) }
 
   /// The windows of each row; rows is nil when each has exactly one.
   func place(_ moments: Vector) throws -> (rows: [Int]?, windows: [Int64]) {
     let values = try moments.cast(to: .long)
     let pointer = values.pointer(Int64.self)
-    let overlap = length / step
+    let overlap = length / grid.step
     var rows: [Int] = []
     var windows: [Int64] = []
     for row in 0..<values.count where !pointer[row].isNull {
@@ -222,7 +218,7 @@ struct IntervalWindows {
     let result = try FixedVector(.long, count: windows.count)
     for (index, window) in windows.enumerated() {
       result.pointer(Int64.self)[index] = try line.moment(
-        origin.clampedSum(window.clampedProduct(step)).clampedSum(labelsRight ? length : 0))
+        grid.start(of: window).clampedSum(labelsRight ? length : 0))
     }
     return line.type == .long ? result : try result.cast(to: line.type)
   }

@@ -152,16 +152,16 @@ struct RollWindows {
 
   private func steps(in group: Range<Int>) -> [RollWindow] {
     let places = line.pointer(Int64.self)
-    let zero = zero(places[group.lowerBound])
+    let grid = TimeGrid(origin: zero(places[group.lowerBound]), step: step, closesRight: closesRight)
     var windows: [RollWindow] = []
     var start = group.lowerBound
     var next: Int64?
     while start < group.upperBound {
-      let number = number(places[start].clampedDifference(zero))
-      let end = self.end(of: number, zero)
+      let number = grid.number(of: places[start])
+      let end = grid.end(of: number)
       // An empty window for each step without rows.
       if fill != "none", let next, number > next {
-        windows += (next..<number).map { RollWindow(rows: start..<start, group: group, end: self.end(of: $0, zero)) }
+        windows += (next..<number).map { RollWindow(rows: start..<start, group: group, end: grid.end(of: $0)) }
       }
       let stop = max(first(from: end, in: start..<group.upperBound), start + 1)
       windows.append(RollWindow(rows: start..<stop, group: group, end: end))
@@ -169,15 +169,6 @@ struct RollWindows {
       start = stop
     }
     return excluded.isEmpty ? windows : windows.filter { !isExcluded($0.end - step) }
-  }
-
-  private func end(of window: Int64, _ zero: Int64) -> Int64 {
-    zero.clampedSum((window + 1).clampedProduct(step))
-  }
-
-  private func number(_ distance: Int64) -> Int64 {
-    let shifted = distance.clampedSum(closesRight ? -1 : 0)
-    return shifted >= 0 ? shifted / step : -((step - 1 - shifted) / step)
   }
 
   /// Where the first window begins, or one before it.

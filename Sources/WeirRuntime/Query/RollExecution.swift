@@ -33,7 +33,7 @@ final class RollExecution {
     let sorted = try values.gather(rows)
     let steps = try RollWindows(roll, query, sorted, groups)
     windows = groups.flatMap { steps.windows(in: $0) }.filter { steps.fill != "none" || !$0.rows.isEmpty }
-    shown = shownWindows(steps.fill)
+    shown = try shownWindows(steps.fill)
     columns = [try periods(steps, sorted, arguments)]
     for (key, values) in zip(query.keys(of: clause), keys) {
       // The same for all windows of a group, also for those without rows.
@@ -61,16 +61,11 @@ final class RollExecution {
     return zip(starts, starts.dropFirst() + [rows.count]).map { $0..<$1 }
   }
 
-  private func shownWindows(_ fill: String) -> [Int] {
-    var shown = [Int](repeating: -1, count: windows.count)
-    for (place, window) in windows.enumerated() {
-      if !window.rows.isEmpty {
-        shown[place] = place
-      } else if fill == "prev", place > 0, windows[place - 1].group == window.group {
-        shown[place] = shown[place - 1]
-      }
-    }
-    return shown
+  private func shownWindows(_ fill: String) throws -> [Int] {
+    let starts = windows.indices.filter { $0 == 0 || windows[$0].group != windows[$0 - 1].group }
+    let groups = zip(starts, starts.dropFirst() + [windows.count]).map { $0..<$1 }
+    let filler = try GapFiller(count: windows.count, series: groups) { windows[$0].rows.isEmpty }
+    return fill == "prev" ? filler.rows(from: .previous) : filler.rows { _, _ in -1 }
   }
 
   /// The column of `roll` itself: the ends of windows in time, names of listed windows, else the last value.

@@ -33,31 +33,9 @@ package enum BarKernel {
     _ source: UnsafeMutablePointer<Element>, _ target: UnsafeMutablePointer<Element>, _ rows: Range<Int>,
     _ interval: Int64, _ closesRight: Bool
   ) {
-    let modulo = FloorModulo(interval)
+    let (grid, label) = (TimeGrid(step: interval, closesRight: closesRight), closesRight ? interval : 0)
     TemporalLoop.each(source + rows.lowerBound, rows.count, target + rows.lowerBound) { value in
-      let rest = modulo.rest(value)
-      let bar = rest != 0 && closesRight ? value &+ (interval &- rest) : value &- rest
-      return Element(truncatingIfNeeded: bar)
+      Element(truncatingIfNeeded: grid.start(before: value) &+ label)
     }
-  }
-}
-
-/// Rests of divisions by one number, without a division where the product with its reciprocal tells.
-struct FloorModulo {
-  private let divisor: Int64
-  private let reciprocal: Double
-
-  init(_ divisor: Int64) {
-    self.divisor = divisor
-    reciprocal = 1 / Double(divisor)
-  }
-
-  /// What is left of `value`, at least 0 and below the divisor.
-  @inline(__always)
-  func rest(_ value: Int64) -> Int64 {
-    // A double holds these exactly, and the quotient is wrong by one at most.
-    guard value >= 0, value < 1 << 52 else { return TemporalConversion.floorModulo(value, divisor) }
-    let rest = value &- Int64(Double(value) * reciprocal) &* divisor
-    return rest < 0 ? rest &+ divisor : rest >= divisor ? rest &- divisor : rest
   }
 }

@@ -65,28 +65,3 @@ package struct SamplingRule: Sendable {
     }
   }
 }
-
-/// Adjacent windows of equal length.
-package struct SamplingWindows: Sendable {
-  /// The start of one window, and the length of all, in units of the values.
-  package let origin: Int64
-  package let length: Int64
-  package let closesRight: Bool
-  package let labelsRight: Bool
-
-  package init(origin: Int64, length: Int64, closesRight: Bool, labelsRight: Bool) {
-    self.origin = origin
-    self.length = length
-    self.closesRight = closesRight
-    self.labelsRight = labelsRight
-  }
-
-  /// The label of the window that contains `value`.
-  package func label(_ value: Int64) -> Int64 {
-    let distance = value &- origin
-    let index =
-      closesRight
-      ? -TemporalConversion.floorDivide(0 &- distance, length) - 1 : TemporalConversion.floorDivide(distance, length)
-    return origin &+ (index &+ (labelsRight ? 1 : 0)) &* length
-  }
-}

@@ -45,6 +45,7 @@ extension Duration {
 }
 
 /// Conversions of raw temporal values between types.
+@usableFromInline
 package enum TemporalConversion {
   package static let nanosecondsPerDay: Int64 = 86_400_000_000_000
 

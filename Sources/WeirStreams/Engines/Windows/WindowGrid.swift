@@ -70,22 +70,20 @@ enum EngineGrid: ~Copyable {
 
 /// Steps of one length without gaps.
 struct EvenGrid: WindowGrid {
-  private let origin: Int64
-  private let length: Int64
+  private let grid: TimeGrid
 
   /// - Parameters:
   ///   - time: the first one that the engine sees. The steps begin at a multiple of `alignment` at or before it.
   init(from time: Int64, step: Int64, alignment: Int64) {
-    origin = TemporalConversion.floorDivide(time, alignment) * alignment
-    length = step
+    grid = TimeGrid(origin: TimeGrid(step: alignment).start(before: time), step: step)
   }
 
   /// Months from January of the year of the first one.
   init(fromMonth month: Int64, step: Int64) { self.init(from: month, step: step, alignment: 12) }
 
-  func step(at time: Int64) -> Int64 { TemporalConversion.floorDivide(time &- origin, length) }
-  func start(of step: Int64) -> Int64 { origin &+ step &* length }
-  func end(of step: Int64) -> Int64 { origin &+ (step &+ 1) &* length }
+  func step(at time: Int64) -> Int64 { grid.number(of: time) }
+  func start(of step: Int64) -> Int64 { grid.start(of: step) }
+  func end(of step: Int64) -> Int64 { grid.end(of: step) }
   func hasRows(_ step: Int64) -> Bool { true }
   func window(from number: Int64) -> Int64 { number }
   func shownEnd(of window: Int64) -> Int64 { end(of: window) }
