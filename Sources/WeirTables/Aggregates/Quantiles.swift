@@ -16,6 +16,13 @@ package enum Quantiles {
     // The product of a fraction such as 0.54 with a count may miss a whole number by its last bit.
     let exact = fraction * Double(values.count - 1)
     let place = abs(exact - exact.rounded()) < 1e-9 ? exact.rounded() : exact
+    return value(&values, atRank: place, interpolation)
+  }
+
+  /// The value at a rank from 0 to `values.count - 1`, which may lie between two. Reorders `values`.
+  package static func value(
+    _ values: inout [Double], atRank place: Double, _ interpolation: Interpolation = .linear
+  ) -> Double {
     let below = Int(place)
     let lower = select(&values, below)
     let share = place - Double(below)

@@ -137,7 +137,7 @@ package enum RangeReduction {
 
   // MARK: Rows
 
-  /// The first row with the least or greatest value of a LONG or DOUBLE column; -1 where all are null.
+  /// The first row with the least or greatest LONG, DOUBLE, DECIMAL or STRING; -1 where all are null.
   package static func extremeRows(_ values: Vector, isLeast: Bool, _ ranges: [Range<Int>]) -> [Int] {
     @inline(__always) func rows<Element: Comparable>(
       _ numbers: UnsafeMutablePointer<Element>, isMissing: (Element) -> Bool, isBetter: (Element, Element) -> Bool
@@ -151,6 +151,12 @@ package enum RangeReduction {
         return chosen
       }
     }
+    if values.storage != .double, values.storage != .int64 {
+      return ranges.map { range in
+        let rows = range.lazy.filter { !values.isNull(at: $0) }
+        return rows.min { isLeast ? precedes(values, $0, $1) : precedes(values, $1, $0) } ?? -1
+      }
+    }
     return withExtendedLifetime(values) {
       switch (values.storage == .double, isLeast) {
       case (true, true): rows(values.pointer(Double.self), isMissing: { $0.isMissing }, isBetter: <)
@@ -159,6 +165,12 @@ package enum RangeReduction {
       case (false, false): rows(values.pointer(Int64.self), isMissing: { $0.isNull }, isBetter: >)
       }
     }
+  }
+
+  /// The order of two strings or decimals that are not null.
+  private static func precedes(_ values: Vector, _ left: Int, _ right: Int) -> Bool {
+    if let texts = values as? StringVector { return ByteOrder.precedes(texts.bytes(at: left), texts.bytes(at: right)) }
+    return DecimalElements.unscaled(values, left) ?? 0 < DecimalElements.unscaled(values, right) ?? 0
   }
 
   /// The first or last row that has a value; -1 where all are null.

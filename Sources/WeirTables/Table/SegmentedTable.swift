@@ -37,13 +37,11 @@ extension SegmentedTable {
 }
 
 /// The partitions of a table at one moment. Their number and row counts are known without reading rows.
-package protocol PartitionView: Sendable {
+package protocol PartitionView: RowSource {
   /// The columns, without rows.
   var shape: TableSnapshot { get }
   /// Empty when no scheme tells the partitions.
   var levels: [PartitionLevel] { get }
-  /// Of the partitions that there are. Results come in their order.
-  var count: Int { get }
   /// Whether every row lies in the partition that the levels say. A partition that scripts can write to by itself may
   /// hold others.
   var isExact: Bool { get }
@@ -52,9 +50,6 @@ package protocol PartitionView: Sendable {
   func place(of partition: Int, at level: Int) -> Int
   /// A label for each level, with slashes between them.
   func path(of partition: Int) -> String
-  func rowCount(of partition: Int) -> Int
-  /// The rows of a partition. Several threads may open partitions at once.
-  func open(_ partition: Int) throws -> any PartitionRows
 
   /// Whether `narrowed(to:)` can leave rows out, because the rows are ordered by a key.
   var takesBounds: Bool { get }
@@ -81,6 +76,8 @@ package protocol PartitionRows: Sendable {
   var rowCount: Int { get }
   /// The table that these rows are all of, where they can be found by key.
   var keyed: KeyedRows? { get }
+  /// The order that the rows have already; nil where it is unknown. The runs cover all rows.
+  var runs: [RowRun]? { get }
   /// A column with `rowCount` elements, which must not be changed. On disk it is read at the first call. Thread-safe.
   func column(_ index: Int) throws -> Vector
 }
@@ -96,8 +93,11 @@ package struct KeyedRows: Sendable {
   }
 }
 
+extension PartitionRows {
+  package var runs: [RowRun]? { nil }
+}
+
 extension PartitionView {
-  package var rowCount: Int { (0..<count).reduce(0) { $0 + rowCount(of: $1) } }
   package var all: [Int] { Array(0..<count) }
   package var takesBounds: Bool { false }
   package func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView { self }
