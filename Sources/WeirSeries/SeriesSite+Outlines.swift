@@ -13,9 +13,8 @@ extension SeriesSite {
         name: member.name, kind: kind, rowCount: rowCount, columns: columns.map { ($0.name, $0.type.declaration) })
     }
     func rowCount(_ source: SeriesSource) throws -> Int {
-      var source = source
-      source.expiryInstant = now
-      return try TableScan(source, ticks: .min ... .max, endsOnly: true).store.parts.flatMap(\.weights).reduce(0, +)
+      try TableScan(SeriesSnapshot(source, now: now), ticks: .min ... .max, endsOnly: true).store.parts
+        .flatMap(\.weights).reduce(0, +)
     }
     switch member {
     case .table(let one):

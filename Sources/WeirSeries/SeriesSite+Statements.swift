@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -23,7 +24,7 @@ extension SeriesSite: TimeSeriesStatements {
   package func divided(
     _ query: SelectStatement, in session: SessionContext, isVariable: @escaping (String) -> Bool
   ) throws -> SelectStatement {
-    let context = QueryContext(self, session, [:], .milliseconds)
+    let context = lock.withLock { QueryContext(self, session, [:], .milliseconds) }
     return try QueryDivision(query, context, isVariable: isVariable).outer()
   }
 
@@ -51,16 +52,25 @@ extension SeriesSite: TimeSeriesStatements {
     _ query: SelectStatement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> Cell {
     try sleep(for: query, variables, in: session)
-    return try withLock {
+    let (result, clock) = try run(query, variables, in: session)
+    let table = try result.table(clock)
+    guard query.isExec, table.snapshot.columns.count == 1 else { return .table(table) }
+    let column = table.snapshot.columns[0]
+    guard result.isSingle, column.count < 2 else { return .vector(column) }
+    return column.count == 1 ? column.cell(at: 0) : .null(column.type, scale: column.scale)
+  }
+
+  /// Takes snapshots of the tables under the lock, and runs the query without it.
+  private func run(
+    _ query: SelectStatement, _ variables: CapturedVariables, in session: SessionContext
+  ) throws -> (rows: SeriesResult, clock: SeriesClock) {
+    let context = try withLock {
       var context = QueryContext(self, session, variables, precision(of: query, in: session))
-      context.readsOneSnapshot = query.readsOneTable
-      let result = try whileLearning(context) { try QueryRun(context: context).run(query) }
-      let table = try result.table(context.clock)
-      guard query.isExec, table.snapshot.columns.count == 1 else { return .table(table) }
-      let column = table.snapshot.columns[0]
-      guard result.isSingle, column.count < 2 else { return .vector(column) }
-      return column.count == 1 ? column.cell(at: 0) : .null(column.type, scale: column.scale)
+      context.sources = QuerySources(query, context)
+      return context
     }
+    let run = QueryRun(context: context)
+    return (try context.caller?.whileLearning { try run.run(query) } ?? run.run(query), context.clock)
   }
 
   /// `select sleep(0.5)`: other sessions go on meanwhile.
@@ -74,34 +84,33 @@ extension SeriesSite: TimeSeriesStatements {
       guard arguments.count == 1, let length = arguments.operands.first else {
         throw ScriptError(.arguments, "`sleep` takes a number of seconds", at: item.span)
       }
-      let context = QueryContext(self, session, variables, .milliseconds)
+      let context = lock.withLock { QueryContext(self, session, variables, .milliseconds) }
       let seconds = try context.constants.bind(length).scalar(now: context.now).number ?? 0
       if seconds > 0 { _ = try FunctionCall.apply(builtin, session, .double(seconds * 1000)) }
     }
   }
 
-  private func whileLearning<Value>(_ context: QueryContext, _ body: () throws -> Value) throws -> Value {
-    guard let caller = context.caller else { return try body() }
-    return try caller.whileLearning(body)
-  }
-
   package func insert(
     _ rows: TimeSeriesRows, into table: QualifiedName, columns: [String], in session: SessionContext
   ) throws {
-    let isOrdinary = if case .ordinary = rows { true } else { false }
-    try withLock(reads: !isOrdinary) {
+    func target() throws -> Found {
       try awaitTable(table.last.seriesText, in: try database(of: table, in: session))
-      let target = try tableOrFamily(table, in: session)
-      let names = columns.isEmpty ? nil : columns
+      return try tableOrFamily(table, in: session)
+    }
+    /// The rows of a query, with their times in UTC.
+    func stored(_ query: SelectStatement, _ variables: CapturedVariables) throws -> (TableSnapshot, TimeZone?) {
+      _ = try withLock(target)
+      let (rows, clock) = try run(query, variables, in: session)
+      return (try rows.table(SeriesClock(precision: clock.precision, zone: .utc)).snapshot, .utc)
+    }
+    let (new, zone): (TableSnapshot, TimeZone?) =
       switch rows {
-      case .ordinary(let rows): try BulkInsert(self, session).insert(rows, into: target, columns: names)
-      case .query(let query, let variables):
-        try BulkInsert(self, session, zone: .utc).insert(
-          try storedRows(of: query, variables, in: session), into: target, columns: names)
-      case .table(let name):
-        try BulkInsert(self, session, zone: .utc).insert(
-          try storedRows(of: try everything(of: name, in: session), [:], in: session), into: target, columns: names)
+      case .ordinary(let rows): (rows, nil)
+      case .query(let query, let variables): try stored(query, variables)
+      case .table(let name): try stored(try everything(of: name, in: session), [:])
       }
+    try withLock(reads: false) {
+      try BulkInsert(self, session, zone: zone).insert(new, into: try target(), columns: columns.isEmpty ? nil : columns)
     }
   }
 
@@ -119,21 +128,11 @@ extension SeriesSite: TimeSeriesStatements {
     }
   }
 
-  /// What a query gives, with its times in UTC.
-  private func storedRows(
-    of query: SelectStatement, _ variables: CapturedVariables, in session: SessionContext
-  ) throws -> TableSnapshot {
-    let context = QueryContext(self, session, variables, precision(of: query, in: session))
-    return try whileLearning(context) { try QueryRun(context: context).run(query) }.table(
-      SeriesClock(precision: context.clock.precision, zone: .utc)
-    ).snapshot
-  }
-
   /// The query for all columns of a table, and for the names of children.
   private func everything(of name: QualifiedName, in session: SessionContext) throws -> SelectStatement {
     var query = SelectStatement()
     query.items = [SelectItem(expression: Expression(.star))]
-    if case .family = try tableOrFamily(name, in: session) {
+    if case .family = try withLock({ try tableOrFamily(name, in: session) }) {
       query.items.append(SelectItem(expression: Expression(.quotedColumn(SeriesSource.tableName))))
     }
     query.source = TableSource(.table(name.expression), span: name.span)
@@ -141,39 +140,33 @@ extension SeriesSite: TimeSeriesStatements {
   }
 
   package func table(_ name: QualifiedName, in session: SessionContext) throws -> Table {
-    try withLock {
-      let query = try everything(of: name, in: session)
-      let context = QueryContext(self, session, [:], precision(of: query, in: session))
-      let table = try QueryRun(context: context).run(query).table(context.clock)
-      table.isReadOnly = true
-      return table
-    }
+    let (rows, clock) = try run(try everything(of: name, in: session), [:], in: session)
+    let table = try rows.table(clock)
+    table.isReadOnly = true
+    return table
   }
 
   /// The precision of the first table of a query; that of the database in use for one without tables.
   private func precision(of query: SelectStatement, in session: SessionContext) -> TimePrecision {
-    precision(of: query, in: session.timeSeriesDatabase)
-  }
-
-  private func precision(of query: SelectStatement, in used: String?) -> TimePrecision {
-    query.source.flatMap { precision(of: $0, in: used) } ?? .milliseconds
+    query.source.flatMap { precision(of: $0, in: session.timeSeriesDatabase, []) } ?? .milliseconds
   }
 
   /// Nil for ordinary tables.
-  private func precision(of source: TableSource, in used: String?) -> TimePrecision? {
+  /// - Parameter views: those that the source is a part of.
+  private func precision(of source: TableSource, in used: String?, _ views: [SeriesView]) -> TimePrecision? {
     switch source.kind {
     case .join(_, let left, let right, _, _), .product(let left, let right):
-      return precision(of: left, in: used) ?? precision(of: right, in: used)
+      return precision(of: left, in: used, views) ?? precision(of: right, in: used, views)
     case .table(let expression):
-      if case .select(let inner) = expression.kind { return inner.source.flatMap { precision(of: $0, in: used) } }
+      if case .select(let inner) = expression.kind {
+        return inner.source.flatMap { precision(of: $0, in: used, views) }
+      }
       guard let name = expression.tableName, let database = try? database(of: name, in: used) else { return nil }
       let wanted = name.last.seriesText
-      guard let view = database.readView(wanted), !isOpen(view) else {
+      guard let view = database.readView(wanted), !view.isAmong(views) else {
         return database.hasTable(wanted) ? database.precision : nil
       }
-      openViews.append(view)
-      defer { openViews.removeLast() }
-      return precision(of: view.query, in: database.name)
+      return view.query.source.flatMap { precision(of: $0, in: database.name, views + [view]) } ?? .milliseconds
     }
   }
 }
@@ -208,14 +201,6 @@ extension Statement {
     case .createStream, .createNamed: true
     default: false
     }
-  }
-}
-
-extension SelectStatement {
-  fileprivate var readsOneTable: Bool {
-    if case .external = window { return false }
-    guard setOperations.isEmpty, case .table(let table) = source?.kind else { return false }
-    return table.tableName != nil
   }
 }
 

@@ -6,9 +6,9 @@ import WeirTables
 
 /// The time-series databases of a site, and the streams between their tables.
 ///
-/// A statement has them to itself from its first look to its last write, with everything that streams owe because of
-/// it; only a query on one table gives up the lock while it reads its snapshot. With a home directory
-/// everything is durable: see `SeriesSite+Journal`.
+/// A statement that writes has them to itself, with everything that streams owe because of it. A query holds the lock
+/// only while it takes snapshots (`QuerySources`). With a home directory everything is durable: see
+/// `SeriesSite+Journal`.
 package final class SeriesSite: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the lock.
   let lock = RecursiveLock()
@@ -26,8 +26,6 @@ package final class SeriesSite: @unchecked Sendable {
   /// Whether a function runs that a stream or view calls: the streams and their tables are in use then.
   private var isCalling = false
   var deliveries: FeedDeliveries { network.deliveries }
-  /// The views that the present query reads: none of them reads itself.
-  var openViews: [SeriesView] = []
   /// The instant of the present statement, in nanoseconds since 1970.
   @exclusivity(unchecked) var now: Int64 = 0
 
@@ -90,15 +88,6 @@ package final class SeriesSite: @unchecked Sendable {
     return value
   }
 
-  /// Lets other statements run while this one reads a snapshot. A statement within another one keeps the lock.
-  func withoutLock<Value>(_ body: () throws -> Value) rethrows -> Value {
-    guard depth == 1, !isCalling else { return try body() }
-    let instant = now
-    depth = 0
-    defer { (depth, now) = (1, instant) }
-    return try lock.withoutLock(body)
-  }
-
   private func settle(reads: Bool) throws {
     guard awaitsFirstOutput else { return try letStreamsWrite(reads: reads) }
     attempts?.begin(.output)
@@ -123,10 +112,12 @@ package final class SeriesSite: @unchecked Sendable {
 
   /// Runs a function that a stream or view calls.
   func whileCalling<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
-    let outer = isCalling
-    isCalling = true
-    defer { isCalling = outer }
-    return try body()
+    try lock.withLock {
+      let outer = isCalling
+      (isCalling, depth) = (true, depth + 1)
+      defer { (isCalling, depth) = (outer, depth - 1) }
+      return try body()
+    }
   }
 
   /// - Throws: `.unsupported` within a function of a stream or view.
@@ -219,11 +210,6 @@ package final class SeriesSite: @unchecked Sendable {
       throw KernelError.unsupported("`\(wanted)` is a view, which can only be queried")
     }
     throw database.noTable(wanted)
-  }
-
-  /// Whether the present query reads a view already.
-  func isOpen(_ view: SeriesView) -> Bool {
-    openViews.contains { $0.name == view.name && $0.owner.database == view.owner.database }
   }
 
   /// Lets streams write what they owe where a table is missing: one of them may have to make it.

@@ -17,17 +17,4 @@ package final class RecursiveLock: @unchecked Sendable {
     }
     return try body()
   }
-
-  /// Releases the lock for the time of `body`.
-  /// - Precondition: this task holds it.
-  package func withoutLock<Result>(_ body: () throws -> Result) rethrows -> Result {
-    let held = depth
-    depth = 0
-    lock.release()
-    defer {
-      lock.take()
-      depth = held
-    }
-    return try body()
-  }
 }

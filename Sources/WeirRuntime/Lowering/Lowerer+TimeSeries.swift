@@ -384,7 +384,11 @@ final class SnapshotNode: Node {
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
-    .table(Table(try QuerySource.snapshot(try table.eval(frame), at: span)))
+    let value = try table.eval(frame)
+    guard value.segmentedTable != nil else { return .table(Table(try QuerySource.snapshot(value, at: span))) }
+    // The query reads the columns that it needs, partition by partition.
+    do { try frame.session.requireAccess(.read, to: value) } catch { throw placed(error) }
+    return value
   }
 }
 

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirLog
 import WeirStorage
@@ -15,7 +16,9 @@ final class SegmentDirectory {
   var inImage: Set<Int> = []
 
   /// The segments that keep their file open. The others open it for each read.
-  private var openNumbers: Set<Int> = []
+  private let openNumbers = Mutex<Set<Int>>([])
+  /// For each segment the number of running queries that may read it.
+  private let pins = Mutex<[Int: Int]>([:])
 
   private static let openCountMax = 128
   private static let suffix = ".segment"
@@ -36,14 +39,28 @@ final class SegmentDirectory {
   private func source(_ number: Int) throws -> SegmentFile.Source {
     let path = path(number)
     guard let disk = home?.disk else { throw KernelError(.io, "the segment '\(path)' has no home") }
-    guard openNumbers.count < Self.openCountMax else { return .file { try disk.open(path, .read) } }
+    guard openNumbers.withLock({ $0.count }) < Self.openCountMax else {
+      return .file { try disk.open(path, .read) }
+    }
     let file = try onDisk { try disk.open(path, .read) }
-    openNumbers.insert(number)
+    openNumbers.withLock { _ = $0.insert(number) }
     return .file { file }
   }
 
   /// Called when all segments have been let go.
-  func forgetAll() { (inImage, openNumbers) = ([], []) }
+  func forgetAll() {
+    inImage = []
+    openNumbers.withLock { $0 = [] }
+  }
+
+  /// Keeps the files of some segments until `unpin`. The first flush or opening after that removes the unused ones.
+  func pin(_ numbers: [Int]) { pins.withLock { for number in numbers { $0[number, default: 0] += 1 } } }
+
+  func unpin(_ numbers: [Int]) {
+    pins.withLock { pins in
+      for number in numbers { pins[number] = pins[number].flatMap { $0 > 1 ? $0 - 1 : nil } }
+    }
+  }
 
   /// Writes a segment, which `sync` makes durable.
   func write(_ columns: [Vector], rows: [Int], index: [UInt8], times: ClosedRange<Int64>) throws -> Segment {
@@ -73,14 +90,15 @@ final class SegmentDirectory {
     try onDisk { try home.disk.sync(segments.map { path($0.summary.number) } + [home.directory]) }
   }
 
-  /// Removes the files that neither the newest image nor a store has.
+  /// Removes the files that neither the newest image, nor a store, nor a query has.
   func removeUnused(besides inStores: Set<Int>) {
     guard let home else { return }
-    openNumbers.formIntersection(inImage.union(inStores))
+    let used = inImage.union(inStores).union(pins.withLock { $0.keys })
+    openNumbers.withLock { $0.formIntersection(used) }
     do {
       for name in try home.disk.list(home.directory) where name.hasSuffix(Self.suffix) {
         guard let number = Int(name.dropLast(Self.suffix.count)) else { continue }
-        if !inImage.contains(number), !inStores.contains(number) { try home.disk.remove(path(number)) }
+        if !used.contains(number) { try home.disk.remove(path(number)) }
       }
     } catch {
       // The files only take room. The next flush or opening removes them.

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -70,29 +71,27 @@ struct ExternalWindows {
 
   /// Finds the rows of each window: those from its start up to its end, which is outside.
   private mutating func pair(keyCount: Int, time: Int) throws {
+    let all = rows.columns[time]
+    if all.hasNull { try rows.keep((0..<rows.count).filter { !all.isNull(at: $0) }) }
     let batch = RowBatch(rows.columns, count: rows.count, now: context.now)
     let keys = try binding.keys.map { try $0.expression.values(batch) }
     let times = rows.columns[time]
-    let ticks = times.pointer(Int64.self)
-    var groups: [[Scalar]: [Int]] = [:]
-    var order: [[Scalar]] = []
-    for row in 0..<rows.count where !ticks[row].isNull {
-      let key = keys.map { Scalar($0, at: row) }
-      if groups[key] == nil { order.append(key) }
-      groups[key, default: []].append(row)
-    }
-    if order.isEmpty, isFilled, binding.keys.isEmpty { order = [[]] }
+    let order = try RowOrder(keys: keys, times: times, count: rows.count)
+    let ranges = rows.count == 0 && isFilled && keys.isEmpty ? [0..<0] : order.partitions
     let (startTimes, endTimes) = (windows.values[0], windows.values[1])
-    let (starts, ends) = (startTimes.pointer(Int64.self), endTimes.pointer(Int64.self))
-    let sorted = (0..<windows.count).filter { !starts[$0].isNull && !ends[$0].isNull }.sorted {
-      starts[$0] < starts[$1]
-    }
-    let windowsOfKey = Dictionary(grouping: sorted) { window in
-      windows.values.suffix(keyCount).map { Scalar($0, at: window) }
-    }
-    for (partition, key) in order.enumerated() {
-      let members = (groups[key] ?? []).sorted { ticks[$0] < ticks[$1] }
-      for window in windowsOfKey[keyCount == 0 ? [] : key] ?? [] {
+    let (ticks, starts, ends) = (times.pointer(Int64.self), startTimes.pointer(Int64.self), endTimes.pointer(Int64.self))
+    let sorted = try SortKernel.order(keys: [SortKey(startTimes)]).filter { !starts[$0].isNull && !ends[$0].isNull }
+    let matches = try EquiJoin.pairs(
+      JoinKeys(
+        left: keys.prefix(keyCount).map { try $0.gather(order.firstRows) },
+        right: windows.values.suffix(keyCount).map { try $0.gather(sorted) }, leftCount: ranges.count,
+        rightCount: sorted.count, threads: SerialThreads()), keep: .matched)
+    var next = 0
+    for (partition, range) in ranges.enumerated() {
+      let members = order.rows.map { Array($0[range]) } ?? Array(range)
+      while next < matches.right.count, matches.left?[next] ?? next == partition {
+        let window = sorted[matches.right[next]]
+        next += 1
         try Interruption.check()
         let first = members.firstIndex(sortedBy: { ticks[$0] < starts[window] })
         let end = ends[window] &+ (includesEnd ? 1 : 0)
@@ -147,16 +146,15 @@ struct ExternalWindows {
     statement.partition.insert(number, at: 0)
     let joined = try QueryBinding(statement, try joined(), context)
     let query = try joined.windowed(hidden: OrderClause(statement, context).expressions)
-    let book = try query.book(of: try joined.filteredRows(query.used), now: context.now)
-    let numbers = book.keys.map { Int($0[0]) }
-    let order = numbers.indices.sorted { numbers[$0] < numbers[$1] }
-    var values = try query.columns(
-      of: order.map { WindowedQuery.Row(partition: $0, start: 0, end: 0, place: 0) }, book, now: context.now)
-    let shown = order.map { partitions[numbers[$0]] }
-    if isFilled { try fill(&values, query.items, numbers.sorted(), shown) }
+    let table = try joined.windows(of: query)
+    let listed = try WindowList(query, table, TimeBounds(), order: [table.keys[0]])
+    let numbers = listed.spread { Int(table.keys[0].integer(at: $0)) }
+    var values = try listed.columns(now: context.now)
+    let shown = numbers.map { partitions[$0] }
+    if isFilled { try fill(&values, query.items, numbers, shown) }
     return SeriesResult(
       columns: query.items.map { SeriesColumn(name: $0.name, type: $0.expression.type) }, values: values,
-      count: order.count, partitions: shown, hiddenCount: query.items.count - statement.items.count)
+      count: numbers.count, partitions: shown, hiddenCount: query.items.count - statement.items.count)
   }
 
   /// The rows of the windows one by one, for functions that look at the rows before within a window.

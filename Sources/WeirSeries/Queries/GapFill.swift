@@ -27,55 +27,41 @@ struct GapFill {
     parts: [Range<Int>], _ clock: SeriesClock
   ) throws {
     guard isEmpty.contains(true) else { return }
+    let filler = try GapFiller(count: isEmpty.count, series: parts) { isEmpty[$0] }
+    let rows = rows(filler, times, given: isEmpty.count)
     var valueIndex = 0
     for (index, item) in items.enumerated() where item.isFilled {
       let written = surround?.values ?? values
       let given = valueIndex < written.count ? written[valueIndex] : .null
       valueIndex += 1
       let form = item.type.form
-      let source = columns[index]
-      var cells = (0..<source.count).map { Scalar(source, at: $0) }
-      for part in parts { fill(&cells, part, isEmpty, times, given.converted(to: form, clock), form) }
-      columns[index] = try Vector.of(cells, form)
+      let known = columns[index]
+      let column = try Vector.concatenated([known, Vector.of([given.converted(to: form, clock)], form)]).gather(rows)
+      columns[index] = mode == .linear ? try interpolated(column, filler, times, form) : column
     }
   }
 
-  private func fill(
-    _ cells: inout [Scalar], _ part: Range<Int>, _ isEmpty: [Bool], _ times: [Int64], _ given: Scalar,
-    _ form: ValueForm
-  ) {
-    var before: Int?
-    var after = part.lowerBound
-    for row in part {
-      guard isEmpty[row] else {
-        before = row
-        continue
-      }
-      if after <= row { after = row + 1 }
-      while after < part.upperBound, isEmpty[after] { after += 1 }
-      let next = after < part.upperBound ? after : nil
-      func neighbour(_ place: Int?) -> Scalar {
-        guard let place else { return .null }
-        if let surround, (times[place] - times[row]).magnitude > surround.reach { return given }
-        return cells[place]
-      }
-      switch mode {
-      case .none, .null, .forcedNull: cells[row] = .null
-      case .value, .forcedValue: cells[row] = given
-      case .previous: cells[row] = neighbour(before)
-      case .next: cells[row] = neighbour(next)
-      case .near:
-        let isLate = next.map { next in before.map { times[next] - times[row] < times[row] - times[$0] } ?? true }
-        cells[row] = (isLate == true ? next : before).map { cells[$0] } ?? .null
-      case .linear:
-        guard let before, let next else {
-          cells[row] = .null
-          continue
-        }
-        cells[row] = GapFill.between(
-          (times[before], cells[before]), (times[next], cells[next]), at: times[row], form)
-      }
+  /// For each row the one whose value it shows.
+  /// - Parameter given: the row that stands for the value of the clause.
+  private func rows(_ filler: GapFiller, _ times: [Int64], given: Int) -> [Int] {
+    switch mode {
+    case .none, .null, .forcedNull, .linear: filler.rows { _, _ in -1 }
+    case .value, .forcedValue: filler.rows { _, _ in given }
+    case .near: filler.rows(from: .nearest, times: times)
+    case .previous, .next:
+      filler.rows(from: mode == .next ? .next : .previous, times: times, reach: surround?.reach ?? .max, beyond: given)
     }
+  }
+
+  private func interpolated(_ column: Vector, _ filler: GapFiller, _ times: [Int64], _ form: ValueForm) throws -> Vector {
+    var (rows, values): ([Int], [Scalar]) = ([], [])
+    filler.forEachEnclosed { row, before, after in
+      rows.append(row)
+      values.append(
+        GapFill.between(
+          (times[before], Scalar(column, at: before)), (times[after], Scalar(column, at: after)), at: times[row], form))
+    }
+    return try column.replacing(rows, with: try Vector.of(values, form))
   }
 
   /// The value on the line between two points; whole numbers are cut towards zero.

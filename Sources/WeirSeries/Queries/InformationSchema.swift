@@ -12,18 +12,16 @@ struct InformationSchema {
 
   init(_ context: QueryContext) { self.context = context }
 
-  func source(_ table: String, _ alias: String?) throws -> SeriesSource {
+  func source(_ table: String) throws -> SeriesSource {
     let (columns, rows) = try content(table)
     let values = try columns.enumerated().map { index, column in
       try Vector.of(rows.map { $0[index] }, column.type.form)
     }
-    var source = SeriesSource(
-      columns.map { SeriesSource.Column(name: $0.name, table: alias ?? table, type: $0.type) }, values,
-      count: rows.count, context.clock.precision)
-    try source.append(
-      SeriesSource.Column(name: SeriesSource.tableName, table: alias ?? table, type: .text, isListed: false),
-      Vector.repeating(.text(table), .text, count: rows.count))
-    return source
+    return SeriesSource(
+      columns.map { SeriesSource.Column(name: $0.name, table: table, type: $0.type) }
+        + [SeriesSource.Column(name: SeriesSource.tableName, table: table, type: .text, isListed: false)],
+      values + [try Vector.repeating(.text(table), .text, count: rows.count)], count: rows.count,
+      context.clock.precision)
   }
 
   /// Nil for a table of another database.

@@ -196,27 +196,24 @@ final class InterpolationScope: ExpressionScope {
       return value(.origin, .timestamp)
     case "_isfilled": return value(.isFilled, .bool)
     default:
-      if let tag = tag(wanted) { return tag }
+      if let tag = try tag(wanted) { return tag }
       throw KernelError(.name, "`\(wanted)` is neither interpolated nor an expression of `partition by`")
     }
   }
 
   /// A tag, or the name, of the table that a point belongs to; nil for any other column.
-  private func tag(_ name: String) -> VectorExpression? {
+  private func tag(_ name: String) throws -> VectorExpression? {
     // Points that a stream has written do not follow changes of tags.
-    guard rows.caller?.isLasting != true,
+    guard let snapshot = source.snapshot,
       let place = source.columns[source.valueCount...].firstIndex(where: { $0.name == name })
     else { return nil }
-    let (type, index) = (source.columns[place].type, place - source.valueCount)
-    switch source.kind {
-    case .rows: return nil
-    case .table(let table): return .constant(table.tagsAndName[index], type)
-    case .family(let family):
-      guard let key = keys.firstIndex(where: { $0.column == SeriesSource.tableName }) else { return nil }
-      return .scalars([value(.key(key), .text)], type) { names in
-        names[0].letters.flatMap { family.database.table($0) }?.tagsAndName[index] ?? .null
-      }
-    }
+    let (type, children) = (source.columns[place].type, try snapshot.childRows(snapshot.tables, now: 0))
+    if case .table = source.kind { return .constant(Scalar(children.columns[place], at: 0), type) }
+    guard let key = keys.firstIndex(where: { $0.column == SeriesSource.tableName }) else { return nil }
+    let names = children.columns[children.columns.count - 1]
+    let tags = Dictionary(
+      (0..<children.count).map { (Scalar(names, at: $0), Scalar(children.columns[place], at: $0)) }) { first, _ in first }
+    return .scalars([value(.key(key), .text)], type) { tags[$0[0]] ?? .null }
   }
 
   private func value(_ value: Value, _ type: DataType) -> VectorExpression {

@@ -10,6 +10,8 @@ struct PartialWindows {
     case count(input: Int)
     /// Columns: high and low part, count. See `RangeReduction`.
     case integerSum(input: Int), realSum(input: Int), squareSum(input: Int)
+    /// Columns: the upper and the lower 64 bits of the units, count.
+    case decimalSum(input: Int)
     /// Columns: the extreme value.
     case extreme(input: Int, isLeast: Bool)
     /// Columns: time, table and second key of the chosen row, then `inputs`; all null where there is none.
@@ -54,13 +56,18 @@ struct PartialWindows {
     case .realSum(let input): return try RangeReduction.exactSums(try rows.inputs[input].doubles(), ranges).columns
     case .squareSum(let input):
       return try RangeReduction.exactSums(try rows.inputs[input].doubles(), ofSquares: true, ranges).columns
+    case .decimalSum(let input):
+      let values = rows.inputs[input]
+      return try decimalSums(ranges) { DecimalElements.unscaled(values, $0) ?? 0 } + [
+        RangeReduction.counts(values, ranges)
+      ]
     case .extreme(let input, let isLeast):
       return [try rows.inputs[input].gather(RangeReduction.extremeRows(rows.inputs[input], isLeast: isLeast, ranges))]
     case .row(let choice, let inputs):
       let chosen =
         switch choice {
-        case .first: ranges.map(\.lowerBound)
-        case .last: ranges.map { $0.upperBound - 1 }
+        case .first: ranges.map { $0.first ?? -1 }
+        case .last: ranges.map { $0.last ?? -1 }
         case .firstValue, .lastValue:
           RangeReduction.valueRows(rows.inputs[inputs[0]], isLast: choice == .lastValue, ranges)
         case .least, .greatest: RangeReduction.extremeRows(rows.inputs[inputs[0]], isLeast: choice == .least, ranges)
@@ -71,16 +78,22 @@ struct PartialWindows {
     }
   }
 
+  private static func decimalSums(_ ranges: [Range<Int>], _ units: (Int) -> Int128) throws -> [Vector] {
+    let sums = ranges.map { $0.reduce(0) { DecimalValue.sum($0, units($1)) } }
+    return try [64, 0].map { shift in try FixedVector(words: sums.map { Word(truncatingIfNeeded: $0 >> shift) }) }
+  }
+
+  /// The sum in a row of the columns of `State.decimalSum`.
+  static func units(_ columns: [Vector], at row: Int) -> Int128 {
+    Int128(columns[0].integer(at: row)) << 64 | Int128(UInt64(bitPattern: columns[1].integer(at: row)))
+  }
+
   // MARK: From partial aggregates
 
   /// - Precondition: there is at least one part.
   static func joined(_ parts: [PartialWindows]) throws -> PartialWindows {
     guard parts.count > 1 else { return parts[0] }
-    func joined(_ column: (PartialWindows) -> Vector) throws -> Vector {
-      let all = try column(parts[0]).emptyLike(capacity: parts.reduce(0) { $0 + column($1).count })
-      for part in parts { try all.append(contentsOf: column(part)) }
-      return all
-    }
+    func joined(_ column: (PartialWindows) -> Vector) throws -> Vector { try Vector.concatenated(parts.map(column)) }
     return PartialWindows(
       keys: try parts[0].keys.indices.map { key in try joined { $0.keys[key] } }, starts: try joined(\.starts),
       rowCounts: try joined(\.rowCounts),
@@ -105,6 +118,34 @@ struct PartialWindows {
       columns: try zip(states, columns).map { try Self.reduced($1, of: $0, ranges) })
   }
 
+  /// `reduced` for ranges that may be long and overlap. Each is put together from runs of 1, 2, 4 … rows, so the work
+  /// grows with the logarithm of its length.
+  func reduced(overlapping ranges: [Range<Int>], _ states: [State]) throws -> PartialWindows {
+    guard let longest = ranges.map(\.count).max(), longest > 32 else { return try reduced(ranges, states) }
+    // Row `i` of `runs` has the `length` rows from `i` on.
+    var (runs, length, next) = (self, 1, ranges.map(\.lowerBound))
+    var (pieces, owners): ([PartialWindows], [Word]) = ([], [])
+    while true {
+      try Interruption.check()
+      let taking = ranges.indices.filter { ranges[$0].count & length != 0 }
+      pieces.append(try runs.gathered(taking.map { next[$0] }, SerialThreads()))
+      owners += taking.map { Word($0) }
+      for range in taking { next[range] += length }
+      guard length * 2 <= longest else { break }
+      let firsts = 0..<runs.count - length
+      runs = try runs.gathered(firsts.flatMap { [$0, $0 + length] }, SerialThreads())
+        .reduced(firsts.map { 2 * $0..<2 * $0 + 2 }, states)
+      length *= 2
+    }
+    var end = 0
+    let joined = ranges.map { range in
+      defer { end += range.count.nonzeroBitCount }
+      return end..<end + range.count.nonzeroBitCount
+    }
+    let order = try SortKernel.order(keys: [SortKey(try FixedVector(words: owners))])
+    return try Self.joined(pieces).gathered(order, SerialThreads()).reduced(joined, states)
+  }
+
   private static func reduced(_ columns: [Vector], of state: State, _ ranges: [Range<Int>]) throws -> [Vector] {
     switch state {
     case .count: return [try RangeReduction.totals(columns[0], ranges)]
@@ -118,6 +159,8 @@ struct PartialWindows {
     case .realSum, .squareSum:
       let sums = try RangeReduction.exactSums(columns[0], rests: columns[1], ranges)
       return [sums.high, sums.low, try RangeReduction.totals(columns[2], ranges)]
+    case .decimalSum:
+      return try decimalSums(ranges) { units(columns, at: $0) } + [RangeReduction.totals(columns[2], ranges)]
     case .extreme(_, let isLeast):
       return [try columns[0].gather(RangeReduction.extremeRows(columns[0], isLeast: isLeast, ranges))]
     case .row(let choice, _):

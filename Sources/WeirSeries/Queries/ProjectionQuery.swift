@@ -98,27 +98,17 @@ struct ProjectionQuery {
   /// The rows of each partition. Where a function looks at several of them, they lie in the order of their time, or the
   /// other way round if a subquery gives them so.
   private func parts(_ rows: SeriesSource.Rows) throws -> [[Int]] {
-    var parts: [[Int]] = []
-    if binding.keys.isEmpty {
-      parts = [Array(0..<rows.count)]
-    } else {
-      let batch = RowBatch(rows.columns, count: rows.count, now: binding.context.now)
-      let keys = try binding.keys.map { try $0.expression.values(batch) }
-      let (order, offsets) = try RowGrouping.make(seriesKeys: keys).sortedRows()
-      parts = zip(offsets, offsets.dropFirst()).map { Array(order[$0..<$1]) }
+    let batch = RowBatch(rows.columns, count: rows.count, now: binding.context.now)
+    let ticks = sequences.isEmpty || binding.source.isDescending ? nil : try times(rows)
+    let order = try RowOrder(keys: binding.keys.map { try $0.expression.values(batch) }, times: ticks, count: rows.count)
+    let parts = order.partitions.map { range in order.rows.map { Array($0[range]) } ?? Array(range) }
+    guard let ticks, binding.source.hasSecondKey, sequences.contains(where: \.function.readsOneRowAtATime) else {
+      return parts
     }
-    guard !sequences.isEmpty, !binding.source.isDescending else { return parts }
-    let ticks = try times(rows)
-    let order = ticks.pointer(Int64.self)
-    let isOneAtATime = binding.source.hasSecondKey && sequences.contains { $0.function.readsOneRowAtATime }
-    return parts.map { part in
-      let sorted = part.sorted { order[$0] != order[$1] ? order[$0] < order[$1] : $0 < $1 }
-      guard isOneAtATime else { return sorted }
-      return sorted.indices.filter { place in
-        guard place > 0 else { return true }
-        let (row, before) = (sorted[place], sorted[place - 1])
-        return order[row] != order[before] || rows.tables[row] != rows.tables[before]
-      }.map { sorted[$0] }
+    return parts.map { sorted in
+      zip([-1] + sorted, sorted).filter { before, row in
+        before < 0 || ticks.integer(at: row) != ticks.integer(at: before) || rows.tables[row] != rows.tables[before]
+      }.map(\.1)
     }
   }
 }

@@ -32,19 +32,42 @@ extension QueryBinding {
 
   /// The ordinals of the tables for which `tableFilter` holds.
   func tables() throws -> [Int] {
-    let all = source.ordinals
-    guard let tableFilter else { return all }
-    return try tableFilter.trueRows(in: try source.childRows(all, now: context.now)).map { all[$0] }
+    guard let snapshot = source.snapshot, let tableFilter else { return source.snapshot?.tables ?? [] }
+    return try tableFilter.trueRows(in: try snapshot.childRows(snapshot.tables, now: context.now)).map {
+      snapshot.tables[$0]
+    }
   }
 
-  /// Below so many rows a scan is not worth a second thread, nor giving up the lock.
-  private static let sharedRowsMin = 100_000
+  /// The partitions of some tables; nil unless the keys read only tags and `tbname`.
+  func tablePartitions(_ tables: [Int]) throws -> TablePartitions? {
+    guard let snapshot = source.snapshot, keyColumns.allSatisfy({ $0 >= source.valueCount }) else { return nil }
+    var numbers = [Word](repeating: 0, count: (tables.last ?? 0) + 1)
+    guard !keys.isEmpty else { return TablePartitions(numbers: numbers, count: 1, keyValues: []) }
+    let children = try snapshot.childRows(tables, now: context.now)
+    let values = try keys.map { try $0.expression.values(children) }
+    let grouping = try RowGrouping.make(seriesKeys: values)
+    for (row, table) in tables.enumerated() { numbers[table] = Word(grouping.ids.pointer(Int32.self)[row]) }
+    return TablePartitions(
+      numbers: numbers, count: grouping.groupCount, keyValues: try values.map { try $0.gather(grouping.firstRows) })
+  }
 
-  /// Runs a scan with the threads that it may use. Where that is safe, other statements go on meanwhile.
-  func reading<Value>(_ scan: TableScan, _ body: (any Threads) throws -> Value) throws -> Value {
-    guard scan.store.rowCount >= Self.sharedRowsMin, isThreadSafe else { return try body(SerialThreads()) }
-    let threads = context.site.site.host.threads
-    return try context.readsOneSnapshot ? context.site.withoutLock { try body(threads) } : body(threads)
+  /// Below so many rows a second thread is not worth its start.
+  private static let sharedRowsMin = 1 << 16
+
+  /// The threads that may compute the expressions.
+  func threads(forRows count: Int) -> any Threads {
+    count >= Self.sharedRowsMin && isThreadSafe ? context.site.site.host.threads : SerialThreads()
+  }
+
+  /// Reads the rows of some tables that the conditions leave.
+  /// - Precondition: `isRowWise`.
+  func reader(_ used: Set<Int>, tables: [Int], first: FirstRows? = nil) throws -> SourceReader {
+    var parts = try source.parts(used, ticks: bounds.range, tables: tables)
+    if rowFilter == nil, let first, let order = first.order, var scan = parts as? TableScan {
+      scan.keepFirstRows(first.count, by: order)
+      parts = scan
+    }
+    return SourceReader(parts, of: source, used, filter: rowFilter, now: context.now)
   }
 
   /// The rows that a query with a limit shows.
@@ -58,16 +81,28 @@ extension QueryBinding {
   /// The rows that the conditions leave.
   /// - Parameter first: lets other rows be left out. It does not count where all rows are needed at once.
   func filteredRows(_ used: Set<Int>, first: FirstRows? = nil) throws -> SeriesSource.Rows {
-    if source.store != nil, isRowWise {
-      var scan = try TableScan(source, ticks: bounds.range, tables: try tables())
-      if rowFilter == nil, let first, let order = first.order { scan.keepFirstRows(first.count, by: order) }
-      let choose = first?.choose
-      return try reading(scan) { try scan.rows(used, filter: rowFilter, now: context.now, threads: $0, choose: choose) }
+    if isRowWise {
+      let reader = try reader(used, tables: try tables(), first: first)
+      return try reader.rows(threads: threads(forRows: reader.parts.rowCount), choose: first?.choose)
     }
     var rows = try source.read(used, bounds.range)
     guard let filter else { return rows }
     let kept = try filter.trueRows(in: RowBatch(rows.columns, count: rows.count, now: context.now))
     if kept.count < rows.count { try rows.keep(kept) }
     return rows
+  }
+}
+
+/// The partitions of a query in which each table belongs to one.
+struct TablePartitions {
+  /// By the ordinal of the table.
+  let numbers: [Word]
+  let count: Int
+  fileprivate let keyValues: [Vector]
+
+  /// The keys of the partitions with some numbers.
+  func keys(of numbers: Vector) throws -> [Vector] {
+    let rows = numbers.words.map { Int($0) }
+    return try keyValues.map { try $0.gather(rows) }
   }
 }

@@ -16,8 +16,10 @@ struct QueryContext {
   var moment: StreamMoment?
   /// Calls functions of the script language.
   var caller: ScriptCaller?
-  /// Whether the statement reads one table once, so that others may go on while it reads its snapshot.
-  var readsOneSnapshot = false
+  /// The snapshots of a query that runs without the lock of the site.
+  var sources: QuerySources?
+  /// The views that the query is a part of: none of them reads itself.
+  private(set) var openViews: [SeriesView] = []
 
   init(_ site: SeriesSite, _ session: SessionContext, _ variables: CapturedVariables, _ precision: TimePrecision) {
     self.init(
@@ -32,6 +34,18 @@ struct QueryContext {
   ) {
     (self.site, self.owner, self.variables, self.clock) = (site, owner, variables, clock)
     self.now = clock.precision.ticks(ofNanoseconds: now)
+  }
+
+  /// The context of a view's query.
+  func inside(_ view: SeriesView) -> QueryContext {
+    var own = QueryContext(site, view.owner, view.variables, clock, now: now * clock.precision.nanosecondsPerTick)
+    (own.sources, own.openViews) = (sources, openViews + [view])
+    return own
+  }
+
+  /// The ordinary table that a name stands for: see `TimeSeriesRows.tableName`.
+  func ordinaryTable(_ name: QualifiedName) -> EmbeddedValue? {
+    name.last.text.contains(" ") ? variables[name.last.text] : nil
   }
 
   /// Binds expressions that name no column.

@@ -3,7 +3,8 @@ import WeirSyntax
 import WeirTables
 
 extension QueryRun {
-  func source(_ written: TableSource, _ statement: SelectStatement) throws -> SeriesSource {
+  /// - Parameter conditions: those that hold for all rows that the query takes of this source.
+  func source(_ written: TableSource, _ statement: SelectStatement, where conditions: [Expression] = []) throws -> SeriesSource {
     let alias = written.alias?.seriesText
     switch written.kind {
     case .table(let expression):
@@ -16,42 +17,39 @@ extension QueryRun {
       let (left, right) = (try source(left, statement), try source(right, statement))
       if !names.isEmpty || written.isNatural {
         let names = written.isNatural ? try left.namesShared(with: right, at: written.span) : names
-        return try JoinedSource(kind, left, right, using: names, context).source
+        return try SeriesJoin(kind, left, right, using: names, context).source(where: conditions)
       }
-      if let nearest = try NearestJoin(kind, left, right, on: on, written.reach, context) { return nearest.source }
-      guard kind != .cross || left.isOfSession || right.isOfSession, on != nil || kind == .inner || kind == .cross
+      guard kind != .cross || left.isOfSession || right.isOfSession,
+        on != nil || kind == .inner || kind == .cross || kind.isByNearness
       else {
         throw ScriptError(.unsupported, "time-series tables are joined by `join … on`", at: written.span)
       }
-      return try JoinedSource(
-        kind, left, right, conditions: on.map { [$0] } ?? [], isWhere: false, context
-      ).source
+      return try SeriesJoin(kind, left, right, on: on.map { [$0] } ?? [], written.reach, context)
+        .source(where: conditions)
     case .product(let left, let right):
-      return try JoinedSource(
-        .inner, source(left, statement), source(right, statement), conditions: statement.conditions, isWhere: true,
-        context
-      ).source
+      return try SeriesJoin(
+        .inner, source(left, statement), source(right, statement), on: statement.conditions, isWhere: true, nil, context
+      ).source(where: conditions)
     }
   }
 
   private func named(_ name: QualifiedName, _ alias: String?) throws -> SeriesSource {
-    if let table = context.variables[name.last.text]?.cell.table, name.last.text.contains(" ") {
-      return try SeriesSource(ofSession: table.snapshot, name: alias, context.clock)
-    }
-    let database = name.parts.count == 2 ? name.parts[0].seriesText : context.owner.database
-    if let database, InformationSchema.names.contains(database) {
-      return try InformationSchema(context).source(name.last.seriesText, alias)
-    }
-    if let moment = context.moment, let source = try moment.source(name.last.seriesText, alias) { return source }
-    let owner = try context.site.database(of: name, in: context.owner.database)
-    if let view = owner.readView(name.last.seriesText) { return try rows(of: view, alias: alias) }
-    var source =
-      switch try context.site.tableOrFamily(name, in: context.owner.database) {
-      case .table(let table): SeriesSource(table, name: alias)
-      case .family(let family): SeriesSource(family, name: alias)
+    if let value = context.ordinaryTable(name) {
+      if let view = try value.cell.segmentedTable?.partitions() {
+        return try SeriesSource(ofSession: view.shape, view, name: alias, context.clock)
       }
-    source.expiryInstant = context.site.now
-    return source
+      if let table = value.cell.table?.snapshot {
+        let parts = ColumnSlices(table.columns, rowCount: table.rowCount)
+        return try SeriesSource(ofSession: table, parts, name: alias, context.clock)
+      }
+    }
+    if let source = try context.moment?.source(name.last.seriesText, alias) { return try source.frozen() }
+    switch try QuerySources.entry(name, context) {
+    case .view(let view): return try rows(of: view, alias: alias)
+    case .rows(var source):
+      if let alias { for index in source.columns.indices { source.columns[index].table = alias } }
+      return source
+    }
   }
 
   /// The rows of a subquery.

@@ -50,13 +50,13 @@ struct QueryRun {
   private func single(_ statement: SelectStatement) throws -> SeriesResult {
     try QueryClauses.check(statement)
     guard let written = statement.source else { return try constants(statement) }
-    var source = try self.source(written, statement)
+    var source = try self.source(written, statement, where: statement.conditions)
     var statement = try source.naming(source.expandingPicks(of: source.countingRows(of: statement)))
       .withSurroundedRange
-    if source.columns.last?.name == NearestJoin.driverColumn,
+    if source.columns.last?.name == SeriesJoin.driverColumn,
       try statement.computedExpressions.contains(where: context.namesAggregate)
     {
-      let driver = SelectItem(expression: Expression(.quotedColumn(NearestJoin.driverColumn)))
+      let driver = SelectItem(expression: Expression(.quotedColumn(SeriesJoin.driverColumn)))
       statement.grouping.insert(GroupingClause(kind: .group, keys: [driver], span: written.span), at: 0)
     }
     if case .external(let windows, let name) = statement.window {
@@ -132,30 +132,18 @@ struct QueryRun {
   private func windows(_ binding: QueryBinding) throws -> SeriesResult {
     let statement = binding.statement
     let query = try binding.windowed(hidden: OrderClause(statement, context).expressions)
-    let book = try windows(of: query, binding)
-    var listed = try WindowList(query, book, binding.bounds)
-    let choosing = query.program.choosing
-    if let function = choosing.first?.function {
-      guard query.fill == nil else { throw KernelError.value("`\(function.kind.rawValue)` does not go with `fill`") }
-      // The count of each was added behind it.
-      let counts = choosing.map { index, function in
-        book.words(ofAggregate: index + 1, as: .integer, in: listed.rows, query.program.pool).map { count in
-          Int(min(max(0, count), function.parameters[0].tick))
-        }
-      }
-      listed.repeatRows(listed.rows.indices.map { row in counts.map { $0[row] }.max() ?? 0 })
+    if query.fill != nil, let function = query.program.aggregates.lazy.compactMap(\.choosing).first {
+      throw KernelError.value("`\(function.kind.rawValue)` does not go with `fill`")
     }
-    var values = try query.columns(of: listed.rows, book, now: context.now)
-    if let fill = query.fill {
-      try fill.apply(
-        to: &values, query.items.map { ($0.expression.type, $0.isFilled) },
-        isEmpty: listed.rows.map { $0.place == nil },
-        times: listed.rows.map(\.start), parts: listed.parts, context.clock)
-    }
+    let table = try binding.windows(of: query)
+    let listed = try WindowList(query, table, binding.bounds)
+    var values = try listed.columns(now: context.now)
+    try query.fill?.apply(
+      to: &values, query.items.map { ($0.expression.type, $0.isFilled) }, isEmpty: listed.windows.map { $0 < 0 },
+      times: listed.starts, parts: listed.parts.map(\.rows), context.clock)
     var result = SeriesResult(
       columns: query.items.map { SeriesColumn(name: $0.name, type: $0.expression.type) }, values: values,
-      count: listed.rows.count,
-      partitions: partitions(of: listed, book.keys, statement),
+      count: listed.windows.count, partitions: try partitions(of: listed, table, statement),
       hiddenCount: query.items.count - statement.items.count)
     try result.spreadBins(
       in: statement.items.indices.filter { statement.items[$0].expression.calledFunctions.contains("histogram") })
@@ -163,33 +151,15 @@ struct QueryRun {
     return result
   }
 
-  private func windows(of query: WindowedQuery, _ binding: QueryBinding) throws -> any WindowSet {
-    let rows: SeriesSource.Rows
-    if let aggregation = ScanAggregation(binding, query) {
-      if let windows = try aggregation.run() { return windows }
-      rows = SeriesSource.Rows(columns: [], tables: [])
-    } else {
-      rows = try binding.filteredRows(query.used)
-    }
-    let book = try query.book(of: rows, now: context.now)
-    if rows.count == 0, binding.statement.window == nil, query.keys.isEmpty, query.countsRows {
-      (book as? SequenceBook)?.addEmptyWindow()
-    }
-    return book
-  }
-
   /// For each row the number of its partition. `group by` divides the partitions of `partition by` further.
-  private func partitions(of listed: WindowList, _ keys: [[Word]], _ statement: SelectStatement) -> [Int] {
-    var numbers: [[Word]: Int] = [:]
-    return listed.parts.flatMap { part -> [Int] in
-      guard let first = part.first else { return [] }
-      // Windows that are filled without any rows have no partition.
-      let key = keys.isEmpty ? [] : keys[listed.rows[first].partition]
-      let own = Array(key.prefix(statement.partition.isEmpty ? key.count : statement.partition.count))
-      let number = numbers[own] ?? numbers.count
-      numbers[own] = number
-      return [Int](repeating: number, count: part.count)
+  private func partitions(of listed: WindowList, _ table: WindowTable, _ statement: SelectStatement) throws -> [Int] {
+    var numbers = Array(listed.parts.indices)
+    if !statement.partition.isEmpty, statement.partition.count < table.keys.count {
+      let keys = try table.keys.prefix(statement.partition.count).map { try $0.gather(listed.parts.map(\.partition)) }
+      let ids = try RowGrouping.make(seriesKeys: keys).ids
+      numbers = numbers.map { Int(ids.pointer(Int32.self)[$0]) }
     }
+    return zip(numbers, listed.parts).flatMap { repeatElement($0, count: $1.rows.count) }
   }
 
   private func applyHaving(_ result: inout SeriesResult, at index: Int) throws {

@@ -113,11 +113,10 @@ final class SequenceCall {
       return Array(values.indices)
     case .tail:
       // The latest row comes first.
-      let latest = values.indices.sorted { (ticks[$0], $0) > (ticks[$1], $1) }
+      let latest = try SortKernel.order(keys: [SortKey(times)]).reversed()
       return Array(latest.dropFirst(count(1, or: 0)).prefix(count(0, or: 1)))
     case .unique:
-      var seen: Set<Scalar> = []
-      return present.filter { seen.insert(values[$0]).inserted }
+      return try RowGrouping.make(seriesKeys: [source]).firstRows.filter { !values[$0].isNull }
     case .sample:
       // Evenly spread, so that the answer is the same each time.
       let wanted = min(count(0, or: 1), present.count)

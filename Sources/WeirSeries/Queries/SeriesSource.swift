@@ -14,18 +14,20 @@ struct SeriesSource {
   enum Kind {
     case table(SeriesTable)
     case family(SuperTable)
-    case rows([Vector], count: Int)
+    /// Gives the rows, with at least the columns at some indices, in the form in which values are computed with.
+    case rows((_ used: Set<Int>) throws -> any RowSource)
   }
 
-  private(set) var kind: Kind
+  let kind: Kind
   var columns: [Column]
   let precision: TimePrecision
   /// Whether the rows come from an ordinary table of the session.
   var isOfSession = false
   /// Whether a subquery gives the latest row first.
   var isDescending = false
-  /// The instant at which expired rows are left out, in nanoseconds since 1970; nil to read all stored rows.
-  var expiryInstant: Int64?
+  /// The rows and tags of a table that a query reads. Streams have none: they follow the table.
+  var snapshot: SeriesSnapshot?
+
   /// The first column of the type TIMESTAMP; nil without one.
   var timeColumn: Int? { columns.firstIndex { $0.type.form == .time } }
   /// Whether the second column belongs to the key.
@@ -36,6 +38,9 @@ struct SeriesSource {
     case .rows: false
     }
   }
+
+  /// The columns by which rows are ordered: the time, and the second column of the key.
+  var orderingColumns: [Int] { hasSecondKey ? [0, 1] : timeColumn.map { [$0] } ?? [] }
 
   static let tableName = "tbname"
   /// How many of the columns are stored; tags and `tbname` follow.
@@ -72,15 +77,16 @@ struct SeriesSource {
 
   /// - Parameter values: a vector for each column, in the form in which values are computed with.
   init(_ columns: [Column], _ values: [Vector], count: Int, _ precision: TimePrecision) {
-    kind = .rows(values, count: count)
-    self.columns = columns
-    self.precision = precision
-    valueCount = columns.count
+    self.init(columns, precision) { _ in ColumnSlices(values, rowCount: count) }
   }
 
-  /// The rows of an ordinary table.
+  init(_ columns: [Column], _ precision: TimePrecision, rows: @escaping (Set<Int>) throws -> any RowSource) {
+    (kind, self.columns, self.precision, valueCount) = (.rows(rows), columns, precision, columns.count)
+  }
+
+  /// The rows of an ordinary table, in memory or on disk.
   /// - Throws: `.type` for columns that a query on time-series tables cannot compute with.
-  init(ofSession table: TableSnapshot, name: String?, _ clock: SeriesClock) throws {
+  init(ofSession table: TableSnapshot, _ parts: any RowSource, name: String?, _ clock: SeriesClock) throws {
     let types = try zip(table.names, table.columns).map { column, values in
       guard let type = DataType(values.type, scale: values.scale, clock.precision) else {
         throw KernelError.type(
@@ -90,19 +96,10 @@ struct SeriesSource {
       // All columns of moments take part in comparisons of times.
       return type.hasDate && values.type != .month && values.type != .date ? .timestamp : type
     }
-    self.init(
-      zip(table.names, types).map { Column(name: $0, table: name, type: $1) },
-      try zip(table.columns, types).map { values, type in
-        try clock.received(type == .timestamp ? values.cast(to: clock.precision.storage) : values, type)
-      }, count: table.rowCount, clock.precision)
+    self.init(zip(table.names, types).map { Column(name: $0, table: name, type: $1) }, clock.precision) { _ in
+      SessionRows(parts: parts, types: types, clock: clock)
+    }
     isOfSession = true
-  }
-
-  /// Adds a column to rows that another query has made.
-  mutating func append(_ column: Column, _ values: Vector) throws {
-    guard case .rows(let known, let count) = kind else { return }
-    kind = .rows(known + [values], count: count)
-    columns.append(column)
   }
 
   private static func columns(
@@ -127,14 +124,34 @@ struct SeriesSource {
     }
   }
 
-  /// Reads columns of the rows in a range of time, child by child.
-  /// - Parameters:
-  ///   - used: indices in `columns`.
-  ///   - range: ticks.
-  func read(_ used: Set<Int>, _ range: ClosedRange<Int64>) throws -> Rows {
-    switch kind {
-    case .rows(let values, let count): return Rows(columns: values, tables: [Word](repeating: 0, count: count))
-    case .table, .family: return try TableScan(self, ticks: range).rows(used)
+  /// The parts that have the rows of some tables and ticks. Rows that another query has made are all there.
+  /// - Parameter tables: ascending ordinals of children; nil for all.
+  func parts(_ used: Set<Int>, ticks: ClosedRange<Int64>, tables: [Int]? = nil) throws -> any RowSource {
+    if case .rows(let rows) = kind { return try rows(used.union(orderingColumns)) }
+    return try TableScan(snapshot ?? SeriesSnapshot(self, tables: tables), ticks: ticks, tables: tables)
+  }
+
+  /// Reads columns of these rows, table by table.
+  /// - Parameter used: indices in `columns`.
+  func read(_ used: Set<Int>, _ ticks: ClosedRange<Int64>, tables: [Int]? = nil) throws -> Rows {
+    try SourceReader(try parts(used, ticks: ticks, tables: tables), of: self, used).rows()
+  }
+}
+
+/// An ordinary table, whose columns are converted when they are read.
+private struct SessionRows: RowSource {
+  let parts: any RowSource
+  let types: [DataType]
+  let clock: SeriesClock
+
+  var count: Int { parts.count }
+  func rowCount(of part: Int) -> Int { parts.rowCount(of: part) }
+
+  func open(_ part: Int) throws -> any PartitionRows {
+    let rows = try parts.open(part)
+    return ComputedRows(rowCount: rows.rowCount) { index in
+      let (values, type) = (try rows.column(index), types[index])
+      return try clock.received(type == .timestamp ? values.cast(to: clock.precision.storage) : values, type)
     }
   }
 }

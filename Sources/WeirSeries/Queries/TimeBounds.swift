@@ -15,6 +15,10 @@ struct TimeBounds {
     let columns = Set(source.columns.map(\.name))
     for condition in conditions {
       try narrow(by: condition) { expression in
+        if case .member(let table, let member) = expression.kind, source.store != nil {
+          return table.seriesName?.seriesText == source.columns[time].table
+            && member.identifier(at: expression.span)?.seriesText == source.columns[time].name
+        }
         guard let name = expression.seriesName?.seriesText else { return false }
         return name == source.columns[time].name || name == "_rowts" || name == "_c0"
       } value: {

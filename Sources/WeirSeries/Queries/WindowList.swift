@@ -1,82 +1,86 @@
+import WeirHost
 import WeirTables
 
 /// The windows that a query shows, partition by partition, with those between that have no rows where they are filled.
 struct WindowList {
-  private(set) var rows: [WindowedQuery.Row] = []
-  /// The rows of each partition.
-  private(set) var parts: [Range<Int>] = []
+  /// The partitions that show windows, and the rows of the result that each has.
+  private(set) var parts: [(partition: Int, rows: Range<Int>)] = []
+  /// For each row its window in the table; -1 for one without rows.
+  private(set) var windows: [Int] = []
+  private(set) var starts: [Int64] = []
+  private var ends: [Int64] = []
+  private let query: WindowedQuery
+  private let table: WindowTable
 
   /// More windows than this are a mistake in the range.
   private static let filledMax = 10_000_000
   private static let tooMany = KernelError.range("`fill` would give more than \(filledMax) windows")
 
-  init(_ query: WindowedQuery, _ book: any WindowSet, _ bounds: TimeBounds) throws {
-    for partition in WindowList.partitions(of: book) {
-      let first = rows.count
-      if let fill = query.fill, case .interval(let rule) = query.program.rule {
-        try add(book, partition, fill, rule, bounds)
+  /// - Parameter order: the keys by which partitions are ordered; by default their first rows.
+  init(_ query: WindowedQuery, _ table: WindowTable, _ bounds: TimeBounds, order: [Vector]? = nil) throws {
+    (self.query, self.table) = (query, table)
+    var filled: IntervalRule?
+    if query.fill != nil, case .interval(let rule) = query.program.rule { filled = rule }
+    for partition in try SortKernel.order(keys: (order ?? table.firstRows).map { SortKey($0) }) {
+      let (first, own) = (windows.count, table.offsets[partition]..<table.offsets[partition + 1])
+      if let filled {
+        try fill(own, filled, bounds)
       } else {
-        for place in 0..<book.windowCount(of: partition) {
-          let window = book.window(place, of: partition)
-          guard query.program.shows(window) else { continue }
-          rows.append(WindowedQuery.Row(partition: partition, start: window.start, end: window.end, place: place))
-        }
+        windows += own
+        starts += table.starts[own]
+        ends += table.ends[own]
       }
-      parts.append(first..<rows.count)
+      if windows.count > first { parts.append((partition, first..<windows.count)) }
     }
-    if let fill = query.fill, fill.isForced, book.keys.isEmpty, query.keys.isEmpty,
-      case .interval(let rule) = query.program.rule, bounds.hasLow, bounds.hasHigh
-    {
-      try add(book, 0, fill, rule, bounds)
-      parts.append(0..<rows.count)
+    if let filled, query.fill?.isForced == true, table.partitionCount == 0, query.keys.isEmpty {
+      try fill(0..<0, filled, bounds)
+      parts.append((0, 0..<windows.count))
     }
   }
 
-  /// Gives a window a row for each value that functions such as `top` choose.
-  /// - Parameter counts: how many values there are for each row's window.
-  mutating func repeatRows(_ counts: [Int]) {
-    let all = rows
-    rows = []
-    parts = parts.map { part in
-      let first = rows.count
-      for index in part {
-        for rank in 0..<counts[index] {
-          var row = all[index]
-          row.rank = rank
-          rows.append(row)
-        }
-      }
-      return first..<rows.count
-    }
-  }
-
-  /// Partitions in the order of their first rows.
-  private static func partitions(of book: any WindowSet) -> [Int] {
-    let firsts = book.keys.indices.compactMap { partition in
-      book.firstRow(of: partition).map { (partition: partition, stamp: $0) }
-    }
-    return firsts.sorted { $0.stamp < $1.stamp }.map(\.partition)
-  }
-
-  private mutating func add(
-    _ book: any WindowSet, _ partition: Int, _ fill: GapFill, _ rule: IntervalRule, _ bounds: TimeBounds
-  ) throws {
-    let count = book.keys.isEmpty ? 0 : book.windowCount(of: partition)
-    let firstStart = count > 0 ? book.window(0, of: partition).start : nil
+  private mutating func fill(_ own: Range<Int>, _ rule: IntervalRule, _ bounds: TimeBounds) throws {
+    let firstStart = own.first.map { table.starts[$0] }
     guard var start = bounds.hasLow ? rule.start(before: bounds.low) : firstStart,
-      let last = bounds.hasHigh
-        ? rule.start(before: bounds.high) : count > 0 ? book.window(count - 1, of: partition).start : nil
+      let last = bounds.hasHigh ? rule.start(before: bounds.high) : own.last.map({ table.starts[$0] })
     else { return }
     if let firstStart { start = min(start, firstStart) }
     guard rule.stepCount(from: start, to: last) < Int64(WindowList.filledMax) else { throw WindowList.tooMany }
-    var next = 0
-    while start <= last || next < count {
-      guard rows.count < WindowList.filledMax else { throw WindowList.tooMany }
-      if rows.count % 4096 == 0 { try Interruption.check() }
-      let place = next < count && book.window(next, of: partition).start <= start ? next : nil
-      if place != nil { next += 1 }
-      rows.append(WindowedQuery.Row(partition: partition, start: start, end: rule.end(of: start), place: place))
+    var next = own.lowerBound
+    while start <= last || next < own.upperBound {
+      guard windows.count < WindowList.filledMax else { throw WindowList.tooMany }
+      try Interruption.check(atRow: windows.count)
+      let hasRows = next < own.upperBound && table.starts[next] <= start
+      windows.append(hasRows ? next : -1)
+      starts.append(start)
+      ends.append(rule.end(of: start))
+      if hasRows { next += 1 }
       start = rule.next(after: start)
     }
+  }
+
+  /// For each row a value of its partition.
+  func spread<Value>(_ value: (_ partition: Int) -> Value) -> [Value] {
+    parts.flatMap { repeatElement(value($0.partition), count: $0.rows.count) }
+  }
+
+  /// The values of the items, before gaps are filled.
+  func columns(now: Int64) throws -> [Vector] {
+    let columns = try zip(query.values, table.values).map { wanted, known -> Vector in
+      switch wanted.value {
+      case .start: try FixedVector(words: starts)
+      case .end: try FixedVector(words: ends)
+      case .duration: try FixedVector(words: zip(starts, ends).map { $1 - $0 })
+      case .partition(let index): try table.keys[index].gather(spread { $0 })
+      case .tag: try gathered(known, spread { $0 < table.partitionCount ? table.offsets[$0] : -1 })
+      case .aggregate, .script, .column, .state: try gathered(known, windows)
+      }
+    }
+    let batch = RowBatch(columns, count: windows.count, now: now)
+    return try query.items.map { try $0.expression.values(batch) }
+  }
+
+  private func gathered(_ values: Vector?, _ rows: [Int]) throws -> Vector {
+    guard let values else { preconditionFailure("the aggregation gives every value of rows") }
+    return try values.gather(rows)
   }
 }

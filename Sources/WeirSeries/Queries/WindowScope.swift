@@ -222,10 +222,7 @@ final class WindowScope: ExpressionScope {
       aggregates.firstIndex { $0.function == function && $0.input == input }
       ?? {
         aggregates.append(PartitionProgram.Aggregate(function: function, input: input))
-        guard function.choosesRows else { return aggregates.count - 1 }
-        // How many rows a window gives follows from the number of values.
-        aggregates.append(PartitionProgram.Aggregate(function: .count, input: input))
-        return aggregates.count - 2
+        return aggregates.count - 1
       }()
     lastAggregate = index
     return value(.aggregate(index), function.resultType(of: type))
@@ -291,9 +288,6 @@ final class WindowScope: ExpressionScope {
 }
 
 extension AggregateFunction {
-  /// Whether it gives several rows for a window.
-  fileprivate var choosesRows: Bool { if case .whole(let function) = self { function.choosesRows } else { false } }
-
   var needsNumbers: Bool {
     switch self {
     case .sum, .average, .spread, .deviation, .sampleDeviation, .variance, .sampleVariance: true

@@ -53,12 +53,10 @@ struct WindowedQuery {
     var end: Int64
     /// Its index among the windows of the partition; nil without rows.
     let place: Int?
-    /// Of several rows for one window: which one it is.
-    var rank = 0
   }
 
-  /// The values of the items for windows.
-  func columns(of rows: [Row], _ book: any WindowSet, now: Int64) throws -> [Vector] {
+  /// The values of the items for windows of a stream.
+  func columns(of rows: [Row], _ book: any WindowBook, now: Int64) throws -> [Vector] {
     let keys = book.keys
     let columns = try values.map { value, type -> Vector in
       let words: [Word]
@@ -69,7 +67,7 @@ struct WindowedQuery {
       case .partition(let index) where rows.count > keys.count:
         return try type.form.vector(keys.map { $0[index] }, program.pool).gather(rows.map(\.partition))
       case .partition(let index): words = rows.map { keys[$0.partition][index] }
-      case .aggregate(let index): words = book.words(ofAggregate: index, as: type.form, in: rows, program.pool)
+      case .aggregate(let index): words = try book.values(of: index, in: rows).map { type.form.word($0, program.pool) }
       case .state(let key): return try states(key, as: type.form, in: rows, book)
       case .tag(let input): words = book.words(of: input, pickedBy: nil, in: rows.map { rowWithValues($0, book) })
       case .script(let index): return try results(of: calls[index], for: rows, book, now: now)
@@ -82,26 +80,23 @@ struct WindowedQuery {
   }
 
   /// One key of the windows' states.
-  private func states(_ key: Int, as form: ValueForm, in rows: [Row], _ book: any WindowSet) throws -> Vector {
+  private func states(_ key: Int, as form: ValueForm, in rows: [Row], _ book: any WindowBook) throws -> Vector {
     let values = rows.map { row -> Scalar in
       guard case .state(let rule) = program.rule, let place = row.place else { return .null }
-      let value = rule.keys(of: book.window(place, of: row.partition).state, program)[key]
-      guard form != .text, let text = value.letters else { return value }
-      return Int64(text).map { .integer($0) } ?? .null
+      return StateRule.value(rule.keys(of: book.window(place, of: row.partition).state, program)[key], as: form)
     }
     return try Vector.of(values, form)
   }
 
   /// The window itself if it has rows, else the last window of its partition.
-  private func rowWithValues(_ row: Row, _ book: any WindowSet) -> Row {
+  private func rowWithValues(_ row: Row, _ book: any WindowBook) -> Row {
     guard row.place == nil, row.partition < book.keys.count, book.windowCount(of: row.partition) > 0 else { return row }
     let place = book.windowCount(of: row.partition) - 1
     let window = book.window(place, of: row.partition)
     return Row(partition: row.partition, start: window.start, end: window.end, place: place)
   }
 
-  private func results(of call: Call, for rows: [Row], _ book: any WindowSet, now: Int64) throws -> Vector {
-    guard let book = book as? any WindowBook else { preconditionFailure("a call needs the rows of its windows") }
+  private func results(of call: Call, for rows: [Row], _ book: any WindowBook, now: Int64) throws -> Vector {
     let result = try call.call.shape.type.form.stored.nulls(count: 0)
     for row in rows {
       guard row.place != nil else {
@@ -117,31 +112,4 @@ struct WindowedQuery {
   }
 
   private func end(of row: Row) -> Int64 { row.end + (row.place == nil ? 0 : sessionTail) }
-
-  /// The windows over rows that the conditions have left.
-  func book(of rows: SeriesSource.Rows, now: Int64) throws -> any WindowBook {
-    let book = program.makeBook(encoder, source)
-    var rows = rows
-    if program.rule.needsTime, case .rows = source.kind { try keepTimed(&rows) }
-    // Rows of tables have different keys; those of other sources may be equal.
-    let isTable = if case .rows = source.kind { false } else { true }
-    _ = try book.add(rows, Intake(firstCopy: isTable ? nil : 0, now: now))
-    book.settle()
-    return book
-  }
-
-  /// Rows of other sources may have no time.
-  private func keepTimed(_ rows: inout SeriesSource.Rows) throws {
-    let column = rows.columns[encoder.timeColumn]
-    let times = column.pointer(Int64.self)
-    let kept = (0..<rows.count).filter { !times[$0].isNull }
-    guard kept.allSatisfy({ times[$0].magnitude <= source.precision.ticksMax }) else {
-      throw KernelError.timeOutOfRange
-    }
-    if kept.count < rows.count { try rows.keep(kept) }
-  }
-}
-
-extension WindowRule {
-  fileprivate var needsTime: Bool { if case .whole = self { false } else { true } }
 }

@@ -90,8 +90,8 @@ extension ExpressionBinder {
       let shown = try zip(keys, columns).map { try clock.shown($0, $1.type) }
       let operands = try operand.values(batch)
       var results = [Scalar](repeating: .null, count: batch.count)
-      let groups = Dictionary(grouping: 0..<batch.count) { row in keys.map { Scalar($0, at: row) } }
-      for rows in groups.values.sorted(by: { $0[0] < $1[0] }) {
+      let (order, offsets) = try RowGrouping.make(seriesKeys: keys).sortedRows()
+      for rows in zip(offsets, offsets.dropFirst()).map({ Array(order[$0..<$1]) }) {
         try Interruption.check()
         let own = try operands.gather(rows)
         let result = try bound(VectorExpression(operand.type) { _ in own }) { shown[$0].cell(at: rows[0]) }

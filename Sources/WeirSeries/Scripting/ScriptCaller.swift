@@ -39,8 +39,14 @@ final class ScriptCaller {
     (home, isLasting, self.bindings) = (.stream(StreamSession(author)), true, bindings)
   }
 
-  /// For a query that a stream or view runs: each run is a statement of its own.
+  /// For a query that a stream runs: each run is a statement of its own.
   init(queryOf stream: ScriptCaller) { (home, isLasting) = (stream.home, false) }
+
+  /// For one run of a view's query, in a session of its own: several sessions may read the view at once.
+  init(viewOf view: ScriptCaller) {
+    isLasting = false
+    if case .stream(let session) = view.home { home = .stream(StreamSession(like: session)) } else { home = view.home }
+  }
 
   /// Whether an expression with a function of the script language has been bound.
   var hasCalls: Bool { !shapes.isEmpty }
@@ -129,6 +135,10 @@ private final class StreamSession {
       (session.timeSeriesZone, session.isRemote) = (zone, isRemote)
       return session
     }
+  }
+
+  init(like other: StreamSession) {
+    (definitions, database, make, site) = (other.definitions, other.database, other.make, other.site)
   }
 
   /// Runs something that ends with the statement which lets the stream run.

@@ -57,12 +57,9 @@ extension StatementRun {
 
 extension QueryRun {
   func rows(of view: SeriesView, alias: String?) throws -> SeriesSource {
-    let site = context.site
-    guard !site.isOpen(view) else { throw KernelError.value("the view `\(view.name)` reads itself") }
-    site.openViews.append(view)
-    defer { site.openViews.removeLast() }
-    var own = QueryContext(site, view.owner, view.variables, context.clock, now: site.now)
-    own.caller = ScriptCaller(queryOf: view.caller)
+    guard !view.isAmong(context.openViews) else { throw KernelError.value("the view `\(view.name)` reads itself") }
+    var own = context.inside(view)
+    own.caller = ScriptCaller(viewOf: view.caller)
     let run = QueryRun(context: own)
     return try own.caller?.whileLearning { try run.derived(view.query, alias ?? view.name) }
       ?? run.derived(view.query, alias ?? view.name)

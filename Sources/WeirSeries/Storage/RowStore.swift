@@ -14,7 +14,7 @@ final class RowStore {
     fileprivate(set) var sealedTime = Int64.min
     /// The newest row that is not in `order` yet, and through `RowStore.previous` those before it; -1 for none.
     fileprivate(set) var newest: Int32 = -1
-    fileprivate var order = KeyOrder()
+    fileprivate(set) var order = KeyOrder()
   }
 
   /// As they are stored; all have `count` elements.
@@ -288,15 +288,10 @@ final class RowStore {
     return Int(row)
   }
 
-  /// The first and the last row of a table in a range of stored times, and the number of rows there.
-  func ends(of table: Int, _ times: ClosedRange<Int64>) -> (first: Int, last: Int, count: Int)? {
-    collect(table)
-    let order = lines[table].order
-    guard let first = order[order.start].map(Int.init), let last = order.last.map(Int.init) else { return nil }
-    if times.contains(key(of: first).time), times.contains(key(of: last).time) { return (first, last, order.count) }
-    var rows = RowNumbers()
-    select(table, times, into: &rows)
-    return rows.isEmpty ? nil : (rows[0], rows[rows.count - 1], rows.count)
+  /// The present rows of some tables.
+  func snapshot(of tables: [Int]) -> StoreSnapshot {
+    for table in tables { collect(table) }
+    return StoreSnapshot(segments: segments, head: columns.map { $0.sharingHeader() }, lines: lines)
   }
 
   /// The row that has the key of a replaced one now.
@@ -310,12 +305,7 @@ final class RowStore {
   /// - Parameter times: as they are stored.
   func select(_ table: Int, _ times: ClosedRange<Int64> = .min ... .max, into selection: inout RowNumbers) {
     collect(table)
-    let order = lines[table].order
-    let column = columns[0]
-    let stored = column.pointer(Int64.self)
-    let first = times.lowerBound == .min ? order.start : order.position { stored[Int($0)] < times.lowerBound }
-    let last = times.upperBound == .max ? order.end : order.position { stored[Int($0)] <= times.upperBound }
-    order.select(from: first, to: last, into: &selection)
+    lines[table].order.select(times, of: columns[0], into: &selection)
   }
 
   // MARK: Room

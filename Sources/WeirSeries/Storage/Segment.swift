@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirLog
 import WeirStorage
@@ -17,19 +18,19 @@ final class Segment {
   }
 
   let summary: Summary
-  private var loaded: SegmentIndex?
+  private let loaded = Mutex<SegmentIndex?>(nil)
   private let open: () throws -> SegmentFile
 
   init(_ summary: Summary, open: @escaping () throws -> SegmentFile) { (self.summary, self.open) = (summary, open) }
 
-  /// Opens the file at the first call.
+  /// Opens the file at the first call. Queries call it without the lock of the site.
   /// - Throws: `.io` for a file that is missing or damaged.
   func index() throws -> SegmentIndex {
-    if let loaded { return loaded }
+    if let known = loaded.withLock({ $0 }) { return known }
     let file = try open()
     guard file.checksum == summary.checksum else { throw file.index.place.damaged("it is another segment") }
     let index = try SegmentIndex(file)
-    loaded = index
+    loaded.withLock { $0 = index }
     return index
   }
 }

@@ -11,6 +11,8 @@ struct SeriesView {
   let variables: CapturedVariables
   let caller: ScriptCaller
   let query: SelectStatement
+
+  func isAmong(_ views: [SeriesView]) -> Bool { views.contains { $0.name == name && $0.owner.database == owner.database } }
 }
 
 extension SelectStatement {

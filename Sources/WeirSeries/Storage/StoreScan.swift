@@ -1,16 +1,10 @@
 import WeirStorage
 import WeirTables
 
-/// A snapshot of some rows of a store, in parts that are read one at a time.
-///
-/// Making it needs the lock of the site. Reading it does not, and several threads may read parts at once.
+/// Some rows of a snapshot, in parts that are read one at a time. Several threads may read parts at once.
 struct StoreScan {
-  /// Consecutive rows of one table, in the order of their keys.
-  struct Piece {
-    let table: Int
-    /// Rows of a segment, or indices in the row numbers of the head.
-    let rows: Range<Int>
-  }
+  /// Rows of a segment, or indices in the row numbers of the head.
+  typealias Piece = RowRun
 
   enum Origin {
     case segment(SegmentFile, fileColumns: [Int?])
@@ -43,16 +37,12 @@ struct StoreScan {
   private(set) var parts: [Part] = []
   private let types: [StoredType]
 
-  /// A few columns of so many rows stay in the processor's cache.
-  private static let partRows = 16 * SegmentFile.blockRows
-
   /// Whether the parts give the rows table by table, in the order of their keys.
   var isOrdered: Bool { origins.count <= 1 }
-  var rowCount: Int { parts.reduce(0) { $0 + $1.rowCount } }
 
   /// - Parameter tables: ascending ordinals.
-  init(_ store: RowStore, tables: [Int], times: Times) throws {
-    types = store.columns.map(StoredType.init(of:))
+  init(_ store: StoreSnapshot, tables: [Int], times: Times) throws {
+    types = store.head.map(StoredType.init(of:))
     try StoreScan.forEachSegment(of: store, tables, times.segments) { view, index, runs in
       add(.segment(index.file, fileColumns: view.fileColumns), runs.map(\.piece))
     }
@@ -63,13 +53,13 @@ struct StoreScan {
       if let times = times.head { store.select(table, times, into: &rows) }
       if rows.count > first { pieces.append(Piece(table: table, rows: first..<rows.count)) }
     }
-    add(.head(store.columns.map { $0.sharingHeader() }, rows), pieces)
+    add(.head(store.head, rows), pieces)
   }
 
   private typealias FoundPiece = (piece: Piece, run: SegmentIndex.Run)
 
   private static func forEachSegment(
-    of store: RowStore, _ tables: [Int], _ times: ClosedRange<Int64>?,
+    of store: StoreSnapshot, _ tables: [Int], _ times: ClosedRange<Int64>?,
     _ body: (SegmentView, SegmentIndex, [FoundPiece]) throws -> Void
   ) throws {
     guard let times else { return }
@@ -97,7 +87,7 @@ struct StoreScan {
       while start < piece.rows.upperBound {
         if room == 0 {
           parts.append(Part(origin: origins.count - 1, pieces: []))
-          room = Self.partRows
+          room = ColumnSlices.partRows
         }
         let end = min(piece.rows.upperBound, start + room)
         parts[parts.count - 1].pieces.append(Piece(table: piece.table, rows: start..<end))
@@ -155,8 +145,8 @@ struct StoreScan {
 
   /// A scan of the first and the last row of each table, whose weights add up to the number of its rows.
   /// Where the time alone is not the key, they are any of the rows at the first and the last time.
-  init(endsOf store: RowStore, tables: [Int], times: Times) throws {
-    types = store.columns.map(StoredType.init(of:))
+  init(endsOf store: StoreSnapshot, tables: [Int], times: Times) throws {
+    types = store.head.map(StoredType.init(of:))
     var ends: [Int: (first: End, last: End, count: Int)] = [:]
     func note(_ table: Int, _ first: End, _ last: End, count: Int) {
       let known = ends[table] ?? (first, last, 0)
@@ -181,12 +171,12 @@ struct StoreScan {
     for table in tables {
       guard let times = times.head, let (first, last, count) = store.ends(of: table, times) else { continue }
       let found = [first, last].enumerated().map {
-        End(origin: origins.count, row: headRows.count + $0, time: store.key(of: $1).time)
+        End(origin: origins.count, row: headRows.count + $0, time: store.time(of: $1))
       }
       note(table, found[0], found[1], count: count)
       headRows += [first, last]
     }
-    self.origins = origins + [.head(store.columns.map { $0.sharingHeader() }, RowNumbers(headRows))]
+    self.origins = origins + [.head(store.head, RowNumbers(headRows))]
     parts = self.origins.indices.map { Part(origin: $0, pieces: []) }
     for (table, (first, last, count)) in ends.sorted(by: { $0.key < $1.key }) {
       for (end, weight) in [(first, count - 1), (last, 1)] where weight > 0 {

@@ -67,14 +67,15 @@ struct EventQuery {
   }
 
   /// A row with the constants among the items, and null for all others.
-  func constants(for columns: [SeriesColumn], _ moment: StreamMoment, now: Int64) -> [Scalar] {
+  func constants(for columns: [SeriesColumn], _ moment: StreamMoment, now: Int64) throws -> [Scalar] {
     let (context, items) = (context(moment, now: now), statement.items)
-    return columns.indices.map { index in
+    return try columns.indices.map { index in
       // `*` stands for several columns.
       let item =
         items.count == columns.count
         ? items[index] : items.first { $0.aliases.first?.seriesText == columns[index].name }
-      return item.flatMap { try? context.constants.bind($0.expression).scalar(now: context.now) } ?? .null
+      // An item that does not bind without columns is no constant. The query has just run, so it has no other fault.
+      return try item.flatMap { try? context.constants.bind($0.expression) }?.scalar(now: context.now) ?? .null
     }
   }
 

@@ -10,7 +10,7 @@ final class StreamSource {
   let family: SuperTable?
   let table: SeriesTable?
   let store: RowStore
-  private var columns: [TableScan.Column] = []
+  private var columns: [SeriesSnapshot.Column] = []
   /// The version of the store that `columns` belongs to.
   private var version = -1
   /// Stands for the columns that the stream does not need.
@@ -74,14 +74,12 @@ final class StreamSource {
   /// The rows that are stored now, in a range of ticks.
   /// - Parameter tables: ascending ordinals of children; nil for all that the stream reads.
   func storedRows(_ range: ClosedRange<Int64>, of tables: [Int]? = nil) throws -> SeriesSource.Rows {
-    try TableScan(source, ticks: range, tables: tables).rows(used)
+    try source.read(used, range, tables: tables)
   }
 
   /// All rows that a query would see.
   func history(now: Int64) throws -> SeriesSource.Rows {
-    var source = source
-    source.expiryInstant = now
-    return try TableScan(source, ticks: .min ... .max).rows(used)
+    try source.frozen(now: now).read(used, .min ... .max)
   }
 
   /// The first tick that has not expired.

@@ -74,11 +74,11 @@ enum AggregateAccumulator: BitwiseCopyable {
     _ form: ValueForm, _ pool: TextPool
   ) -> Bool {
     switch function {
-    case .first: return row < place
-    case .last, .lastRow: return row > place
+    case .first: return pool.precedes(row, place)
+    case .last, .lastRow: return pool.precedes(place, row)
     default: break
     }
-    if word == best { return row < place }
+    if word == best { return pool.precedes(row, place) }
     let isLess = form.precedes(word, best, pool)
     return function == .least ? isLess : !isLess
   }

@@ -134,10 +134,8 @@ extension IntervalBook {
   func orderedRows(of indices: some Sequence<Int>, for end: Int64 = .max) -> [Int] {
     var numbers: [Int] = []
     for index in indices { numbers += liveRows(of: index, for: end).reversed() }
-    let isOrdered = numbers.indices.dropFirst().allSatisfy {
-      RowStamp(rows[numbers[$0 - 1]]) < RowStamp(rows[numbers[$0]])
-    }
-    return isOrdered ? numbers : numbers.sorted { RowStamp(rows[$0]) < RowStamp(rows[$1]) }
+    func precedes(_ left: Int, _ right: Int) -> Bool { program.pool.precedes(RowStamp(rows[left]), RowStamp(rows[right])) }
+    return zip(numbers, numbers.dropFirst()).allSatisfy(precedes) ? numbers : numbers.sorted(by: precedes)
   }
 
   /// Computes the states of a slice from its rows.

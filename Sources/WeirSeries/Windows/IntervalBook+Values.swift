@@ -3,12 +3,6 @@ import WeirTables
 extension IntervalBook {
   // MARK: Windows
 
-  func firstRow(of partition: Int) -> RowStamp? {
-    guard let index = lines[partition].slices.first else { return nil }
-    if slices[index].pointee.isStale { renew(index) }
-    return RowStamp(rows[slices[index].pointee.first])
-  }
-
   func windowCount(of partition: Int) -> Int {
     rule.isTumbling ? lines[partition].slices.count : lines[partition].windowStarts.count
   }
@@ -44,21 +38,20 @@ extension IntervalBook {
 
   // MARK: Values
 
-  func values(of aggregate: Int, in rows: [WindowedQuery.Row]) -> [Scalar] {
+  func values(of aggregate: Int, in rows: [WindowedQuery.Row]) throws -> [Scalar] {
     let wanted = program.aggregates[aggregate]
     let form = program.inputs[wanted.input]
     var merger = SliceMerger(self, aggregate)
-    return rows.map { row in
+    return try rows.map { row in
       guard row.place != nil else { return .null }
       if case .whole(let function) = wanted.function {
         let values = self.values(
           of: wanted.input, in: merger.slices(of: row), for: row.end, isOneAtATime: function.readsOneRowAtATime)
-        if values.isEmpty { return .null }
-        guard function.readsBorders else { return function.result(values, rank: row.rank) }
+        guard function.readsBorders else { return try function.result(values, form, program.pool) }
         let slices = lines[row.partition].slices
         let (first, last) = (lines[row.partition].place(of: row.start), lines[row.partition].place(of: row.end))
-        return function.result(
-          values,
+        return try function.result(
+          values, form, program.pool,
           borders: (
             border(at: row.start, values.first, slices[..<first].reversed(), wanted.input) { $0.last },
             border(at: row.end - 1, values.last, slices[last...], wanted.input) { $0.first }
@@ -71,7 +64,7 @@ extension IntervalBook {
   /// The rows with a value, in their order.
   private func values(
     of input: Int, in slices: some Sequence<Int>, for end: Int64 = .max, isOneAtATime: Bool = false
-  ) -> [(time: Int64, value: Scalar)] {
+  ) -> [(time: Int64, word: Word)] {
     var before: RowStamp?
     return orderedRows(of: slices, for: end).compactMap { number in
       if isOneAtATime {
@@ -79,8 +72,8 @@ extension IntervalBook {
         if stamp.repeats(before) { return nil }
         before = stamp
       }
-      let value = program.inputs[input].scalar(rows[number][RowStamp.wordCount + input], program.pool)
-      return value.isNull ? nil : (rows[number][0], value)
+      let word = rows[number][RowStamp.wordCount + input]
+      return word == program.inputs[input].nullWord ? nil : (rows[number][0], word)
     }
   }
 
@@ -91,30 +84,22 @@ extension IntervalBook {
   ///   - nearest: chooses among the rows of such a slice.
   /// - Returns: nil where no row lies beyond.
   private func border(
-    at time: Int64, _ row: (time: Int64, value: Scalar)?, _ slices: some Sequence<Int>, _ input: Int,
-    nearest: ([(time: Int64, value: Scalar)]) -> (time: Int64, value: Scalar)?
+    at time: Int64, _ row: (time: Int64, word: Word)?, _ slices: some Sequence<Int>, _ input: Int,
+    nearest: ([(time: Int64, word: Word)]) -> (time: Int64, word: Word)?
   ) -> WholeFunction.Point? {
-    guard let row, let value = row.value.number else { return nil }
+    guard let row else { return nil }
+    func point(_ row: (time: Int64, word: Word)) -> WholeFunction.Point {
+      WholeFunction.Point(time: row.time, value: program.inputs[input].number(row.word, program.pool))
+    }
     for slice in slices {
-      guard let other = nearest(values(of: input, in: CollectionOfOne(slice), isOneAtATime: true)),
-        let far = other.value.number
-      else {
-        continue
-      }
-      return WholeFunction.Point(time: row.time, value: value).point(
-        at: time, towards: WholeFunction.Point(time: other.time, value: far))
+      guard let other = nearest(values(of: input, in: CollectionOfOne(slice), isOneAtATime: true)) else { continue }
+      return point(row).point(at: time, towards: point(other))
     }
     return nil
   }
 
   func words(of input: Int, pickedBy aggregate: Int?, in rows: [WindowedQuery.Row]) -> [Word] {
     let (null, selecting) = (program.inputs[input].nullWord, aggregate ?? program.selecting)
-    if let index = selecting, let function = program.aggregates[index].choosing {
-      return rows.map { row in
-        let chosen = chosenRow(by: function, of: program.aggregates[index].input, in: row)
-        return chosen.map { self.rows[$0][RowStamp.wordCount + input] } ?? null
-      }
-    }
     var merger = selecting.map { SliceMerger(self, $0) }
     return rows.map { row in
       guard row.place != nil else { return null }
@@ -126,16 +111,6 @@ extension IntervalBook {
   func words(of inputs: [Int], in row: WindowedQuery.Row) -> [[Word]] {
     let numbers = orderedRows(of: SliceMerger.slices(of: row, in: self), for: row.end)
     return inputs.map { input in numbers.map { rows[$0][RowStamp.wordCount + input] } }
-  }
-
-  private func chosenRow(by function: WholeFunction, of input: Int, in row: WindowedQuery.Row) -> Int? {
-    guard row.place != nil else { return nil }
-    let form = program.inputs[input]
-    let present = orderedRows(of: SliceMerger.slices(of: row, in: self), for: row.end).filter {
-      rows[$0][RowStamp.wordCount + input] != form.nullWord
-    }
-    let chosen = function.chosen(present.map { form.scalar(rows[$0][RowStamp.wordCount + input], program.pool) })
-    return row.rank < chosen.count ? present[chosen[row.rank]] : nil
   }
 
   /// The first row of a window.

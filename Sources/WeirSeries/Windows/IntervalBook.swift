@@ -201,7 +201,7 @@ final class IntervalBook: WindowBook {
 
   func noteFirst(_ number: Int, _ slice: UnsafeMutablePointer<Slice>) {
     let first = slice.pointee.first
-    guard first < 0 || RowStamp(rows[number]) < RowStamp(rows[first]) else { return }
+    guard first < 0 || encoder.pool.precedes(RowStamp(rows[number]), RowStamp(rows[first])) else { return }
     (slice.pointee.first, slice.pointee.firstTime) = (number, rows[number][0])
   }
 

@@ -8,11 +8,12 @@ extension IntervalRule {
     return last.clampedDifference(first) / longest
   }
 
-  /// The starts of all windows that a moment is in.
-  func starts(over tick: Int64) -> [Int64] {
+  /// The starts of all windows that a moment is in, the latest first.
+  /// - Parameter known: windows that start at it or earlier are left out.
+  func starts(over tick: Int64, after known: Int64 = .min) -> [Int64] {
     var starts: [Int64] = []
     var start = start(before: tick)
-    while end(of: start) > tick {
+    while start > known, end(of: start) > tick {
       starts.append(start)
       if isTumbling { break }
       start = previous(before: start)

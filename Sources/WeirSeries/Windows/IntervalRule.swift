@@ -70,18 +70,19 @@ struct IntervalRule {
   /// The start of the last window that begins at a moment or before it.
   @inline(__always)
   func start(before tick: Int64) -> Int64 {
-    if !hasLocalTime, !length.isCalendar { return tick &- TemporalConversion.floorModulo(tick &- offset, step.ticks) }
+    if !hasLocalTime, !length.isCalendar { return grid.start(before: tick) }
     return localStart(before: tick)
   }
 
+  /// The starts of the windows in UTC or in local time, where the length is no number of months.
+  private var grid: TimeGrid { TimeGrid(origin: offset, step: step.ticks) }
+
   private func localStart(before tick: Int64) -> Int64 {
-    let local = tick &+ clock.offset(atTick: tick) &- offset
-    guard length.isCalendar else {
-      return clock.tick(ofLocal: local &- TemporalConversion.floorModulo(local, step.ticks) &+ offset)
-    }
-    let day = TemporalConversion.floorDivide(local, clock.precision.ticksPerDay)
+    let local = tick &+ clock.offset(atTick: tick)
+    guard length.isCalendar else { return clock.tick(ofLocal: grid.start(before: local)) }
+    let day = TemporalConversion.floorDivide(local &- offset, clock.precision.ticksPerDay)
     let month = TemporalConversion.month(ofDay: day) - IntervalRule.firstMonth - monthOffset
-    return moment(ofMonth: month - TemporalConversion.floorModulo(month, step.months))
+    return moment(ofMonth: TimeGrid(step: step.months).start(before: month))
   }
 
   /// January 1970.

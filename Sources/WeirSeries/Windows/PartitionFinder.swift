@@ -41,7 +41,7 @@ final class PartitionFinder {
   func tablesOfPartitions() throws -> [Int: [Int]]? {
     guard family != nil else { return nil }
     let tables = source.ordinals
-    let batch = try source.childRows(tables, now: 0)
+    let batch = try SeriesSnapshot(source, tables: []).childRows(tables, now: 0)
     var found: [Int: [Int]] = [:]
     try forEachKey(batch) { row, key in
       if let number = numbers.knownNumber(of: key) { found[number, default: []].append(tables[row]) }

@@ -20,10 +20,15 @@ struct PartitionLine {
     /// Whether rows came or went whose windows are still to be found.
     var isPending = false
 
+    /// Whether nobody asks for the starts.
+    private let isIgnored: Bool
+
+    init(isIgnored: Bool = false) { self.isIgnored = isIgnored }
+
     var isNothing: Bool { starts.isEmpty && !isPending }
 
     mutating func add(_ start: Int64) {
-      guard start != last else { return }
+      guard start != last, !isIgnored else { return }
       starts.insert(start)
       last = start
     }
@@ -77,10 +82,7 @@ struct PartitionLine {
     _ effect: inout Effect
   ) {
     switch program.rule {
-    case .interval: return
-    case .whole:
-      if windows.isEmpty { open(row, number, program) }
-      extendLast(row, program, &effect)
+    case .whole, .interval: return
     case .session:
       if begins(row, number, program) { open(row, number, program) }
       extendLast(row, program, &effect)
@@ -222,7 +224,6 @@ struct PartitionLine {
     let next = windows.firstIndex(sortedBy: { $0.first < stamp })
     let isInside = next > 0 && stamp < windows[next - 1].last
     switch program.rule {
-    case .whole: guard isInside else { return false }
     case .session(let tolerance):
       if !isInside {
         let joinsBefore = next > 0 && row[0] - windows[next - 1].end <= tolerance

@@ -1,6 +1,6 @@
 import WeirTables
 
-/// The windows that follow from the rows before them: sessions, states, events, counts, and whole partitions.
+/// The windows that follow from the rows before them: sessions, states, events and counts.
 final class SequenceBook: WindowBook {
   let program: PartitionProgram
   private let encoder: RowEncoder
@@ -13,16 +13,6 @@ final class SequenceBook: WindowBook {
   init(_ program: PartitionProgram, _ encoder: RowEncoder) { (self.program, self.encoder) = (program, encoder) }
 
   var keys: [[Word]] { numbers.keys }
-
-  /// Makes one window without rows, for a query that counts them.
-  func addEmptyWindow() {
-    numbers.addWhole()
-    var line = PartitionLine(program)
-    line.windows = [Window(start: .null, end: .null, first: RowStamp(time: 0), states: program.makeStates())]
-    lines = [line]
-  }
-
-  func firstRow(of partition: Int) -> RowStamp? { lines[partition].rows.first ?? lines[partition].windows.first?.first }
 
   func windowCount(of partition: Int) -> Int { lines[partition].windows.count }
 
@@ -125,19 +115,20 @@ final class SequenceBook: WindowBook {
 
   // MARK: Values
 
-  func values(of aggregate: Int, in rows: [WindowedQuery.Row]) -> [Scalar] {
-    rows.map { row in
+  func values(of aggregate: Int, in rows: [WindowedQuery.Row]) throws -> [Scalar] {
+    try rows.map { row in
       guard let place = row.place else { return .null }
-      return value(of: aggregate, lines[row.partition].windows[place], lines[row.partition], rank: row.rank)
+      return try value(of: aggregate, lines[row.partition].windows[place], lines[row.partition])
     }
   }
 
-  private func value(of index: Int, _ window: Window, _ line: PartitionLine, rank: Int) -> Scalar {
+  private func value(of index: Int, _ window: Window, _ line: PartitionLine) throws -> Scalar {
     let aggregate = program.aggregates[index]
     let form = program.inputs[aggregate.input]
     if case .whole(let function) = aggregate.function {
-      let rows = line.values(of: aggregate.input, in: window, program, isOneAtATime: function.readsOneRowAtATime)
-      return rows.isEmpty ? .null : function.result(rows.map { ($0.stamp.time, $0.value) }, rank: rank)
+      var rows: [(time: Int64, word: Word)] = []
+      line.forEachRow(of: window, program) { rows.append(($0[0], $0[RowStamp.wordCount + aggregate.input])) }
+      return try function.result(rows.filter { $0.word != form.nullWord }, form, program.pool)
     }
     var state = window.states[index]
     if window.isDisordered, state.dependsOnOrder {
@@ -154,13 +145,7 @@ final class SequenceBook: WindowBook {
     return rows.map { row in
       guard let place = row.place else { return null }
       let window = lines[row.partition].windows[place]
-      var picked = selecting.flatMap { window.states[$0].pickedRow } ?? window.first
-      if let index = selecting, let function = program.aggregates[index].choosing {
-        let present = lines[row.partition].values(of: program.aggregates[index].input, in: window, program)
-        let chosen = function.chosen(present.map(\.value))
-        guard row.rank < chosen.count else { return null }
-        picked = present[chosen[row.rank]].stamp
-      }
+      let picked = selecting.flatMap { window.states[$0].pickedRow } ?? window.first
       return lines[row.partition].rows.word(input, of: picked) ?? null
     }
   }
@@ -188,23 +173,5 @@ extension PartitionLine {
       body(row)
       return true
     }
-  }
-
-  /// The values of an input that are not null, with their rows.
-  fileprivate func values(
-    of input: Int, in window: Window, _ program: PartitionProgram, isOneAtATime: Bool = false
-  ) -> [(stamp: RowStamp, value: Scalar)] {
-    var values: [(stamp: RowStamp, value: Scalar)] = []
-    let form = program.inputs[input]
-    var before: RowStamp?
-    forEachRow(of: window, program) { row in
-      if isOneAtATime {
-        if RowStamp(row).repeats(before) { return }
-        before = RowStamp(row)
-      }
-      let value = form.scalar(row[RowStamp.wordCount + input], program.pool)
-      if !value.isNull { values.append((RowStamp(row), value)) }
-    }
-    return values
   }
 }

@@ -18,6 +18,18 @@ final class TextPool {
   func text(_ number: Int64) -> String { texts[Int(number)] }
 
   var count: Int { texts.count }
+
+  /// Whether the second column of the rows' key is a text, whose number in `RowStamp.second` has no order.
+  var hasTextKeys = false
+
+  /// The order of two rows by their keys.
+  @inline(__always)
+  func precedes(_ left: RowStamp, _ right: RowStamp) -> Bool {
+    guard left.time == right.time, left.table == right.table, left.second != right.second, hasTextKeys else {
+      return left < right
+    }
+    return text(left.second).bytesPrecede(text(right.second))
+  }
 }
 
 /// A value in 64 bits: an integer or time, the bits of a double, or the number of a text.
@@ -88,6 +100,12 @@ extension ValueForm {
       for row in 0..<count {
         target[row &* stride] = DecimalElements.unscaled(values, row).map { ValueForm.word($0, pool) } ?? nullWord
       }
+    }
+  }
+
+  func words(of values: Vector, _ pool: TextPool) -> [Word] {
+    .build(values.count) { words in
+      if let start = words.baseAddress { write(values, to: start, stride: 1, pool) }
     }
   }
 

@@ -84,69 +84,63 @@ struct WholeFunction: Hashable {
   /// Whether it gives a row for each of several values.
   var choosesRows: Bool { kind == .top || kind == .bottom }
 
-  /// The values that are chosen, in the order in which they stand.
-  func chosen(_ values: [Scalar]) -> [Int] {
-    let isTop = kind == .top
-    let sorted = values.indices.sorted { left, right in
-      let (first, second) = (values[left], values[right])
-      if first == second { return left < right }
-      return isTop ? ScalarOrder.precedes(second, first) : ScalarOrder.precedes(first, second)
-    }
-    return sorted.prefix(Int(parameters[0].tick)).sorted()
+  /// The rows that `top` or `bottom` chooses, ascending. Of equal values it takes the first ones.
+  func chosenRows(_ values: Vector) throws -> [Int] {
+    let keys = try values.sortKeys(isDescending: kind == .top, nullsFirst: false)
+    return try SortKernel.firstRows(Int(parameters[0].tick), keys: keys).filter { !values.isNull(at: $0) }.sorted()
   }
 
-  /// - Parameters:
-  ///   - rows: those with a value, in their order; at least one.
-  ///   - rank: which of several values is wanted.
-  ///   - borders: for a function over time, the points at the first and last tick of the window; nil for one that no
-  ///     row lies beyond.
+  /// For a function over time, the points at the first and last tick of the window; nil for one that no row lies
+  /// beyond.
+  typealias Borders = (first: Point?, last: Point?)
+
+  /// The result for the rows of a stream's window that have a value.
   func result(
-    _ rows: [(time: Int64, value: Scalar)], rank: Int = 0, borders: (first: Point?, last: Point?) = (nil, nil)
-  ) -> Scalar {
-    let numbers = rows.compactMap { $0.value.number }
+    _ rows: [(time: Int64, word: Word)], _ form: ValueForm, _ pool: TextPool, borders: Borders = (nil, nil)
+  ) throws -> Scalar {
+    if rows.isEmpty { return .null }
+    return try result(form.vector(rows.map(\.word), pool), times: FixedVector(words: rows.map(\.time)), borders: borders)
+  }
+
+  /// - Parameter values: without nulls, in the order of their times; at least one.
+  func result(_ values: Vector, times: Vector, borders: Borders) throws -> Scalar {
+    var numbers: [Double] = []
+    if AggregateFunction.whole(self).needsNumbers {
+      let column = try values.doubles()
+      numbers = Array(UnsafeBufferPointer(start: column.pointer(Double.self), count: column.count))
+    }
     switch kind {
     case .percentile where parameters.count > 1:
-      let values = parameters.map { quantile(numbers, $0.number ?? 50).number ?? 0 }
+      let values = parameters.map { quantile(&numbers, $0.number ?? 50).number ?? 0 }
       return .text("[\(values.map { NumberText.fixed($0, digits: 6) }.joined(separator: ", "))]")
-    case .percentile: return quantile(numbers, parameters[0].number ?? 50)
-    case .apercentile: return quantile(numbers, parameters[0].number ?? 50)
-    case .median: return quantile(numbers, 50)
+    case .percentile, .apercentile: return quantile(&numbers, parameters[0].number ?? 50)
+    case .median: return quantile(&numbers, 50)
     case .histogram: return bins.map { .text($0.counts(numbers)) } ?? .null
-    case .hyperloglog: return .integer(Int64(Set(rows.map(\.value)).count))
-    case .mode: return mode(rows.map(\.value))
+    case .hyperloglog: return .integer(Int64(try RowGrouping.make(seriesKeys: [values]).groupCount))
+    case .mode:
+      // Of several values that occur most, the one that came first.
+      let grouping = try RowGrouping.make(seriesKeys: [values])
+      let counts = grouping.counts()
+      return Scalar(values, at: grouping.firstRows[counts.max().flatMap(counts.firstIndex) ?? 0])
     case .groupConcat:
-      return .text(rows.compactMap(\.value.letters).joined(separator: parameters.first?.letters ?? ","))
-    case .top, .bottom:
-      let chosen = chosen(rows.map(\.value))
-      return rank < chosen.count ? rows[chosen[rank]].value : .null
+      let texts = (0..<values.count).compactMap { Scalar(values, at: $0).letters }
+      return .text(texts.joined(separator: parameters.first?.letters ?? ","))
+    case .top, .bottom: preconditionFailure("these functions give rows: see `chosenRows`")
     case .twa:
-      let points = [borders.first].compactMap { $0 } + zip(rows, numbers).map { Point(time: $0.time, value: $1) }
+      let points = [borders.first].compactMap { $0 } + zip(times.words, numbers).map { Point(time: $0, value: $1) }
       return timeWeighted(points + [borders.last].compactMap { $0 })
     case .elapsed:
-      let end = borders.last.map { $0.time + 1 } ?? rows[rows.count - 1].time
-      let ticks = Double(end - (borders.first?.time ?? rows[0].time))
+      let end = borders.last.map { $0.time + 1 } ?? times.integer(at: times.count - 1)
+      let ticks = Double(end - (borders.first?.time ?? times.integer(at: 0)))
       return .real(parameters.first?.number.map { ticks / max($0, 1) } ?? ticks)
     case .leastsquares: return leastSquares(numbers)
-    case .irate: return rate(rows.map(\.time), numbers)
+    case .irate: return rate(times.words, numbers)
     }
   }
 
   /// Between two neighbours in proportion.
-  private func quantile(_ numbers: [Double], _ percent: Double) -> Scalar {
-    let sorted = numbers.sorted()
-    guard let last = sorted.last else { return .null }
-    let place = Double(sorted.count - 1) * percent / 100
-    let index = Int(place)
-    guard index + 1 < sorted.count else { return .real(last) }
-    return .real(sorted[index] + (sorted[index + 1] - sorted[index]) * (place - Double(index)))
-  }
-
-  /// The value that occurs most; of several the one that came first.
-  private func mode(_ values: [Scalar]) -> Scalar {
-    var counts: [Scalar: Int] = [:]
-    for value in values { counts[value, default: 0] += 1 }
-    let most = counts.values.max()
-    return values.first { counts[$0] == most } ?? .null
+  private func quantile(_ numbers: inout [Double], _ percent: Double) -> Scalar {
+    .real(Quantiles.value(&numbers, atRank: Double(numbers.count - 1) * percent / 100))
   }
 
   /// The area under the line through the points, divided by its length.

@@ -30,27 +30,20 @@ struct Intake {
   var now: Int64 = 0
 }
 
-/// The windows of a query or stream, partition by partition in the order of their start, with their aggregates.
-protocol WindowSet: AnyObject {
+/// The windows of a stream, partition by partition in the order of their start, with their aggregates. They keep their
+/// rows, so that rows can come and go.
+protocol WindowBook: AnyObject {
   /// The words of each partition's key.
   var keys: [[Word]] { get }
-
-  /// The stamp of the partition's first row; nil without rows.
-  func firstRow(of partition: Int) -> RowStamp?
 
   func windowCount(of partition: Int) -> Int
   /// - Precondition: `place` is below the number of windows.
   func window(_ place: Int, of partition: Int) -> SeriesWindow
 
-  /// The values of an aggregate in some windows, as words of a form; those without rows give null.
-  func words(ofAggregate index: Int, as form: ValueForm, in rows: [WindowedQuery.Row], _ pool: TextPool) -> [Word]
   /// The values of plain columns beside aggregates: an input of the row that an aggregate has picked.
   /// - Parameter aggregate: nil for the only one that picks a row; the first row of the window where there is none.
   func words(of input: Int, pickedBy aggregate: Int?, in rows: [WindowedQuery.Row]) -> [Word]
-}
 
-/// Windows that keep their rows, so that rows can come and go.
-protocol WindowBook: WindowSet {
   /// The index of the first window that starts at a moment or later.
   func place(of start: Int64, in partition: Int) -> Int
 
@@ -68,19 +61,13 @@ protocol WindowBook: WindowSet {
   func takeChanges() -> [Int: Set<Int64>]
 
   /// The values of an aggregate in some windows; those without rows give null.
-  func values(of aggregate: Int, in rows: [WindowedQuery.Row]) -> [Scalar]
+  func values(of aggregate: Int, in rows: [WindowedQuery.Row]) throws -> [Scalar]
   /// For each of some inputs its values in all rows of a window, in their order.
   func words(of inputs: [Int], in row: WindowedQuery.Row) -> [[Word]]
 
   func save(_ encoder: inout ByteEncoder)
   /// - Precondition: the book is empty.
   func restore(_ decoder: inout ByteDecoder) throws
-}
-
-extension WindowBook {
-  func words(ofAggregate index: Int, as form: ValueForm, in rows: [WindowedQuery.Row], _ pool: TextPool) -> [Word] {
-    values(of: index, in: rows).map { form.word($0, pool) }
-  }
 }
 
 extension PartitionProgram {

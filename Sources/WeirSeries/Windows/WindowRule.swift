@@ -14,6 +14,7 @@ enum WindowRule {
   /// How many of the last windows a new row can belong to.
   var overlap: Int { if case .count(let size, let step) = self { size / step + 2 } else { 2 } }
 
+  var isWhole: Bool { if case .whole = self { true } else { false } }
   var isInterval: Bool { if case .interval = self { true } else { false } }
   var isCount: Bool { if case .count = self { true } else { false } }
   var isState: Bool { if case .state = self { true } else { false } }
@@ -57,11 +58,6 @@ struct PartitionProgram {
   var selecting: Int? {
     let picking = aggregates.indices.filter { aggregates[$0].function.picksRow }
     return picking.count == 1 ? picking[0] : nil
-  }
-
-  /// The functions that choose several rows of each window, by their index among the aggregates.
-  var choosing: [(index: Int, function: WholeFunction)] {
-    aggregates.indices.compactMap { index in aggregates[index].choosing.map { (index, $0) } }
   }
 
   func makeStates() -> [AggregateAccumulator] {

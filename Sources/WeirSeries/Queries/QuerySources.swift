@@ -1,0 +1,76 @@
+import WeirHost
+import WeirSyntax
+import WeirTables
+
+/// Snapshots of all tables that a query names, also through views, taken at one moment. With them the query runs
+/// without the lock of the site.
+final class QuerySources {
+  enum Entry {
+    case rows(SeriesSource)
+    case view(SeriesView)
+  }
+
+  /// By database and name. A name that is not found fails when the query reaches it.
+  private var entries: [[String?]: Result<Entry, any Error>] = [:]
+  /// The segments whose files have to stay while the query runs.
+  private var pinned: [Int] = []
+  private let directory: SegmentDirectory
+
+  /// - Precondition: the task holds the lock of the site.
+  init(_ query: SelectStatement, _ context: QueryContext) {
+    directory = context.site.segments
+    add(query, context)
+    directory.pin(pinned)
+  }
+
+  deinit { directory.unpin(pinned) }
+
+  private func add(_ query: SelectStatement, _ context: QueryContext) {
+    if let source = query.source { add(source, context) }
+    if case .external(let windows, _) = query.window { add(windows, context) }
+    for operation in query.setOperations { add(operation.query, context) }
+  }
+
+  private func add(_ source: TableSource, _ context: QueryContext) {
+    switch source.kind {
+    case .join(_, let left, let right, _, _), .product(let left, let right):
+      add(left, context)
+      add(right, context)
+    case .table(let expression):
+      if case .select(let query) = expression.kind { return add(query, context) }
+      guard let name = expression.tableName, context.ordinaryTable(name) == nil,
+        entries[Self.key(name, context)] == nil
+      else { return }
+      let entry = Result { try Self.find(name, context) }
+      entries[Self.key(name, context)] = entry
+      switch entry {
+      case .success(.view(let view)): add(view.query, context.inside(view))
+      case .success(.rows(let source)): pinned += source.snapshot?.store.segments.map(\.segment.summary.number) ?? []
+      case .failure: break
+      }
+    }
+  }
+
+  private static func key(_ name: QualifiedName, _ context: QueryContext) -> [String?] {
+    [name.parts.count == 2 ? name.parts[0].seriesText : context.owner.database, name.last.seriesText]
+  }
+
+  /// The table or view that a name means. A statement without snapshots holds the lock, and reads the present state.
+  static func entry(_ name: QualifiedName, _ context: QueryContext) throws -> Entry {
+    try context.sources?.entries[key(name, context)]?.get() ?? context.site.lock.withLock { try find(name, context) }
+  }
+
+  private static func find(_ name: QualifiedName, _ context: QueryContext) throws -> Entry {
+    let (site, used, wanted) = (context.site, context.owner.database, name.last.seriesText)
+    if let database = key(name, context)[0], InformationSchema.names.contains(database) {
+      return .rows(try InformationSchema(context).source(wanted))
+    }
+    if let view = try site.database(of: name, in: used).readView(wanted) { return .view(view) }
+    let source =
+      switch try site.tableOrFamily(name, in: used) {
+      case .table(let table): SeriesSource(table, name: nil)
+      case .family(let family): SeriesSource(family, name: nil)
+      }
+    return .rows(try source.frozen(now: site.now))
+  }
+}

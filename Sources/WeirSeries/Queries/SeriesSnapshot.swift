@@ -1,0 +1,96 @@
+import WeirTables
+
+/// A table or super table at one moment: its rows, columns, children and tags.
+///
+/// Taking it needs the lock of the site, and copies no rows. Reading it needs no lock.
+struct SeriesSnapshot {
+  /// Where the values of a source's column come from.
+  enum Column {
+    case stored(Int, SeriesColumn)
+    /// The name of the child, or one of its tags: an index in `childColumns`.
+    case tag(Int)
+    /// The column was dropped.
+    case missing(ValueForm)
+  }
+
+  let store: StoreSnapshot
+  let columns: [Column]
+  /// The names of the tables, then their tags, by ordinal.
+  let childColumns: [Vector]
+  /// The tables whose rows it has, ascending.
+  let tables: [Int]
+  let precision: TimePrecision
+  /// Rows before this stored time have expired.
+  let firstTime: Int64
+  /// See `SeriesDatabase.showsExpiredRows`.
+  let showsExpiredRows: Bool
+
+  /// - Parameters:
+  ///   - tables: ascending ordinals of children; nil for all tables of the source.
+  ///   - now: the instant at which rows expire, in nanoseconds since 1970; nil to keep all stored rows.
+  /// - Precondition: the source is a table or super table.
+  init(_ source: SeriesSource, tables: [Int]? = nil, now: Int64? = nil) throws {
+    guard let rows = source.store, let database = source.database else { preconditionFailure("only tables are stored") }
+    self.tables = tables ?? source.ordinals
+    (store, columns, precision) = (rows.snapshot(of: self.tables), source.findColumns(), source.precision)
+    if case .table(let table) = source.kind, table.family == nil {
+      childColumns = [try StringVector([table.name])]
+    } else {
+      childColumns = try source.superTable?.childColumns() ?? []
+    }
+    (firstTime, showsExpiredRows) = (now.map(database.firstTime) ?? .min, database.showsExpiredRows)
+  }
+
+  /// One row for each of some tables, with its name and tags. The other columns are empty.
+  func childRows(_ tables: [Int], now: Int64) throws -> RowBatch {
+    let values = try columns.map { column -> Vector in
+      if case .tag(let place) = column { try childColumns[place].gather(tables) } else { try Vector.empty(.long) }
+    }
+    return RowBatch(values, count: tables.count, now: now)
+  }
+}
+
+extension SeriesSource {
+  /// Nil for rows that another query has made.
+  var store: RowStore? {
+    switch kind {
+    case .table(let table): table.store
+    case .family(let family): family.store
+    case .rows: nil
+    }
+  }
+
+  var database: SeriesDatabase? { if case .table(let table) = kind { table.database } else { superTable?.database } }
+
+  var superTable: SuperTable? {
+    switch kind {
+    case .table(let table): table.family
+    case .family(let family): family
+    case .rows: nil
+    }
+  }
+
+  /// The tables whose rows these are now.
+  var ordinals: [Int] {
+    if case .table(let table) = kind { return [table.ordinal] }
+    return superTable.map { family in family.members.indices.filter { family.members[$0] != nil } } ?? []
+  }
+
+  /// Finds the columns by their names: the table of a stream may have changed since the source was made.
+  func findColumns() -> [SeriesSnapshot.Column] {
+    let own = if case .table(let table) = kind { table.columns } else { superTable?.columns ?? [] }
+    let tags = superTable?.tags ?? []
+    return columns.map { column in
+      if let place = own.index(of: column.name) { return .stored(place, own[place]) }
+      if column.name == SeriesSource.tableName { return .tag(0) }
+      return tags.index(of: column.name).map { .tag($0 + 1) } ?? .missing(column.type.form)
+    }
+  }
+
+  /// This source as it is now. See `SeriesSnapshot.init` for the parameters.
+  func frozen(tables: [Int]? = nil, now: Int64? = nil) throws -> SeriesSource {
+    var source = self
+    if store != nil { source.snapshot = try SeriesSnapshot(self, tables: tables, now: now) }
+    return source
+  }
+}

@@ -1,0 +1,167 @@
+import WeirHost
+import WeirTables
+
+/// Aggregates windows that need all their rows at once: those that follow from the rows before them, and those with a
+/// function such as `percentile`. The rows are sorted, so that each window is a range of them.
+///
+/// Where partitions consist of whole tables, only a few partitions are in memory at a time.
+struct SortedAggregation {
+  let binding: QueryBinding
+  let states: AggregateStates
+  private var query: WindowedQuery { states.query }
+  private var now: Int64 { binding.context.now }
+
+  /// About so many rows are sorted together, unless one partition has more.
+  private static let chunkRows = 1 << 17
+
+  func run() throws -> WindowTable {
+    let tables = binding.isRowWise ? try binding.tables() : []
+    guard binding.isRowWise, let known = try binding.tablePartitions(tables) else {
+      let rows = try binding.filteredRows(binding.used)
+      return try windows(of: try SortedRows(rows, query, now: now, threads: binding.threads(forRows: rows.count)))
+    }
+    let rowCount = try binding.reader([], tables: tables).parts.rowCount
+    let chunkCount = max(1, min(known.count, rowCount / Self.chunkRows))
+    var chunks = [[Int]](repeating: [], count: chunkCount)
+    for table in tables { chunks[Int(known.numbers[table]) * chunkCount / known.count].append(table) }
+    let threads = binding.threads(forRows: rowCount)
+    let inner: any Threads = chunkCount > 2 ? SerialThreads() : threads
+    var found: [WindowTable] = []
+    try threads.mapInWaves(chunkCount) { chunk in
+      let rows = try binding.reader(binding.rowColumns, tables: chunks[chunk]).rows(threads: inner)
+      var table = try windows(of: try SortedRows(rows, query, known: known, now: now, threads: inner))
+      table.keys = try known.keys(of: table.keys[0])
+      return table
+    } take: {
+      found += $0
+    }
+    return try WindowTable.joined(found)
+  }
+
+  /// The windows where the conditions leave no row.
+  func withoutRows() throws -> WindowTable {
+    let columns = try binding.source.columns.map { try $0.type.form.stored.empty() }
+    return try windows(of: try SortedRows(SeriesSource.Rows(columns: columns, tables: []), query, now: now))
+  }
+
+  private func windows(of sorted: SortedRows) throws -> WindowTable {
+    let rows = sorted.values
+    // A count over no rows is one row.
+    let isCountOfNothing = sorted.tables.isEmpty && query.program.rule.isWhole && query.keys.isEmpty && query.countsRows
+    let partitions = isCountOfNothing ? [0..<0] : sorted.partitions
+    var windows = try WindowRanges(query.program, rows, partitions: partitions)
+    var partial = try states.partial(rows, windows.rows, tables: windows.rows.map { _ in 0 }, starts: windows.starts)
+    if case .interval(let rule) = query.program.rule, !rule.isTumbling {
+      let slices = windows
+      windows = try WindowRanges(over: slices.starts, offsets: slices.offsets, rule)
+      partial = try partial.reduced(overlapping: windows.rows, states.states)
+      windows.expand(slices)
+    }
+    let firsts = partitions.map { $0.first ?? -1 }
+    let tables = try FixedVector(words: firsts.map { $0 < 0 ? 0 : sorted.tables[$0] })
+    var table = WindowTable(
+      keys: sorted.keys, firstRows: [try rows.times.gather(firsts), tables], offsets: windows.offsets,
+      starts: windows.starts, ends: windows.ends, values: [])
+    if let seconds = rows.seconds { table.firstRows.append(try seconds.gather(firsts)) }
+    table.values = try query.values.map { value, type in
+      try states.column(value, type, of: partial) ?? column(value, type, sorted, windows)
+    }
+    try addChosenRows(to: &table, rows, windows)
+    return table
+  }
+
+  /// A value of each window that is computed from its rows; nil for others, and for `top` and `bottom`.
+  private func column(
+    _ value: WindowValue, _ type: DataType, _ sorted: SortedRows, _ windows: WindowRanges
+  ) throws -> Vector? {
+    switch value {
+    case .state(let key):
+      return try Vector.of(windows.states.map { StateRule.value($0[key], as: type.form) }, type.form)
+    case .script(let index):
+      let call = query.calls[index]
+      let groups = windows.rows.map { rows in
+        call.inputs.map { sorted.values.inputs[$0].slice(rows.lowerBound, rows.count) }
+      }
+      return try call.call.values(ofGroups: groups, now: now)
+    case .aggregate(let index):
+      let aggregate = query.program.aggregates[index]
+      guard case .whole(let function) = aggregate.function, !function.choosesRows else { return nil }
+      return try Vector.of(try results(of: function, aggregate.input, sorted, windows), type.form)
+    default: return nil
+    }
+  }
+
+  private func results(
+    of function: WholeFunction, _ input: Int, _ sorted: SortedRows, _ windows: WindowRanges
+  ) throws -> [Scalar] {
+    let (allTimes, allValues, tables) = (sorted.values.times, sorted.values.inputs[input], sorted.tables)
+    let skipsRepeats = function.readsOneRowAtATime && sorted.values.seconds != nil
+    let counted = sorted.partitions.flatMap { partition in
+      partition.filter { row in
+        let repeats = skipsRepeats && row > partition.lowerBound && tables[row] == tables[row - 1]
+        return !allValues.isNull(at: row) && !(repeats && allTimes.integer(at: row) == allTimes.integer(at: row - 1))
+      }
+    }
+    let (times, values) = (try allTimes.gather(counted), try allValues.gather(counted))
+    func positions(_ rows: Range<Int>) -> Range<Int> {
+      counted.firstIndex(sortedBy: { $0 < rows.lowerBound })..<counted.firstIndex(sortedBy: { $0 < rows.upperBound })
+    }
+    func point(_ row: Int) -> WholeFunction.Point {
+      WholeFunction.Point(time: times.integer(at: row), value: Scalar(values, at: row).number ?? 0)
+    }
+    let partitions =
+      function.readsBorders && query.program.rule.isInterval ? windows.spread { positions(sorted.partitions[$0]) } : []
+    return try windows.rows.indices.map { window in
+      try Interruption.check()
+      let own = positions(windows.rows[window])
+      guard let first = own.first, let last = own.last else { return .null }
+      var borders: WholeFunction.Borders = (nil, nil)
+      if !partitions.isEmpty, partitions[window].contains(first - 1) {
+        borders.first = point(first).point(at: windows.starts[window], towards: point(first - 1))
+      }
+      if !partitions.isEmpty, partitions[window].contains(last + 1) {
+        borders.last = point(last).point(at: windows.ends[window] - 1, towards: point(last + 1))
+      }
+      return try function.result(
+        values.slice(first, own.count), times: times.slice(first, own.count), borders: borders)
+    }
+  }
+
+  /// Gives each window a row for each value that `top` and `bottom` choose.
+  private func addChosenRows(to table: inout WindowTable, _ rows: PartialWindows.Rows, _ windows: WindowRanges) throws {
+    var chosen: [Int: [[Int]]] = [:]
+    for (index, aggregate) in query.program.aggregates.enumerated() {
+      guard let function = aggregate.choosing else { continue }
+      chosen[index] = try windows.rows.map { range in
+        try Interruption.check()
+        let values = rows.inputs[aggregate.input].slice(range.lowerBound, range.count)
+        return try function.chosenRows(values).map { range.lowerBound + $0 }
+      }
+    }
+    guard !chosen.isEmpty else { return }
+    let counts = windows.rows.indices.map { window in chosen.values.map { $0[window].count }.max() ?? 0 }
+    try table.repeatWindows(counts)
+    func column(_ input: Int, chosenBy aggregate: Int?) throws -> Vector? {
+      guard let own = aggregate.flatMap({ chosen[$0] }) else { return nil }
+      return try rows.inputs[input].gather(zip(own, counts).flatMap { $0 + repeatElement(-1, count: $1 - $0.count) })
+    }
+    for index in table.values.indices where table.values[index] == nil {
+      switch query.values[index].value {
+      case .aggregate(let aggregate):
+        table.values[index] = try column(query.program.aggregates[aggregate].input, chosenBy: aggregate)
+      case .column(let input, let aggregate):
+        table.values[index] = try column(input, chosenBy: aggregate ?? query.program.selecting)
+      default: continue
+      }
+    }
+  }
+}
+
+extension QueryBinding {
+  /// Finds the windows of a query, with the values of their aggregates.
+  func windows(of query: WindowedQuery) throws -> WindowTable {
+    let sorted = SortedAggregation(binding: self, states: AggregateStates(query))
+    guard let scan = ScanAggregation(self, sorted.states) else { return try sorted.run() }
+    return try scan.run() ?? sorted.withoutRows()
+  }
+}

@@ -1,0 +1,71 @@
+import WeirHost
+import WeirTables
+
+/// The inputs of a query's aggregates, partition by partition in the order of time.
+struct SortedRows {
+  let values: PartialWindows.Rows
+  /// For each row the ordinal of its table.
+  let tables: [Word]
+  let partitions: [Range<Int>]
+  /// One row for each partition.
+  let keys: [Vector]
+
+  /// - Parameters:
+  ///   - known: the partitions where they follow from the tables; `keys` then has their numbers.
+  ///   - keepsTablesApart: gives each table partitions of its own, so that its rows stay in their order.
+  init(
+    _ rows: SeriesSource.Rows, _ query: WindowedQuery, known: TablePartitions? = nil, keepsTablesApart: Bool = false,
+    now: Int64, threads: any Threads = SerialThreads()
+  ) throws {
+    var rows = rows
+    try query.keepRowsOfWindows(&rows, now: now)
+    let (batch, times) = (RowBatch(rows.columns, count: rows.count, now: now), try query.times(of: rows))
+    let keys: [Vector] =
+      try known.map { known in [try FixedVector(words: rows.tables.map { known.numbers[Int($0)] })] }
+      ?? query.keys.map { try $0.expression.values(batch) }
+    let order =
+      try keepsTablesApart
+      ? RowOrder(keys: keys + [FixedVector(words: rows.tables)], times: nil, count: rows.count, threads)
+      : RowOrder(keys: keys, times: times, count: rows.count, threads)
+    let own = try query.values(of: rows.columns, times: times, inputCount: rows.count, now: now)
+    values = PartialWindows.Rows(
+      times: try order.arranged(times), seconds: try own.seconds.map(order.arranged),
+      inputs: try own.inputs.map(order.arranged))
+    tables = order.rows?.map { rows.tables[$0] } ?? rows.tables
+    (partitions, self.keys) = (order.partitions, try keys.map { try $0.gather(order.firstRows) })
+  }
+}
+
+extension WindowedQuery {
+  /// - Parameter inputCount: the number of rows; 0 where no state reads an input.
+  func values(of columns: [Vector], times: Vector, inputCount: Int, now: Int64) throws -> PartialWindows.Rows {
+    let batch = RowBatch(columns, count: inputCount, now: now)
+    return PartialWindows.Rows(
+      times: times, seconds: source.hasSecondKey ? columns[1] : nil,
+      inputs: inputCount == 0
+        ? try program.inputs.map { try $0.stored.empty() } : try encoder.inputs.map { try $0.values(batch) })
+  }
+
+  /// Leaves out the rows that belong to no window: those of a subquery or join that have no time, and for statements
+  /// of format 2 those without a state.
+  fileprivate func keepRowsOfWindows(_ rows: inout SeriesSource.Rows, now: Int64) throws {
+    if source.store == nil, !program.rule.isWhole {
+      let column = rows.columns[encoder.timeColumn]
+      let kept = (0..<rows.count).filter { !column.integer(at: $0).isNull }
+      guard kept.allSatisfy({ column.integer(at: $0).magnitude <= source.precision.ticksMax }) else {
+        throw KernelError.timeOutOfRange
+      }
+      if kept.count < rows.count { try rows.keep(kept) }
+    }
+    guard case .state(let rule) = program.rule, !rule.countsNullRows else { return }
+    let states = try encoder.inputs[rule.input].values(RowBatch(rows.columns, count: rows.count, now: now))
+    try rows.keep((0..<rows.count).filter { !states.isNull(at: $0) })
+  }
+
+  /// The times by which rows are ordered. Rows without one come first, in their order.
+  fileprivate func times(of rows: SeriesSource.Rows) throws -> Vector {
+    guard let index = source.timeColumn else { return try Vector.repeating(.integer(0), .time, count: rows.count) }
+    let column = rows.columns[index]
+    return source.store == nil && column.hasNull ? try FixedVector(words: column.words.map { max($0, -.max) }) : column
+  }
+}

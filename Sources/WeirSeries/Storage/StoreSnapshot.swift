@@ -1,0 +1,40 @@
+import WeirTables
+
+/// The rows of a `RowStore` at one moment. Later statements do not change it, so reading it needs no lock.
+struct StoreSnapshot {
+  let segments: [SegmentView]
+  /// The columns of the head.
+  let head: [Vector]
+  /// By the ordinal of the table. Only those of the tables that the snapshot was taken for have all their rows.
+  let lines: [RowStore.Line]
+
+  func time(of row: Int) -> Int64 {
+    let column = head[0]
+    return column.pointer(Int64.self)[row]
+  }
+
+  /// Adds the rows of the head that a table has in a range of stored times to a selection, in the order of their keys.
+  func select(_ table: Int, _ times: ClosedRange<Int64>, into selection: inout RowNumbers) {
+    lines[table].order.select(times, of: head[0], into: &selection)
+  }
+
+  /// The first and the last of these rows, and their number.
+  func ends(of table: Int, _ times: ClosedRange<Int64>) -> (first: Int, last: Int, count: Int)? {
+    let order = lines[table].order
+    guard let first = order[order.start].map(Int.init), let last = order.last.map(Int.init) else { return nil }
+    if times.contains(time(of: first)), times.contains(time(of: last)) { return (first, last, order.count) }
+    var rows = RowNumbers()
+    select(table, times, into: &rows)
+    return rows.isEmpty ? nil : (rows[0], rows[rows.count - 1], rows.count)
+  }
+}
+
+extension KeyOrder {
+  /// Adds the rows in a range of stored times to a selection.
+  func select(_ times: ClosedRange<Int64>, of column: Vector, into selection: inout RowNumbers) {
+    let stored = column.pointer(Int64.self)
+    let first = times.lowerBound == .min ? start : position { stored[Int($0)] < times.lowerBound }
+    let last = times.upperBound == .max ? end : position { stored[Int($0)] <= times.upperBound }
+    withExtendedLifetime(column) { select(from: first, to: last, into: &selection) }
+  }
+}
