@@ -13,9 +13,9 @@ struct ScanAggregation {
   /// - Returns: nil for a query that needs all rows of a window at once.
   init?(_ binding: QueryBinding, _ states: AggregateStates) {
     (self.binding, self.states) = (binding, states)
-    guard binding.isRowWise, states.areMergeable, query.program.rule.isWhole || query.program.rule.isInterval else {
-      return nil
-    }
+    guard binding.isRowWise, states.areMergeable, query.program.minimum == nil,
+      query.program.rule.isWhole || query.program.rule.isInterval
+    else { return nil }
   }
 
   /// - Returns: nil where the conditions leave no row.

@@ -57,6 +57,9 @@ struct SortedAggregation {
       partial = try partial.reduced(overlapping: windows.rows, states.states)
       windows.expand(slices)
     }
+    if query.program.rule.isInterval, query.program.minimum != nil, query.fill == nil {
+      partial = try partial.gathered(windows.keepShown(query.program), SerialThreads())
+    }
     let firsts = partitions.map { $0.first ?? -1 }
     let tables = try FixedVector(words: firsts.map { $0 < 0 ? 0 : sorted.tables[$0] })
     var table = WindowTable(

@@ -112,6 +112,18 @@ struct WindowRanges {
     }
   }
 
+  /// Leaves out the intervals that `true_for` hides.
+  /// - Returns: the indices of the others.
+  mutating func keepShown(_ program: PartitionProgram) -> [Int] {
+    let all = self
+    let kept = rows.indices.filter { index in
+      program.shows(SeriesWindow(start: all.starts[index], end: all.ends[index], rowCount: all.rows[index].count))
+    }
+    (rows, starts, ends) = (kept.map { all.rows[$0] }, kept.map { all.starts[$0] }, kept.map { all.ends[$0] })
+    offsets = all.offsets.map { offset in kept.firstIndex(sortedBy: { $0 < offset }) }
+    return kept
+  }
+
   /// Turns ranges of slices into ranges of their rows.
   mutating func expand(_ slices: WindowRanges) {
     rows = rows.map { slices.rows[$0.lowerBound].lowerBound..<slices.rows[$0.upperBound - 1].upperBound }
