@@ -155,6 +155,17 @@ def test_homes(tmp_path):
         weir.connect(config="maxMemSize=much")
 
 
+def test_two_writers_of_one_home_lose_nothing(tmp_path):
+    with weir.connect(tmp_path) as first, weir.connect(tmp_path) as second:
+        first.run("create database d; use d; create table m (ts timestamp, v int); insert into m values (1000, 1);")
+        second.run("insert into d.m values (2000, 2);")
+        first.run("insert into d.m values (3000, 3);")
+        with pytest.raises(weir.Error, match="close its sessions"):
+            weir.connect(tmp_path, config="logLevel=ERROR")
+    with weir.connect(tmp_path) as s:
+        assert s.run("select v from d.m")["v"].to_list() == [1, 2, 3]
+
+
 def test_sessions_of_one_workspace(s):
     other = s.session()
     s.run("x = 1; share table(1 2 as a) as both")

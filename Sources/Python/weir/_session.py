@@ -31,8 +31,9 @@ Path = str | os.PathLike[str]
 class _Workspace:
     """The Python state that the sessions of a workspace share."""
 
-    def __init__(self) -> None:
+    def __init__(self, written_home: bytes | None, settings: object) -> None:
         self.process = os.getpid()
+        self.written_home, self.settings = written_home, settings
         # The last exceptions of functions; one of them may become the cause of an error.
         self.raised: deque[tuple[str, BaseException]] = deque(maxlen=8)
         self.functions: set[Functions] = set()
@@ -244,6 +245,7 @@ def connect(
 
     `home` is the directory of databases; without it a temporary one is used, and removed at the end. `module_dirs` are
     searched by `use`. `config` is a configuration file, its lines `name=value`, or a dictionary of settings.
+    While this process writes to `home` already, the session joins that workspace.
     """
     is_one = isinstance(module_dirs, (str, os.PathLike))
     directories = [_path(path) for path in cast("Iterable[Path]", [module_dirs] if is_one else module_dirs)]
@@ -255,9 +257,23 @@ def connect(
         print=_callbacks.PRINT,
         notify=_callbacks.NOTIFY,
     )
+    workspace = _Workspace(None if read_only else options.home, (directories, options.config))
+    if writer := _writer_of(workspace):
+        return writer.session()
     handle = SessionHandle()
     check(lib.weir_open(byref(options), byref(handle)))
-    return Session(handle, _Workspace())
+    return Session(handle, workspace)
+
+
+def _writer_of(wanted: _Workspace) -> Session | None:
+    """An open session that writes to the same home. Two workspaces would overwrite each other's rows."""
+    for session in list(_open_sessions) if wanted.written_home else []:
+        workspace = session._workspace
+        if (workspace.written_home, workspace.process) == (wanted.written_home, wanted.process):
+            if workspace.settings != wanted.settings:
+                raise refusal("io", "the home is open with other `module_dirs` or `config`; close its sessions first")
+            return session
+    return None
 
 
 def _path(path: Path) -> bytes:
