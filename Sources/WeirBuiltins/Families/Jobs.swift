@@ -55,7 +55,8 @@ extension StandardCatalog {
     },
     Builtin(
       "getConsoleJobs()",
-      summary: "The requests that clients of `weir serve` are running. Only `admin` and `root` see those of other users.",
+      summary:
+        "The requests that clients of `weir serve` are running. Only `admin` and `root` see those of other users.",
       example: Example("size(getConsoleJobs())", gives: "0")
     ) { call in .table(try ServerReport(call.session).consoleJobs()) },
     Builtin(

@@ -60,7 +60,8 @@ extension StandardCatalog {
     ) { call in .int(call.session.matchedRowCount) },
     Builtin(
       "version()",
-      summary: "The version of this interpreter. For a client it follows the version of DolphinDB that the client expects.",
+      summary:
+        "The version of this interpreter. For a client it follows the version of DolphinDB that the client expects.",
       example: Example("typestr(version())", gives: "STRING")
     ) { call in .string(call.session.isRemote ? WeirVersion.textForClients : WeirVersion.text) },
     Builtin(

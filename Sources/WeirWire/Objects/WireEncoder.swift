@@ -146,7 +146,9 @@ package struct WireEncoder {
     } else {
       try addTag((value.code == nil ? ElementType.string : .code).rawValue, .scalar)
     }
-    let printed = ConsoleDisplay.text(value)
+    var printed = ConsoleDisplay.text(value)
+    // A partitioned table prints nothing, and clients read an empty string as null.
+    if printed.isEmpty { printed = ValueDescription.short(value) }
     try writer.add(terminated: String(decoding: printed.utf8.map { $0 == 0 ? 0x20 : $0 }, as: UTF8.self))
   }
 

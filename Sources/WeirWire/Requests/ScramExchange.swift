@@ -17,7 +17,7 @@ package struct ScramExchange {
     (self.user, self.clientNonce, nonce, self.salt) = (user, clientNonce, clientNonce + serverNonce, salt)
   }
 
-  /// Starts an exchange. The salt depends on the name and the secret alone, so it does not tell whether the user exists.
+  /// Starts an exchange. The salt depends on the name and the secret alone, so it hides whether the user exists.
   /// - Parameter secret: random bytes that last as long as the server.
   package init(user: String, clientNonce: String, secret: [UInt8], entropy: any Entropy) throws {
     self.init(

@@ -24,13 +24,12 @@ package enum WireAnswer {
     let rows = result.table?.snapshot
     let value = EmbeddedValue(rows.map { .table(Table($0)) } ?? result.copy())
     try WireEncoder.check(value.cell)
-    if value.cell.isMissing || value.cell.isNothing {
-      self = .done
-    } else if request.fetchRows == 0 {
-      self = .value(value, decimalsAsDoubles: asDoubles)
+    if request.fetchRows == 0 {
+      self = value.cell.isMissing || value.cell.isNothing ? .done : .value(value, decimalsAsDoubles: asDoubles)
     } else if let rows {
       self = .blocks(rows, rows: request.fetchRows, decimalsAsDoubles: asDoubles)
     } else {
+      // Also for no value: the Python client crashes on any other answer.
       throw KernelError.type("Fetch size can only be set when executing scripts that return a table")
     }
   }
