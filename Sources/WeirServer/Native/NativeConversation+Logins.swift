@@ -43,8 +43,18 @@ extension NativeConversation {
   }
 
   private func logIn(_ user: String, _ password: String) throws -> WireAnswer {
-    try session.logIn(user, password: password)
+    try completeLogin(as: user, isVerified: session.context.site.logins.verifies(user, password: password))
     return .value(EmbeddedValue(.bool(true)))
+  }
+
+  /// The delay of a failure ends with the connection, and the session with it. Otherwise clients that fail and leave
+  /// would hold any number of threads.
+  private func completeLogin(as user: String, isVerified: Bool) throws {
+    try session.perform(timeLimit: nil) { context in
+      if isVerified { return try context.completeLogin(as: user, isVerified: true) }
+      defer { if transport.isGone { session.close() } }
+      try transport.stopping(onClose: session.close) { try context.completeLogin(as: user, isVerified: false) }
+    }
   }
 
   private func beginScram(_ texts: [String]) throws -> WireAnswer {
@@ -64,7 +74,7 @@ extension NativeConversation {
       // An unknown user takes as long as a known one.
       let password = context.site.logins.password(of: texts[0])
       let signature = try exchange?.signature(forProof: texts[2], password: password ?? "")
-      try context.completeLogin(as: texts[0], isVerified: password != nil && signature != nil)
+      try completeLogin(as: texts[0], isVerified: password != nil && signature != nil)
       return .value(EmbeddedValue(.string(signature ?? "")))
     }
   }

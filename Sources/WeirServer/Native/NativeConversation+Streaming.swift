@@ -6,7 +6,7 @@ import WeirWire
 
 // Subscriptions of clients. After `publishTable` a connection carries only the messages of its subscription.
 extension NativeConversation {
-  /// The function that subscribes this connection. It is not in the catalog, because a script has no connection to give.
+  /// The function that subscribes this connection. It is not in the catalog, because a script cannot call it.
   func publishTable(_ request: WireRequest) -> Function {
     let takesMessages = request.wantsAnswer && (transport.isWebSocket || request.flags.contains(.streaming))
     // The function is called on this thread, and does not outlive the request.
