@@ -111,7 +111,7 @@ struct PartialWindows {
 
   /// One row for each range, with the keys and the start of its first row.
   func reduced(_ ranges: [Range<Int>], _ states: [State]) throws -> PartialWindows {
-    let firsts = ranges.map(\.lowerBound)
+    let firsts = ranges.map { $0.lowerBound }
     return PartialWindows(
       keys: try keys.map { try $0.gather(firsts) }, starts: try starts.gather(firsts),
       rowCounts: try RangeReduction.totals(rowCounts, ranges),
@@ -121,9 +121,9 @@ struct PartialWindows {
   /// `reduced` for ranges that may be long and overlap. Each is put together from runs of 1, 2, 4 … rows, so the work
   /// grows with the logarithm of its length.
   func reduced(overlapping ranges: [Range<Int>], _ states: [State]) throws -> PartialWindows {
-    guard let longest = ranges.map(\.count).max(), longest > 32 else { return try reduced(ranges, states) }
+    guard let longest = ranges.map({ $0.count }).max(), longest > 32 else { return try reduced(ranges, states) }
     // Row `i` of `runs` has the `length` rows from `i` on.
-    var (runs, length, next) = (self, 1, ranges.map(\.lowerBound))
+    var (runs, length, next) = (self, 1, ranges.map { $0.lowerBound })
     var (pieces, owners): ([PartialWindows], [Word]) = ([], [])
     while true {
       try Interruption.check()

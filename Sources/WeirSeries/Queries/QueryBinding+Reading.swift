@@ -60,9 +60,12 @@ extension QueryBinding {
   }
 
   /// Reads the rows of some tables that the conditions leave.
+  /// - Parameter isInWorker: whether the caller is one of several threads already.
   /// - Precondition: `isRowWise`.
-  func reader(_ used: Set<Int>, tables: [Int], first: FirstRows? = nil) throws -> SourceReader {
-    var parts = try source.parts(used, ticks: bounds.range, tables: tables)
+  func reader(_ used: Set<Int>, tables: [Int], first: FirstRows? = nil, isInWorker: Bool = false) throws -> SourceReader
+  {
+    let threads: any Threads = isInWorker ? SerialThreads() : context.site.site.host.threads
+    var parts = try source.parts(used, ticks: bounds.range, tables: tables, threads: threads)
     if rowFilter == nil, let first, let order = first.order, var scan = parts as? TableScan {
       scan.keepFirstRows(first.count, by: order)
       parts = scan

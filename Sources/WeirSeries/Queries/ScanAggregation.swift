@@ -79,7 +79,7 @@ struct ScanAggregation {
       }
       (rows, keys) = (sorted.values, query.keys.isEmpty ? [try FixedVector(words: runs.map { _ in 0 })] : sorted.keys)
     }
-    let slices = try WindowRanges(query.program, rows, partitions: runs.map(\.rows))
+    let slices = try WindowRanges(query.program, rows, partitions: runs.map { $0.rows })
     guard !slices.rows.isEmpty else { return nil }
     let owners = slices.spread { $0 }
     var partial = try states.partial(

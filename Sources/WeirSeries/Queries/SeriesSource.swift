@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// What the rows of a query come from: a table, a super table, or rows that another query has made.
@@ -126,9 +127,12 @@ struct SeriesSource {
 
   /// The parts that have the rows of some tables and ticks. Rows that another query has made are all there.
   /// - Parameter tables: ascending ordinals of children; nil for all.
-  func parts(_ used: Set<Int>, ticks: ClosedRange<Int64>, tables: [Int]? = nil) throws -> any RowSource {
+  func parts(
+    _ used: Set<Int>, ticks: ClosedRange<Int64>, tables: [Int]? = nil, threads: any Threads = SerialThreads()
+  ) throws -> any RowSource {
     if case .rows(let rows) = kind { return try rows(used.union(orderingColumns)) }
-    return try TableScan(snapshot ?? SeriesSnapshot(self, tables: tables), ticks: ticks, tables: tables)
+    let snapshot = try snapshot ?? SeriesSnapshot(self, tables: tables)
+    return try TableScan(snapshot, ticks: ticks, tables: tables, threads: threads)
   }
 
   /// Reads columns of these rows, table by table.

@@ -28,7 +28,7 @@ struct SortedAggregation {
     let inner: any Threads = chunkCount > 2 ? SerialThreads() : threads
     var found: [WindowTable] = []
     try threads.mapInWaves(chunkCount) { chunk in
-      let rows = try binding.reader(binding.rowColumns, tables: chunks[chunk]).rows(threads: inner)
+      let rows = try binding.reader(binding.rowColumns, tables: chunks[chunk], isInWorker: true).rows(threads: inner)
       var table = try windows(of: try SortedRows(rows, query, known: known, now: now, threads: inner))
       table.keys = try known.keys(of: table.keys[0])
       return table

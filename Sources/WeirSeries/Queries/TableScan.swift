@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// Some tables and times of a snapshot as a source, with its columns in the form in which values are computed with.
@@ -17,7 +18,10 @@ struct TableScan: RowSource, @unchecked Sendable {
   /// - Parameters:
   ///   - tables: ascending ordinals of children; nil for all tables of the snapshot.
   ///   - endsOnly: see `StoreScan.init(endsOf:)`.
-  init(_ snapshot: SeriesSnapshot, ticks: ClosedRange<Int64>, tables: [Int]? = nil, endsOnly: Bool = false) throws {
+  init(
+    _ snapshot: SeriesSnapshot, ticks: ClosedRange<Int64>, tables: [Int]? = nil, endsOnly: Bool = false,
+    threads: any Threads = SerialThreads()
+  ) throws {
     self.snapshot = snapshot
     let (precision, first) = (snapshot.precision, ticks.lowerBound)
     let low = first == .min ? .min : precision.stored(min(first, precision.ticksMax))
@@ -29,7 +33,7 @@ struct TableScan: RowSource, @unchecked Sendable {
     store =
       try endsOnly
       ? StoreScan(endsOf: snapshot.store, tables: wanted, times: times)
-      : StoreScan(snapshot.store, tables: wanted, times: times)
+      : StoreScan(snapshot.store, tables: wanted, times: times, threads)
   }
 
   /// Leaves out the blocks of segments that have none of the first rows in the order of a column.

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirStorage
 import WeirTables
 
@@ -41,10 +42,10 @@ struct StoreScan {
   var isOrdered: Bool { origins.count <= 1 }
 
   /// - Parameter tables: ascending ordinals.
-  init(_ store: StoreSnapshot, tables: [Int], times: Times) throws {
+  init(_ store: StoreSnapshot, tables: [Int], times: Times, _ threads: any Threads) throws {
     types = store.head.map(StoredType.init(of:))
-    try StoreScan.forEachSegment(of: store, tables, times.segments) { view, index, runs in
-      add(.segment(index.file, fileColumns: view.fileColumns), runs.map(\.piece))
+    try StoreScan.forEachSegment(of: store, tables, times.segments, threads) { view, index, runs in
+      add(.segment(index.file, fileColumns: view.fileColumns), runs.map { $0.piece })
     }
     var (rows, pieces): (RowNumbers, [Piece]) = (RowNumbers(), [])
     for table in tables {
@@ -58,21 +59,33 @@ struct StoreScan {
 
   private typealias FoundPiece = (piece: Piece, run: SegmentIndex.Run)
 
+  /// The tables that one thread searches at a time.
+  private static let searchedTablesMax = 64
+
   private static func forEachSegment(
-    of store: StoreSnapshot, _ tables: [Int], _ times: ClosedRange<Int64>?,
+    of store: StoreSnapshot, _ tables: [Int], _ times: ClosedRange<Int64>?, _ threads: any Threads,
     _ body: (SegmentView, SegmentIndex, [FoundPiece]) throws -> Void
   ) throws {
     guard let times else { return }
     for view in store.segments where view.times.overlaps(times) {
       try Interruption.check()
       let index = try view.segment.index()
-      var cursor = SegmentIndex.Cursor(index)
+      // Finding a time inside of a run decodes a block, which is worth several threads.
+      let isWhole = times.contains(view.times.lowerBound) && times.contains(view.times.upperBound)
+      let size = isWhole ? max(1, tables.count) : searchedTablesMax
       var found: [FoundPiece] = []
-      for table in tables {
-        guard let run = index.run(of: table) else { continue }
-        for rows in view.liveRows(in: try cursor.rows(of: run, in: times)) {
-          found.append((Piece(table: table, rows: rows), run))
+      try threads.mapInWaves((tables.count + size - 1) / size) { chunk -> [FoundPiece] in
+        var cursor = SegmentIndex.Cursor(index)
+        var own: [FoundPiece] = []
+        for table in tables[chunk * size..<min(tables.count, (chunk + 1) * size)] {
+          guard let run = index.run(of: table) else { continue }
+          for rows in view.liveRows(in: try cursor.rows(of: run, in: times)) {
+            own.append((Piece(table: table, rows: rows), run))
+          }
         }
+        return own
+      } take: { chunks in
+        for chunk in chunks { found += chunk }
       }
       try body(view, index, found)
     }
@@ -156,7 +169,7 @@ struct StoreScan {
       )
     }
     var origins: [Origin] = []
-    try StoreScan.forEachSegment(of: store, tables, times.segments) { view, index, found in
+    try StoreScan.forEachSegment(of: store, tables, times.segments, SerialThreads()) { view, index, found in
       var cursor = SegmentIndex.Cursor(index)
       for (piece, run) in found {
         func end(_ row: Int) throws -> End {
@@ -194,7 +207,7 @@ struct StoreScan {
     switch origins[part.origin] {
     case .segment(let file, let fileColumns):
       guard let place = fileColumns[column] else { return try types[column].nulls(count: part.rowCount) }
-      return try file.read(column: place, rows: part.pieces.map(\.rows), isWidened: true)
+      return try file.read(column: place, rows: part.pieces.map { $0.rows }, isWidened: true)
     case .head(let columns, let rows):
       guard part.weights.isEmpty, let first = part.pieces.first, let last = part.pieces.last else {
         return try columns[column].gather(part.pieces.map { rows[$0.rows.lowerBound] })
