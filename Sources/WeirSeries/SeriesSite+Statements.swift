@@ -110,7 +110,8 @@ extension SeriesSite: TimeSeriesStatements {
       case .table(let name): try stored(try everything(of: name, in: session), [:])
       }
     try withLock(reads: false) {
-      try BulkInsert(self, session, zone: zone).insert(new, into: try target(), columns: columns.isEmpty ? nil : columns)
+      try BulkInsert(self, session, zone: zone).insert(
+        new, into: try target(), columns: columns.isEmpty ? nil : columns)
     }
   }
 

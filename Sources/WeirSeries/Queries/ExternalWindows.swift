@@ -79,7 +79,8 @@ struct ExternalWindows {
     let order = try RowOrder(keys: keys, times: times, count: rows.count)
     let ranges = rows.count == 0 && isFilled && keys.isEmpty ? [0..<0] : order.partitions
     let (startTimes, endTimes) = (windows.values[0], windows.values[1])
-    let (ticks, starts, ends) = (times.pointer(Int64.self), startTimes.pointer(Int64.self), endTimes.pointer(Int64.self))
+    let ticks = times.pointer(Int64.self)
+    let (starts, ends) = (startTimes.pointer(Int64.self), endTimes.pointer(Int64.self))
     let sorted = try SortKernel.order(keys: [SortKey(startTimes)]).filter { !starts[$0].isNull && !ends[$0].isNull }
     let matches = try EquiJoin.pairs(
       JoinKeys(

@@ -53,7 +53,9 @@ struct GapFill {
     }
   }
 
-  private func interpolated(_ column: Vector, _ filler: GapFiller, _ times: [Int64], _ form: ValueForm) throws -> Vector {
+  private func interpolated(
+    _ column: Vector, _ filler: GapFiller, _ times: [Int64], _ form: ValueForm
+  ) throws -> Vector {
     var (rows, values): ([Int], [Scalar]) = ([], [])
     filler.forEachEnclosed { row, before, after in
       rows.append(row)

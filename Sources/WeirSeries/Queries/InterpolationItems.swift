@@ -211,8 +211,8 @@ final class InterpolationScope: ExpressionScope {
     if case .table = source.kind { return .constant(Scalar(children.columns[place], at: 0), type) }
     guard let key = keys.firstIndex(where: { $0.column == SeriesSource.tableName }) else { return nil }
     let names = children.columns[children.columns.count - 1]
-    let tags = Dictionary(
-      (0..<children.count).map { (Scalar(names, at: $0), Scalar(children.columns[place], at: $0)) }) { first, _ in first }
+    let pairs = (0..<children.count).map { (Scalar(names, at: $0), Scalar(children.columns[place], at: $0)) }
+    let tags = Dictionary(pairs) { first, _ in first }
     return .scalars([value(.key(key), .text)], type) { tags[$0[0]] ?? .null }
   }
 

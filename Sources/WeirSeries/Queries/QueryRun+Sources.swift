@@ -4,7 +4,9 @@ import WeirTables
 
 extension QueryRun {
   /// - Parameter conditions: those that hold for all rows that the query takes of this source.
-  func source(_ written: TableSource, _ statement: SelectStatement, where conditions: [Expression] = []) throws -> SeriesSource {
+  func source(
+    _ written: TableSource, _ statement: SelectStatement, where conditions: [Expression] = []
+  ) throws -> SeriesSource {
     let alias = written.alias?.seriesText
     switch written.kind {
     case .table(let expression):

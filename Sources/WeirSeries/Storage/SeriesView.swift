@@ -12,7 +12,9 @@ struct SeriesView {
   let caller: ScriptCaller
   let query: SelectStatement
 
-  func isAmong(_ views: [SeriesView]) -> Bool { views.contains { $0.name == name && $0.owner.database == owner.database } }
+  func isAmong(_ views: [SeriesView]) -> Bool {
+    views.contains { $0.name == name && $0.owner.database == owner.database }
+  }
 }
 
 extension SelectStatement {

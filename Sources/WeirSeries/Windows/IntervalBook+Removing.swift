@@ -134,7 +134,9 @@ extension IntervalBook {
   func orderedRows(of indices: some Sequence<Int>, for end: Int64 = .max) -> [Int] {
     var numbers: [Int] = []
     for index in indices { numbers += liveRows(of: index, for: end).reversed() }
-    func precedes(_ left: Int, _ right: Int) -> Bool { program.pool.precedes(RowStamp(rows[left]), RowStamp(rows[right])) }
+    func precedes(_ left: Int, _ right: Int) -> Bool {
+      program.pool.precedes(RowStamp(rows[left]), RowStamp(rows[right]))
+    }
     return zip(numbers, numbers.dropFirst()).allSatisfy(precedes) ? numbers : numbers.sorted(by: precedes)
   }
 

@@ -99,7 +99,8 @@ struct WholeFunction: Hashable {
     _ rows: [(time: Int64, word: Word)], _ form: ValueForm, _ pool: TextPool, borders: Borders = (nil, nil)
   ) throws -> Scalar {
     if rows.isEmpty { return .null }
-    return try result(form.vector(rows.map(\.word), pool), times: FixedVector(words: rows.map(\.time)), borders: borders)
+    let times = try FixedVector(words: rows.map(\.time))
+    return try result(form.vector(rows.map(\.word), pool), times: times, borders: borders)
   }
 
   /// - Parameter values: without nulls, in the order of their times; at least one.
