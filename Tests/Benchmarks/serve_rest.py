@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+"""Measures `weir serve` on TDengine's port: the start, a round trip, the line protocol, and many sessions.
+
+python3 Tests/Benchmarks/serve_rest.py .build/release/weir [SECONDS_OF_MANY_SESSIONS]
+"""
+
+import base64
+import contextlib
+import http.client
+import json
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+HEADERS = {"Authorization": "Basic " + base64.b64encode(b"root:taosdata").decode()}
+WRITE = "/influxdb/v1/write?db=m"
+BATCH = 5000
+SESSIONS = 200
+
+
+class Client:
+    def __init__(self, port: int) -> None:
+        self.connection = http.client.HTTPConnection("127.0.0.1", port)
+
+    def post(self, path: str, body: bytes) -> bytes:
+        self.connection.request("POST", path, body, HEADERS)
+        response = self.connection.getresponse()
+        answer = response.read()
+        assert response.status < 300, answer
+        return answer
+
+    def rows(self, statement: str) -> list[list[object]]:
+        answer = json.loads(self.post("/rest/sql", statement.encode()))
+        assert answer["code"] == 0, answer
+        return answer["data"]
+
+
+@contextlib.contextmanager
+def serving(binary: str) -> Iterator[tuple[int, int]]:
+    """Gives the REST port and the process id."""
+    with tempfile.TemporaryDirectory() as home:
+        command = [binary, "serve", "--port", "0", "--rest-port", "0", "--home", home]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:
+            try:
+                yield int(server.stdout.readline().rpartition(":")[2]), server.pid
+            finally:
+                server.terminate()
+        assert server.returncode == 0
+
+
+def measure_start(binary: str) -> None:
+    times = []
+    for _ in range(21):
+        began = time.perf_counter()
+        with serving(binary):
+            times.append(time.perf_counter() - began)
+    print(f"ready after {statistics.median(times) * 1e3:.1f} ms")
+
+
+def measure_round_trips(binary: str) -> None:
+    with serving(binary) as (port, _):
+        client, times = Client(port), []
+        for _ in range(5000):
+            began = time.perf_counter()
+            client.post("/rest/sql", b"select 1")
+            times.append(time.perf_counter() - began)
+    print(f"select 1: {statistics.median(times) * 1e6:.0f} us, with Python's http.client")
+
+
+def measure_lines(binary: str, series: int, count: int = 2_000_000) -> None:
+    def line(number: int) -> str:
+        tags = f"host=h{number % series},region=r{number % series % 7}"
+        return (
+            f"cpu,{tags} idle={number % 1000 / 10},user={number % 77}.5,tasks={number}i {1714550400 * 10**9 + number}\n"
+        )
+
+    batches = ["".join(map(line, range(start, start + BATCH))).encode() for start in range(0, count, BATCH)]
+    with serving(binary) as (port, _):
+        client, began = Client(port), time.perf_counter()
+        for batch in batches:
+            client.post(WRITE, batch)
+        seconds = time.perf_counter() - began
+        assert client.rows("select count(*) from m.cpu") == [[count]]
+    print(f"line protocol, {series} series: {count / seconds / 1e6:.2f} million points a second")
+
+
+def measure_sessions(binary: str, seconds: float) -> None:
+    """Each session overwrites its 100 rows in turn, so that the data does not grow."""
+
+    def work(number: int) -> int:
+        client, step = Client(port), 0
+        while time.monotonic() < end:
+            client.post(WRITE, f"cpu,n={number} v={step}i {step % 100}".encode())
+            step += 1
+            assert client.rows(f"select count(*), max(v) from m.cpu where n = '{number}'") == [
+                [min(step, 100), step - 1]
+            ]
+        return 2 * step
+
+    with serving(binary) as (port, process), ThreadPoolExecutor(SESSIONS) as pool:
+        end, sizes = time.monotonic() + seconds, []
+        results = pool.map(work, range(SESSIONS))
+        for _ in range(6):
+            time.sleep(seconds / 6)
+            sizes.append(int(Path(f"/proc/{process}/statm").read_text().split()[1]) // 256)
+        print(f"{SESSIONS} sessions: {sum(results)} requests in {seconds:.0f} s, resident MiB {sizes}")
+
+
+if __name__ == "__main__":
+    measure_start(sys.argv[1])
+    measure_round_trips(sys.argv[1])
+    for series_count in (100, 10_000):
+        measure_lines(sys.argv[1], series_count)
+    measure_sessions(sys.argv[1], float(sys.argv[2]) if len(sys.argv) > 2 else 60)
