@@ -11,13 +11,15 @@ final class ForeignWorkspace: @unchecked Sendable {
   let print: @Sendable (String) -> Void
   private let home: String
   private let isHomeTemporary: Bool
+  private let isWriter: Bool
   private let notify: @Sendable (String) -> Void
 
   private struct ProcessState {
     var id = SystemProcess.id
     var host = Host.system
+    /// The homes that workspaces may write to.
     var openHomes: [String] = []
-    /// The homes that were open when this process was forked. The child shares their locks, which so do not stop it.
+    /// The homes that were open when this process was forked.
     var inheritedHomes: [String] = []
   }
 
@@ -41,18 +43,12 @@ final class ForeignWorkspace: @unchecked Sendable {
     self.gate = gate
     print = ForeignWorkspace.output(options.print, options.context, gate)
     notify = ForeignWorkspace.output(options.notify, options.context, gate)
-    isHomeTemporary = options.home == nil
+    (isHomeTemporary, isWriter) = (options.home == nil, !options.read_only)
     let disk = Host.system.disk
     let path = try options.home.map(SystemProcess.text) ?? SystemProcess.makeTemporaryDirectory(prefix: "weir-")
     // A program may change its directory while the workspace is open.
     home = FilePath.normalized(path.hasPrefix("/") ? path : FilePath.join(try disk.canonical("."), path))
-    let isInherited = ForeignWorkspace.withProcess { [home] in
-      $0.openHomes.append(home)
-      return $0.inheritedHomes.contains(home)
-    }
-    guard !isInherited else {
-      throw KernelError(.runtime, "the home '\(home)' was open at the fork; start this process by spawn instead")
-    }
+    if isWriter { try ForeignWorkspace.claim(home) }
     var directories: [String] = []
     while let directory = options.module_dirs?[directories.count] { directories.append(SystemProcess.text(directory)) }
     workspace = try Workspace(
@@ -67,7 +63,20 @@ final class ForeignWorkspace: @unchecked Sendable {
     do { if isHomeTemporary { try Host.system.disk.removeTree(home) } } catch { notify("weir: \(error)") }
     gate.close()
     ForeignWorkspace.withProcess { state in
-      if let index = state.openHomes.firstIndex(of: home) { state.openHomes.remove(at: index) }
+      if isWriter, let index = state.openHomes.firstIndex(of: home) { state.openHomes.remove(at: index) }
+    }
+  }
+
+  /// The lock of a home holds for the whole process and its forks, so it does not stop a second writer among them.
+  /// `deinit` takes the claim back, also after a failure.
+  private static func claim(_ home: String) throws {
+    let (isOpen, isInherited) = withProcess { state in
+      defer { state.openHomes.append(home) }
+      return (state.openHomes.contains(home), state.inheritedHomes.contains(home))
+    }
+    if isOpen { throw KernelError(.io, "this process writes to the home '\(home)' already; open a session beside it") }
+    if isInherited {
+      throw KernelError(.runtime, "the home '\(home)' was open at the fork; start this process by spawn instead")
     }
   }
 
