@@ -76,7 +76,7 @@ struct ExternalWindows {
     let batch = RowBatch(rows.columns, count: rows.count, now: context.now)
     let keys = try binding.keys.map { try $0.expression.values(batch) }
     let times = rows.columns[time]
-    let order = try RowOrder(keys: keys, times: times, count: rows.count)
+    let order = try PartitionOrder(keys: keys, times: times, count: rows.count)
     let ranges = rows.count == 0 && isFilled && keys.isEmpty ? [0..<0] : order.partitions
     let (startTimes, endTimes) = (windows.values[0], windows.values[1])
     let ticks = times.pointer(Int64.self)

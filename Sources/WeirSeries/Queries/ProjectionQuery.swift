@@ -101,7 +101,7 @@ struct ProjectionQuery {
     let batch = RowBatch(rows.columns, count: rows.count, now: binding.context.now)
     let ticks = sequences.isEmpty || binding.source.isDescending ? nil : try times(rows)
     let keys = try binding.keys.map { try $0.expression.values(batch) }
-    let order = try RowOrder(keys: keys, times: ticks, count: rows.count)
+    let order = try PartitionOrder(keys: keys, times: ticks, count: rows.count)
     let parts = order.partitions.map { range in order.rows.map { Array($0[range]) } ?? Array(range) }
     guard let ticks, binding.source.hasSecondKey, sequences.contains(where: \.function.readsOneRowAtATime) else {
       return parts

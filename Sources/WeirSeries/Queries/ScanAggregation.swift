@@ -66,24 +66,26 @@ struct ScanAggregation {
     let (batch, now) = (try reader.batch(part), binding.context.now)
     guard batch.count > 0 else { return nil }
     let rows: PartialWindows.Rows
-    let (runs, keys): ([RowRun], [Vector])
+    let (ranges, keys): ([Range<Int>], [Vector])
+    let table: (_ range: Int, _ row: Int) -> Word
     if let known {
       let inputCount = states.readInputs ? batch.count : 0
       rows = try query.values(of: batch.columns, times: batch.columns[0], inputCount: inputCount, now: now)
-      (runs, keys) = (batch.runs, [try FixedVector(words: batch.runs.map { known.numbers[$0.table] })])
+      ranges = batch.runs.map { $0.rows }
+      keys = [try FixedVector(words: batch.runs.map { known.numbers[$0.table] })]
+      table = { range, _ in Word(batch.runs[range].table) }
     } else {
       let sorted = try SortedRows(batch.rows, query, keepsTablesApart: batch.isOrdered, now: now)
       // Of rows with one time, those of an earlier part come first.
-      runs = sorted.partitions.map {
-        RowRun(table: batch.isOrdered ? Int(sorted.tables[$0.lowerBound]) : part, rows: $0)
-      }
-      (rows, keys) = (sorted.values, query.keys.isEmpty ? [try FixedVector(words: runs.map { _ in 0 })] : sorted.keys)
+      table = { _, row in (batch.isOrdered ? 0 : Word(part) << 32) + sorted.tables[row] }
+      (rows, ranges) = (sorted.values, sorted.partitions)
+      keys = query.keys.isEmpty ? [try FixedVector(words: sorted.partitions.map { _ in 0 })] : sorted.keys
     }
-    let slices = try WindowRanges(query.program, rows, partitions: runs.map { $0.rows })
+    let slices = try WindowRanges(query.program, rows, partitions: ranges)
     guard !slices.rows.isEmpty else { return nil }
     let owners = slices.spread { $0 }
-    var partial = try states.partial(
-      rows, slices.rows, tables: owners.map { Word(runs[$0].table) }, starts: slices.starts)
+    let tables = zip(owners, slices.rows).map { table($0, $1.lowerBound) }
+    var partial = try states.partial(rows, slices.rows, tables: tables, starts: slices.starts)
     partial.keys = try keys.map { try $0.gather(owners) }
     return partial
   }
@@ -95,7 +97,7 @@ struct ScanAggregation {
     _ partials: [PartialWindows], _ threads: any Threads
   ) throws -> (windows: PartialWindows, offsets: [Int]) {
     var all = try PartialWindows.joined(partials)
-    let order = try RowOrder(keys: all.keys, times: all.starts, count: all.count, threads)
+    let order = try PartitionOrder(keys: all.keys, times: all.starts, count: all.count, threads)
     if let rows = order.rows { all = try all.gathered(rows, threads) }
     let column = all.starts
     let starts = column.pointer(Int64.self)

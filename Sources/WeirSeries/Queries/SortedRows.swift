@@ -4,7 +4,7 @@ import WeirTables
 /// The inputs of a query's aggregates, partition by partition in the order of time.
 struct SortedRows {
   let values: PartialWindows.Rows
-  /// For each row the ordinal of its table.
+  /// Orders rows with one time: the ordinal of each row's table, or without tables the number of the row.
   let tables: [Word]
   let partitions: [Range<Int>]
   /// One row for each partition.
@@ -25,13 +25,14 @@ struct SortedRows {
       ?? query.keys.map { try $0.expression.values(batch) }
     let order =
       try keepsTablesApart
-      ? RowOrder(keys: keys + [FixedVector(words: rows.tables)], times: nil, count: rows.count, threads)
-      : RowOrder(keys: keys, times: times, count: rows.count, threads)
+      ? PartitionOrder(keys: keys + [FixedVector(words: rows.tables)], times: nil, count: rows.count, threads)
+      : PartitionOrder(keys: keys, times: times, count: rows.count, threads)
     let own = try query.values(of: rows.columns, times: times, inputCount: rows.count, now: now)
     values = PartialWindows.Rows(
       times: try order.arranged(times), seconds: try own.seconds.map(order.arranged),
       inputs: try own.inputs.map(order.arranged))
-    tables = order.rows?.map { rows.tables[$0] } ?? rows.tables
+    let ties = query.source.store == nil ? (0..<rows.count).map { Word($0) } : rows.tables
+    tables = order.rows?.map { ties[$0] } ?? ties
     (partitions, self.keys) = (order.partitions, try keys.map { try $0.gather(order.firstRows) })
   }
 }

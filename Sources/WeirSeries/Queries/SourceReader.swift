@@ -92,7 +92,7 @@ struct SourceReader {
 
   private func order(_ rows: inout SeriesSource.Rows, _ threads: any Threads) throws {
     let keys = [try FixedVector(words: rows.tables)] + source.orderingColumns.map { rows.columns[$0] }
-    if let order = try RowOrder.sorting(by: keys, threads) { try rows.keep(order) }
+    if let order = try PartitionOrder.sorting(by: keys, threads) { try rows.keep(order) }
   }
 }
 

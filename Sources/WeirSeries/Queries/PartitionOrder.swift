@@ -2,7 +2,7 @@ import WeirHost
 import WeirTables
 
 /// Rows partition by partition, and within each by their time. Rows that tie keep their order.
-struct RowOrder {
+struct PartitionOrder {
   /// Nil where the rows are in this order already.
   let rows: [Int]?
   /// The positions of each partition in that order. Partitions are in the order of their first rows.
@@ -16,13 +16,13 @@ struct RowOrder {
   init(keys: [Vector], times: Vector?, count: Int, _ threads: any Threads = SerialThreads()) throws {
     guard !keys.isEmpty, count > 0 else {
       (partitions, firstRows) = count > 0 ? ([0..<count], [0]) : ([], [])
-      rows = try times.flatMap { try RowOrder.sorting(by: [$0], threads) }
+      rows = try times.flatMap { try PartitionOrder.sorting(by: [$0], threads) }
       return
     }
     let grouping = try RowGrouping.make(seriesKeys: keys, threads: threads)
     let (grouped, offsets) = try grouping.sortedRows()
     (partitions, firstRows) = (zip(offsets, offsets.dropFirst()).map { $0..<$1 }, grouping.firstRows)
-    if let times, !RowOrder.ascend(try times.gather(grouped, threads), in: partitions) {
+    if let times, !PartitionOrder.ascend(try times.gather(grouped, threads), in: partitions) {
       rows = try SortKernel.order(keys: [SortKey(grouping.ids), SortKey(times)], threads: threads)
     } else {
       rows = grouped.indices.allSatisfy { grouped[$0] == $0 } ? nil : grouped
