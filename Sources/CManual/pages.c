@@ -59,31 +59,21 @@ static const WeirManualPage pages[] = {
   {"performance", (const unsigned char[]){
 #embed "../../docs/performance.md" suffix(, 0)
   }},
-#if __has_embed("../../docs/editors.md")
   {"editors", (const unsigned char[]){
 #embed "../../docs/editors.md" suffix(, 0)
   }},
-#endif
-#if __has_embed("../../docs/python.md")
   {"python", (const unsigned char[]){
 #embed "../../docs/python.md" suffix(, 0)
   }},
-#endif
-#if __has_embed("../../docs/serve.md")
   {"serve", (const unsigned char[]){
 #embed "../../docs/serve.md" suffix(, 0)
   }},
-#endif
-#if __has_embed("../../docs/serve-dolphindb.md")
   {"serve-dolphindb", (const unsigned char[]){
 #embed "../../docs/serve-dolphindb.md" suffix(, 0)
   }},
-#endif
-#if __has_embed("../../docs/search.md")
   {"search", (const unsigned char[]){
 #embed "../../docs/search.md" suffix(, 0)
   }},
-#endif
   {0, 0},
 };
 
