@@ -22,7 +22,10 @@ package final class LanguageServer {
   /// The time for which diagnostics wait for the next message: editors ask for completion right after a change.
   private static let pauseMilliseconds = 2
 
-  var options: Options
+  /// The idle time after which a partial analysis is replaced by a whole one.
+  private static let idleMilliseconds = 500
+
+  let options: Options
   let workspace: EditorWorkspace
   private let write: (String) -> Void
   private var reader = EditorMessageReader()
@@ -41,15 +44,25 @@ package final class LanguageServer {
   package func serve(_ input: StandardInput) throws(HostError) -> Bool {
     while !hasExited {
       while hasWork, !input.waitForBytes(milliseconds: Self.pauseMilliseconds) { publishNextDiagnostics() }
+      workspace.retired = nil
+      while phase == .serving,
+        let document = workspace.documents.last(where: { $0.revision?.skipped.isEmpty == false }),
+        !input.waitForBytes(milliseconds: Self.idleMilliseconds)
+      {
+        _ = workspace.analysis(of: document)
+        let complete = diagnostics(of: document)
+        if EditorJSON.array(complete).text != document.published { publish(complete, for: document) }
+      }
       let bytes = try input.nextChunk()
       if bytes.isEmpty { break }
       receive(bytes)
     }
+    publishDiagnostics()
     return phase == .shutDown
   }
 
   /// Handles all messages that these bytes complete.
-  package func receive(_ bytes: [UInt8]) {
+  private func receive(_ bytes: [UInt8]) {
     reader.add(bytes)
     while !hasExited, let message = reader.next() {
       switch message {
@@ -63,9 +76,11 @@ package final class LanguageServer {
   }
 
   /// Whether a document waits for its diagnostics.
-  package var hasWork: Bool { phase == .serving && workspace.documents.contains(where: \.needsDiagnostics) }
+  private var hasWork: Bool { phase == .serving && workspace.documents.contains(where: \.needsDiagnostics) }
 
-  package func publishNextDiagnostics() {
+  private func publishDiagnostics() { while hasWork { publishNextDiagnostics() } }
+
+  private func publishNextDiagnostics() {
     guard let document = workspace.documents.last(where: \.needsDiagnostics) else { return }
     document.needsDiagnostics = false
     publish(diagnostics(of: document), for: document)
@@ -112,13 +127,14 @@ package final class LanguageServer {
   // MARK: Requests
 
   private func answer(_ method: String, _ parameters: JSONValue) throws(EditorRequestError) -> EditorJSON {
+    // Diagnostics wait for completion alone, which may not need a new analysis.
+    if !method.contains("completion") { publishDiagnostics() }
     switch (phase, method) {
     case (.starting, "initialize"): return initialize(parameters)
     case (.starting, _): throw EditorRequestError(.serverNotInitialized, "`initialize` comes first")
     case (.shutDown, _): throw EditorRequestError(.invalidRequest, "the server is shut down")
     case (_, "initialize"): throw EditorRequestError(.invalidRequest, "the server is initialized already")
     case (_, "shutdown"):
-      while hasWork { publishNextDiagnostics() }
       phase = .shutDown
       return .null
     case (_, "completionItem/resolve"): return resolveCompletion(parameters)
@@ -160,7 +176,7 @@ package final class LanguageServer {
     workspace.moduleDirectories = (options.moduleDirectories + named).map {
       FilePath.normalized(FilePath.join(base, $0))
     }
-    options.isPortable = options.isPortable || settings?.member("portable")?.isTrue == true
+    workspace.isPortable = options.isPortable || settings?.member("portable")?.isTrue == true
     let abilities = parameters.member(at: "capabilities", "textDocument")
     let formats = abilities?.member(at: "hover", "contentFormat")?.elements?.compactMap(\.text)
     client.showsMarkdown = formats?.contains("markdown") ?? true
@@ -228,8 +244,9 @@ package final class LanguageServer {
 
   private func publish(_ diagnostics: [EditorJSON], for document: EditorDocument) {
     let version = document.version.map(EditorJSON.number)
+    document.published = EditorJSON.array(diagnostics).text
     notify(
       "textDocument/publishDiagnostics",
-      ["uri": .string(document.uri), "version": version, "diagnostics": .array(diagnostics)])
+      ["uri": .string(document.uri), "version": version, "diagnostics": .raw(document.published)])
   }
 }

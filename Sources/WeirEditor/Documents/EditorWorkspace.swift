@@ -16,6 +16,10 @@ final class EditorWorkspace {
   var moduleDirectories: [String] = []
   /// The open documents, the one that was changed last at the end.
   private(set) var documents: [EditorDocument] = []
+  /// Whether functions that only Weir has get a warning.
+  var isPortable = false
+  /// A replaced analysis, kept until the client has its answer: freeing it takes time.
+  var retired: EditorDocument.Revision?
   private let settings: SiteSettings
 
   init(host: Host) {
@@ -45,18 +49,18 @@ final class EditorWorkspace {
   /// Adds an open document, or notes its change.
   func update(_ document: EditorDocument) {
     close(document)
-    document.invalidate()
+    document.noteEdit()
     documents.append(document)
   }
 
   func close(_ document: EditorDocument) {
     documents.removeAll { $0.path == document.path }
-    for other in documents where other.dependencies.contains(document.path) { other.invalidate() }
+    for other in documents where other.dependencies.contains(document.path) { other.noteChangedDependency() }
   }
 
   /// Analyses again all documents that read other files.
   func noteChangeOnDisk() {
-    for document in documents where !document.dependencies.isEmpty { document.invalidate() }
+    for document in documents where !document.dependencies.isEmpty { document.noteChangedDependency() }
   }
 
   /// The URI under which the client knows a file.
@@ -74,9 +78,33 @@ final class EditorWorkspace {
 
   // MARK: Analysis
 
-  /// The analysis of the present text. It has a session of its own, which runs nothing and holds nothing.
+  /// Smaller texts are always analysed whole.
+  private static let partialBytesMin = 32 << 10
+
+  /// The analysis of the whole present text.
   func analysis(of document: EditorDocument) -> ScriptAnalysis {
-    if document.isCurrent, let analysis = document.analysis { return analysis }
+    if document.isCurrent, let revision = document.revision, revision.skipped.isEmpty { return revision.analysis }
+    return analyze(document, skipping: [])
+  }
+
+  /// An analysis of the present text that may leave out function bodies, except the one at `offset`. A body without
+  /// findings stays so while neither it nor the definitions that it may name change.
+  func partialAnalysis(of document: EditorDocument, at offset: Int = -1) -> ScriptAnalysis {
+    if document.isCurrent, let revision = document.revision, revision.covers(offset) { return revision.analysis }
+    let bodies = document.unchangedBodies.filter { !$0.touches(offset) }
+    guard !bodies.isEmpty, let before = document.revision?.analysis else { return analyze(document, skipping: []) }
+    let files = document.dependencies
+    let partial = analyze(document, skipping: bodies)
+    let keepsNames = partial.definedNames.isSuperset(of: before.definedNames) && document.dependencies == files
+    return keepsNames ? partial : analyze(document, skipping: [])
+  }
+
+  func findings(of analysis: ScriptAnalysis) -> [AnalysisFinding] {
+    analysis.findings + (isPortable ? analysis.portabilityWarnings : [])
+  }
+
+  /// Each analysis has an empty session of its own, which runs nothing.
+  private func analyze(_ document: EditorDocument, skipping bodies: [Range<Int>]) -> ScriptAnalysis {
     var dependencies: Set<String> = []
     var options = AnalysisOptions()
     options.isEditing = true
@@ -87,10 +115,30 @@ final class EditorWorkspace {
     let directories = searchDirectories(for: document)
     let session = SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: directories)
       .makeSession(at: Site(on: host, settings: settings))
-    let text = document.text.bytes.count <= Self.fileBytesMax ? document.text.string : ""
-    let analysis = session.analyze(text, name: document.path, options: options)
-    (document.analysis, document.isCurrent, document.dependencies) = (analysis, true, dependencies)
+    var bytes = document.text.bytes.count <= Self.fileBytesMax ? document.text.bytes : []
+    for body in bodies where !bytes.isEmpty {
+      for index in body where bytes[index] != 10 { bytes[index] = 32 }
+    }
+    let analysis = session.analyze(String(decoding: bytes, as: UTF8.self), name: document.path, options: options)
+    let clean = bytes.count < Self.partialBytesMin ? [] : bodies + cleanBodies(in: analysis)
+    retired = document.revision
+    document.revision = .init(analysis: analysis, bytes: document.text.bytes, skipped: bodies, cleanBodies: clean)
+    (document.isCurrent, document.dependencies) = (true, dependencies)
     return analysis
+  }
+
+  /// The statements of the functions that have no findings and define no tables.
+  private func cleanBodies(in analysis: ScriptAnalysis) -> [Range<Int>] {
+    let outline = analysis.outline
+    let marks = findings(of: analysis).map(\.error.span.start) + outline.filter { $0.kind == .table }.map(\.span.start)
+    // The search below takes a step for each mark and function.
+    guard marks.count < 500 else { return [] }
+    return outline.compactMap { symbol in
+      guard symbol.kind == .function, case .block(let body)? = symbol.definition?.body, let first = body.first,
+        let last = body.last, !marks.contains(where: { symbol.extent.range.touches(Int($0)) })
+      else { return nil }
+      return first.span.through(last.span).range
+    }
   }
 
   /// The folders `modules` beside the file and above it, and in the editor's folders: the script may be run from any of
@@ -122,6 +170,13 @@ package enum ScriptFolderLayout {
 
   /// Enough for the comments before the first statement.
   private static let headBytes = 16 << 10
+}
+
+extension ScriptAnalysis {
+  /// The names that the body of a function can use: all of the top level but variables.
+  fileprivate var definedNames: Set<String> {
+    Set(moduleNames + outline.filter { ![.variable, .constant].contains($0.kind) }.map(\.name))
+  }
 }
 
 extension SourceText {

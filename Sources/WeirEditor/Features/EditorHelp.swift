@@ -11,6 +11,8 @@ package struct EditorHelp {
   let example: Example?
   /// The parameters as the heading shows them, with their names.
   private(set) var parameters: [(label: String, name: String)] = []
+  /// Whether the summary comes from a script. Links and tags in it stay text.
+  private var isFromScript = false
 
   package init(heading: String, summary: String, example: Example? = nil) {
     (self.heading, self.summary, self.example) = (heading, summary, example)
@@ -64,7 +66,7 @@ package struct EditorHelp {
     let paragraphs = [comment, columns.isEmpty ? "" : "Columns: " + columns.joined(separator: ", ")]
     self.init(
       heading: Self.heading(of: symbol, source), summary: paragraphs.filter { !$0.isEmpty }.joined(separator: "\n\n"))
-    parameters = symbol.definition.map(Self.parameters) ?? []
+    (parameters, isFromScript) = (symbol.definition.map(Self.parameters) ?? [], true)
   }
 
   static func heading(of symbol: ScriptSymbol, _ source: SourceText?) -> String {
@@ -100,13 +102,17 @@ package struct EditorHelp {
       let lines = example.result.split(separator: "\n", omittingEmptySubsequences: false)
       return code(([example.script] + lines.map { "//> " + $0 }).joined(separator: "\n"))
     }
-    let parts = [withHeading ? code(heading) : "", summary, sample ?? ""].filter { !$0.isEmpty }
+    var prose = summary
+    if isMarkdown, isFromScript {
+      for sign in ["\\", "<", "["] { prose.replace(sign, with: "\\" + sign) }
+    }
+    let parts = [withHeading ? code(heading) : "", prose, sample ?? ""].filter { !$0.isEmpty }
     return ["kind": isMarkdown ? "markdown" : "plaintext", "value": .string(parts.joined(separator: "\n\n"))]
   }
 }
 
 extension SourceText {
-  /// The comment directly above a definition, without its signs. Links and tags in it stay text.
+  /// The comment directly above a definition, without its signs.
   fileprivate func comment(above span: SourceSpan) -> String {
     var (number, lines, isInBlock) = (position(of: span.start).line - 1, [Substring](), false)
     while number > 0, lines.count < 60 {
@@ -121,7 +127,6 @@ extension SourceText {
       if text.contains("/*") { isInBlock = false }
       lines.append(text.drop { $0 == "/" || $0 == "*" }.drop { $0 == " " })
     }
-    let text = lines.reversed().drop(while: \.isEmpty).joined(separator: "\n")
-    return text.replacing("<", with: "\\<").replacing("](", with: "]\\(")
+    return lines.reversed().drop(while: \.isEmpty).joined(separator: "\n")
   }
 }

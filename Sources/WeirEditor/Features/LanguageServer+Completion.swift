@@ -57,7 +57,13 @@ private struct CompletionList {
 extension LanguageServer {
   func completion(at cursor: EditorCursor) -> EditorJSON {
     var list = CompletionList(prefix: cursor.prefix)
-    if !cursor.isInLiteral { complete(&list, at: cursor) }
+    if let table = cursor.indexedName {
+      let offset = UInt32(cursor.offset)
+      let analysis = workspace.partialAnalysis(of: cursor.document, at: cursor.offset)
+      list.add(analysis.symbol(named: table, at: offset)?.members(at: offset) ?? [])
+    } else if !cursor.isInLiteral {
+      complete(&list, at: cursor)
+    }
     // After a backspace the client has to ask again.
     return ["isIncomplete": cursor.prefix.isEmpty ? false : true, "items": .array(list.items)]
   }
@@ -67,12 +73,14 @@ extension LanguageServer {
     if start > 0, cursor.tokens[start - 1].keyword == .use, cursor.statement.lowerBound == start - 1 {
       return addModuleFiles(below: path, to: &list, cursor.document)
     }
-    // A single colon makes a pair; the editor has asked because it may be the first of two.
-    if cursor.word == nil, let sign = cursor.previous(), sign.kind == .colon, sign.end == cursor.offset { return }
+    guard !cursor.followsPartOfLiteral else { return }
     let (analysis, offset) = (analysisForCompletion(at: cursor), UInt32(cursor.wordStart))
     guard path.isEmpty else {
       let module = path.joined(separator: "::")
       list.add(analysis.symbols(inModule: module))
+      for (name, parameters) in Self.builtins where name.hasPrefix(module + "::") {
+        list.add(String(name.dropFirst(module.count + 2)), .function, detail: name + parameters)
+      }
       return addModuleWords(analysis.moduleNames, below: path, to: &list)
     }
     let visible = analysis.visibleSymbols(at: offset)
@@ -102,12 +110,12 @@ extension LanguageServer {
   private func analysisForCompletion(at cursor: EditorCursor) -> ScriptAnalysis {
     let (document, bytes) = (cursor.document, cursor.document.text.bytes)
     let start = cursor.previous().flatMap { $0.kind == .dot ? Int($0.start) : nil } ?? cursor.wordStart
-    guard !document.isCurrent, let analysis = document.analysis, case let old = analysis.source.bytes,
+    guard !document.isCurrent, let revision = document.revision, revision.covers(start), case let old = revision.bytes,
       old.count != bytes.count, case let end = old.count - (bytes.count - cursor.offset), end >= start,
       old[start..<end].allSatisfy({ $0 > 47 || $0 == UInt8(ascii: ".") }), old[..<start] == bytes[..<start],
       old[end...] == bytes[cursor.offset...]
-    else { return workspace.analysis(of: document) }
-    return analysis
+    else { return workspace.partialAnalysis(of: document, at: cursor.offset) }
+    return revision.analysis
   }
 
   /// A query whose `from` is still to be written can be about any table.
@@ -191,5 +199,23 @@ extension LanguageServer {
       "sortText": item.member("sortText")?.text.map(EditorJSON.string),
       "documentation": help?.markup(isMarkdown: client.showsMarkdown, withHeading: false),
     ]
+  }
+}
+
+extension EditorCursor {
+  /// `t` when the cursor is in the string of `t["…"]` or of ``t[`…]``.
+  fileprivate var indexedName: Name? {
+    guard word == nil, let key = previous(), previous(2)?.kind == .leftBracket, previous(3)?.kind == .identifier else {
+      return nil
+    }
+    let isInside = key.kind == .word ? offset <= key.end : key.kind == .doubleQuoted && offset < key.end
+    return isInside ? name(at: before - 3) : nil
+  }
+
+  /// Whether the last sign is one at which editors ask for completion, but belongs to a pair, range or date.
+  fileprivate var followsPartOfLiteral: Bool {
+    guard word == nil, let sign = previous(), sign.end == offset else { return false }
+    return [.colon, .doubleDot].contains(sign.kind)
+      || sign.kind == .dot && [.number, .temporal].contains(previous(2)?.kind)
   }
 }

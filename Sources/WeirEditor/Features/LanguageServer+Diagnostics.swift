@@ -3,6 +3,8 @@ import WeirRuntime
 import WeirSyntax
 
 extension LanguageServer {
+  private typealias PlacedFinding = (finding: AnalysisFinding, span: SourceSpan, message: String)
+
   /// The most diagnostics of one document.
   private static let diagnosticsMax = 500
 
@@ -11,18 +13,10 @@ extension LanguageServer {
       let message = "a file of more than \(EditorWorkspace.fileBytesMax >> 20) MiB is not analysed"
       return [["range": document.text.range(of: 0..<0), "severity": .number(3), "message": .string(message)]]
     }
-    let analysis = workspace.analysis(of: document)
-    let findings = analysis.findings + (options.isPortable ? analysis.portabilityWarnings : [])
-    var reportedImports: Set<SourceSpan> = []
-    return findings.prefix(Self.diagnosticsMax).compactMap { finding in
+    let analysis = workspace.partialAnalysis(of: document)
+    let findings = workspace.findings(of: analysis)
+    return placed(findings, in: analysis).prefix(Self.diagnosticsMax).map { finding, span, message in
       let error = finding.error
-      var (span, message) = (error.span, error.description)
-      if span.file != analysis.source.file {
-        // The first error of a module or included file is shown at the statement that reads the file.
-        span = error.notes.last { $0.span.file == analysis.source.file }?.span ?? .none
-        guard let other = analysis.source(of: error.span), reportedImports.insert(span).inserted else { return nil }
-        message = "\(other.name):\(other.position(of: error.span.start).line): \(message)"
-      }
       let related = error.notes.filter { $0.span != span }.compactMap { note -> EditorJSON? in
         location(of: note.span, in: analysis, document).map { ["location": $0, "message": .string(note.text)] }
       }
@@ -31,6 +25,37 @@ extension LanguageServer {
         "code": .string(error.kind.rawValue), "source": "weir", "message": .string(message),
         "relatedInformation": related.isEmpty ? nil : .array(related),
       ]
+    }
+  }
+
+  /// The findings to show, in the order of their locations in the document.
+  private func placed(_ findings: [AnalysisFinding], in analysis: ScriptAnalysis) -> [PlacedFinding] {
+    let expected = findings.isEmpty ? [] : casesThatExpectErrors(in: analysis.source)
+    var reportedImports: Set<SourceSpan> = []
+    let entries = findings.compactMap { finding -> PlacedFinding? in
+      let error = finding.error
+      guard error.span.file != analysis.source.file else {
+        return expected.contains { $0.contains(Int(error.span.start)) } ? nil : (finding, error.span, error.description)
+      }
+      // The first error of a module or included file is shown at the statement that reads the file.
+      let span = error.notes.last { $0.span.file == analysis.source.file }?.span ?? .none
+      guard finding.severity != .warning, let other = analysis.source(of: error.span),
+        reportedImports.insert(span).inserted
+      else { return nil }
+      return (finding, span, "\(other.name):\(other.position(of: error.span.start).line): \(error.description)")
+    }
+    return entries.sorted { $0.span.start < $1.span.start }
+  }
+
+  /// The byte ranges of the test cases with `exception=1` or `syntaxError=1`.
+  private func casesThatExpectErrors(in source: SourceText) -> [Range<Int>] {
+    var end = 0
+    return TestCaseSplitter.parts(of: String(decoding: source.bytes, as: UTF8.self)).compactMap { part in
+      let start = end
+      end += part.text.utf8.count
+      let head = part.text.prefix { !$0.isNewline }.filter { !$0.isWhitespace }
+      let expects = head.hasPrefix("@testing") && (head.contains("exception=1") || head.contains("syntaxError=1"))
+      return expects ? start..<end : nil
     }
   }
 

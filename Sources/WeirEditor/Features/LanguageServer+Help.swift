@@ -49,10 +49,9 @@ extension LanguageServer {
   }
 
   func signatureHelp(at cursor: EditorCursor) -> EditorJSON? {
-    guard let call = cursor.call,
-      let (help, implicit) = callee(
-        of: call, cursor, workspace.analysis(of: cursor.document), at: UInt32(cursor.offset))
-    else { return nil }
+    guard let call = cursor.call else { return nil }
+    let analysis = workspace.partialAnalysis(of: cursor.document, at: cursor.offset)
+    guard let (help, implicit) = callee(of: call, cursor, analysis, at: UInt32(cursor.offset)) else { return nil }
     let named = help.parameters.firstIndex { $0.name.lowercased() == call.keyword?.lowercased() }
     let last = help.parameters.last?.label.contains("...") == true ? help.parameters.count - 1 : Int.max
     let active = EditorJSON.number(named ?? min(last, call.argument + implicit))
