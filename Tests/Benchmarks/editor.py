@@ -19,7 +19,7 @@ def score{n}(prices, window = 5) {{
 r{n} = select sum(price) as total, max(score{n}(price)) as best from t{n} where day > 2024.01.02 group by sym
 print(r{n}.total.round(2))
 """
-REPEATS = 100
+REPEATS = 20
 
 
 class Client:

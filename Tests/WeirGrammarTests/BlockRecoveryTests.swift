@@ -38,6 +38,8 @@ struct BlockRecoveryTests {
 
   @Test(arguments: ["{", "if(1){", "if(,){", "def f(){\n", "def f({", "class A {def f(){", "x = (\n", "}", "a=def(){"])
   func deepTextIsAnError(piece: String) {
-    #expect((1...100).contains(parse(String(repeating: piece, count: 3_000)).diagnostics.count))
+    // Parsing stops at 100 errors, and each block that is open then may add its own.
+    let most = 100 + ParserOptions().nestingMax
+    #expect((1...most).contains(parse(String(repeating: piece, count: 3_000)).diagnostics.count))
   }
 }
