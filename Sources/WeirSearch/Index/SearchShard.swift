@@ -16,6 +16,7 @@ final class SearchShard: Sendable {
   func apply(_ record: TextBytes) throws {
     let current = try contents.withLock { contents in
       let message = SearchMessage(contents.schema)
+      defer { contents.flush() }
       var offset = SearchBatch.headerBytes
       while offset < record.count {
         let start = offset
@@ -42,20 +43,30 @@ final class SearchShard: Sendable {
 final class SearchInvertedIndex {
   @exclusivity(unchecked) private var terms = SearchTermTable()
   @exclusivity(unchecked) private var postings: [SearchPostings] = []
+  @exclusivity(unchecked) private var pending: [(term: Int, entry: UInt64)] = []
   /// The number of terms in each row, as INT.
   let lengths: FixedVector
   /// The sum of the lengths of the live rows.
   @exclusivity(unchecked) var totalLength = 0
 
+  private static let pendingMax = 4096
+
   init() throws { lengths = try FixedVector(.int, count: 0) }
 
+  /// - Precondition: `flush` was called after the last `add`.
   func postings(of term: TextBytes) -> SearchPostings { terms.number(of: term).map { postings[$0] } ?? [] }
 
   @inline(__always)
   func add(_ term: TextBytes, row: Int, position: Int) {
-    let number = terms.number(adding: term)
-    if number == postings.count { postings.append([]) }
-    postings[number].append(UInt64(truncatingIfNeeded: row << 32 | position))
+    pending.append((terms.number(adding: term), UInt64(truncatingIfNeeded: row << 32 | position)))
+    if pending.count == Self.pendingMax { flush() }
+  }
+
+  /// Moves the added occurrences to their postings. In a loop of their own, the misses of the cache overlap.
+  func flush() {
+    postings.append(contentsOf: repeatElement([], count: terms.count - postings.count))
+    postings.withUnsafeMutableBufferPointer { lists in for (term, entry) in pending { lists[term].append(entry) } }
+    pending.removeAll(keepingCapacity: true)
   }
 }
 
@@ -119,8 +130,12 @@ final class SearchShardContents: @unchecked Sendable {
     for row in isLive.indices where isLive[row] {
       try copy.apply(try document(at: row), encoded: documents.bytes(at: row))
     }
+    copy.flush()
     return copy
   }
+
+  /// Completes the indexes after calls of `apply`.
+  func flush() { for index in inverted { index?.flush() } }
 
   private func document(at row: Int) throws -> SearchMessage {
     let message = SearchMessage(schema)
