@@ -52,7 +52,7 @@ package struct HapeCommand: Sendable {
   /// Commands of Havenask's `hape`.
   private static let unbuilt = [
     "update offline-table-index", "update table-schema", "update hippo-config", "update load-strategy",
-    "update config", "update table", "start bs", "stop bs", "restart bs", "delete bs", "delete container",
+    "update template",
   ]
 
   private static let shortNames = [
