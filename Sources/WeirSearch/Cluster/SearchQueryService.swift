@@ -42,12 +42,12 @@ package final class SearchQueryService: Sendable {
       idleSessions.withLock { $0.popLast() }
       ?? Lent(session: SessionFactory(catalog: SearchFunctions.catalog).makeSession(at: site))
     let session = lent.session
+    session.cancellation.reset()
     var coverage = 0.0
     let outcome = Result {
       let body = { try session.asTask { try self.run(request, session, start: start, coverage: &coverage) } }
       return try caller?.whileFollowed(by: session.cancellation, body) ?? body()
     }
-    session.cancellation.reset()
     idleSessions.withLock { $0.append(lent) }
     let milliseconds = Double(host.clock.monotonicNanoseconds() - start) / 1e6
     return SearchAnswer(outcome: outcome.mapError { SearchFailure($0) }, coverage: coverage, milliseconds: milliseconds)

@@ -128,6 +128,7 @@ package struct HapeClient {
   private static func isSuccess(_ body: String) -> Bool {
     // In the text form an error stands after the first line.
     if body.hasPrefix("USE_TIME") { return body.utf8.drop { $0 != 10 }.dropFirst().first == 10 }
+    // An answer in none of the three forms is a failure.
     guard let error = (try? JSONParser.document(body))?.member("error_info") else { return false }
     let code = error.member("ErrorCode")?.number ?? error.text.map { String($0.drop { !$0.isNumber }.prefix(1)) }
     return code == "0"
