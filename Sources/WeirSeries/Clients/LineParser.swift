@@ -14,8 +14,8 @@ package final class LineParser {
   private var batchNumber = 0
 
   private static let knownBytesMax = 64 << 20
-  /// An estimate of the memory of a series besides its key and tags.
-  private static let seriesBytes = 320
+  /// An estimate of the memory of a series or a tag, besides its text.
+  private static let seriesBytes = 128
 
   package init() {}
 
@@ -97,7 +97,11 @@ package final class LineParser {
     }
     let series = LineSeries(key: Array(key), measurement: ForeignBytes.text(name), tags: tags)
     known[hash] = series
-    knownBytes += 2 * key.count + Self.seriesBytes
+    let steps = knownBytes / Self.knownBytesMax
+    knownBytes += 2 * key.count + (1 + tags.count) * Self.seriesBytes
+    guard knownBytes / Self.knownBytesMax == steps || SystemMemory.holds(4 * Self.knownBytesMax) else {
+      throw KernelError.memory("the series of the request do not fit into memory")
+    }
     return series
   }
 
