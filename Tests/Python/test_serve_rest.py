@@ -38,6 +38,7 @@ def test_columns_have_their_declared_types(server):
     ]
     first = [True, -5, 4000000000, 9007199254740993, 0.1, 0.30000000000000004, "", "电表", "0a1b", "1.25"]
     assert answer["data"] == [["2024-01-02T09:30:00.000123Z", *first], ["2024-01-02T09:30:01.000000Z", *[None] * 10]]
+    assert server.rows("describe d.t")[0] == ["ts", "TIMESTAMP", 8, ""]
     assert server.rows("delete from d.t where ts > 1704187800000123") == [[1]]
 
 

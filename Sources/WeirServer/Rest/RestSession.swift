@@ -68,14 +68,17 @@ final class RestSession: Sendable {
     guard let table = try value.table?.snapshot ?? value.readableRows() else {
       let isPlain = value.isScalar && value.function == nil && value.heapKind != .resource && !value.isVoid
       let values =
-        if value.form == .vector || value.form == .pair, let vector = value.vector { vector.sharingHeader() } else {
+        if value.form == .vector, let vector = value.vector { vector.sharingHeader() } else {
           try isPlain ? Vector.repeating(value, count: 1) : StringVector([RestColumn.printed(value)])
         }
       return [try RestColumn("value", values, zone: session.host.clock.localZone)]
     }
     let zone = (table.isTimeSeries ? session.timeSeriesZone : nil) ?? session.host.clock.localZone
     guard let declarations = declared.columns(of: table) else {
-      return try zip(table.names, table.columns).map { try RestColumn($0, $1.sharingHeader(), zone: zone) }
+      var columns = try zip(table.names, table.columns).map { try RestColumn($0, $1.sharingHeader(), zone: zone) }
+      // Tools expect a string in the note of every column that `describe` lists.
+      if table.names == ["field", "type", "length", "note"] { try columns[3].replaceNullsWithEmptyStrings() }
+      return columns
     }
     return try zip(declarations, table.columns).map { declaration, values in
       if let instants = declaration.instants {

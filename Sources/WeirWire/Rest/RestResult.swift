@@ -104,6 +104,15 @@ package struct RestColumn: Sendable {
     self = RestColumn(name, known, digits, length: length)
   }
 
+  package mutating func replaceNullsWithEmptyStrings() throws {
+    guard let old = values as? StringVector else { return }
+    let new = try StringVector(count: 0)
+    for row in 0..<old.count {
+      if old.bytes(at: row).isEmpty { try new.appendEmptyText() } else { try new.appendBytes(old.bytes(at: row)) }
+    }
+    values = new
+  }
+
   /// The printed form of a value.
   package static func printed(_ value: borrowing Cell) -> String {
     value.isScalar && value.function == nil && value.heapKind != .resource ? value.text : ConsoleDisplay.text(value)
