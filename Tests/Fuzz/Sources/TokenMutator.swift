@@ -8,7 +8,7 @@ private func mutateBytes(_ bytes: UnsafeMutablePointer<UInt8>, _ size: Int, _ si
 @_cdecl("LLVMFuzzerCustomMutator")
 public func customMutator(_ bytes: UnsafeMutablePointer<UInt8>, _ size: Int, _ sizeMax: Int, _ seed: UInt32) -> Int {
   var random = SeededRandom(seed: UInt64(seed))
-  guard size > 0, random.next(below: 4) != 0 else { return mutateBytes(bytes, size, sizeMax) }
+  guard size > 0, FuzzDriver.parser == nil, random.next(below: 4) != 0 else { return mutateBytes(bytes, size, sizeMax) }
   var mutator = TokenMutator(UnsafeBufferPointer(start: bytes, count: size), random)
   let result = mutator.mutated().prefix(sizeMax)
   for (index, byte) in result.enumerated() { bytes[index] = byte }
