@@ -95,7 +95,7 @@ def test_handles_are_text_and_errors_name_their_line(server):
         session.run("table((add{1}, 2) as c)")
     for script in ["1", "x = 1"]:
         with pytest.raises(RuntimeError, match="Fetch size"):
-            session.run(script, fetchSize=8192)
+            connect(server).run(script, fetchSize=8192)
     session.run("kept = 1")
     session.run("gone = 1; kept = 2", clearMemory=True)
     assert list(session.run("[defined(`gone), kept == 2]")) == [False, True]
