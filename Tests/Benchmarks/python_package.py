@@ -61,14 +61,15 @@ def measure_calls(packages: Path) -> None:
     random = np.random.default_rng(1)
     integers = {name: random.integers(0, 10**9, ROWS) for name in "ab"}
     frame = pl.DataFrame(integers | {name: random.random(ROWS) for name in "cde"})
+    connection = duckdb.connect()
     connection.register("frame", frame)
     compare(
         "10 million rows in",
         lambda: session.upload({"t": frame}),
-        lambda: connection.execute("create or replace table t as select * from frame"),
+        lambda: connection.execute("create or replace table t as select * from frame").fetchall(),
         7,
     )
-    compare("10 million rows out", lambda: session.run("t").pl(), lambda: connection.execute("from t").pl(), 7)
+    compare("10 million rows out", lambda: session.run("t").pl(), lambda: connection.sql("from t").pl(), 7)
 
 
 if __name__ == "__main__":
