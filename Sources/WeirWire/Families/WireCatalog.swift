@@ -57,10 +57,10 @@ package enum WireCatalog {
       return .missing
     },
     Builtin(
-      "generateTextFromTable(table, offset, length, [maxBytes=0], [delimiter=','], [header=true])",
+      "generateTextFromTable(table, offset, length, [maxBytes=0], [delimiter], [header=true])",
       summary:
         "`length` rows of a table from row `offset` on as CSV, in a CHAR vector. "
-        + "A longer text than `maxBytes` is an error; 0 is no limit.",
+        + "A longer text than `maxBytes` is an error; 0 is no limit. The usual delimiter is a comma.",
       example: Example("size(generateTextFromTable(table(1 2 3 as id), 1, 2))", gives: "7")
     ) { call in
       let (table, offset, length) = (try call.table(0).snapshot, try call.int(1), try call.int(2))
