@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures `weir serve` on TDengine's port: the start, a round trip, the line protocol, and many sessions.
 
-python3 Tests/Benchmarks/serve_rest.py .build/release/weir [SECONDS_OF_MANY_SESSIONS]
+python3 Tests/Benchmarks/serve_rest.py .build/release/weir [SECONDS_OF_MANY_SESSIONS [--sessions-only]]
 """
 
 import base64
@@ -112,8 +112,9 @@ def measure_sessions(binary: str, seconds: float) -> None:
 
 
 if __name__ == "__main__":
-    measure_start(sys.argv[1])
-    measure_round_trips(sys.argv[1])
-    for series_count in (100, 10_000):
-        measure_lines(sys.argv[1], series_count)
+    if "--sessions-only" not in sys.argv:
+        measure_start(sys.argv[1])
+        measure_round_trips(sys.argv[1])
+        for series_count in (100, 10_000):
+            measure_lines(sys.argv[1], series_count)
     measure_sessions(sys.argv[1], float(sys.argv[2]) if len(sys.argv) > 2 else 60)
