@@ -37,8 +37,8 @@ final class ScratchShell {
     posix_spawn_file_actions_adddup2(&actions, 1, 2)
     let binaries = try Repository.disk.canonical(FilePath.parent(of: CommandLine.arguments[0]))
     let words = [
-      "/usr/bin/env", "-i", "-C", directory, "PATH=\(binaries):/usr/bin:/bin", "HOME=\(base)/user", "TZ=UTC",
-      "LANG=C.UTF-8", "timeout", String(Self.secondsMax), "bash", "-c", command,
+      "/usr/bin/env", "--default-signal", "-i", "-C", directory, "PATH=\(binaries):/usr/bin:/bin",
+      "HOME=\(base)/user", "TZ=UTC", "LANG=C.UTF-8", "timeout", String(Self.secondsMax), "bash", "-c", command,
     ]
     var arguments: [UnsafeMutablePointer<CChar>?] = words.map { strdup($0) } + [nil]
     defer { for argument in arguments { free(argument) } }
