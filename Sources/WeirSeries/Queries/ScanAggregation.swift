@@ -76,7 +76,7 @@ struct ScanAggregation {
       table = { range, _ in Word(batch.runs[range].table) }
     } else {
       let sorted = try SortedRows(batch.rows, query, keepsTablesApart: batch.isOrdered, now: now)
-      // Of rows with one time, those of an earlier part come first.
+      // Rows with equal times are ordered by their part.
       table = { _, row in (batch.isOrdered ? 0 : Word(part) << 32) + sorted.tables[row] }
       (rows, ranges) = (sorted.values, sorted.partitions)
       keys = query.keys.isEmpty ? [try FixedVector(words: sorted.partitions.map { _ in 0 })] : sorted.keys

@@ -119,7 +119,7 @@ struct WholeFunction: Hashable {
     case .histogram: return bins.map { .text($0.counts(numbers)) } ?? .null
     case .hyperloglog: return .integer(Int64(try RowGrouping.make(seriesKeys: [values]).groupCount))
     case .mode:
-      // Of several values that occur most, the one that came first.
+      // The earliest value wins a tie.
       let grouping = try RowGrouping.make(seriesKeys: [values])
       let counts = grouping.counts()
       return Scalar(values, at: grouping.firstRows[counts.max().flatMap(counts.firstIndex) ?? 0])

@@ -36,7 +36,7 @@ final class TypeComparisonNode: Node {
     super.init(span: span)
   }
 
-  /// The same comparison with another operand, for assertions.
+  /// A copy of this comparison with another operand, for assertions.
   func comparing(_ other: Node) -> Node {
     TypeComparisonNode(operation, other, constant.copy(), name: name.text, span: span)
   }
