@@ -1,4 +1,5 @@
 #include "CKernels.h"
+#include "clones.h"
 #if defined(__x86_64__)
 #include <immintrin.h>
 #endif
@@ -30,13 +31,53 @@ __attribute__((target("avx512f,avx512bw,popcnt"))) static size_t rows_by_64(cons
   }
   return rows_from(flags, row, count, first, rows, found);
 }
+
+// For each byte the indices of its set bits, one in each byte of a word, from the lowest on.
+#define INDEX(m, bit) ((uint64_t)((m) >> (bit) & 1) * (bit) << 8 * __builtin_popcount((m) & ((1 << (bit)) - 1)))
+#define INDICES(m) (INDEX(m, 1) | INDEX(m, 2) | INDEX(m, 3) | INDEX(m, 4) | INDEX(m, 5) | INDEX(m, 6) | INDEX(m, 7))
+#define INDICES_4(m) INDICES(m), INDICES(m + 1), INDICES(m + 2), INDICES(m + 3)
+#define INDICES_16(m) INDICES_4(m), INDICES_4(m + 4), INDICES_4(m + 8), INDICES_4(m + 12)
+#define INDICES_64(m) INDICES_16(m), INDICES_16(m + 16), INDICES_16(m + 32), INDICES_16(m + 48)
+static const uint64_t set_bits[256] = {INDICES_64(0), INDICES_64(64), INDICES_64(128), INDICES_64(192)};
+
+__attribute__((target("avx2,popcnt"))) static size_t rows_by_32(
+    const int8_t *flags, size_t count, int32_t first, int32_t *rows) {
+  __m256i start = _mm256_set1_epi32(first);
+  size_t found = 0, row = 0;
+  for (; row + 32 <= count; row += 32) {
+    __m256i some = _mm256_loadu_si256((const __m256i *)(flags + row));
+    uint32_t wanted = (uint32_t)_mm256_movemask_epi8(_mm256_cmpgt_epi8(some, _mm256_setzero_si256()));
+    for (int part = 0; part < 4; part++) {
+      uint32_t of_part = wanted >> 8 * part & 0xFF;
+      __m256i indices = _mm256_cvtepu8_epi32(_mm_loadl_epi64((const __m128i *)(set_bits + of_part)));
+      _mm256_storeu_si256((__m256i *)(rows + found), _mm256_add_epi32(start, indices));
+      found += (size_t)_mm_popcnt_u32(of_part);
+      start = _mm256_add_epi32(start, _mm256_set1_epi32(8));
+    }
+  }
+  return rows_from(flags, row, count, first, rows, found);
+}
 #endif
 
 size_t weir_true_rows(const int8_t *flags, size_t count, int32_t first, int32_t *rows) {
 #if defined(__x86_64__)
   if (__builtin_cpu_supports("avx512bw")) return rows_by_64(flags, count, first, rows);
+  if (__builtin_cpu_supports("avx2")) return rows_by_32(flags, count, first, rows);
 #endif
   return rows_from(flags, 0, count, first, rows, 0);
+}
+
+WEIR_CLONES
+size_t weir_count_true(const int8_t *flags, size_t count) {
+  size_t found = 0, row = 0;
+  // Sums of one byte fill a vector with the most rows.
+  for (; row + 128 <= count; row += 128) {
+    uint8_t of_part = 0;
+    for (size_t index = 0; index < 128; index++) of_part += flags[row + index] > 0;
+    found += of_part;
+  }
+  for (; row < count; row++) found += flags[row] > 0;
+  return found;
 }
 
 size_t weir_keep_rows(const int8_t *flags, size_t count, int32_t *rows) {

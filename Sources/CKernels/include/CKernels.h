@@ -38,6 +38,47 @@ void weir_natural_log(const double *values, double *results, size_t count);
 void weir_multiply_panel(
     const double *left, size_t rows, size_t inner, const double *right, size_t columns, double *product, size_t first_row, double *panel);
 
+/// `sum` plus the inner product of `count` pairs.
+double weir_dot(const double *x, const double *y, size_t count, double sum);
+
+/// Multiplies the `count + 1` numbers of `column` by `I - factor * v * v'`, where `v` is 1 followed by `tail`.
+void weir_reflect(const double *tail, size_t count, double factor, double *column);
+
+/// Whether a long kernel should return early, with incomplete results.
+typedef bool (*weir_stop_test)(void);
+
+/// The number of doubles, all zero, that the two functions below need as `room`. Their matrices lie in memory column by
+/// column, and the largest element is between 2^-100 and 2^100.
+size_t weir_jacobi_room(size_t rows, size_t columns);
+
+/// The eigenvalues, not sorted, and eigenvectors of the symmetric matrix with the lower triangle of `matrix`.
+void weir_jacobi_eigen(
+    const double *matrix, size_t size, double *values, double *vectors, double *room, weir_stop_test is_stopped);
+
+/// Rotates the columns of `matrix` until they are orthogonal. `vectors`, unless NULL, gets the rotations' product.
+void weir_jacobi_orthogonalize(
+    double *matrix, size_t rows, size_t columns, double *vectors, double *room, weir_stop_test is_stopped);
+
+typedef enum { WEIR_WINDOW_SUM, WEIR_WINDOW_MEAN, WEIR_WINDOW_MAXIMUM, WEIR_WINDOW_MINIMUM } weir_window_kind;
+
+/// The number of doubles that `weir_slide_window` needs as `room`.
+size_t weir_window_room(size_t length);
+
+/// Writes `results[row]`, for the rows from `begin` up to `end`, from the `length` values that end with that row. Nulls
+/// are skipped. The result is null for fewer than `least` values, at least 1, and for a sum that is not finite.
+void weir_slide_window(
+    weir_window_kind kind, const double *values, size_t begin, size_t end, size_t length, double least, double *results,
+    double *room);
+
+typedef struct {
+  int64_t count;
+  double sum;
+} weir_window_sum;
+
+/// Adds each of four consecutive runs of `length` values, a multiple of 4, to one of `heads`. Nulls are skipped.
+/// `results`, unless NULL, gets the sum or the mean up to each value.
+void weir_add_four_runs(const double *values, size_t length, weir_window_sum *heads, bool is_mean, double *results);
+
 /// Makes `malloc` keep large blocks that are freed, up to so many bytes, instead of giving each back to the system at
 /// once: touching fresh pages costs more than what is done on them.
 void weir_keep_freed_memory(size_t bytes_max);
@@ -114,6 +155,9 @@ weir_pairs weir_pairs_for(weir_operation operation, weir_element element);
 /// Writes `first` plus the number of each row whose flag is above zero. `rows` has room for `count`.
 /// Returns how many there are.
 size_t weir_true_rows(const int8_t *flags, size_t count, int32_t first, int32_t *rows);
+
+/// The number of flags that are above zero.
+size_t weir_count_true(const int8_t *flags, size_t count);
 
 /// Keeps of `rows` those whose flag is above zero, in their order.
 /// Returns how many there are.
