@@ -50,6 +50,22 @@ package struct DenseMatrix: Sendable, Equatable {
   }
 
   package var isSquare: Bool { rows == columns }
+
+  /// A power of two that brings the largest element near 1, so that no square overflows or vanishes; 1 for a matrix
+  /// that needs none.
+  var safeScale: Double {
+    let largest = values.reduce(0) { abs($1) > $0 ? abs($1) : $0 }
+    guard largest > 0, largest.isFinite, !(0x1p-100...0x1p100).contains(largest) else { return 1 }
+    return Double(sign: .plus, exponent: min(-largest.exponent, 1000), significand: 1)
+  }
+
+  func scaled(by factor: Double) -> DenseMatrix {
+    factor == 1 ? self : DenseMatrix(rows: rows, columns: columns, values: values.map { $0 * factor })
+  }
+
+  /// Whether Jacobi's methods round each rotation as the textbook does, and do not use the faster kernels. Small
+  /// matrices of whole numbers often have exact ties, where the rounding decides the order and signs of the results.
+  var takesPlainRotations: Bool { values.count <= 1024 }
 }
 
 extension DenseMatrix {

@@ -47,9 +47,9 @@ package enum MatrixFunctions {
 
   /// The number of singular values greater than `tolerance`, which is relative to the largest one.
   package static func rank(_ matrix: DenseMatrix, tolerance: Double?) -> Int {
-    let decomposition = SingularValues(matrix, reduced: true)
-    let limit = tolerance ?? decomposition.noise
-    return decomposition.values.count { $0 > limit }
+    let values = SingularValues.values(of: matrix)
+    let limit = tolerance ?? SingularValues.noise(values, max(matrix.rows, matrix.columns))
+    return values.count { $0 > limit }
   }
 
   /// Orthogonalises the columns (Gram–Schmidt).

@@ -14,22 +14,31 @@ package struct QRDecomposition: Sendable {
   package private(set) var permutation: [Int]
 
   package init(_ matrix: DenseMatrix, pivoting: Bool = false) {
-    packed = matrix
+    let scale = matrix.safeScale
+    packed = matrix.scaled(by: scale)
     permutation = Array(0..<matrix.columns)
-    for step in 0..<min(matrix.rows, matrix.columns) {
+    for step in 0..<min(matrix.rows, matrix.columns) where !StopFlag.isRaised {
       if pivoting { exchange(step, longestColumn(step)) }
       let factor = reflect(step)
       factors.append(factor)
-      for column in (step + 1)..<max(matrix.columns, step + 1) where !StopFlag.isRaised {
-        apply(step, factor, to: &packed, column)
-      }
+      QRDecomposition.apply(tail(step), factor, to: &packed, from: step + 1)
+    }
+    for column in 0..<matrix.columns where scale != 1 {
+      for row in 0..<min(column + 1, matrix.rows) { packed[row, column] /= scale }
+    }
+  }
+
+  /// The sum of the squares of a column from `row` on.
+  private func squares(_ column: Int, from row: Int) -> Double {
+    packed.column(column).dropFirst(row).withUnsafeBufferPointer {
+      weir_dot($0.baseAddress, $0.baseAddress, $0.count, 0)
     }
   }
 
   private func longestColumn(_ step: Int) -> Int {
     var (best, bestNorm) = (step, -1.0)
-    for column in step..<packed.columns {
-      let norm = (step..<packed.rows).reduce(0.0) { $0 + packed[$1, column] * packed[$1, column] }
+    for column in step..<packed.columns where !StopFlag.isRaised {
+      let norm = squares(column, from: step)
       // Columns that are equally long but for rounding stay in their order.
       if norm > bestNorm * (1 + 1e-14) { (best, bestNorm) = (column, norm) }
     }
@@ -49,7 +58,7 @@ package struct QRDecomposition: Sendable {
   /// Makes the reflector that clears column `step` below the diagonal.
   private mutating func reflect(_ step: Int) -> Double {
     let head = packed[step, step]
-    let tail = ((step + 1)..<max(packed.rows, step + 1)).reduce(0.0) { $0 + packed[$1, step] * packed[$1, step] }
+    let tail = squares(step, from: step + 1)
     guard tail > 0 else { return 0 }
     let norm = -copysign(sqrt(head * head + tail), head)
     for row in (step + 1)..<packed.rows { packed[row, step] /= head - norm }
@@ -57,21 +66,28 @@ package struct QRDecomposition: Sendable {
     return (norm - head) / norm
   }
 
-  private func apply(_ step: Int, _ factor: Double, to target: inout DenseMatrix, _ column: Int) {
-    guard factor != 0 else { return }
-    var product = target[step, column]
-    for row in (step + 1)..<max(packed.rows, step + 1) { product += packed[row, step] * target[row, column] }
-    product *= factor
-    target[step, column] -= product
-    for row in (step + 1)..<max(packed.rows, step + 1) { target[row, column] -= packed[row, step] * product }
+  /// The reflector of `step` without its first element.
+  private func tail(_ step: Int) -> [Double] {
+    packed.column(step).dropFirst(step + 1).withUnsafeBufferPointer { Array($0) }
+  }
+
+  /// Applies a reflector to the last rows of the columns from `first` on.
+  private static func apply(_ tail: [Double], _ factor: Double, to target: inout DenseMatrix, from first: Int) {
+    guard factor != 0, first < target.columns else { return }
+    let (rows, columns) = (target.rows, first..<target.columns)
+    target.values.withUnsafeMutableBufferPointer { values in
+      guard let head = values.baseAddress?.advanced(by: rows - tail.count - 1) else { return }
+      for column in columns where !StopFlag.isRaised { weir_reflect(tail, tail.count, factor, head + column * rows) }
+    }
   }
 
   /// The first `count` columns of `Q`.
   package func orthogonal(columns count: Int) -> DenseMatrix {
     var result = DenseMatrix(zeros: packed.rows, count)
     for index in 0..<min(count, packed.rows) { result[index, index] = 1 }
-    for step in stride(from: factors.count - 1, through: 0, by: -1) {
-      for column in 0..<count where !StopFlag.isRaised { apply(step, factors[step], to: &result, column) }
+    // The columns before `step` are still those of the identity, which its reflector does not change.
+    for step in factors.indices.reversed() where !StopFlag.isRaised {
+      QRDecomposition.apply(tail(step), factors[step], to: &result, from: step)
     }
     return result
   }

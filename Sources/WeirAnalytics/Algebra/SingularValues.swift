@@ -18,7 +18,19 @@ package struct SingularValues: Sendable {
   private static let sweepsMax = 60
 
   /// Up to here, a singular value may be a rounding error of 0.
-  package var noise: Double { (values.first ?? 0) * Double(max(left.rows, right.columns)) * .ulpOfOne }
+  package var noise: Double { SingularValues.noise(values, max(left.rows, right.columns)) }
+
+  /// - Parameter length: the number of rows or of columns, whichever is greater.
+  static func noise(_ values: [Double], _ length: Int) -> Double { (values.first ?? 0) * Double(length) * .ulpOfOne }
+
+  /// The singular values alone, descending.
+  package static func values(of matrix: DenseMatrix) -> [Double] {
+    let scale = matrix.safeScale
+    var work = (matrix.rows >= matrix.columns ? matrix : matrix.transposed).scaled(by: scale)
+    var noVectors = DenseMatrix(zeros: 0, work.columns)
+    orthogonalize(&work, &noVectors)
+    return norms(work).map { $0 / scale }.sorted(by: >)
+  }
 
   package init(_ matrix: DenseMatrix, reduced: Bool) {
     if matrix.rows >= matrix.columns {
@@ -36,16 +48,34 @@ package struct SingularValues: Sendable {
 
   /// - Precondition: there are at least as many rows as columns.
   private static func tall(_ matrix: DenseMatrix) -> (DenseMatrix, [Double], DenseMatrix) {
-    var work = matrix
+    let scale = matrix.safeScale
+    var work = matrix.scaled(by: scale)
     var vectors = DenseMatrix.identity(matrix.columns)
+    orthogonalize(&work, &vectors)
+    let (left, values, right) = sorted(work, vectors)
+    return (left, values.map { $0 / scale }, right)
+  }
+
+  /// Rotates the columns of `work` until they are orthogonal.
+  /// - Parameter vectors: the identity, which gets the same rotations; or a matrix without rows.
+  private static func orthogonalize(_ work: inout DenseMatrix, _ vectors: inout DenseMatrix) {
+    let (rows, columns) = (work.rows, work.columns)
+    guard work.takesPlainRotations else {
+      var room = [Double](repeating: 0, count: weir_jacobi_room(rows, columns))
+      return vectors.values.withUnsafeMutableBufferPointer { vectors in
+        let target = vectors.isEmpty ? nil : vectors.baseAddress
+        weir_jacobi_orthogonalize(&work.values, rows, columns, target, &room) { StopFlag.isRaised }
+      }
+    }
     for _ in 0..<sweepsMax {
       var isDiagonal = true
-      for p in 0..<work.columns where !StopFlag.isRaised {
-        for q in (p + 1)..<max(work.columns, p + 1) where rotate(&work, &vectors, p, q) { isDiagonal = false }
-      }
+      for p in 0..<columns { for q in (p + 1)..<columns where rotate(&work, &vectors, p, q) { isDiagonal = false } }
       if isDiagonal { break }
     }
-    return sorted(work, vectors)
+  }
+
+  private static func norms(_ work: DenseMatrix) -> [Double] {
+    (0..<work.columns).map { column in sqrt(work.column(column).reduce(0) { $0 + $1 * $1 }) }
   }
 
   /// Makes columns `p` and `q` orthogonal; answers whether they were not.
@@ -74,12 +104,12 @@ package struct SingularValues: Sendable {
   }
 
   private static func sorted(_ work: DenseMatrix, _ vectors: DenseMatrix) -> (DenseMatrix, [Double], DenseMatrix) {
-    let norms = (0..<work.columns).map { column in sqrt(work.column(column).reduce(0) { $0 + $1 * $1 }) }
+    let norms = norms(work)
     let order = norms.indices.sorted { norms[$0] > norms[$1] || norms[$0] == norms[$1] && $0 < $1 }
     var left = DenseMatrix(zeros: work.rows, work.columns)
     var right = DenseMatrix(zeros: vectors.rows, vectors.columns)
     let negligible = (norms.max() ?? 0) * .ulpOfOne
-    for (place, source) in order.enumerated() {
+    for (place, source) in order.enumerated() where !StopFlag.isRaised {
       for row in 0..<work.rows where norms[source] > negligible { left[row, place] = work[row, source] / norms[source] }
       for row in 0..<vectors.rows { right[row, place] = vectors[row, source] }
     }

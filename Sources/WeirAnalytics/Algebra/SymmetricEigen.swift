@@ -19,19 +19,32 @@ package struct SymmetricEigen: Sendable {
   /// Uses only the lower triangle of `matrix`.
   /// - Precondition: the matrix is square.
   package init(_ matrix: DenseMatrix) {
-    var work = matrix
     let size = matrix.rows
-    for column in 0..<size { for row in 0..<column { work[row, column] = matrix[column, row] } }
+    var work = matrix
+    for column in 0..<size where !StopFlag.isRaised {
+      for row in 0..<column { work[row, column] = matrix[column, row] }
+    }
+    let scale = work.safeScale
+    work = work.scaled(by: scale)
     vectors = .identity(size)
-    values = []
+    values = Array(repeating: 0, count: size)
+    if work.takesPlainRotations {
+      diagonalize(&work)
+    } else {
+      var room = [Double](repeating: 0, count: weir_jacobi_room(size, size))
+      weir_jacobi_eigen(work.values, size, &values, &vectors.values, &room) { StopFlag.isRaised }
+    }
+    values = values.map { $0 / scale }
+  }
+
+  private mutating func diagonalize(_ work: inout DenseMatrix) {
+    let size = work.rows
     let scale = work.values.reduce(0) { $0 + $1 * $1 }
     for _ in 0..<SymmetricEigen.sweepsMax {
       var offDiagonal = 0.0
       for column in 0..<size { for row in 0..<column { offDiagonal += work[row, column] * work[row, column] } }
       if offDiagonal <= scale * 1e-32 { break }
-      for row in 0..<size where !StopFlag.isRaised {
-        for column in (row + 1)..<max(size, row + 1) where !StopFlag.isRaised { rotate(&work, row, column) }
-      }
+      for row in 0..<size { for column in (row + 1)..<size { rotate(&work, row, column) } }
     }
     values = (0..<size).map { work[$0, $0] }
   }

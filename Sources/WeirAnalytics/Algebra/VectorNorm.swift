@@ -34,11 +34,11 @@ package enum VectorNorm {
     case .standard, .frobenius: return sqrt(matrix.values.reduce(0) { $0 + $1 * $1 })
     case .number(1): return columnSums(matrix).max() ?? 0
     case .number(-1): return columnSums(matrix).min() ?? 0
-    case .number(2): return SingularValues(matrix, reduced: true).values.first ?? 0
-    case .number(-2): return SingularValues(matrix, reduced: true).values.last ?? 0
+    case .number(2): return SingularValues.values(of: matrix).first ?? 0
+    case .number(-2): return SingularValues.values(of: matrix).last ?? 0
     case .infinity: return columnSums(matrix.transposed).max() ?? 0
     case .minusInfinity: return columnSums(matrix.transposed).min() ?? 0
-    case .nuclear: return SingularValues(matrix, reduced: true).values.reduce(0, +)
+    case .nuclear: return SingularValues.values(of: matrix).reduce(0, +)
     case .number: throw KernelError.value("vectorNorm: `ord` must be 1, -1, 2, -2 or the name of a norm for a matrix")
     }
   }

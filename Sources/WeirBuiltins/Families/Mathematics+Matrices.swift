@@ -49,12 +49,13 @@ extension StandardCatalog {
       summary: "Left singular vectors as columns, singular values descending, and right singular vectors as rows.",
       example: Example("svd(matrix(3 0, 0 4), computeUV=false)", gives: "[4,3]")
     ) { call in
-      let decomposition = SingularValues(try DenseMatrix(call[0], call.name), reduced: try !call.bool(1, default: true))
-      let values = Cell.vector(try FixedVector.ofDoubles(decomposition.values))
-      guard try call.bool(2, default: true) else { return values }
-      let result = AnyVector(capacity: 3)
-      result.push(try decomposition.left.cell())
-      result.push(values)
+      let (matrix, isFull) = (try DenseMatrix(call[0], call.name), try call.bool(1, default: true))
+      guard try call.bool(2, default: true) else {
+        return .vector(try FixedVector.ofDoubles(SingularValues.values(of: matrix)))
+      }
+      let decomposition = SingularValues(matrix, reduced: !isFull)
+      let result = try tuple([decomposition.left])
+      result.push(.vector(try FixedVector.ofDoubles(decomposition.values)))
       result.push(try decomposition.right.cell())
       return .vector(result)
     },
