@@ -10,6 +10,7 @@ struct WindowDoubles: ColumnRows {
   }
   static func converted(_ columns: [Vector]) throws -> [Vector] { [try columns[0].doubles()] }
   @inline(__always) func row(_ index: Int) -> Double { values[index] }
+  @inline(__always) var column: UnsafeRawPointer? { UnsafeRawPointer(values) }
 }
 
 /// One column of integers as rows; null is `Int64.min`.
@@ -28,6 +29,7 @@ struct WindowIntegers: ColumnRows {
 struct WindowElements<Element: VectorElement>: WindowRows {
   let values: UnsafePointer<Element>
   @inline(__always) func row(_ index: Int) -> Element { values[index] }
+  @inline(__always) var column: UnsafeRawPointer? { UnsafeRawPointer(values) }
 }
 
 /// Whether the elements of a column are there, as 1 and null.

@@ -1,3 +1,4 @@
+import CKernels
 import WeirTables
 
 /// Computes the result of a window function from the summary of its window. A protocol and not a closure: the loops
@@ -7,9 +8,16 @@ protocol WindowResult {
   associatedtype Output: VectorElement
   /// - Parameter start: the first row of the window.
   func value(_ summary: Summary, _ origin: Summary.Row, _ start: Int) -> Output
+  /// The kernel that gives the same bits for whole columns; only where rows and results are doubles.
+  static var kernel: weir_window_kind? { get }
+}
+
+extension WindowResult {
+  @inline(__always) static var kernel: weir_window_kind? { nil }
 }
 
 struct SumResult: WindowResult {
+  @inline(__always) static var kernel: weir_window_kind? { WEIR_WINDOW_SUM }
   @inline(__always) func value(_ summary: WindowSum, _ origin: Double, _ start: Int) -> Double { summary.sum.orNull }
 }
 
@@ -20,6 +28,7 @@ struct CountResult: WindowResult {
 }
 
 struct MeanResult: WindowResult {
+  @inline(__always) static var kernel: weir_window_kind? { WEIR_WINDOW_MEAN }
   @inline(__always) func value(_ summary: WindowSum, _ origin: Double, _ start: Int) -> Double {
     (summary.sum / Double(summary.count)).orNull
   }
@@ -151,6 +160,12 @@ struct MeanSquaredError: WindowResult {
 
 /// The greatest or least value.
 struct ExtremeResult<Element: VectorElement & Comparable, Order: ExtremeOrder>: WindowResult {
+  @inline(__always) static var kernel: weir_window_kind? {
+    guard Element.self == Double.self else { return nil }
+    if Order.self == FirstGreatest.self { return WEIR_WINDOW_MAXIMUM }
+    return Order.self == FirstLeast.self ? WEIR_WINDOW_MINIMUM : nil
+  }
+
   @inline(__always) func value(_ summary: ExtremeValue<Element, Order>, _ origin: Element, _ start: Int) -> Element {
     summary.value
   }

@@ -45,9 +45,13 @@ extension WindowSummary where Row == DoublePair {
 protocol WindowRows {
   associatedtype Row
   func row(_ index: Int) -> Row
+  /// The address of the rows, where they are consecutive in memory.
+  var column: UnsafeRawPointer? { get }
 }
 
 extension WindowRows {
+  @inline(__always) var column: UnsafeRawPointer? { nil }
+
   /// The first of some rows that can be an origin for summaries of a kind; the end of the range where none can.
   @inline(__always)
   fileprivate func firstOrigin<Summary: WindowSummary>(in range: Range<Int>, for summary: Summary.Type) -> Int
@@ -155,6 +159,11 @@ func slide<Rows: WindowRows, Result: WindowResult>(
   _ rows: Rows, count: Int, _ extent: WindowExtent, into output: UnsafeMutablePointer<Result.Output>, _ finish: Result
 ) throws where Rows.Row == Result.Summary.Row {
   guard count > 0 else { return }
+  if let kind = Result.kernel, let column = rows.column,
+    try WindowKernel(kind, values: column, results: output).slide(count: count, extent)
+  {
+    return
+  }
   switch extent.kind {
   case .rows(let length) where length >= count:
     try slideGrowing(rows, count: count, extent, into: output, finish)
@@ -275,9 +284,9 @@ private func slideRows<Rows: WindowRows, Result: WindowResult>(
 enum RowWindows {
   /// Rows that one thread takes at a time. What is summed up depends on where a morsel begins, and so never on the
   /// number of threads.
-  private static let morselRows = 65_536
+  static let morselRows = 65_536
   /// The longest window that pays for starting afresh in every morsel.
-  private static let lengthMax = 8192
+  static let lengthMax = 8192
 
   /// How many morsels `count` rows are; for the first row of a morsel, how many come before it.
   @inline(__always)
