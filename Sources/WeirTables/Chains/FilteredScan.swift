@@ -93,19 +93,23 @@ package struct FilteredScan {
   private func filterBlock(_ start: Int, _ count: Int, _ first: Int, _ room: UnsafeMutablePointer<Int32>) throws -> Int
   {
     var flags = try conditions[0].values(.range(start: start, count: count))
+    var rest = conditions.dropFirst()
+    while let condition = rest.first, FilteredScan.trueCount(flags) * FilteredScan.fewShare >= count {
+      let others = try condition.values(.range(start: start, count: count))
+      flags = try NumericOperators.apply(
+        .and, FlatOperand(flags, isScalar: false), FlatOperand(others, isScalar: false))
+      rest.removeFirst()
+    }
     var found = FilteredScan.number(flags, first, room)
-    for condition in conditions.dropFirst() where found > 0 {
-      if found * FilteredScan.fewShare < count {
-        let flags = try condition.values(.some(start: start - first, UnsafeBufferPointer(start: room, count: found)))
-        found = withExtendedLifetime(flags) { weir_keep_rows(flags.pointer(), found, room) }
-      } else {
-        let others = try condition.values(.range(start: start, count: count))
-        flags = try NumericOperators.apply(
-          .and, FlatOperand(flags, isScalar: false), FlatOperand(others, isScalar: false))
-        found = FilteredScan.number(flags, first, room)
-      }
+    for condition in rest where found > 0 {
+      let flags = try condition.values(.some(start: start - first, UnsafeBufferPointer(start: room, count: found)))
+      found = withExtendedLifetime(flags) { weir_keep_rows(flags.pointer(), found, room) }
     }
     return found
+  }
+
+  private static func trueCount(_ flags: Vector) -> Int {
+    withExtendedLifetime(flags) { weir_count_true(flags.pointer(), flags.count) }
   }
 
   /// Writes the numbers of the rows whose flag is true.
