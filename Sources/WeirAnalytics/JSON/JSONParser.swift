@@ -1,12 +1,31 @@
 import WeirTables
 
+/// Receives the parts of a document from `JSONParser`: the elements of an array or object first, then its end.
+/// Bytes are valid only during the call.
+protocol JSONBuilder: ~Copyable {
+  mutating func addNull()
+  mutating func add(_ flag: Bool)
+  mutating func add(number digits: TextBytes)
+  mutating func add(string bytes: TextBytes)
+  /// Adds the name of the member whose value follows.
+  mutating func add(name bytes: TextBytes)
+  /// Replaces the last `count` values by their array.
+  mutating func endArray(count: Int) throws
+  /// Replaces the last `count` names and values by their object.
+  mutating func endObject(count: Int) throws
+}
+
 /// A JSON parser (RFC 8259). Errors have the byte position, from 1, or the line of a file.
 package struct JSONParser {
-  private let bytes: [UInt8]
+  private let bytes: TextBytes
   /// The file that the bytes come from.
   private let path: String?
   private var index: Int
   private var depth = 0
+  /// The values so far, for checks of the stop flag.
+  private var valueCount = 0
+  /// The last string that had escapes, without them.
+  private var unescaped: [UInt8] = []
   /// Whether `//` begins a comment, and a comma may stand before `}` and `]`.
   private var isRelaxed = false
 
@@ -20,7 +39,7 @@ package struct JSONParser {
   /// Deeper documents are refused: each level takes stack.
   private static let depthMax = 200
 
-  private init(_ bytes: [UInt8], path: String? = nil) {
+  private init(_ bytes: TextBytes, path: String? = nil) {
     (self.bytes, self.path) = (bytes, path)
     index = bytes.starts(with: DecodedText.byteOrderMark) ? DecodedText.byteOrderMark.count : 0
   }
@@ -29,12 +48,22 @@ package struct JSONParser {
   /// - Parameter isRelaxed: allows comments after `//`, and a comma before `}` and `]`.
   /// - Throws: `.value` for invalid JSON; `Failure` instead when `isRelaxed`.
   package static func document(_ text: String, isRelaxed: Bool = false) throws -> JSONValue {
-    var parser = JSONParser(Array(text.utf8))
-    parser.isRelaxed = isRelaxed
-    let value = try parser.value()
-    parser.skipBlanks()
-    guard parser.index == parser.bytes.count else { throw parser.error("one value is expected") }
-    return value
+    var tree = JSONTreeBuilder()
+    try read(text, isRelaxed: isRelaxed, into: &tree)
+    return tree.values[0]
+  }
+
+  /// Adds the one document of a text to `builder`.
+  /// - Throws: as `document`.
+  static func read(_ text: String, isRelaxed: Bool = false, into builder: inout some JSONBuilder & ~Copyable) throws {
+    var text = text
+    try text.withUTF8 { bytes in
+      var parser = JSONParser(bytes)
+      parser.isRelaxed = isRelaxed
+      try parser.value(&builder)
+      parser.skipBlanks()
+      guard parser.index == bytes.count else { throw parser.error("one value is expected") }
+    }
   }
 
   /// Parses several consecutive documents, separated by commas, blanks or nothing.
@@ -42,14 +71,15 @@ package struct JSONParser {
   package static func documents(_ text: String) throws -> [JSONValue] { try documents(Array(text.utf8), path: nil) }
 
   static func documents(_ bytes: [UInt8], path: String?) throws -> [JSONValue] {
-    var parser = JSONParser(bytes, path: path)
-    var values: [JSONValue] = []
-    while true {
-      parser.skipBlanks()
-      if !values.isEmpty, parser.take(",") { parser.skipBlanks() }
-      guard parser.index < parser.bytes.count else { return values }
-      try Interruption.check(atRow: values.count)
-      values.append(try parser.value())
+    try bytes.withUnsafeBufferPointer { bytes in
+      var parser = JSONParser(bytes, path: path)
+      var tree = JSONTreeBuilder()
+      while true {
+        parser.skipBlanks()
+        if !tree.values.isEmpty, parser.take(",") { parser.skipBlanks() }
+        guard parser.index < bytes.count else { return tree.values }
+        try parser.value(&tree)
+      }
     }
   }
 
@@ -59,6 +89,7 @@ package struct JSONParser {
     return KernelError.value("'\(path)', line \(bytes[..<index].count { $0 == 10 } + 1): invalid JSON: \(what)")
   }
 
+  @inline(__always)
   private mutating func skipBlanks() {
     repeat {
       while index < bytes.count, bytes[index] == 32 || (9...10).contains(bytes[index]) || bytes[index] == 13 {
@@ -67,6 +98,7 @@ package struct JSONParser {
     } while isRelaxed && skipComment()
   }
 
+  @inline(never)
   private mutating func skipComment() -> Bool {
     guard bytes[index...].starts(with: "//".utf8) else { return false }
     index = bytes[index...].firstIndex { $0 == 10 || $0 == 13 } ?? bytes.count
@@ -81,6 +113,7 @@ package struct JSONParser {
     return bytes[index...].first != UInt8(ascii: end)
   }
 
+  @inline(__always)
   private mutating func take(_ scalar: Unicode.Scalar) -> Bool {
     guard index < bytes.count, bytes[index] == UInt8(ascii: scalar) else { return false }
     index += 1
@@ -91,71 +124,75 @@ package struct JSONParser {
     guard take(scalar) else { throw error("`\(scalar)` is expected") }
   }
 
-  private mutating func value() throws -> JSONValue {
+  private mutating func value(_ builder: inout some JSONBuilder & ~Copyable) throws {
+    try Interruption.check(atRow: valueCount)
+    valueCount &+= 1
     skipBlanks()
     guard index < bytes.count else { throw error("a value is expected") }
     switch bytes[index] {
-    case UInt8(ascii: "{"): return try nested { try $0.object() }
-    case UInt8(ascii: "["): return try nested { try $0.array() }
-    case UInt8(ascii: "\""): return .string(try string())
-    case UInt8(ascii: "-"), 48...57: return .number(try number())
-    default: return try word()
+    case UInt8(ascii: "{"): try object(&builder)
+    case UInt8(ascii: "["): try array(&builder)
+    case UInt8(ascii: "\""): try string { builder.add(string: $0) }
+    case UInt8(ascii: "-"), 48...57: builder.add(number: try number())
+    default: try word(&builder)
     }
   }
 
-  private mutating func nested(_ body: (inout JSONParser) throws -> JSONValue) throws -> JSONValue {
+  /// Takes the bracket that begins an array or object, and the blanks after it.
+  private mutating func enter() throws {
     guard depth < JSONParser.depthMax else { throw error("nested more than \(JSONParser.depthMax) levels deep") }
     depth += 1
     index += 1
-    defer { depth -= 1 }
-    return try body(&self)
+    skipBlanks()
   }
 
-  private mutating func object() throws -> JSONValue {
-    var members: [JSONValue.Member] = []
-    skipBlanks()
-    if take("}") { return .object(members) }
+  private mutating func object(_ builder: inout some JSONBuilder & ~Copyable) throws {
+    try enter()
+    defer { depth -= 1 }
+    if take("}") { return try builder.endObject(count: 0) }
+    var count = 0
     repeat {
       skipBlanks()
       guard index < bytes.count, bytes[index] == UInt8(ascii: "\"") else { throw error("a name in quotes is expected") }
-      let name = try string()
+      try string { builder.add(name: $0) }
       skipBlanks()
       try expect(":")
-      try Interruption.check(atRow: members.count)
-      members.append(JSONValue.Member(name: name, value: try value()))
+      try value(&builder)
+      count += 1
       skipBlanks()
     } while takeComma(before: "}")
     try expect("}")
-    return .object(members)
+    try builder.endObject(count: count)
   }
 
-  private mutating func array() throws -> JSONValue {
-    var elements: [JSONValue] = []
-    skipBlanks()
-    if take("]") { return .array(elements) }
+  private mutating func array(_ builder: inout some JSONBuilder & ~Copyable) throws {
+    try enter()
+    defer { depth -= 1 }
+    if take("]") { return try builder.endArray(count: 0) }
+    var count = 0
     repeat {
-      try Interruption.check(atRow: elements.count)
-      elements.append(try value())
+      try value(&builder)
+      count += 1
       skipBlanks()
     } while takeComma(before: "]")
     try expect("]")
-    return .array(elements)
+    try builder.endArray(count: count)
   }
 
-  private mutating func word() throws -> JSONValue {
+  private mutating func word(_ builder: inout some JSONBuilder & ~Copyable) throws {
     let start = index
     while index < bytes.count, (97...122).contains(bytes[index]) { index += 1 }
-    switch String(decoding: bytes[start..<index], as: UTF8.self) {
-    case "true": return .bool(true)
-    case "false": return .bool(false)
-    case "null": return .null
+    switch String(decoding: TextBytes(rebasing: bytes[start..<index]), as: UTF8.self) {
+    case "true": builder.add(true)
+    case "false": builder.add(false)
+    case "null": builder.addNull()
     default:
       index = start
       throw error("a value is expected")
     }
   }
 
-  private mutating func number() throws -> String {
+  private mutating func number() throws -> TextBytes {
     let start = index
     _ = take("-")
     try digits()
@@ -164,32 +201,54 @@ package struct JSONParser {
       if !take("-") { _ = take("+") }
       try digits()
     }
-    return String(decoding: bytes[start..<index], as: UTF8.self)
+    return TextBytes(rebasing: bytes[start..<index])
   }
 
+  @inline(__always)
   private mutating func digits() throws {
-    let start = index
-    while index < bytes.count, bytes[index] &- 48 <= 9 { index += 1 }
-    guard index > start else { throw error("a digit is expected") }
+    var end = index
+    while end < bytes.count, bytes[end] &- 48 <= 9 { end &+= 1 }
+    guard end > index else { throw error("a digit is expected") }
+    index = end
   }
 }
 
 // MARK: Strings
 
 extension JSONParser {
-  private mutating func string() throws -> String {
+  /// Calls `body` with the bytes that the string stands for.
+  @inline(__always)
+  private mutating func string(_ body: (TextBytes) -> Void) throws {
     index += 1
+    let run = plainRun()
+    if take("\"") { return body(run) }
+    try unescape(after: run)
+    unescaped.withUnsafeBufferPointer(body)
+  }
+
+  /// Takes the bytes up to the next quote or backslash.
+  @inline(__always)
+  private mutating func plainRun() -> TextBytes {
+    var end = index
+    while end < bytes.count, bytes[end] != UInt8(ascii: "\""), bytes[end] != UInt8(ascii: "\\") { end &+= 1 }
+    defer { index = end }
+    return TextBytes(rebasing: bytes[index..<end])
+  }
+
+  /// Reads the rest of a string that begins with `run` into `unescaped`.
+  private mutating func unescape(after run: TextBytes) throws {
     var text: [UInt8] = []
-    while index < bytes.count {
-      let byte = bytes[index]
-      index += 1
-      switch byte {
-      case UInt8(ascii: "\""): return String(decoding: text, as: UTF8.self)
-      case UInt8(ascii: "\\"): try escape(into: &text)
-      default: text.append(byte)
-      }
+    swap(&text, &unescaped)
+    text.removeAll(keepingCapacity: true)
+    text.append(contentsOf: run)
+    while take("\\") {
+      try Interruption.check(atRow: valueCount)
+      valueCount &+= 1
+      try escape(into: &text)
+      text.append(contentsOf: plainRun())
     }
-    throw error("the string does not end")
+    guard take("\"") else { throw error("the string does not end") }
+    unescaped = text
   }
 
   private mutating func escape(into text: inout [UInt8]) throws {
@@ -202,7 +261,7 @@ extension JSONParser {
     case UInt8(ascii: "t"): text.append(9)
     case UInt8(ascii: "b"): text.append(8)
     case UInt8(ascii: "f"): text.append(12)
-    case UInt8(ascii: "u"): text.append(contentsOf: Array(String(try unicodeScalar()).utf8))
+    case UInt8(ascii: "u"): UTF8.encode(try unicodeScalar()) { text.append($0) }
     case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "/"): text.append(byte)
     default:
       index -= 1
@@ -230,10 +289,9 @@ extension JSONParser {
   private mutating func hexadecimal() throws -> UInt32 {
     var value: UInt32 = 0
     for _ in 0..<4 {
-      guard index < bytes.count, let digit = Character(Unicode.Scalar(bytes[index])).hexDigitValue else {
-        throw error("a hexadecimal digit is expected")
-      }
-      value = value << 4 | UInt32(digit)
+      let byte = index < bytes.count ? bytes[index] : 0
+      guard byte &- 48 <= 9 || (byte | 32) &- 97 <= 5 else { throw error("a hexadecimal digit is expected") }
+      value = value << 4 | UInt32(byte <= 57 ? byte - 48 : (byte | 32) - 87)
       index += 1
     }
     return value

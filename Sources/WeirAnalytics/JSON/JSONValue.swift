@@ -60,3 +60,29 @@ extension JSONValue {
     return false
   }
 }
+
+/// Builds `JSONValue`s.
+struct JSONTreeBuilder: JSONBuilder {
+  /// The complete documents, then the values of the open arrays and objects.
+  private(set) var values: [JSONValue] = []
+  private var names: [String] = []
+
+  mutating func addNull() { values.append(.null) }
+  mutating func add(_ flag: Bool) { values.append(.bool(flag)) }
+  mutating func add(number digits: TextBytes) { values.append(.number(String(decoding: digits, as: UTF8.self))) }
+  mutating func add(string bytes: TextBytes) { values.append(.string(String(decoding: bytes, as: UTF8.self))) }
+  mutating func add(name bytes: TextBytes) { names.append(String(decoding: bytes, as: UTF8.self)) }
+
+  mutating func endArray(count: Int) {
+    let elements = values.suffix(count).map { $0 }
+    values.removeLast(count)
+    values.append(.array(elements))
+  }
+
+  mutating func endObject(count: Int) {
+    let members = zip(names.suffix(count), values.suffix(count)).map { JSONValue.Member(name: $0, value: $1) }
+    names.removeLast(count)
+    values.removeLast(count)
+    values.append(.object(members))
+  }
+}

@@ -19,8 +19,8 @@ extension StandardCatalog {
     ) { call in
       let texts = try call.strings(0)
       return try naming(call.name) {
-        guard call[0].vector != nil else { return try StandardJSON.value(try JSONParser.document(texts[0])) }
-        return .vector(try StandardJSON.vector(try texts.map { try JSONParser.document($0) }))
+        guard call[0].vector != nil else { return try JSONCells.value(texts[0]) }
+        return .vector(try JSONCells.vector(texts))
       }
     },
     Builtin(

@@ -2,7 +2,7 @@ import WeirAnalytics
 import WeirRuntime
 import WeirTables
 
-/// Values as JSON that any program reads, and back: what `toStdJson` and `fromStdJson` do.
+/// Values as JSON that any program reads, as `toStdJson` writes it.
 enum StandardJSON {
   /// - Throws: `.type` for a form that JSON has nothing for.
   static func text(_ value: borrowing Cell) throws -> String {
@@ -92,44 +92,5 @@ extension StandardJSON {
     case .object(let members):
       "{" + members.map { JSONDisplay.string($0.name) + ":" + text(of: $0.value) }.joined(separator: ",") + "}"
     }
-  }
-}
-
-extension StandardJSON {
-  /// Numbers are DOUBLE, texts that are dates or times such ones, lists vectors, or tuples when their elements differ,
-  /// and objects dictionaries.
-  static func value(_ json: JSONValue) throws -> Cell {
-    switch json {
-    case .null: return .void
-    case .bool(let value): return .bool(value)
-    case .number(let digits): return .double(Double(digits) ?? .null)
-    case .string(let text): return TemporalKind.value(of: text) ?? .string(text)
-    case .array(let elements): return .vector(try vector(elements))
-    case .object(let members):
-      // A name that occurs twice keeps its last value, as in a dictionary.
-      let result = try DictionaryObject(
-        keys: try StringVector(members.map(\.name)), values: try vector(members.map(\.value)))
-      return .dictionary(result)
-    }
-  }
-
-  static func vector(_ elements: [JSONValue]) throws -> Vector {
-    let tuple = AnyVector(capacity: elements.count)
-    var types: Set<ElementType> = []
-    var isFlat = true
-    for (index, element) in elements.enumerated() {
-      try Interruption.check(atRow: index)
-      let cell = try value(element)
-      if !cell.isVoid { types.insert(cell.elementType) }
-      isFlat = isFlat && cell.isScalar
-      tuple.push(cell)
-    }
-    guard isFlat, types.count == 1, let type = types.first else { return tuple }
-    let result = try Vector.empty(type, capacity: elements.count)
-    for index in 0..<tuple.count {
-      try Interruption.check(atRow: index)
-      try result.append(tuple.cell(at: index))
-    }
-    return result
   }
 }

@@ -71,6 +71,14 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
     }
   }
 
+  /// A dictionary that shares its keys and their index with others until one of them changes.
+  /// - Precondition: `index` has all `keys`, which differ; `values` has as many elements and no other holder.
+  package init(sharing keys: Vector, index: KeyIndex, values: Vector) {
+    (keyVector, valueVector, self.index) = (keys.sharingHeader(), values, index)
+    (isOrdered, isSynchronized) = (false, false)
+    checkInvariants(from: 0)
+  }
+
   private init(copying other: DictionaryObject) {
     keyVector = other.keyVector.sharingHeader()
     valueVector = other.valueVector.sharingHeader()

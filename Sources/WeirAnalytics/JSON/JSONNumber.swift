@@ -1,0 +1,46 @@
+import WeirTables
+
+/// Converts the numbers of JSON to doubles.
+enum JSONNumber {
+  /// The powers of five that fit into 64 bits.
+  private static let powersOfFive: [UInt64] = Array(sequence(first: 1) { $0 <= .max / 5 ? $0 * 5 : nil })
+
+  /// The nearest double.
+  /// - Precondition: `digits` is a number that `JSONParser` accepts.
+  static func double(_ digits: TextBytes) -> Double {
+    let isNegative = digits[0] == UInt8(ascii: "-")
+    var mantissa: UInt64 = 0
+    var places = 0
+    for index in (isNegative ? 1 : 0)..<digits.count {
+      let digit = digits[index] &- 48
+      if digit <= 9, mantissa < 1_000_000_000_000_000_000 {
+        mantissa = mantissa &* 10 &+ UInt64(digit)
+      } else if digits[index] == UInt8(ascii: ".") {
+        places = digits.count &- index &- 1
+      } else {
+        return general(digits)
+      }
+    }
+    guard let value = places == 0 || mantissa == 0 ? Double(mantissa) : quotient(mantissa, places: places) else {
+      return general(digits)
+    }
+    return isNegative ? -value : value
+  }
+
+  /// `mantissa / 10^places`, rounded once; nil for too many places.
+  /// - Precondition: `mantissa` is not 0.
+  private static func quotient(_ mantissa: UInt64, places: Int) -> Double? {
+    guard places < powersOfFive.count else { return nil }
+    let divisor = powersOfFive[places]
+    let (up, down) = (mantissa.leadingZeroBitCount, divisor.leadingZeroBitCount)
+    let dividend = mantissa &<< UInt64(up)
+    let (whole, rest) = (divisor &<< UInt64(down)).dividingFullWidth((dividend >> 2, dividend << 62))
+    // The quotient has 62 or 63 bits. A remainder sets the last one, so that the conversion sees no false tie.
+    let rounded = Double(Int64(truncatingIfNeeded: whole | (rest == 0 ? 0 : 1)))
+    return rounded * Double(bitPattern: UInt64(1023 + down - up - 62 - places) << 52)
+  }
+
+  private static func general(_ digits: TextBytes) -> Double {
+    NumberScan.slowDouble(digits) ?? Double(String(decoding: digits, as: UTF8.self)) ?? .null
+  }
+}
