@@ -11,7 +11,7 @@ enum SystemName {
   static func text(_ name: UnsafePointer<CChar>) -> String {
     var rest = UnsafeRawBufferPointer(start: name, count: strlen(name))[...]
     // Only characters that begin with F4 can be mistaken for an escape.
-    if !rest.contains(0xF4), let text = String(validating: rest, as: UTF8.self) { return text }
+    if !rest.contains(0xF4), let text = String(validatingCString: name) { return text }
     var text = ""
     while let first = rest.first {
       let character = (1...4).lazy.compactMap { [rest] in String(validating: rest.prefix($0), as: UTF8.self) }.first

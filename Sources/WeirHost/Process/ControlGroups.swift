@@ -45,19 +45,36 @@ package struct ControlGroups: Sendable {
   /// The directories from the root down to the group of the process.
   /// - Parameter controller: a controller of version 1; empty for version 2.
   private func directories(of controller: String) -> [String] {
-    let own = membership.split(separator: "\n").map {
-      $0.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
-    }.first { $0.count == 3 && $0[1].split(separator: ",", omittingEmptySubsequences: false).contains(controller[...]) }
-    var directories = [controller.isEmpty ? root : root + "/" + (own?[1] ?? controller[...])]
-    // A path with `..` leads out of the mounted groups.
-    for name in own?[2].split(separator: "/").prefix(while: { $0 != ".." }) ?? [] {
+    let own = membership.fields(separator: "\n").map { $0.fields(separator: ":") }.first {
+      $0.count >= 3 && $0[1].fields(separator: ",").contains(controller)
+    }
+    var directories = [controller.isEmpty ? root : root + "/" + (own?[1] ?? controller)]
+    guard let own else { return directories }
+    for name in own.dropFirst(3).reduce(own[2], { $0 + ":" + $1 }).fields(separator: "/") where !name.isEmpty {
+      // A path with `..` leads out of the mounted groups.
+      if name == ".." { break }
       directories.append(directories[directories.count - 1] + "/" + name)
     }
     return directories
   }
 
   private static func numbers(at path: String) -> [Int] {
-    kernelText(at: path)?.split { $0 == " " || $0 == "\n" }.compactMap { Int($0) } ?? []
+    kernelText(at: path)?.fields(separator: "\n")[0].fields(separator: " ").compactMap { Int($0) } ?? []
+  }
+}
+
+extension String {
+  /// The parts between an ASCII separator, empty ones included. Every start runs this, and `split` would look up
+  /// conformances and the properties of characters.
+  fileprivate func fields(separator: Unicode.Scalar) -> [String] {
+    var (text, fields, start) = (self, [String](), 0)
+    text.withUTF8 { bytes in
+      for end in 0...bytes.count where end == bytes.count || bytes[end] == UInt8(ascii: separator) {
+        fields.append(String(decoding: UnsafeBufferPointer(rebasing: bytes[start..<end]), as: UTF8.self))
+        start = end + 1
+      }
+    }
+    return fields
   }
 }
 
@@ -68,6 +85,6 @@ func kernelText(at path: String) -> String? {
   defer { close(file) }
   return withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 8192) { bytes in
     let count = read(file, bytes.baseAddress, bytes.count)
-    return count < 0 ? nil : String(decoding: bytes.prefix(count), as: UTF8.self)
+    return count < 0 ? nil : String(decoding: UnsafeBufferPointer(rebasing: bytes[..<count]), as: UTF8.self)
   }
 }

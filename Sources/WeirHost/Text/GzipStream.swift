@@ -29,7 +29,7 @@ package final class GzipStream {
     output.deallocate()
   }
 
-  package static func isCompressed(_ bytes: some Sequence<UInt8>) -> Bool { bytes.starts(with: [0x1F, 0x8B, 8]) }
+  package static func isCompressed(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool { bytes.starts(with: [0x1F, 0x8B, 8]) }
 
   /// Compresses more bytes.
   /// - Parameter endsMember: completes the gzip member; the next call begins a new one.

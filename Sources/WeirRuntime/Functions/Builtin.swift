@@ -59,7 +59,11 @@ package typealias ScalarFunction = @Sendable (RawCell) -> RawCell
 
 /// The declaration of a built-in function. Help, completion, the reference and the test of its example are derived from
 /// it.
-package struct Builtin: Sendable {
+///
+/// A class, because the start joins the lists of all families, which then copies no declaration. Modifiers such as
+/// `givingWay` complete a new declaration and return it.
+package final class Builtin: @unchecked Sendable {
+  // Unchecked: the modifiers run only while the list of a family is made.
   package typealias Body = @Sendable (borrowing Call) throws -> Cell
 
   /// `msum(X, window, [minPeriods])`. Brackets mark optional parameters, `args...` any number of arguments, `[x=3]` a
@@ -102,22 +106,23 @@ package struct Builtin: Sendable {
   /// others.
   package let running: RunningForm?
   /// The parameters whose texts become names of databases on disk: later statements may write `catalog.schema.table`.
-  package private(set) var namesSchemas: [String] = []
+  @exclusivity(unchecked) package private(set) var namesSchemas: [String] = []
   /// Whether a script may define a function of this name, which many do.
-  package private(set) var givesWay = false
+  @exclusivity(unchecked) package private(set) var givesWay = false
   /// Whether `pivot by` calls the function with the pivoted matrix instead of the source columns.
-  package private(set) var takesPivot = false
+  @exclusivity(unchecked) package private(set) var takesPivot = false
   /// Whether a tuple of scalars gives a vector, as it does for functions that convert to a type.
-  package private(set) var joinsScalars = false
+  @exclusivity(unchecked) package private(set) var joinsScalars = false
   /// Whether an array vector is a row for each element, which the function looks at by itself: `rowSum(bids)`.
-  package private(set) var takesRows = false
+  @exclusivity(unchecked) package private(set) var takesRows = false
   /// The arguments that the function takes row by row, where neither `axis` nor `rowwiseFrom` says so: each value
   /// depends on their elements at its position, and on the other arguments as a whole.
-  package private(set) var rowArguments: Range<Int>?
+  @exclusivity(unchecked) package private(set) var rowArguments: Range<Int>?
   /// Whether the function calls its first argument with the others from the row on where each has had a value.
-  package private(set) var startsBehindNulls = false
+  @exclusivity(unchecked) package private(set) var startsBehindNulls = false
   /// For `toArray` and its kin, which give the values of a group as one: makes the column out of the values of all
   /// groups and of where those of each begin.
+  @exclusivity(unchecked)
   package private(set) var groupList: (@Sendable (_ values: Vector, _ offsets: [Int]) -> Vector)?
   package let body: Body
 
@@ -156,62 +161,55 @@ package struct Builtin: Sendable {
     self.body = body
   }
 
-  /// The same function with `givesWay` set.
+  /// Sets `namesSchemas`.
   package func namingSchemas(_ parameters: String...) -> Builtin {
-    var builtin = self
-    builtin.namesSchemas = parameters
-    return builtin
+    namesSchemas = parameters
+    return self
   }
 
+  /// Sets `givesWay`.
   package var givingWay: Builtin {
-    var copy = self
-    copy.givesWay = true
-    return copy
+    givesWay = true
+    return self
   }
 
-  /// The same function with `takesRows` set.
+  /// Sets `takesRows`.
   package var takingRows: Builtin {
-    var copy = self
-    copy.takesRows = true
-    return copy
+    takesRows = true
+    return self
   }
 
-  /// The same function with `rowArguments` set.
+  /// Sets `rowArguments`.
   package func takingRowByRow(_ arguments: some RangeExpression<Int>) -> Builtin {
-    var copy = self
-    copy.rowArguments = arguments.relative(to: 0..<Int.max)
-    return copy
+    rowArguments = arguments.relative(to: 0..<Int.max)
+    return self
   }
 
-  /// The same function with one of `rowArguments`.
+  /// Sets `rowArguments` to one argument.
   package func takingRowByRow(_ argument: Int) -> Builtin { takingRowByRow(argument...argument) }
 
-  /// The same function with `startsBehindNulls` set.
+  /// Sets `startsBehindNulls`.
   package var startingBehindNulls: Builtin {
-    var copy = self
-    copy.startsBehindNulls = true
-    return copy
+    startsBehindNulls = true
+    return self
   }
 
-  /// The same function with `groupList` set.
+  /// Sets `groupList`.
   package func listingGroups(by make: @escaping @Sendable (Vector, [Int]) -> Vector) -> Builtin {
-    var copy = self
-    copy.groupList = make
-    return copy
+    groupList = make
+    return self
   }
 
-  /// The same function with `joinsScalars` set.
+  /// Sets `joinsScalars`.
   package var joiningScalars: Builtin {
-    var copy = self
-    copy.joinsScalars = true
-    return copy
+    joinsScalars = true
+    return self
   }
 
-  /// The same function with `takesPivot` set.
+  /// Sets `takesPivot`.
   package var takingPivot: Builtin {
-    var copy = self
-    copy.takesPivot = true
-    return copy
+    takesPivot = true
+    return self
   }
 
   /// Whether each element of the result depends only on the elements at its position.

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirTables
 
 /// A documented function that Weir does not implement yet. Scripts may refer to it; a call is an error.
@@ -20,7 +21,7 @@ package final class UnbuiltFunction: Function, @unchecked Sendable {
 }
 
 /// The documented functions that Weir does not implement yet.
-package struct UnbuiltNames: Sendable {
+package final class UnbuiltNames: Sendable {
   /// Functions with common advice.
   package struct Group: Sendable {
     let advice: String?
@@ -30,28 +31,41 @@ package struct UnbuiltNames: Sendable {
     package init(advice: String? = nil, names: String) { (self.advice, self.names) = (advice, names) }
   }
 
-  private var advice: [Substring: String?] = [:]
-  /// Modules of functions that come with plug-ins, in small letters.
-  private let plugIns: Set<String>
+  private let groups: [Group]
+  /// Modules of functions that come with plug-ins, separated as the names of a group.
+  private let plugIns: String
+  /// The group of each name; made at the first question, which most scripts never ask.
+  private let groupOfName = Mutex<[String: Int]>([:])
 
-  package init(_ groups: [Group] = [], plugIns: String = "") {
-    for group in groups {
-      for name in group.names.split(whereSeparator: \.isWhitespace) { advice[name] = .some(group.advice) }
+  package init(_ groups: [Group] = [], plugIns: String = "") { (self.groups, self.plugIns) = (groups, plugIns) }
+
+  private static func words(_ text: String) -> [String] {
+    var text = text
+    return text.withUTF8 { bytes in
+      bytes.split { $0 <= UInt8(ascii: " ") }.map { String(decoding: TextBytes(rebasing: $0), as: UTF8.self) }
     }
-    self.plugIns = Set(plugIns.lowercased().split(whereSeparator: \.isWhitespace).map(String.init))
   }
 
-  package var all: [String] { advice.keys.map(String.init) }
+  private func group(of name: String) -> Group? {
+    groupOfName.withLock { known in
+      if known.isEmpty {
+        for index in groups.indices { for word in UnbuiltNames.words(groups[index].names) { known[word] = index } }
+      }
+      return known[name].map { groups[$0] }
+    }
+  }
 
-  package func contains(_ name: String) -> Bool { advice[name[...]] != nil }
+  package var all: [String] { groups.flatMap { UnbuiltNames.words($0.names) } }
+
+  package func contains(_ name: String) -> Bool { group(of: name) != nil }
 
   package func function(_ name: String) -> UnbuiltFunction? {
-    advice[name[...]].map { UnbuiltFunction(name: name, advice: $0) }
+    group(of: name).map { UnbuiltFunction(name: name, advice: $0.advice) }
   }
 
   /// `mysql::connect`; nil where no plug-in has the module's name.
   func function(_ name: String, ofPlugIn module: String) -> UnbuiltFunction? {
-    guard plugIns.contains(module.lowercased()) else { return nil }
+    guard UnbuiltNames.words(plugIns.lowercased()).contains(module.lowercased()) else { return nil }
     return UnbuiltFunction(name: "\(module)::\(name)", advice: "it belongs to a plug-in, and there are no plug-ins")
   }
 }

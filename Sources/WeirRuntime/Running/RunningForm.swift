@@ -8,10 +8,13 @@ package struct RunningForm: Sendable {
   /// Makes the function. The columns of the call have the types of later batches; their rows do not matter.
   package let make: @Sendable (borrowing Call) throws -> RunningFunction
 
-  package init(
-    columns: some Sequence<Int>, make: @escaping @Sendable (borrowing Call) throws -> RunningFunction
-  ) {
-    self.columns = Array(columns)
+  // Two initializers, because a generic one looks up conformances at every start.
+  package init(columns: Range<Int>, make: @escaping @Sendable (borrowing Call) throws -> RunningFunction) {
+    self.init(columns: Array(columns), make: make)
+  }
+
+  package init(columns: [Int], make: @escaping @Sendable (borrowing Call) throws -> RunningFunction) {
+    self.columns = columns
     self.make = make
   }
 
@@ -45,7 +48,7 @@ extension Call {
 
 extension Builtin {
   /// A function with an incremental form only. A call on whole columns takes them as one batch.
-  package init(
+  package convenience init(
     alongRows signature: String, aliases: [String] = [], summary: String, example: Example, axis: AxisRule = .whole,
     running form: RunningForm
   ) {

@@ -17,9 +17,9 @@ package final class FunctionCatalog: Sendable {
   /// What other languages call the functions; asked for by errors and `.search` only.
   private let foreign: @Sendable () -> [ForeignName]
   /// Where the declaration of a name or alias stands.
-  private let positions: [String: Int]
+  private let positions: BuiltinIndex
   /// The functions made so far, by the position of their declaration.
-  private let made = Mutex<[Int: BuiltinFunction]>([:])
+  private let made: Mutex<[BuiltinFunction?]>
   /// The names by their small letters; empty until a query asks.
   private let spellings = Mutex<[String: String]>([:])
 
@@ -34,13 +34,8 @@ package final class FunctionCatalog: Sendable {
     self.timeSeries = timeSeries
     self.wideFeed = wideFeed
     foreign = foreignNames
-    var positions: [String: Int] = [:]
-    positions.reserveCapacity(declarations.count * 2)
-    for (position, declaration) in declarations.enumerated() {
-      positions[declaration.name] = position
-      for alias in declaration.aliases { positions[alias] = position }
-    }
-    self.positions = positions
+    positions = BuiltinIndex(declarations)
+    made = Mutex(Array(repeating: nil, count: declarations.count))
   }
 
   package func function(_ name: String) -> BuiltinFunction? {
@@ -56,7 +51,7 @@ package final class FunctionCatalog: Sendable {
   /// The defined name of a function, ignoring case; nil when there is no such function.
   func name(inAnyCase name: String) -> String? {
     spellings.withLock { known in
-      if known.isEmpty { known = Dictionary(positions.keys.map { ($0.lowercased(), $0) }, uniquingKeysWith: min) }
+      if known.isEmpty { known = Dictionary(names.map { ($0.lowercased(), $0) }, uniquingKeysWith: min) }
       return known[name.lowercased()]
     }
   }
@@ -64,7 +59,7 @@ package final class FunctionCatalog: Sendable {
   /// Whether the documentation has a function of this name.
   func documents(_ name: String) -> Bool { positions[name] != nil || unbuilt.contains(name) }
 
-  package var names: [String] { Array(positions.keys) }
+  package var names: [String] { positions.names }
 
   package var foreignNames: [ForeignName] { foreign() }
 

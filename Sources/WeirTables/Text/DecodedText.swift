@@ -65,7 +65,7 @@ package struct DecodedText: Sendable {
 
   /// Whether a stream that begins with these bytes has to be decoded before it can be split at LF.
   package static func hidesLineFeeds(_ head: [UInt8]) -> Bool {
-    GzipStream.isCompressed(head) || head.withUnsafeBufferPointer { CodeUnit(of: $0) != nil }
+    head.withUnsafeBufferPointer { GzipStream.isCompressed($0) || CodeUnit(of: $0) != nil }
       || endsLinesWithReturns(head)
   }
 
