@@ -88,7 +88,10 @@ let package = Package(
       dependencies: [
         "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
       ]),
-    .executableTarget(name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"]),
+    .executableTarget(
+      name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"],
+      // Loading Swift's shared libraries would take a third of a short run.
+      linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(platforms: [.linux], configuration: .release))]),
     .executableTarget(
       name: "WeirBench",
       dependencies: ["Weir", "WeirSeries", "WeirRaft", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
