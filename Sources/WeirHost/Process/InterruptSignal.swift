@@ -35,7 +35,7 @@ package enum InterruptSignal {
     interrupts.deliver()
   }
 
-  /// Makes the calling thread, started by the host, the one that signals from outside come to.
+  /// Makes the calling thread the one that signals from outside come to.
   static func comeToThisThread() {
     var none = sigset_t()
     sigemptyset(&none)

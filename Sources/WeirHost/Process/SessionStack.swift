@@ -7,11 +7,13 @@ package enum SessionStack {
   /// The stack of the first thread grows up to the current limit, and Linux keeps 128 MiB free below it: so it is
   /// enough to raise the limit. When this is refused, the session gets a new thread.
   package static func run(on threads: any Threads, _ body: @escaping @Sendable () -> Int32) throws(HostError) -> Never {
-    if raiseLimit() { exit(body()) }
-    let thread = try threads.start(name: "weir session", stackBytes: sessionStackBytes) {
+    let session: @Sendable () -> Void = {
+      // The first thread has the mask of the parent process, which may block signals.
       InterruptSignal.comeToThisThread()
       exit(body())
     }
+    if raiseLimit() { session() }
+    let thread = try threads.start(name: "weir session", stackBytes: sessionStackBytes, session)
     InterruptSignal.stayAwayFromThisThread()
     thread.join()
     // The session ends with `exit`, so nothing comes back from there.
