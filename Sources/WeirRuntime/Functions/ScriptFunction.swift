@@ -33,7 +33,7 @@ final class FunctionCode {
   var captureNames: [String] = []
   /// The parameters and variables, which hide functions of their names.
   var variableNames: Set<String> = []
-  let definition: FunctionDefinition
+  var definition: FunctionDefinition
   /// The name of the module that the text belongs to.
   let module: String?
 

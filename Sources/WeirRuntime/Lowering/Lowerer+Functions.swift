@@ -19,6 +19,7 @@ extension Lowerer {
     if let declared = unitFunctions[name] as? ScriptFunction, declared.code.body == nil,
       declared.parameters.list.count == function.parameters.list.count
     {
+      declared.code.definition = definition
       lowerBody(definition, into: declared.code, Scope(enclosing: nil, isTopLevel: false, module: module))
       return
     }
