@@ -87,6 +87,7 @@ let package = Package(
       name: "WeirC",
       dependencies: [
         "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
+        "WeirServer",
       ]),
     .executableTarget(
       name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"],

@@ -40,10 +40,10 @@ public final class Workspace: Sendable {
 
   package convenience init(
     on host: Host, home: String?, isReadOnly: Bool, moduleDirectories: [String], configuration: String,
-    messages: @escaping @Sendable (String) -> Void
+    connector: ServerLink.Connector? = nil, messages: @escaping @Sendable (String) -> Void
   ) throws {
     var settings = SiteSettings(home: home, isReadOnly: isReadOnly)
-    settings.notify = messages
+    (settings.notify, settings.connector) = (messages, connector)
     settings.configuration = try WeirError.catching {
       let configuration = try Configuration(configuration, path: "configuration")
       if let size = configuration.memoryMax { try MemoryLimit.set(gigabytes: size) }

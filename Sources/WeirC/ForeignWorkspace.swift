@@ -2,6 +2,7 @@ import CWeir
 import Synchronization
 import Weir
 import WeirHost
+import WeirServer
 
 /// The workspace of some `weir_session`s. It ends with the thread of the last one.
 final class ForeignWorkspace: @unchecked Sendable {
@@ -54,7 +55,7 @@ final class ForeignWorkspace: @unchecked Sendable {
     workspace = try Workspace(
       on: ForeignWorkspace.host, home: home, isReadOnly: options.read_only,
       moduleDirectories: directories.isEmpty ? ["modules"] : directories,
-      configuration: options.config.map(SystemProcess.text) ?? "", messages: notify)
+      configuration: options.config.map(SystemProcess.text) ?? "", connector: ClientSocket.connector, messages: notify)
     for warning in workspace?.site.settings.configuration.warnings ?? [] { notify("weir: \(warning)") }
   }
 

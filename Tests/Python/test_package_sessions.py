@@ -361,3 +361,9 @@ def test_the_interpreter_ends_while_everything_runs():
     """
     for _ in range(3):
         assert run_python(program) == "True\n"
+
+
+def test_xdb_reaches_a_server(s, server):
+    s.run(f"c = xdb('127.0.0.1', {server.start().port})")
+    assert s.run("c(x -> x + 1, 2)") == 3
+    assert "weir/" in s.run("c('version()')")

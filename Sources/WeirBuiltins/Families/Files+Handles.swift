@@ -21,11 +21,13 @@ extension StandardCatalog {
         kind: .resource)
     },
     Builtin(
-      "close(X)", summary: "Closes an open file.",
+      "close(X)", summary: "Closes an open file, or a connection of `xdb`.",
       example: Example(
         "f = file(\"/tmp/weirExample.txt\", \"w\")\nf.close()\nexists(\"/tmp/weirExample.txt\")", gives: "true")
     ) { call in
-      try call.file(0).close()
+      // A connection within this process has nothing to release.
+      if call[0].function is Connection { return .missing }
+      if let server = call[0].function as? ServerConnection { try server.close() } else { try call.file(0).close() }
       return .missing
     },
     Builtin(

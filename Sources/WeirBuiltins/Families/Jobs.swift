@@ -78,24 +78,35 @@ extension StandardCatalog {
       return .missing
     },
     Builtin(
-      "xdb(siteAlias|host, [port], [userId], [password])",
+      "xdb(siteAlias|host, [port], [userId], [password], [enableSSL=false])",
       summary:
-        "A connection to this process by its alias or its host and port, to be called like a function: `conn(f, x)` runs `f(x)` in a session of its own.",
+        "A connection to a server, to this process or to one of its nodes, to be called like a function: "
+        + "`conn(f, x)` runs `f(x)` in a session there, and `conn(text)` a script.",
       example: Example("conn = xdb(\"localhost\", 8848)\nconn(add, 1, 2)", gives: "3")
-    ) { call in
-      let host = try call.string(0)
-      let hasPort = call.has(1) && call[1].elementType.category == .integral
-      let address = hasPort ? "\(host):\(try call.int(1))" : host
-      let connection = try naming(call.name) { try Connection(to: address, from: call.session) }
-      // After an alias the user may stand in the place of the port.
-      let first = call.has(1) && call[1].stringValue != nil ? 1 : 2
-      if call.has(first), let user = call[first].stringValue, !user.isEmpty {
-        let password = call.has(first + 1) ? call[first + 1].stringValue : nil
-        try connection.logIn(as: user, password: password ?? "", from: call.session)
-      }
-      return .function(connection)
-    },
+    ) { call in .function(try naming(call.name) { try connect(call) }) },
   ]
+
+  private static func connect(_ call: borrowing Call) throws -> Function {
+    let host = try call.string(0)
+    let port = call.has(1) && call[1].elementType.category == .integral ? try call.int(1) : nil
+    let address = port.map { ServerAddress(host: host, port: $0)?.description ?? "\(host):\($0)" } ?? host
+    // After an alias the user may stand in the place of the port.
+    let first = call.has(1) && call[1].stringValue != nil ? 1 : 2
+    var account: ServerAccount?
+    if call.has(first), let user = call[first].stringValue, !user.isEmpty {
+      account = ServerAccount(user: user, password: (call.has(first + 1) ? call[first + 1].stringValue : nil) ?? "")
+    }
+    if let server = call.session.site.server(named: address) {
+      guard try !call.bool(first + 2, default: false), try !call.bool(4, default: false) else {
+        throw KernelError(.unsupported, "`enableSSL` is not offered", hint: "use an SSH tunnel or a proxy")
+      }
+      return try ServerConnection(to: server, as: account, from: call.session)
+    }
+    if let port, !(1...65535 ~= port) { throw call.invalid(1, "must be from 1 to 65535") }
+    let connection = try Connection(to: address, from: call.session)
+    if let account { try connection.logIn(as: account.user, password: account.password, from: call.session) }
+    return connection
+  }
 
   private static func submit(
     _ call: borrowing Call, functionAt index: Int, _ change: (inout JobRequest) -> Void

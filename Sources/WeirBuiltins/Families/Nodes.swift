@@ -11,14 +11,16 @@ extension StandardCatalog {
       .string(call.session.site.alias)
     },
     Builtin(
-      "remoteRun(conn, script, args...)", aliases: ["remoteRunCompatible", "remoteRunWithCompression"],
+      "remoteRun(conn, script, args...)", aliases: ["remoteRunCompatible"],
       summary:
         "Runs a script, a function that the other end knows by name, or a function of this session at the other end of a connection.",
       example: Example("remoteRun(xdb(\"localhost\", 8848), \"sum\", 1..100)", gives: "5050")
-    ) { call in
-      guard let connection = call[0].function as? Connection else { throw call.expected(0, "a connection") }
-      return try FunctionCall.apply(connection, toArgumentsOf: call, from: 1)
-    },
+    ) { call in try remoteRun(call, compresses: false) },
+    Builtin(
+      "remoteRunWithCompression(conn, script, args...)",
+      summary: "As `remoteRun`; tables among `args` go to another process compressed with LZ4.",
+      example: Example("remoteRunWithCompression(xdb(\"localhost\", 8848), size, table(1..9 as a))", gives: "9")
+    ) { call in try remoteRun(call, compresses: true) },
     Builtin(
       "rpc(nodeAlias, func, args...)",
       summary: "Calls a function with `args` in a session of its own at the node that is called `nodeAlias`.",
@@ -43,6 +45,14 @@ extension StandardCatalog {
       return try NodeAnswers(nodes, answers).merged(withNames: try call.bool(2, default: true))
     },
   ]
+
+  private static func remoteRun(_ call: borrowing Call, compresses: Bool) throws -> Cell {
+    if let server = call[0].function as? ServerConnection {
+      return try server.send(call, from: 1, compresses: compresses)
+    }
+    guard let connection = call[0].function as? Connection else { throw call.expected(0, "a connection") }
+    return try FunctionCall.apply(connection, toArgumentsOf: call, from: 1)
+  }
 }
 
 /// The results of a function at several nodes.

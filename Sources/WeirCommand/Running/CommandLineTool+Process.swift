@@ -1,5 +1,6 @@
 import WeirBuiltins
 import WeirHost
+import WeirServer
 import WeirTables
 
 extension CommandLineTool {
@@ -13,9 +14,10 @@ extension CommandLineTool {
     allowSearchPorts()
     do {
       try SessionStack.run(on: Host.system.threads) {
-        let tool = CommandLineTool(
+        var tool = CommandLineTool(
           host: .system, streams: .process(), interrupts: InterruptSignal.interrupts, version: WeirVersion.text,
           makeEngine: WeirCommand.makeEngine)
+        tool.site.connector = ClientSocket.connector
         return tool.run(words).rawValue
       }
     } catch {

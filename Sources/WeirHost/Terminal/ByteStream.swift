@@ -107,6 +107,7 @@ package final class ByteStream: Sendable {
         poll(&ready, 1, -1)
       } else if errno != EINTR {
         state.failure = errno
+        if errno == EPIPE { BrokenPipe.handle(at: descriptor) }
         return
       }
     }

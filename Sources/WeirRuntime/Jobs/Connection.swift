@@ -27,7 +27,8 @@ package final class Connection: Function, @unchecked Sendable {
       let names = session.site.names.sorted() + (session.site.network?.nodeNames ?? [])
       throw KernelError(
         .io,
-        "there is no connection to `\(address)`: only this process can be reached, as \(names.joined(separator: ", "))")
+        "there is no connection to `\(address)`: only this process can be reached, as \(names.joined(separator: ", "))",
+        hint: "`xdb(host, port)` connects to another process")
     }
   }
 
@@ -37,13 +38,12 @@ package final class Connection: Function, @unchecked Sendable {
     to address: String, _ remote: SessionContext, _ output: ConnectionOutput, isBeside: Bool = false
   ) {
     (self.address, self.remote, self.output, self.isBeside) = (address, remote, output, isBeside)
-    super.init(
-      name: "Conn[\(address)]",
-      parameters: FunctionParameters([
-        FunctionParameter(name: "func"), FunctionParameter(name: "args", isOptional: true, isVariadic: true),
-      ]),
-      isAggregate: false)
+    super.init(name: "Conn[\(address)]", parameters: Connection.callParameters, isAggregate: false)
   }
+
+  static let callParameters = FunctionParameters([
+    FunctionParameter(name: "func"), FunctionParameter(name: "args", isOptional: true, isVariadic: true),
+  ])
 
   /// Logs in at the other end. A local session needs no login, so its password is not checked.
   package func logIn(as user: String, password: String, from session: SessionContext) throws {

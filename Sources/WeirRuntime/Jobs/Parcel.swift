@@ -75,7 +75,7 @@ package indirect enum Parcel: @unchecked Sendable {
   private init(function: Function) throws {
     try NestingLimit.checkStack()
     switch function {
-    case is BuiltinFunction, is UnbuiltFunction: self = .builtin(function)
+    case is BuiltinFunction, is UnbuiltFunction, is ServerConnection: self = .builtin(function)
     case let script as ScriptFunction:
       let captures = try script.capturedValues().map { ($0.name, try Parcel($0.value.cell)) }
       self = .script(name: script.name, script.definition, module: script.code.module, captures: captures)

@@ -17,6 +17,8 @@ package struct SiteSettings: Sendable {
   /// Whether a person reads those lines at a terminal, so that advice is wanted.
   package var isAtTerminal = false
   package var remote = RemoteSettings()
+  /// Opens the connections of `xdb` to other processes; nil in a program that does not link the socket library.
+  package var connector: ServerLink.Connector?
 
   package init(home: String? = nil, isReadOnly: Bool = false, configuration: Configuration = Configuration()) {
     (self.home, self.isReadOnly, self.configuration) = (home, isReadOnly, configuration)

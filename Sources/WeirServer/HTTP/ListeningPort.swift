@@ -52,7 +52,7 @@ package final class ListeningPort: Sendable {
   }
 
   /// Probes a silent peer after 30 seconds, three times, 5 seconds apart.
-  private static func shortenKeepAlive(of channel: any Channel) throws {
+  static func shortenKeepAlive(of channel: any Channel) throws {
     #if os(Linux)
       // `TCP_KEEPIDLE`, `TCP_KEEPINTVL` and `TCP_KEEPCNT`.
       for (name, value): (Int32, Int) in [(4, 30), (5, 5), (6, 3)] {

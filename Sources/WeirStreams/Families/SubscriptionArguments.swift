@@ -78,6 +78,10 @@ enum SubscriptionArguments {
   /// - Throws: `.value` for a name that no site has.
   static func server(_ call: borrowing Call, _ index: Int) throws -> String? {
     guard call.has(index), !call[index].isVoid else { return nil }
+    if let other = call[index].function as? ServerConnection {
+      throw KernelError.unsupported(
+        "\(call.name): a connection to another process, \(other.address), takes no subscription")
+    }
     let name = try (call[index].function as? Connection)?.address ?? call.string(index)
     if name.isEmpty || call.session.site.names.contains(name) { return nil }
     let site = call.session.site

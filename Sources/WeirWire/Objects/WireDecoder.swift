@@ -19,6 +19,8 @@ package struct WireDecoder {
   private var depth = 0
   /// Whether `reader` reads the inside of a compressed vector.
   var isExpanding = false
+  /// Whether a handle becomes its text, as in an answer. In a request it is refused.
+  var takesHandles = false
   /// The dictionaries of SYMBOL vectors by id, and their codes by the indices on the wire.
   var symbolBases: [Int32: (dictionary: SymbolDictionary, codes: [Int32])] = [:]
   /// The first error of a well-formed object.
@@ -109,8 +111,8 @@ package struct WireDecoder {
       let (text, resolve) = (try reader.text(), resolve)
       return build { try resolve(type, text) }
     case .handle, .dataSource, .resource:
-      _ = try reader.text()
-      return build { throw WireDecoder.unsupported(code) }
+      let text = try reader.text()
+      return takesHandles ? .string(text) : build { throw WireDecoder.unsupported(code) }
     default:
       guard code < WireType.arrayBase, code != ElementType.any.rawValue else { throw WireDecoder.unsupported(code) }
       return try elements(code, count: 1, scale: try scale(code)).cell(at: 0)

@@ -11,7 +11,7 @@ package struct WireEncoder {
   var symbolBases: [ObjectIdentifier: Int] = [:]
   var nextSymbolBase = 0
 
-  private init(_ writer: WireWriter, _ sendsDecimalsAsDoubles: Bool) {
+  init(_ writer: WireWriter, _ sendsDecimalsAsDoubles: Bool) {
     (self.writer, self.sendsDecimalsAsDoubles) = (writer, sendsDecimalsAsDoubles)
   }
 

@@ -15,8 +15,6 @@ package protocol WireSource: AnyObject {
 ///
 /// After an error the position in the input is unknown, so the connection must be closed.
 package final class WireReader {
-  /// The longest STRING, as in DolphinDB.
-  static let stringBytesMax = 256 << 10
   /// Memory is reported to the source in steps of this size, because the source takes a lock for it.
   private static let reportBytes = 64 << 10
 
@@ -24,6 +22,8 @@ package final class WireReader {
   @exclusivity(unchecked) private var chunk = UnsafeRawBufferPointer(start: nil, count: 0)
   @exclusivity(unchecked) private var unreported = 0
   private var limit: Int
+  /// The longest STRING; by default as in DolphinDB.
+  @exclusivity(unchecked) var textBytesMax = 256 << 10
   /// The size of the message so far, after decompression.
   @exclusivity(unchecked) private(set) var consumed = 0
   @exclusivity(unchecked) package var isBigEndian = false
@@ -33,7 +33,7 @@ package final class WireReader {
   /// A reader of expanded bytes, which may have the rest of the message of `outer`.
   convenience init(_ source: any WireSource, within outer: WireReader) {
     self.init(source, limit: outer.limit)
-    consumed = outer.consumed
+    (consumed, textBytesMax) = (outer.consumed, outer.textBytesMax)
   }
 
   /// Starts a message of at most `limit` bytes.
@@ -105,8 +105,9 @@ package final class WireReader {
 
   /// Calls `body` with the bytes before the next `end`, and skips that byte too.
   func withBytes<Result>(
-    before end: UInt8, atMost most: Int = WireReader.stringBytesMax, _ body: (TextBytes) throws -> Result
+    before end: UInt8, atMost most: Int? = nil, _ body: (TextBytes) throws -> Result
   ) throws -> Result {
+    let most = most ?? textBytesMax
     var bytes: [UInt8] = []
     while true {
       try fill()
