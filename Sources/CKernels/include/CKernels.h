@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "segments.h"
+
 /// The lowest address of the calling thread's stack, or 0 when the system does not say. Asked once for each thread: the
 /// system reads a file for the first one.
 uintptr_t weir_stack_lowest_address(void);

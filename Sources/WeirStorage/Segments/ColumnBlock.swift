@@ -1,3 +1,4 @@
+import CKernels
 import WeirLog
 import WeirTables
 
@@ -59,40 +60,23 @@ enum ColumnBlock {
     encoder.add(compressed ?? bytes)
   }
 
-  @inline(__always)
-  private static func number(_ units: Int64, _ power: Double, isFloat: Bool) -> Double {
-    isFloat ? Double(Float(Double(units) / power)) : Double(units) / power
-  }
-
-  /// The integer that gives exactly this number again; nil if there is none.
-  @inline(__always)
-  private static func units(_ value: Double, _ power: Double, isFloat: Bool) -> Int64? {
-    if value.isNull { return .some(.null) }
-    let scaled = value * power
-    guard scaled.magnitude < 0x1p51 else { return nil }
-    let units = Int64(scaled + (scaled < 0 ? -0.5 : 0.5))
-    return number(units, power, isFloat: isFloat).bitPattern == value.bitPattern ? units : nil
-  }
-
   /// - Returns: false, with nothing added, when more than an eighth of the numbers have too many digits.
   private static func addDecimals(
     _ values: UnsafeBufferPointer<Double>, isFloat: Bool, to encoder: inout ByteEncoder
   ) -> Bool {
     let sample = stride(from: 0, to: values.count, by: max(1, values.count / 32))
     let digits = sample.compactMap { row in
-      powersOfTen.firstIndex { units(values[row], $0, isFloat: isFloat) != nil }
+      var (value, units) = (values[row], Int64(0))
+      return powersOfTen.firstIndex { weir_numbers_to_units(&value, 1, $0, isFloat, &units) == 0 }
     }
     guard let digits = digits.max() else { return false }
-    let power = powersOfTen[digits]
-    var exceptions: [Int] = []
-    let integers = [Int64].build(values.count) { integers in
-      for row in values.indices {
-        let units = units(values[row], power, isFloat: isFloat)
-        if units == nil { exceptions.append(row) }
-        integers[row] = units ?? .null
-      }
+    var exceptionCount = 0
+    let integers = [Int64].build(values.count) {
+      exceptionCount = weir_numbers_to_units(
+        values.baseAddress, values.count, powersOfTen[digits], isFloat, $0.baseAddress)
     }
-    guard exceptions.count <= values.count / 8 else { return false }
+    guard exceptionCount <= values.count / 8 else { return false }
+    let exceptions = exceptionCount == 0 ? [] : values.indices.filter { integers[$0].isNull && !values[$0].isNull }
     encoder.add(Kind.decimals.rawValue)
     encoder.add(UInt8(digits))
     integers.withUnsafeBufferPointer { PackedIntegers.encode($0, into: &encoder) }
@@ -132,17 +116,7 @@ enum ColumnBlock {
     guard digits < powersOfTen.count else { throw place.damaged("a block has too many digits") }
     let words = target.assumingMemoryBound(to: Int64.self)
     try PackedIntegers.decode(&decoder, count: count, into: words)
-    let power = powersOfTen[digits]
-    // Adding an integer below 2^51 to the bits of 1.5 * 2^52 converts it, and unlike `Double.init` it vectorises.
-    let (bias, null) = (0x1.8p52, Double.null.bitPattern)
-    @inline(__always) func convert(_ round: (Double) -> Double) {
-      for row in 0..<count {
-        let units = words[row]
-        let value = round((Double(bitPattern: bias.bitPattern &+ UInt64(bitPattern: units)) - bias) / power)
-        words[row] = Int64(bitPattern: units == .null ? null : value.bitPattern)
-      }
-    }
-    if isFloat { convert { Double(Float($0)) } } else { convert { $0 } }
+    weir_units_to_numbers(words, count, powersOfTen[digits], isFloat)
     while !decoder.isAtEnd {
       let exception = try decoder.run(10)
       let row = Int(exception.loadUnaligned(as: UInt16.self))

@@ -1,3 +1,4 @@
+import CKernels
 import WeirLog
 import WeirTables
 
@@ -15,19 +16,12 @@ enum PackedIntegers {
 
   /// - Precondition: at most 65,535 values.
   static func encode(_ values: UnsafeBufferPointer<Int64>, into encoder: inout ByteEncoder) {
-    var (least, greatest, hasNull) = (Int64.max, Int64.min, false)
-    var (leastStep, greatestStep, exceptionCount) = (Int64.max, Int64(0), 0)
-    for index in values.indices {
-      let value = values[index]
-      if value.isNull { hasNull = true } else { (least, greatest) = (min(least, value), max(greatest, value)) }
-      if let step = step(values, at: index) {
-        (leastStep, greatestStep) = (min(leastStep, step), max(greatestStep, step))
-      } else {
-        exceptionCount += 1
-      }
-    }
-    if least > greatest { (least, greatest) = (0, 0) }
-    leastStep = min(leastStep, greatestStep)
+    let (range, steps) = (
+      weir_range_of_integers(values.baseAddress, values.count), weir_range_of_steps(values.baseAddress, values.count)
+    )
+    let (least, greatest) = range.least > range.greatest ? (0, 0) : (range.least, range.greatest)
+    let (hasNull, exceptionCount) = (range.missing > 0, steps.missing)
+    let (leastStep, greatestStep) = (min(steps.least, steps.greatest), steps.greatest)
     let offsetBits = bits(for: UInt64(bitPattern: greatest &- least) + (hasNull ? 1 : 0))
     let stepBits = bits(for: UInt64(greatestStep - leastStep))
     guard hasNull || offsetBits * values.count <= stepBits * values.count + exceptionCount * exceptionBits else {
@@ -72,11 +66,17 @@ enum PackedIntegers {
     guard bits > 0 else { return }
     var words = [UInt64](repeating: 0, count: count * bits / 64 + 3)
     words.withUnsafeMutableBufferPointer { words in
+      var (next, word, used) = (0, UInt64(0), 0)
       for index in 0..<count {
-        let (word, shift, code) = (index * bits / 64, UInt64(index * bits % 64), code(index))
-        words[word] |= code << shift
-        words[word + 1] |= code >> (64 - shift)
+        let code = code(index)
+        word |= code &<< UInt64(truncatingIfNeeded: used)
+        used &+= bits
+        guard used >= 64 else { continue }
+        words[next] = word
+        (next, used) = (next &+ 1, used &- 64)
+        word = used == 0 ? 0 : code &>> UInt64(truncatingIfNeeded: bits &- used)
       }
+      words[next] = word
     }
     words.withUnsafeBytes { encoder.add(UnsafeRawBufferPointer(rebasing: $0[..<packedBytes(count, bits: bits)])) }
   }
@@ -90,13 +90,19 @@ enum PackedIntegers {
     let exceptionCount = Int(header.loadUnaligned(fromByteOffset: 2, as: UInt16.self))
     let base = header.loadUnaligned(fromByteOffset: 4, as: Int64.self)
     guard let kind, bits <= bitsMax || bits == 64 else { throw place.damaged("there is no such packing of integers") }
-    unpack(try decoder.run(packedBytes(count, bits: bits)), bits: bits, base: base, count: count, into: target)
+    let packed = try decoder.run(packedBytes(count, bits: bits)).assumingMemoryBound(to: UInt8.self)
+    if bits > 0 {
+      weir_unpack(packed.baseAddress, bits, base, count, target)
+    } else if kind != .differences {
+      target.update(repeating: base, count: count)
+    }
     switch kind {
     case .offsets: return
     case .offsetsWithNulls: for index in 0..<count { target[index] = target[index] == base ? .null : target[index] }
     case .differences:
       var (next, sum) = (0, Int64(0))
       func addSteps(upTo end: Int) {
+        guard bits > 0 else { return weir_fill_steps(sum, base, end - next, target + next) }
         var own = sum
         for index in next..<end {
           own &+= target[index]
@@ -113,23 +119,5 @@ enum PackedIntegers {
       }
       addSteps(upTo: count)
     }
-  }
-
-  private static func unpack(
-    _ packed: UnsafeRawBufferPointer, bits: Int, base: Int64, count: Int, into target: UnsafeMutablePointer<Int64>
-  ) {
-    guard bits > 0, let start = packed.baseAddress else { return target.update(repeating: base, count: count) }
-    let mask = UInt64.max >> UInt64(64 - bits)
-    @inline(__always) func value(_ bytes: UnsafeRawPointer, bit: Int) -> Int64 {
-      let word = bytes.loadUnaligned(fromByteOffset: bit &>> 3, as: UInt64.self)
-      return base &+ Int64(bitPattern: word &>> UInt64(truncatingIfNeeded: bit & 7) & mask)
-    }
-    // Eight codes end on a byte, so their offsets and shifts are the same in every group.
-    var (index, group) = (0, start)
-    while index &+ 8 <= count {
-      for member in 0..<8 { target[index &+ member] = value(group, bit: member &* bits) }
-      (index, group) = (index &+ 8, group + bits)
-    }
-    for rest in index..<count { target[rest] = value(start, bit: rest &* bits) }
   }
 }

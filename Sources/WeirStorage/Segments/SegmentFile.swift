@@ -1,3 +1,4 @@
+import CKernels
 import WeirHost
 import WeirLog
 import WeirTables
@@ -20,9 +21,9 @@ package final class SegmentFile: Sendable {
   /// The least and greatest value of a block of numbers or timestamps, rounded to doubles. Without any value they are
   /// the wrong way round, and infinite.
   package struct Bounds: Sendable {
-    package fileprivate(set) var least = Double.infinity
-    package fileprivate(set) var greatest = -Double.infinity
-    package fileprivate(set) var hasNull = false
+    package let least: Double
+    package let greatest: Double
+    package let hasNull: Bool
   }
 
   private struct Column {
@@ -91,17 +92,8 @@ package final class SegmentFile: Sendable {
 
   private static func bounds(of values: Vector) throws -> Bounds {
     let doubles = try values.doubles()
-    var bounds = Bounds()
-    for value in UnsafeBufferPointer(start: doubles.pointer(Double.self), count: doubles.count) {
-      if value.isMissing {
-        bounds.hasNull = true
-      } else {
-        (bounds.least, bounds.greatest) = (
-          value < bounds.least ? value : bounds.least, value > bounds.greatest ? value : bounds.greatest
-        )
-      }
-    }
-    return withExtendedLifetime(doubles) { bounds }
+    let range = withExtendedLifetime(doubles) { weir_range_of_doubles(doubles.pointer(Double.self), doubles.count) }
+    return Bounds(least: range.least, greatest: range.greatest, hasNull: range.missing > 0)
   }
 
   private static func blocks(of column: Vector, _ rows: [Int]) throws -> EncodedBlocks {

@@ -1,3 +1,5 @@
+import CKernels
+
 /// Reductions of consecutive rows whose partial results can be reduced again without loss.
 ///
 /// Each function takes a column and ranges of its rows, which may overlap, and gives one value for each range. Null
@@ -82,29 +84,31 @@ package enum RangeReduction {
       sums.high.pointer(Double.self), sums.low.pointer(Double.self), sums.counts.pointer(Int64.self)
     )
     for (index, range) in ranges.enumerated() {
-      var (sum, count, row) = (TwoSum<SIMD2<Double>>(), 0, range.lowerBound)
-      if restValues == nil, !ofSquares, range.count >= 8 { (sum, count, row) = addInLanes(source, range) }
+      var (sum, count, row) = (TwoSum(), 0, range.lowerBound)
+      if restValues == nil, !ofSquares, range.count >= longRangeRows { (sum, count, row) = addInLanes(source, range) }
       for row in row..<range.upperBound where restValues != nil || !source[row].isMissing {
         let value = source[row]
         let addend = ofSquares ? value * value : value
-        sum.add(SIMD2(addend, 0))
-        sum.low[0] += ofSquares ? (-addend).addingProduct(value, value) : restValues?[row] ?? 0
+        sum.add(addend)
+        sum.low += ofSquares ? (-addend).addingProduct(value, value) : restValues?[row] ?? 0
         count += 1
       }
-      var total = TwoSum(high: SIMD2(sum.high[0], 0), low: .zero)
-      for part in [sum.high[1], sum.low[0], sum.low[1]] { total.add(SIMD2(part, 0)) }
-      (highs[index], lows[index], counts[index]) = (total.high[0], total.low[0], Int64(count))
+      var total = TwoSum(high: sum.high)
+      total.add(sum.low)
+      (highs[index], lows[index], counts[index]) = (total.high, total.low, Int64(count))
     }
     return withExtendedLifetime((values, rests)) { sums }
   }
 
-  /// Knuth's TwoSum in each lane: `low` collects the rounding errors of `high`.
-  private struct TwoSum<Lanes: SIMD<Double>> {
-    var high = Lanes.zero
-    var low = Lanes.zero
+  /// A range of so many rows is worth the call of a vector kernel.
+  private static let longRangeRows = 32
 
-    @inline(__always)
-    mutating func add(_ value: Lanes) {
+  /// Knuth's TwoSum: `low` collects the rounding errors of `high`.
+  private struct TwoSum {
+    var high = 0.0
+    var low = 0.0
+
+    mutating func add(_ value: Double) {
       let sum = high + value
       let part = sum - high
       low += (high - (sum - part)) + (value - part)
@@ -112,27 +116,19 @@ package enum RangeReduction {
     }
   }
 
-  /// Adds four rows at a time, so that no addition waits for the one before.
+  /// Adds eight rows at a time, so that no addition waits for the one before.
   /// - Returns: the sum, the number of values, and the first row that is left.
-  private static func addInLanes(
-    _ values: UnsafeMutablePointer<Double>, _ range: Range<Int>
-  ) -> (TwoSum<SIMD2<Double>>, Int, Int) {
-    var (first, second) = (TwoSum<SIMD2<Double>>(), TwoSum<SIMD2<Double>>())
-    var (counts, row) = (SIMD2<Double>.zero, range.lowerBound)
-    @inline(__always) func load(_ row: Int) -> SIMD2<Double> {
-      let pair = UnsafeRawPointer(values + row).loadUnaligned(as: SIMD2<Double>.self)
-      let isMissing = (pair .== Double.null) .| (pair .!= pair)
-      counts += SIMD2<Double>.one.replacing(with: 0, where: isMissing)
-      return pair.replacing(with: 0, where: isMissing)
+  private static func addInLanes(_ values: UnsafeMutablePointer<Double>, _ range: Range<Int>) -> (TwoSum, Int, Int) {
+    withUnsafeTemporaryAllocation(of: Double.self, capacity: 16) { lanes in
+      let (chunks, start) = (range.count / 8, lanes.baseAddress)
+      let missing = weir_add_up_exactly(values + range.lowerBound, chunks, start, start.map { $0 + 8 })
+      var sum = TwoSum()
+      for lane in 0..<8 {
+        sum.add(lanes[lane])
+        sum.low += lanes[8 + lane]
+      }
+      return (sum, chunks * 8 - missing, range.lowerBound + chunks * 8)
     }
-    while row &+ 4 <= range.upperBound {
-      first.add(load(row))
-      second.add(load(row &+ 2))
-      row &+= 4
-    }
-    first.add(second.high)
-    first.low += second.low
-    return (first, Int(counts.sum()), row)
   }
 
   // MARK: Rows
@@ -140,10 +136,16 @@ package enum RangeReduction {
   /// The first row with the least or greatest LONG, DOUBLE, DECIMAL or STRING; -1 where all are null.
   package static func extremeRows(_ values: Vector, isLeast: Bool, _ ranges: [Range<Int>]) -> [Int] {
     @inline(__always) func rows<Element: Comparable>(
-      _ numbers: UnsafeMutablePointer<Element>, isMissing: (Element) -> Bool, isBetter: (Element, Element) -> Bool
+      _ numbers: UnsafeMutablePointer<Element>, isMissing: (Element) -> Bool, isBetter: (Element, Element) -> Bool,
+      extreme: (UnsafePointer<Element>, Int) -> Element
     ) -> [Int] {
       ranges.map { range in
         guard var chosen = range.first(where: { !isMissing(numbers[$0]) }) else { return -1 }
+        guard range.count < longRangeRows else {
+          let best = extreme(numbers + chosen, range.upperBound - chosen)
+          while numbers[chosen] != best { chosen += 1 }
+          return chosen
+        }
         var best = numbers[chosen]
         for row in chosen..<range.upperBound where isBetter(numbers[row], best) && !isMissing(numbers[row]) {
           (chosen, best) = (row, numbers[row])
@@ -158,11 +160,14 @@ package enum RangeReduction {
       }
     }
     return withExtendedLifetime(values) {
-      switch (values.storage == .double, isLeast) {
-      case (true, true): rows(values.pointer(Double.self), isMissing: { $0.isMissing }, isBetter: <)
-      case (true, false): rows(values.pointer(Double.self), isMissing: { $0.isMissing }, isBetter: >)
-      case (false, true): rows(values.pointer(Int64.self), isMissing: { $0.isNull }, isBetter: <)
-      case (false, false): rows(values.pointer(Int64.self), isMissing: { $0.isNull }, isBetter: >)
+      let (reals, integers) = (values.pointer(Double.self), values.pointer(Int64.self))
+      return switch (values.storage == .double, isLeast) {
+      case (true, true): rows(reals, isMissing: { $0.isMissing }, isBetter: <) { weir_range_of_doubles($0, $1).least }
+      case (true, false):
+        rows(reals, isMissing: { $0.isMissing }, isBetter: >) { weir_range_of_doubles($0, $1).greatest }
+      case (false, true): rows(integers, isMissing: { $0.isNull }, isBetter: <) { weir_range_of_integers($0, $1).least }
+      case (false, false):
+        rows(integers, isMissing: { $0.isNull }, isBetter: >) { weir_range_of_integers($0, $1).greatest }
       }
     }
   }
