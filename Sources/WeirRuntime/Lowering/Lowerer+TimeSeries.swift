@@ -6,12 +6,27 @@ import WeirTables
 extension Lowerer {
   /// Nil for a statement on other tables.
   func lowerTimeSeries(_ statement: Statement, _ scope: Scope) -> Action? {
-    if case .insert(let insert) = statement.kind, let action = lowerInsertedTable(insert, scope, at: statement.span) {
-      return action
+    var statement = statement
+    if case .insert(var insert) = statement.kind {
+      insert.targets = insert.targets.map { withColumnList($0, scope) }
+      statement.kind = .insert(insert)
+      if let action = lowerInsertedTable(insert, scope, at: statement.span) { return action }
     }
     guard isTimeSeries(statement, scope), let series = session.timeSeries else { return nil }
     noteDatabases(of: statement)
     return TimeSeriesAction(statement, series, capturedNodes(scope) { $0.visit(statement) })
+  }
+
+  /// `insert into log (ts, v)`: the parser reads a call where a time-series table has the name of a function.
+  private func withColumnList(_ target: InsertStatement.Target, _ scope: Scope) -> InsertStatement.Target {
+    guard target.columns.isEmpty, case .call(let table, let arguments) = target.table.kind,
+      let name = timeSeriesTable(table, scope)?.last.text,
+      target.subtable != nil || unitTables.contains(name.lowercased())
+        || session.timeSeries?.hasTable(name, in: session) == true
+    else { return target }
+    let columns = arguments.compactMap { $0.keyword == nil ? $0.value.flatMap(timeSeriesWord(qualifying:)) : nil }
+    guard columns.count == arguments.count else { return target }
+    return InsertStatement.Target(table: table, subtable: target.subtable, columns: columns, rows: target.rows)
   }
 
   /// Nil for a query on other tables.
