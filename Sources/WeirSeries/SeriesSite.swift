@@ -272,6 +272,7 @@ extension SeriesSite: SiteService {
       errors.append(ScriptError(error, at: .none))
     }
     images.wait()
+    defer { JournalOwners.release(self) }
     return errors + lock.withLock { closeJournal() }
   }
 }

@@ -37,6 +37,12 @@ extension SeriesSite {
       throw KernelError(.immutable, "time-series databases cannot be changed: the home directory is only read")
     }
     _ = try home.open()
+    guard !reading.hasBegun, JournalOwners.take(home, for: self) else {
+      throw KernelError(
+        .immutable,
+        "another workspace of this process writes the time-series databases in '\(home.directory)'",
+        hint: "write through a session of that workspace, or release it first")
+    }
     // Another process may have made databases since this one looked.
     try openJournal()
     if journal == nil {

@@ -7,7 +7,8 @@ import WeirTables
 
 // Opening restores the image of the journal and applies the effects after it. It runs no statement and no script code.
 extension SeriesSite {
-  /// Reads the journal of the home directory, once. With `--read-only` it reads the records that are new.
+  /// Reads the journal of the home directory, once. With `--read-only`, and while another site of this process writes
+  /// it, it reads the records that are new.
   /// - Throws: `.io` for a damaged journal, and when another process has the directory; `.memory`. The file is
   ///   unchanged then.
   func openJournal() throws {
@@ -16,6 +17,11 @@ extension SeriesSite {
     if home.isReadOnly { return try followJournal(home) }
     guard !isRead, try SeriesJournal.exists(in: directory(home), on: home.disk) else { return }
     _ = try home.open()
+    guard !reading.hasBegun || depth <= 1, JournalOwners.take(home, for: self) else { return try followJournal(home) }
+    if reading.hasBegun {
+      forgetReading()
+      attempts = nil
+    }
     isRead = true
     do {
       try replaying(home) {
@@ -53,25 +59,26 @@ extension SeriesSite {
   private func followJournal(_ home: DatabaseHome) throws {
     // A statement sees one state from its beginning to its end.
     guard depth <= 1, !isRepeating else { return }
-    func restart() {
-      removeAll()
-      (reading, format2, locallyWritten) = (SeriesJournal.Reading(), Format2Replay(), [])
-    }
     // The writer may replace the file or take a record back while it is read.
     for attempt in 1...3 {
       do {
-        if try SeriesJournal.isReplaced(since: reading, in: directory(home), on: home.disk) { restart() }
+        if try SeriesJournal.isReplaced(since: reading, in: directory(home), on: home.disk) { forgetReading() }
         var position = reading
         try replaying(home) { try SeriesJournal.look(in: directory(home), on: home.disk, &position, replay) }
         if !reading.hasBegun { try openSegments(named: position, home) }
         reading = position
         return
       } catch {
-        restart()
+        forgetReading()
         let isShort = ScriptError(error, at: .none).kind == .memory
         if attempt == 3 || isShort { throw Self.refusal(error, of: directory(home)) }
       }
     }
+  }
+
+  private func forgetReading() {
+    removeAll()
+    (reading, format2, locallyWritten) = (SeriesJournal.Reading(), Format2Replay(), [])
   }
 
   /// Opens all segments at once, because the writer removes those that it has merged.
@@ -86,7 +93,7 @@ extension SeriesSite {
 
   private func replaying(_ home: DatabaseHome, _ body: () throws -> Void) throws {
     if attempts == nil {
-      attempts = try onDisk { try RecoveryAttempts(in: directory(home), on: home.disk, isReadOnly: home.isReadOnly) }
+      attempts = try onDisk { try RecoveryAttempts(in: directory(home), on: home.disk, isReadOnly: !isRead) }
     }
     isRepeating = true
     defer {

@@ -134,7 +134,7 @@ struct StatementRun {
         .setRetention(database: database.name, try retention(database.retention, statement.options)),
       ])
     // Another process owns the files of a home that is only read.
-    case _ where site.site.settings.isReadOnly && site.hasHome: return
+    case _ where site.reading.hasBegun || (site.site.settings.isReadOnly && site.hasHome): return
     case .flush, .trim: try site.flush(.whole(database))
     case .compact: try site.flush(.compacting(database))
     }
