@@ -26,7 +26,7 @@ extension SeriesSite {
       for index in effects.indices {
         present = index
         guard let store = store(changedBy: effects[index]) else { continue }
-        try store.compactIfSparse()
+        try lock.released { try store.compactIfSparse() }
         if !store.segments.isEmpty { try thawRows(of: store, changedBy: effects[index]) }
       }
       for index in effects.indices {
@@ -86,9 +86,21 @@ extension SeriesSite {
     case .setTags(let path, let values): try setTags(of: path, to: values)
     case .insert(let rows):
       let part = try part(rows)
-      changes.append(try part.write(now: now))
+      let now = now
+      changes.append(try lock.released { try part.write(now: now) })
       noteExpiredRows(part)
-    case .delete(let path, let ranges): changes += try delete(ranges, from: path)
+    case .addSegments(let path, let summaries, let lastTimes):
+      guard let store = try existing(path).ownStore, lastTimes.count == store.lines.count else {
+        throw KernelError.shape("segments do not belong to \(path)")
+      }
+      store.add(summaries.map(segments.restore))
+      for (table, time) in lastTimes.enumerated() where time != .min { store.setSealedTime(time, of: table) }
+      findNextExpiry()
+    case .delete(let path, let ranges):
+      guard let store = try existing(path).ownStore, ranges.allSatisfy({ $0.table < store.lines.count }) else {
+        throw KernelError.shape("deleted rows do not belong to \(path)")
+      }
+      changes += try lock.released { try Self.delete(ranges, from: store) }
     case .setView(let path, let definition):
       try databaseInUse(path.database).setView(try definition.map(view), path.name)
     case .addStream(let definition):
@@ -190,10 +202,7 @@ extension SeriesSite {
     return part
   }
 
-  private func delete(_ ranges: [KeyRange], from path: SeriesPath) throws -> [SeriesChange] {
-    guard let store = try existing(path).ownStore, ranges.allSatisfy({ $0.table < store.lines.count }) else {
-      throw KernelError.shape("deleted rows do not belong to \(path)")
-    }
+  private static func delete(_ ranges: [KeyRange], from store: RowStore) throws -> [SeriesChange] {
     if !store.hasSecondKey { try store.erase(store.sealedTimes(of: ranges)) }
     var (changes, rest): ([SeriesChange], ArraySlice<KeyRange>) = ([], ranges[...])
     while let table = rest.first?.table {

@@ -1,7 +1,7 @@
 extension SeriesSite {
   package func databases(withTable name: String) -> [String] {
     // This only adds a hint to another error. Statements on the databases report why these cannot be opened.
-    let names = try? withLock(reads: false) { databases.map(\.name) }
+    let names = try? withLock(on: .none, reads: false) { listedDatabases.map(\.name) }
     return names?.filter { hasTable(name.lowercased(), in: $0) } ?? []
   }
 }

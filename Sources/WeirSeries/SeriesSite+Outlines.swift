@@ -2,7 +2,7 @@ import WeirRuntime
 
 extension SeriesSite {
   package func outlines() throws -> [TimeSeriesOutline] {
-    try withLock {
+    try withLock(on: .all) {
       try databases.map { TimeSeriesOutline(name: $0.name, tables: try $0.members.map(outline)) }
     }
   }

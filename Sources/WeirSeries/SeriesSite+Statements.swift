@@ -32,7 +32,7 @@ extension SeriesSite: TimeSeriesStatements {
     _ statement: Statement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> Cell {
     let isInsert = if case .insert = statement.kind { true } else { false }
-    return try withLock(reads: !isInsert) {
+    return try withLock(on: scope(of: statement, in: session), reads: !isInsert) {
       if !statement.onlyReads { try requireNoCall() }
       guard statement.changesDatabases else { return try StatementRun(self, session, variables).run(statement) }
       try journalForWriting()
@@ -41,8 +41,8 @@ extension SeriesSite: TimeSeriesStatements {
       }
       let result = try statement.isStored ? withStoredVariables(statement, variables, in: session, run) : run(variables)
       releaseStreams()
-      try finishRecord(databases)
-      try flushIfDue([])
+      try finishRecord(listedDatabases)
+      try flushIfDue()
       if case .drop = statement.kind { releaseDroppedSegments() }
       return result
     }
@@ -64,7 +64,7 @@ extension SeriesSite: TimeSeriesStatements {
   private func run(
     _ query: SelectStatement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> (rows: SeriesResult, clock: SeriesClock) {
-    let context = try withLock {
+    let context = try withLock(on: scope(of: query.sourceNames, in: session)) {
       var context = QueryContext(self, session, variables, precision(of: query, in: session))
       context.sources = QuerySources(query, context)
       return context
@@ -93,13 +93,14 @@ extension SeriesSite: TimeSeriesStatements {
   package func insert(
     _ rows: TimeSeriesRows, into table: QualifiedName, columns: [String], in session: SessionContext
   ) throws {
+    let scope = scope(of: [table], in: session)
     func target() throws -> Found {
       try awaitTable(table.last.seriesText, in: try database(of: table, in: session))
       return try tableOrFamily(table, in: session)
     }
     /// The rows of a query, with their times in UTC.
     func stored(_ query: SelectStatement, _ variables: CapturedVariables) throws -> (TableSnapshot, TimeZone?) {
-      _ = try withLock(target)
+      _ = try withLock(on: scope, target)
       let (rows, clock) = try run(query, variables, in: session)
       return (try rows.table(SeriesClock(precision: clock.precision, zone: .utc)).snapshot, .utc)
     }
@@ -109,7 +110,7 @@ extension SeriesSite: TimeSeriesStatements {
       case .query(let query, let variables): try stored(query, variables)
       case .table(let name): try stored(try everything(of: name, in: session), [:])
       }
-    try withLock(reads: false) {
+    try withLock(on: scope, reads: false) {
       try BulkInsert(self, session, zone: zone).insert(
         new, into: try target(), columns: columns.isEmpty ? nil : columns)
     }
@@ -118,7 +119,7 @@ extension SeriesSite: TimeSeriesStatements {
   package func feed(_ name: String, _ hasRemoved: Bool, in session: SessionContext) throws -> Table? {
     let parts = name.split(separator: ".").map { Identifier(String($0), span: .none, isQuoted: true) }
     guard let last = parts.last, parts.count < 3 else { return nil }
-    return try withLock {
+    return try withLock(on: .all) {
       try requireNoCall()
       let database = database(parts.count == 2 ? parts[0].text : session.timeSeriesDatabase ?? "")
       let source =
@@ -133,7 +134,7 @@ extension SeriesSite: TimeSeriesStatements {
   private func everything(of name: QualifiedName, in session: SessionContext) throws -> SelectStatement {
     var query = SelectStatement()
     query.items = [SelectItem(expression: Expression(.star))]
-    if case .family = try withLock({ try tableOrFamily(name, in: session) }) {
+    if case .family = try withLock(on: scope(of: [name], in: session), { try tableOrFamily(name, in: session) }) {
       query.items.append(SelectItem(expression: Expression(.quotedColumn(SeriesSource.tableName))))
     }
     query.source = TableSource(.table(name.expression), span: name.span)

@@ -6,28 +6,39 @@ import WeirTables
 
 /// The time-series databases of a site, and the streams between their tables.
 ///
-/// A statement that writes has them to itself, with everything that streams owe because of it. A query holds the lock
-/// only while it takes snapshots (`QuerySources`). With a home directory everything is durable: see
-/// `SeriesSite+Journal`.
+/// A statement that writes has its database to itself, with everything that streams owe because of it (`SeriesLock`). A
+/// query holds the lock only while it takes snapshots (`QuerySources`). With a home directory everything is durable:
+/// see `SeriesSite+Journal`.
 package final class SeriesSite: @unchecked Sendable {
-  // Unchecked: everything that changes is read and written under the lock.
-  let lock = RecursiveLock()
+  // Unchecked: everything that changes is read and written under the lock, or under a claim.
+  let lock = SeriesLock()
   unowned let site: Site
   let catalog: FunctionCatalog
-  /// In the order of their creation.
-  private(set) var databases: [SeriesDatabase] = []
-  let network = StreamNetwork()
-  var streams: [SeriesStream] { network.streams }
+  /// In the order of their creation. Other tasks may have claims on them, so only names and options can be read.
+  private(set) var listedDatabases: [SeriesDatabase] = []
+  /// All databases, when their claims have ended.
+  var databases: [SeriesDatabase] {
+    lock.wait(for: .all)
+    return listedDatabases
+  }
+  let network: StreamNetwork
+  /// All streams, when the claims on their databases have ended.
+  var streams: [SeriesStream] {
+    lock.wait(for: .all)
+    return network.streams
+  }
   var lostStreams: [LostStream] = []
   /// In the order of their creation.
   var topics: [SeriesTopic] = []
   /// How many statements of the present task are within each other.
-  @exclusivity(unchecked) private(set) var depth = 0
-  /// Whether a function runs that a stream or view calls: the streams and their tables are in use then.
-  private var isCalling = false
+  var depth: Int { lock.holder.statementDepth }
+  private var isCalling: Bool { lock.holder.isCalling }
   var deliveries: FeedDeliveries { network.deliveries }
   /// The instant of the present statement, in nanoseconds since 1970.
-  @exclusivity(unchecked) var now: Int64 = 0
+  var now: Int64 {
+    get { lock.holder.now }
+    set { lock.holder.now = newValue }
+  }
 
   // For `SeriesSite+Journal`.
   var journal: SeriesJournal?
@@ -55,12 +66,15 @@ package final class SeriesSite: @unchecked Sendable {
   private var endsNormally = false
   /// When the first segment expires, in nanoseconds since 1970.
   @exclusivity(unchecked) var nextExpiry = Int64.max
+  /// Whether a flush runs, or waits for the end of claims.
+  @exclusivity(unchecked) var isFlushDue = false
   private(set) lazy var segments = SegmentDirectory(home.map { (directory($0), $0.disk) }, site.host.threads)
   let syncing: JournalSyncing
   let images: ImageWriting
 
   private init(_ session: SessionContext) {
     (site, catalog) = (session.site, session.catalog)
+    network = StreamNetwork(lock)
     syncing = JournalSyncing(session.host)
     images = ImageWriting(session.host)
     network.didPublish = { [unowned self] in recordOutput(of: $0, $1, childCount: $2) }
@@ -73,10 +87,16 @@ package final class SeriesSite: @unchecked Sendable {
 
   /// Runs a statement, after what the streams owe by the clock.
   /// - Parameter reads: whether it sees what streams write. Those may put off their output until then.
-  func withLock<Value: ~Copyable>(reads: Bool = true, _ body: () throws -> Value) throws -> Value {
-    let value = try lock.withLock {
-      depth += 1
-      defer { depth -= 1 }
+  func withLock<Value: ~Copyable>(
+    on scope: SeriesLock.Scope, reads: Bool = true, _ body: () throws -> Value
+  ) throws -> Value {
+    var hasFeeds = false
+    let value = try lock.withLock(on: scope) {
+      lock.holder.statementDepth += 1
+      defer {
+        lock.holder.statementDepth -= 1
+        hasFeeds = depth == 0 && !network.feeds.isEmpty
+      }
       if isCalling { return try body() }
       try openJournal()
       now = site.host.clock.wallNanoseconds()
@@ -84,7 +104,7 @@ package final class SeriesSite: @unchecked Sendable {
       return try body()
     }
     // A handler of a subscription that the statement itself runs has to wait for its end.
-    if !network.feeds.isEmpty, lock.withLock({ depth == 0 }) { try deliveries.deliver() }
+    if hasFeeds { try deliveries.deliver() }
     return value
   }
 
@@ -99,7 +119,7 @@ package final class SeriesSite: @unchecked Sendable {
   func letStreamsWrite(reads: Bool) throws {
     try SeriesSite.whole {
       // What the clock owes in a home that is only read comes with the next statement of the other process.
-      if network.nextWake <= now, isRepeating || !reading.hasBegun {
+      if network.nextWake <= now, isRepeating || !reading.hasBegun, lock.holder.claim == nil {
         recordApplied([.wake])
         try network.wake(now: now)
       }
@@ -110,19 +130,23 @@ package final class SeriesSite: @unchecked Sendable {
   /// Runs what must not be left half done: nobody can interrupt it.
   static func whole<Value>(_ body: () throws -> Value) rethrows -> Value { try StopFlag.watching(nil, body) }
 
+  /// Set while a function runs that a view calls, in a query without the lock.
+  private static let callingSite = TaskLocal<SeriesSite>()
+
   /// Runs a function that a stream or view calls.
   func whileCalling<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
-    try lock.withLock {
+    guard lock.isHeldByThisTask else { return try Self.callingSite.withValue(self, body) }
+    return try lock.withLock {
       let outer = isCalling
-      (isCalling, depth) = (true, depth + 1)
-      defer { (isCalling, depth) = (outer, depth - 1) }
+      (lock.holder.isCalling, lock.holder.statementDepth) = (true, depth + 1)
+      defer { (lock.holder.isCalling, lock.holder.statementDepth) = (outer, depth - 1) }
       return try body()
     }
   }
 
   /// - Throws: `.unsupported` within a function of a stream or view.
   func requireNoCall() throws {
-    guard isCalling else { return }
+    guard isCalling || Self.callingSite.value === self else { return }
     throw KernelError.unsupported("a function of a stream or view cannot change time-series tables")
   }
 
@@ -137,15 +161,23 @@ package final class SeriesSite: @unchecked Sendable {
     lock.withLock {
       // The statement that names the database tells what is wrong.
       do { if depth == 0 { try openJournal() } } catch { return true }
-      return database(name) != nil
+      return isListed(name)
     }
   }
 
   func hasTable(_ name: String, in database: String) -> Bool {
-    lock.withLock { self.database(database).map { $0.hasTable(name) || $0.view(name) != nil } ?? false }
+    lock.withLock(on: .databases([database])) {
+      self.database(database).map { $0.hasTable(name) || $0.view(name) != nil } ?? false
+    }
   }
 
-  func database(_ name: String) -> SeriesDatabase? { databases.first { $0.name == name } }
+  func isListed(_ name: String) -> Bool { listedDatabases.contains { $0.name == name } }
+
+  /// Waits for the end of a claim on the database.
+  func database(_ name: String) -> SeriesDatabase? {
+    lock.wait(for: .databases([name]))
+    return listedDatabases.first { $0.name == name }
+  }
 
   /// The database that a statement means.
   /// - Throws: `.name` when there is none.
@@ -187,6 +219,13 @@ package final class SeriesSite: @unchecked Sendable {
       }
     }
 
+    var database: SeriesDatabase {
+      switch self {
+      case .table(let table): table.database
+      case .family(let family): family.database
+      }
+    }
+
     /// The rows that belong to no other table; nil for a child.
     var ownStore: RowStore? {
       switch self {
@@ -219,7 +258,7 @@ package final class SeriesSite: @unchecked Sendable {
 
   // MARK: Changes
 
-  func add(_ database: SeriesDatabase) { databases.append(database) }
+  func add(_ database: SeriesDatabase) { listedDatabases.append(database) }
 
   func add(_ stream: SeriesStream) throws {
     try limitLateRows(of: stream)
@@ -243,7 +282,7 @@ package final class SeriesSite: @unchecked Sendable {
       network.remove(stream)
     }
     removeTopics { $0.database == database.name }
-    databases.removeAll { $0 === database }
+    listedDatabases.removeAll { $0 === database }
     database.removeAll()
     dropCount += 1
   }
@@ -268,11 +307,11 @@ extension SeriesSite: SiteService {
 
   package func close() -> [ScriptError] {
     var errors: [ScriptError] = []
-    do { try lock.withLock { if endsNormally { try checkpointStreams() } } } catch {
+    do { try lock.withLock(on: .all) { if endsNormally { try checkpointStreams() } } } catch {
       errors.append(ScriptError(error, at: .none))
     }
     images.wait()
     defer { JournalOwners.release(self) }
-    return errors + lock.withLock { closeJournal() }
+    return errors + lock.withLock(on: .all) { closeJournal() }
   }
 }

@@ -43,11 +43,15 @@ import WeirTables
     private let session: SessionContext
     private let shown = Shown()
 
-    init(_ disk: MemoryDisk?, journalBytes: Int = 1 << 30, isReadOnly: Bool = false) throws {
-      let configuration = try Configuration("timeSeriesJournalSize=\(journalBytes)", path: "")
-      var settings = SiteSettings(home: disk.map { _ in "/home" }, isReadOnly: isReadOnly, configuration: configuration)
-      settings.notify = { _ in }
+    convenience init(_ disk: MemoryDisk?, journalBytes: Int = 1 << 30, isReadOnly: Bool = false) throws {
       let host = Host.simulated(seed: 1, disk: disk ?? MemoryDisk())
+      try self.init(on: host, home: disk.map { _ in "/home" }, journalBytes: journalBytes, isReadOnly: isReadOnly)
+    }
+
+    init(on host: Host, home: String? = "/home", journalBytes: Int, isReadOnly: Bool = false) throws {
+      let configuration = try Configuration("timeSeriesJournalSize=\(journalBytes)", path: "")
+      var settings = SiteSettings(home: home, isReadOnly: isReadOnly, configuration: configuration)
+      settings.notify = { _ in }
       session = SessionContext(
         at: Site(on: host, settings: settings), catalog: LanguageCatalog.functions, output: shown)
     }

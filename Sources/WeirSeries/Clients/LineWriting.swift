@@ -11,7 +11,7 @@ extension LineBatch {
       !name.utf8.contains(where: { $0 < 0x20 || "./`".utf8.contains($0) })
     else { throw KernelError.value("a database cannot be called `\(name.prefix(80))`") }
     let site = SeriesSite.of(session)
-    try site.withLock(reads: false) {
+    try site.withLock(on: .databases([name]), reads: false) {
       try site.journalForWriting()
       let database = site.database(name)
       try database?.requireReadable()

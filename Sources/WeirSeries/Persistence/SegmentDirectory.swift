@@ -11,8 +11,8 @@ import WeirTables
 final class SegmentDirectory {
   private let home: (directory: String, disk: any Disk)?
   private let threads: any Threads
-  private var nextNumber = 1
-  /// The segments that the newest image names.
+  private let nextNumber = Mutex(1)
+  /// The segments that the journal names.
   var inImage: Set<Int> = []
 
   /// The segments that keep their file open. The others open it for each read.
@@ -29,10 +29,10 @@ final class SegmentDirectory {
 
   private func path(_ number: Int) -> String { FilePath.join(home?.directory ?? "", "\(number)\(Self.suffix)") }
 
-  /// A segment that an image names. Its file is opened when it is first read.
+  /// A segment that the journal names. Its file is opened when it is first read.
   func restore(_ summary: Segment.Summary) -> Segment {
     inImage.insert(summary.number)
-    nextNumber = max(nextNumber, summary.number + 1)
+    nextNumber.withLock { $0 = max($0, summary.number + 1) }
     return Segment(summary) { [self] in try SegmentFile(try source(summary.number), path: path(summary.number)) }
   }
 
@@ -65,9 +65,11 @@ final class SegmentDirectory {
   /// Writes a segment, which `sync` makes durable.
   func write(_ columns: [Vector], rows: [Int], index: [UInt8], times: ClosedRange<Int64>) throws -> Segment {
     let pieces = try SegmentFile.encode(columns, rows: rows, index: index, threads: threads)
-    let (number, path) = (nextNumber, path(nextNumber))
-    nextNumber += 1
-    let file = try SegmentFile(try store(pieces, as: number), path: path)
+    let number = nextNumber.withLock { next in
+      defer { next += 1 }
+      return next
+    }
+    let file = try SegmentFile(try store(pieces, as: number), path: path(number))
     let summary = Segment.Summary(number: number, rowCount: rows.count, times: times, checksum: file.checksum)
     return Segment(summary) { file }
   }
@@ -106,23 +108,32 @@ final class SegmentDirectory {
   }
 }
 
+extension Segment.Summary: SavedState {
+  func save(_ encoder: inout ByteEncoder) {
+    encoder.add(UInt64(number))
+    encoder.add(UInt64(rowCount))
+    encoder.add(times.lowerBound)
+    encoder.add(times.upperBound)
+    encoder.add(checksum)
+  }
+
+  init(saved decoder: inout ByteDecoder) throws {
+    self.init(
+      number: try decoder.count(), rowCount: try decoder.count(),
+      times: try decoder.number(Int64.self)...decoder.number(Int64.self), checksum: try decoder.number())
+  }
+}
+
 // The entry of a segment in the image.
 extension SegmentView {
   func save(_ encoder: inout ByteEncoder) {
-    let summary = segment.summary
-    encoder.add(UInt64(summary.number))
-    encoder.add(UInt64(summary.rowCount))
-    encoder.add(summary.times.lowerBound)
-    encoder.add(summary.times.upperBound)
-    encoder.add(summary.checksum)
+    segment.summary.save(&encoder)
     encoder.add(words: fileColumns.map { Int64($0 ?? -1) })
     encoder.add(words: deadRows.flatMap { [Int64($0.lowerBound), Int64($0.count)] })
   }
 
   init(saved decoder: inout ByteDecoder, in directory: SegmentDirectory) throws {
-    let summary = Segment.Summary(
-      number: try decoder.count(), rowCount: try decoder.count(),
-      times: try decoder.number(Int64.self)...decoder.number(Int64.self), checksum: try decoder.number())
+    let summary = try Segment.Summary(saved: &decoder)
     let (columns, dead) = (try decoder.words(), try decoder.words().map { Int($0) })
     self.init(
       directory.restore(summary), fileColumns: columns.map { $0 < 0 ? nil : Int($0) },

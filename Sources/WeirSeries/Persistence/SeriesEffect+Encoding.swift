@@ -5,7 +5,7 @@ import WeirTables
 extension SeriesEffect: SavedState {
   private enum Kind: UInt8 {
     case createDatabase = 1, setSyncDelay, dropDatabase, createTable, createChildren, dropTable, alter, setTags
-    case insert, delete, setView, addStream, stream, wake, setRetention, addTopic, dropTopic
+    case insert, delete, setView, addStream, stream, wake, setRetention, addTopic, dropTopic, addSegments
   }
 
   func save(_ encoder: inout ByteEncoder) {
@@ -43,6 +43,10 @@ extension SeriesEffect: SavedState {
     case .insert(let rows):
       begin(.insert)
       rows.encode(into: &encoder)
+    case .addSegments(let path, let summaries, let lastTimes):
+      begin(.addSegments, path.database, path.name)
+      encoder.add(summaries)
+      encoder.add(words: lastTimes)
     case .delete(let path, let ranges):
       begin(.delete, path.database, path.name)
       encoder.add(ranges)
@@ -85,6 +89,7 @@ extension SeriesEffect: SavedState {
     case .alter: self = .alter(try path(), try SchemaChange(saved: &decoder))
     case .setTags: self = .setTags(try path(), try decoder.scalars())
     case .insert: self = .insert(try JournalRows(&decoder))
+    case .addSegments: self = .addSegments(try path(), try decoder.states(), lastTimes: try decoder.words())
     case .delete: self = .delete(try path(), try decoder.states())
     case .setView: self = .setView(try path(), try decoder.truth() ? JournalStatement(saved: &decoder) : nil)
     case .addStream: self = .addStream(try StreamDefinition(saved: &decoder))

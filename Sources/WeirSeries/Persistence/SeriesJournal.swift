@@ -24,6 +24,8 @@ final class SeriesJournal {
 
   /// Records of effects that have been applied, and that the disk has refused. They go before any other record.
   private var queued: [[UInt8]] = []
+  /// Whether the file has a record whose effects have not all taken place.
+  private var isOutdated = false
   /// Counts the records that this process has added.
   private(set) var recordCount = 0
   /// The size of the file below which a failed renewal is not tried again.
@@ -164,14 +166,15 @@ final class SeriesJournal {
 
   // MARK: Records
 
-  /// False for a file of format 2, and for one whose state on the disk is unknown. `renew` replaces such a file.
-  var isWritable: Bool { log.version == SeriesJournal.version && !log.isBroken }
+  /// False for a file of format 2, an outdated one, and one whose state on the disk is unknown. `renew` replaces it.
+  var isWritable: Bool { log.version == SeriesJournal.version && !log.isBroken && !isOutdated }
 
   /// Adds a record, which outlives the process.
   /// - Throws: `.io`; then nothing was added.
   func append(_ record: [UInt8]) throws { try record.withUnsafeBytes { try append($0) } }
 
   func append(_ record: UnsafeRawBufferPointer) throws {
+    if isOutdated { throw KernelError(.io, "the journal is being replaced after another statement failed: try again") }
     if !queued.isEmpty { try appendQueued() }
     try log.append(record)
     later?.append(Array(record))
@@ -198,9 +201,10 @@ final class SeriesJournal {
     }
   }
 
-  /// Replaces the last record, whose effects could not all be applied. It stays if other records have followed it.
+  /// Replaces a record whose effects could not all be applied. If others have followed it, the file is outdated.
   func amend(_ number: Int, to record: [UInt8]) {
-    guard number == recordCount, number > 0 else { return }
+    guard number > 0 else { return }
+    guard number == recordCount else { return isOutdated = true }
     do { try log.removeLast() } catch {
       // The log is broken now, so the next write replaces it by an image.
     }
@@ -231,6 +235,7 @@ final class SeriesJournal {
       abandonRenewal()
       throw error
     }
+    isOutdated = false
   }
 
   /// Keeps the records that follow for the file that gets an image of the present state.

@@ -26,7 +26,7 @@ extension SeriesSite {
     switch effect {
     case .insert(let rows): rows.path.database
     case .createChildren(let path, _), .dropTable(let path), .setTags(let path, _), .delete(let path, _),
-      .alter(let path, _), .createTable(let path, _, _, _):
+      .alter(let path, _), .createTable(let path, _, _, _), .addSegments(let path, _, _):
       path.database
     case .addStream(let definition): network.stream(numbered: definition.number)?.sourceDatabase
     default: nil

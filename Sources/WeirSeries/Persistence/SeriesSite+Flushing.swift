@@ -19,16 +19,19 @@ extension SeriesSite {
     Set(databases.lazy.flatMap(\.stores).flatMap(\.segments).map(\.segment.summary.number))
   }
 
-  /// Flushes where the journal is long, a head without a journal is full, or a segment has expired.
-  /// - Parameter stores: those that the statement has written to.
-  func flushIfDue(_ stores: @autoclosure () -> [RowStore]) throws {
+  /// Whether a head is due for a flush. With a journal, the length of that decides.
+  func hasFullHead(_ store: RowStore) throws -> Bool { try journal == nil && store.headBytes > headBytesMax() }
+
+  /// Flushes where the journal is long, a head without a journal is full, or a segment has expired. While databases are
+  /// claimed, it leaves that to the statement whose claim ends last.
+  func flushIfDue(hasFullHead: Bool = false) throws {
     guard !isRepeating, journal?.isRenewing != true else { return }
-    let isFull = try journal?.isLong ?? { limit in stores().contains { $0.headBytes > limit } }(headBytesMax())
-    guard isFull || now >= nextExpiry else { return }
+    guard isFlushDue || hasFullHead || journal?.isLong == true || now >= nextExpiry else { return }
+    guard !lock.hasClaims else { return isFlushDue = true }
     do { try flush(.routine) } catch {
       // The statement has succeeded, and its rows are in the journal and the heads. A later one tries again.
       journal?.abandonRenewal()
-      nextExpiry = now + Self.retryNanoseconds
+      (isFlushDue, nextExpiry) = (false, now + Self.retryNanoseconds)
     }
   }
 
@@ -46,10 +49,19 @@ extension SeriesSite {
   }
 
   func flushHeads(_ kind: FlushKind) throws {
+    isFlushDue = true
+    defer { isFlushDue = false }
     try requireReadableDatabases()
     try SeriesSite.whole {
-      try settleStreams()
-      do { for database in databases { try flush(database, kind) } } catch {
+      do {
+        for name in listedDatabases.map({ $0.name }) {
+          guard let database = database(name) else { continue }
+          try claiming(database) {
+            try settleStreams()
+            try flush(database, kind)
+          }
+        }
+      } catch {
         if journal?.isRenewing != true { segments.removeUnused(besides: segmentNumbers) }
         throw error
       }
@@ -68,24 +80,27 @@ extension SeriesSite {
     defer { if isWhole { database.showsExpiredRows = false } }
     // A small head is cheaper in the image than in a file of its own.
     let sealedBytesMin = isWhole ? 1 : max(1, try headBytesMax() / 64)
+    let (streams, segments) = (network.streams, segments)
     for store in database.stores {
       store.segments.removeAll { $0.times.upperBound < firstTime }
       guard isThorough || store.headBytes >= sealedBytesMin else { continue }
-      for stream in streams where stream.source.store === store { stream.evictClosedWindows() }
-      var hasMerged: Bool
-      var passCount = store.segments.count
-      repeat {
-        hasMerged = try store.thawForMerge(span: span, isThorough: isThorough)
-        try store.seal(span: span, from: firstTime, into: segments)
-        passCount -= 1
-      } while isThorough && hasMerged && passCount > 0
+      try lock.released {
+        for stream in streams where stream.source.store === store { stream.evictClosedWindows() }
+        var hasMerged: Bool
+        var passCount = store.segments.count
+        repeat {
+          hasMerged = try store.thawForMerge(span: span, isThorough: isThorough)
+          try store.seal(span: span, from: firstTime, into: segments)
+          passCount -= 1
+        } while isThorough && hasMerged && passCount > 0
+      }
     }
   }
 
   /// Finds when the clock passes the end of the oldest segment plus `keep`.
   func findNextExpiry() {
-    nextExpiry = .max
-    for database in databases {
+    if !lock.hasClaims { nextExpiry = .max }
+    for database in listedDatabases where lock.mayTouch(database.name) {
       guard let keep = database.retention.keepMilliseconds,
         let oldest = database.stores.flatMap(\.segments).map(\.times.upperBound).min()
       else { continue }
@@ -96,7 +111,7 @@ extension SeriesSite {
 
   /// Gives back the room of tables that a statement has dropped.
   func releaseDroppedSegments() {
-    guard let journal, !isRepeating, !journal.isRenewing, !segments.inImage.isEmpty,
+    guard let journal, !isRepeating, !journal.isRenewing, !lock.hasClaims, !segments.inImage.isEmpty,
       !segments.inImage.isSubset(of: segmentNumbers)
     else { return }
     do { try renew(journal) } catch {

@@ -29,7 +29,8 @@ extension SeriesSite {
   func journalForWriting() throws -> SeriesJournal? {
     if isRepeating { return nil }
     if let journal {
-      if !journal.isWritable, !journal.isRenewing { try rewrite(journal) }
+      // An image needs all databases, and a task with a claim has one.
+      if !journal.isWritable, !journal.isRenewing, lock.holder.claim == nil { try rewrite(journal) }
       return journal
     }
     guard let home else { return nil }
@@ -59,7 +60,8 @@ extension SeriesSite {
   @discardableResult
   func record(_ effects: @autoclosure () throws -> [SeriesEffect]) throws -> Int {
     guard let journal = try journalForWriting() else { return 0 }
-    try journal.append(JournalRecord.effects(try effects(), now: now).encoded())
+    let record = JournalRecord.effects(try effects(), now: now)
+    try journal.append(lock.released(record.encoded))
     return journal.recordCount
   }
 
@@ -133,7 +135,7 @@ extension SeriesSite {
 
   /// Lets all streams take in all rows and write their output.
   func settleStreams() throws {
-    for stream in streams { stream.catchUp() }
+    for stream in network.streams where lock.mayTouch(stream.sourceDatabase) { stream.catchUp() }
     try letStreamsWrite(reads: true)
   }
 
@@ -164,7 +166,7 @@ extension SeriesSite {
   }
 
   private func finishImage(_ draft: Result<SharedLog, any Error>, _ segmentNumbers: Set<Int>) {
-    lock.withLock {
+    lock.withLock(on: .all) {
       guard let journal else { return }
       do {
         try journal.finishRenewal(try draft.get())

@@ -129,8 +129,8 @@ extension QueryContext {
   }
 
   private func columnNames(_ table: QualifiedName) -> Set<String> {
-    site.lock.withLock {
-      let home = table.parts.count == 2 ? table.parts[0].seriesText : owner.database
+    let home = table.parts.count == 2 ? table.parts[0].seriesText : owner.database
+    return site.lock.withLock(on: .databases([home ?? ""])) {
       let name = table.last.seriesText
       guard let database = home.flatMap({ site.database($0) }) else { return [] }
       if let view = database.readView(name) { return columnNames(of: view.query) }

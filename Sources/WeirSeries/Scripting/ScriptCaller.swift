@@ -29,6 +29,9 @@ final class ScriptCaller {
   private var failures: [String: any Error] = [:]
   private var learned: Set<String> = []
   private var hasLearned = false
+  /// Whether script code has run, or a call of it has been bound.
+  var isUsed: Bool { hasRun || hasCalls }
+  private var hasRun = false
   /// Nil except for a stream.
   private var bindings: BindingResults?
 
@@ -66,9 +69,10 @@ final class ScriptCaller {
 
   /// Runs something of the script.
   func run(_ body: (SessionContext) throws -> Cell) throws -> Cell {
+    hasRun = true
     switch home {
-    case .statement(let session): try body(session)
-    case .stream(let session): try session.run(body)
+    case .statement(let session): return try body(session)
+    case .stream(let session): return try session.run(body)
     }
   }
 

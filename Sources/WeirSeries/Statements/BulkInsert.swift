@@ -19,13 +19,15 @@ struct BulkInsert {
   func insert(_ rows: TableSnapshot, into target: SeriesSite.Found, columns: [String]?) throws {
     session.matchedRowCount = rows.rowCount
     guard rows.rowCount > 0 else { return }
-    switch target {
-    case .table(let table):
-      let names = columns ?? table.columns.map(\.name)
-      let new = try newRows(rows, names, table.columns, table.database.precision)
-      try site.store([InsertPart(new, for: table)])
-    case .family(let family):
-      try site.store([try part(rows, columns ?? rows.names, family)])
+    try site.store(rows.rowCount, in: target.database) {
+      try site.lock.released {
+        switch target {
+        case .table(let table):
+          let names = columns ?? table.columns.map(\.name)
+          return [InsertPart(try newRows(rows, names, table.columns, table.database.precision), for: table)]
+        case .family(let family): return [try part(rows, columns ?? rows.names, family)]
+        }
+      }
     }
   }
 

@@ -3,15 +3,64 @@ import WeirTables
 extension SeriesSite {
   /// Stores rows that were checked, as one statement for streams.
   func store(_ parts: [InsertPart]) throws {
+    let database = parts.allSatisfy { $0.database === parts[0].database } ? parts.first?.database : nil
+    try store(parts.reduce(0) { $0 + $1.rows.count }, in: database) { parts }
+  }
+
+  /// Checks and stores rows, many of them with a claim on their database.
+  /// - Parameter database: nil for rows of several databases.
+  func store(_ rowCount: Int, in database: SeriesDatabase?, _ checked: () throws -> [InsertPart]) throws {
     try requireNoCall()
-    for part in parts { try part.requireKeys() }
-    // Pending output of streams for these tables comes before other rows.
-    if network.isOwing, parts.contains(where: { $0.family.map(network.isTarget) ?? false }) {
-      try SeriesSite.whole { try network.publish(now: now) }
+    var (hasFullHead, hasLoaded) = (false, false)
+    func write() throws {
+      let parts = try checked()
+      for part in parts { try part.requireKeys() }
+      // Pending output of streams for these tables comes before other rows.
+      if network.isOwing, parts.contains(where: { $0.family.map(network.isTarget) ?? false }) {
+        try SeriesSite.whole { try network.publish(now: now) }
+      }
+      hasLoaded = try parts.count == 1 && isBulk(parts[0])
+      try commit(try (hasLoaded ? load(parts[0]) : nil) ?? parts.map { .insert(JournalRows($0)) })
+      try finishRecord(parts.map { $0.database })
+      hasFullHead = try parts.contains { try self.hasFullHead($0.store) }
     }
-    try commit(parts.map { .insert(JournalRows($0)) })
-    try finishRecord(parts.map(\.database))
-    try flushIfDue(parts.map(\.store))
+    if let database, rowCount >= Self.claimedRowsMin {
+      try journalForWriting()
+      do { try claiming(database, write) } catch {
+        if hasLoaded, journal?.isRenewing != true { segments.removeUnused(besides: segmentNumbers) }
+        throw error
+      }
+    } else {
+      try write()
+    }
+    try flushIfDue(hasFullHead: hasFullHead)
+  }
+
+  /// Whether rows would be flushed at once, and no stream needs them in the head.
+  private func isBulk(_ part: InsertPart) throws -> Bool {
+    guard part.rows.count >= RowStore.smallSegmentRows, let journal, !journal.isRenewing else { return false }
+    let bytes = part.rows.count * part.rows.columns.reduce(0) { $0 + $1.storage.width }
+    return try bytes > headBytesMax() && !network.hasReaders(part.store) && !network.isTarget(part.store)
+  }
+
+  /// Writes rows as segments, past journal and head.
+  /// - Returns: the effects that add them; nil, with nothing written, where a row is late or replaces another.
+  private func load(_ part: InsertPart) throws -> [SeriesEffect]? {
+    let (database, directory, path) = (part.database, segments, JournalRows(part).path)
+    let firstTime = database.firstTime(now: now)
+    return try lock.released {
+      guard let rows = try SegmentRows(appending: part) else { return nil }
+      let times = rows.columns[0].pointer(Int64.self)
+      // Expired rows go the usual way, which tells of them.
+      guard rows.runs.allSatisfy({ times[rows.rows[$0.rows.lowerBound]] >= firstTime }) else { return nil }
+      let written = try rows.write(span: database.segmentSpan, from: firstTime, into: directory)
+      var lastTimes = [Int64](repeating: .min, count: part.store.lines.count + part.newChildren.count)
+      for run in rows.runs { lastTimes[run.table] = times[rows.rows[run.rows.upperBound - 1]] }
+      return withExtendedLifetime(rows) {
+        (part.newChildren.isEmpty ? [] : [.createChildren(path, part.newChildren)])
+          + [.addSegments(path, written.map { $0.summary }, lastTimes: lastTimes)]
+      }
+    }
   }
 }
 
@@ -36,7 +85,9 @@ extension SeriesSite {
     guard isAdded else { return false }
     try network.announceRow(of: store, now: now)
     if database.syncDelay != nil { try finishRecord([database]) }
-    if journal?.isLong ?? (store.count % 4096 == 0) || now >= nextExpiry { try flushIfDue([store]) }
+    if journal?.isLong ?? (store.count % 4096 == 0) || now >= nextExpiry {
+      try flushIfDue(hasFullHead: hasFullHead(store))
+    }
     return true
   }
 }

@@ -11,6 +11,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   private let site: SeriesSite
   private let session: SessionContext
   private let name: QualifiedName
+  private let scope: SeriesLock.Scope
   @exclusivity(unchecked) private var target: SeriesSite.Found
   /// The value of `SeriesSite.dropCount` at which `target` was looked up.
   @exclusivity(unchecked) private var dropCount = -1
@@ -24,8 +25,8 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   package init(_ name: QualifiedName, in session: SessionContext) throws {
     site = SeriesSite.of(session)
     let own = SessionFactory.helper(of: session, output: SilentOutput())
-    (self.session, self.name) = (own, name)
-    target = try site.withLock { [site] in try site.tableOrFamily(name, in: own) }
+    (self.session, self.name, scope) = (own, name, site.scope(of: [name], in: own))
+    target = try site.withLock(on: scope) { [site] in try site.tableOrFamily(name, in: own) }
   }
 
   /// Looks the table up again when it may have been dropped. Called under the lock of the site.
@@ -55,7 +56,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   package func readableRows() throws -> TableSnapshot? { try site.table(name, in: session).snapshot }
 
   package func columnShape() throws -> TableSnapshot {
-    let target = try site.lock.withLock {
+    let target = try site.lock.withLock(on: scope) {
       try findTarget()
       return self.target
     }
@@ -75,7 +76,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
 
   package func append(_ columns: [Vector]) throws -> Int {
     let rows = try TableSnapshot(names: try columnShape().names, columns: columns)
-    try site.withLock(reads: false) {
+    try site.withLock(on: scope, reads: false) {
       try findTarget()
       try BulkInsert(site, session).insert(rows, into: target, columns: rows.names)
     }
@@ -83,7 +84,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   }
 
   package func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {
-    try site.withLock(reads: false) {
+    try site.withLock(on: scope, reads: false) {
       try findTarget()
       guard takesRowsDirectly else { return nil }
       switch target {

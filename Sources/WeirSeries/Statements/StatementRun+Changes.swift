@@ -22,11 +22,17 @@ extension StatementRun {
     let binder = context.binder(scope)
     let conditions = try statement.conditions.map { binder.condition(try binder.bind($0)) }
     let times = try TimeBounds(statement.conditions, source, context).range
-    var count = 0
-    let gone = try tables.flatMap { try keys(of: $0, times, conditions, scope.used, context, counting: &count) }
-    session.matchedRowCount = count
-    guard let first = tables.first, !gone.isEmpty else { return }
-    try site.commit([.delete(first.family.map(SeriesPath.init) ?? SeriesPath(first), gone)])
+    func delete() throws {
+      var count = 0
+      let gone = try site.lock.released {
+        try tables.flatMap { try keys(of: $0, times, conditions, scope.used, context, counting: &count) }
+      }
+      session.matchedRowCount = count
+      guard let first = tables.first, !gone.isEmpty else { return }
+      try site.commit([.delete(first.family.map(SeriesPath.init) ?? SeriesPath(first), gone)])
+    }
+    // Script code may name other databases.
+    try context.caller?.isUsed == true ? delete() : site.claiming(found.database, delete)
   }
 
   /// The ranges of keys for which the conditions hold.
@@ -79,12 +85,12 @@ extension StatementRun {
         default: []
         }
       if let store = found.ownStore, case .dropColumns = change,
-        let stream = site.streams.first(where: { $0.writes(to: store) })
+        let stream = site.network.streams.first(where: { $0.writes(to: store) })
       {
         throw KernelError.value("Stream must be dropped first: `\(stream.name)` writes to \(alter.table.last.text)")
       }
       for name in names {
-        if let stream = site.streams.first(where: { $0.reads(name.seriesText, of: found) }) {
+        if let stream = site.network.streams.first(where: { $0.reads(name.seriesText, of: found) }) {
           throw KernelError.value("Stream must be dropped first: `\(stream.name)` reads `\(name.text)`")
         }
       }

@@ -29,7 +29,7 @@ extension StatementRun {
     for name in drop.names {
       do {
         let one = try site.tableOrFamily(name, in: session)
-        if let store = one.ownStore, let stream = site.streams.first(where: { $0.writes(to: store) }) {
+        if let store = one.ownStore, let stream = site.network.streams.first(where: { $0.writes(to: store) }) {
           throw KernelError.value("Stream must be dropped first: `\(stream.name)` writes to \(name.last.text)")
         }
         if case .table = one, drop.kind == .superTable {
@@ -57,7 +57,7 @@ extension StatementRun {
 
   /// The tables that streams with `delete_output_table` have made for a child.
   private func outputs(droppedWith table: SeriesTable) throws -> [SeriesTable] {
-    try site.streams.flatMap { stream -> [SeriesTable] in
+    try site.network.streams.flatMap { stream -> [SeriesTable] in
       guard let core = stream.core as? EventStreamCore else { return [] }
       if core.plan.options.dropsOutput { stream.catchUp() }
       return try core.keysToDrop(with: table).compactMap(stream.target.knownChild)

@@ -77,7 +77,7 @@ struct StatementRun {
     guard !InformationSchema.names.contains(name), create.name.parts.count == 1 else {
       throw KernelError(.name, "a database cannot be called `\(name)`")
     }
-    if site.database(name) != nil {
+    if site.isListed(name) {
       if create.ifNotExists { return }
       throw KernelError(.name, "Database already exists: \(name)")
     }
@@ -92,7 +92,7 @@ struct StatementRun {
       .createDatabase(name, precision, syncDelay: try syncDelay(create.options)),
       .setRetention(database: name, try retention(Retention(), create.options)),
     ])
-    if !site.hasHome, site.site.settings.isAtTerminal, site.databases.count == 1 {
+    if !site.hasHome, site.site.settings.isAtTerminal, site.listedDatabases.count == 1 {
       site.tell("the database `\(name)` ends with this process: to keep it, give --home DIR or set WEIR_HOME")
     }
   }
@@ -142,7 +142,7 @@ struct StatementRun {
 
   private func use(_ use: UseStatement) throws {
     guard case .moduleOrDatabase(let words) = use.target, let name = words.first?.seriesText else { return }
-    guard site.database(name) != nil || InformationSchema.names.contains(name) else {
+    guard site.isListed(name) || InformationSchema.names.contains(name) else {
       throw KernelError(missing: .database, "Database not exist: \(name)")
     }
     session.timeSeriesDatabase = name

@@ -65,6 +65,17 @@ struct KeyOrder {
     count += 1
   }
 
+  mutating func append(contentsOf rows: [Int32]) {
+    var rest = rows[...]
+    while isRun, let row = rest.popFirst() { append(row) }
+    while !rest.isEmpty {
+      if chunks[chunks.count - 1].count >= KeyOrder.chunkRows { chunks.append([]) }
+      let taken = rest.prefix(KeyOrder.chunkRows - chunks[chunks.count - 1].count)
+      chunks[chunks.count - 1].append(contentsOf: taken)
+      (rest, count) = (rest.dropFirst(taken.count), count + taken.count)
+    }
+  }
+
   mutating func insert(_ row: Int32, at position: Position) {
     guard self[position] != nil else { return append(row) }
     var position = position
@@ -114,7 +125,7 @@ struct KeyOrder {
     if Int(last - first) == rows.count - 1, rows.indices.allSatisfy({ rows[$0] == first + Int32($0) }) {
       self = KeyOrder(first..<last + 1)
     } else {
-      for row in rows { append(row) }
+      append(contentsOf: rows)
     }
   }
 
@@ -141,7 +152,7 @@ struct KeyOrder {
     var position = first
     while position != last, position.chunk < chunks.count {
       let end = position.chunk == last.chunk ? last.place : chunks[position.chunk].count
-      for row in chunks[position.chunk][position.place..<end] { selection.add(Int(row)) }
+      selection.add(chunks[position.chunk][position.place..<end])
       position = end == chunks[position.chunk].count ? Position(chunk: position.chunk + 1, place: 0) : last
     }
   }

@@ -33,6 +33,12 @@ struct RowNumbers {
     if list.isEmpty { add(row..<row + 1) } else { list.append(row) }
   }
 
+  mutating func add(_ rows: ArraySlice<Int32>) {
+    var rest = rows
+    while list.isEmpty, let row = rest.popFirst() { add(Int(row)) }
+    list.append(contentsOf: rest.lazy.map { Int($0) })
+  }
+
   /// The elements of a column in these rows. Consecutive ones are not copied.
   func elements(of column: Vector) throws -> Vector {
     list.isEmpty ? column.slice(run.lowerBound, run.count) : try column.gather(list)

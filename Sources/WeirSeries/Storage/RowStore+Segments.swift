@@ -111,7 +111,8 @@ extension RowStore {
   // MARK: Merging
 
   /// Segments with fewer rows are merged when their span has `smallCountMax` of them.
-  private static let (smallRows, smallCountMax) = (1 << 18, 4)
+  static let smallSegmentRows = 1 << 18
+  private static let smallCountMax = 4
   /// Rows that one merge moves, which bounds its memory.
   private static let mergedRowsMax = 1 << 20
 
@@ -120,7 +121,7 @@ extension RowStore {
   /// - Returns: whether there were any.
   /// - Precondition: streams know all rows of the head.
   func thawForMerge(span: Int64, isThorough: Bool) throws -> Bool {
-    let small = Dictionary(grouping: segments.indices.filter { segments[$0].liveCount < Self.smallRows }) {
+    let small = Dictionary(grouping: segments.indices.filter { segments[$0].liveCount < Self.smallSegmentRows }) {
       segments[$0].times.lowerBound / span
     }
     let crowded = small.values.filter { $0.count >= (isThorough ? 2 : Self.smallCountMax) }.sorted { $0[0] < $1[0] }
@@ -151,52 +152,25 @@ extension RowStore {
 
   // MARK: From the head to segments
 
-  /// One flush writes no more files for a store. Rows that lie further apart share segments of a longer span.
-  private static let spansMax: Int64 = 64
-
   /// Writes the head as segments, one for each span of time, and empties it.
   /// - Parameter firstTime: earlier rows have expired, and are dropped.
   /// - Throws: `.io`, `.memory`; the store is unchanged then.
   /// - Precondition: streams know all rows of the head.
   func seal(span: Int64, from firstTime: Int64, into directory: SegmentDirectory) throws {
-    let column = columns[0]
-    let times = column.pointer(Int64.self)
-    let stored = UnsafeBufferPointer(start: times, count: count)
-    var span = span
-    var (known, last): (Set<Int64>, Range<Int64>) = ([], 0..<0)
-    for time in stored where !last.contains(time) {
-      known.insert(time / span)
-      last = time / span * span..<(time / span * span).clampedSum(span)
-      while known.count > Self.spansMax { (span, known) = (span * 2, Set(known.map { $0 / 2 })) }
-    }
-    var drafts: [Int64: (rows: [Int], tables: [(table: Int, count: Int)])] = [:]
+    var (rows, runs): (RowNumbers, [RowRun]) = (RowNumbers(), [])
     for table in lines.indices {
-      var selection = RowNumbers()
-      select(table, firstTime ... .max, into: &selection)
-      var rows = selection.all[...]
-      while let first = rows.first {
-        let number = times[first] / span
-        let own = times[rows[rows.endIndex - 1]] / span == number ? rows : rows.prefix { times[$0] / span == number }
-        if drafts[number] == nil {
-          drafts[number] = ([], [])
-          if known.count == 1 { drafts[number]?.rows.reserveCapacity(count - deadCount) }
-        }
-        drafts[number]?.rows.append(contentsOf: own)
-        drafts[number]?.tables.append((table, own.count))
-        rows = rows.dropFirst(own.count)
-      }
+      let first = rows.count
+      select(table, into: &rows)
+      if rows.count > first { runs.append(RowRun(table: table, rows: first..<rows.count)) }
     }
-    let written = try drafts.sorted { $0.key < $1.key }.map { _, draft in
-      var (low, high, first) = (Int64.max, Int64.min, 0)
-      for (_, count) in draft.tables {
-        (low, high) = (min(low, times[draft.rows[first]]), max(high, times[draft.rows[first + count - 1]]))
-        first += count
-      }
-      let index = SegmentIndex.encode(draft.tables) { times[draft.rows[$0]] }
-      return try directory.write(columns, rows: draft.rows, index: index, times: low...high)
-    }
-    try withExtendedLifetime(column) { try directory.sync(written) }
+    let head = SegmentRows(columns: columns, rows: rows.all, runs: runs)
+    let written = try head.write(span: span, from: firstTime, into: directory)
     try emptyHead()
+    add(written)
+  }
+
+  /// - Parameter written: segments with the present columns.
+  func add(_ written: [Segment]) {
     segments += written.map { SegmentView($0, fileColumns: Array(columns.indices)) }
     segments.sort { $0.times.lowerBound < $1.times.lowerBound }
   }

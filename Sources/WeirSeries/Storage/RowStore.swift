@@ -28,6 +28,8 @@ final class RowStore {
   @exclusivity(unchecked) private(set) var owners: [Int32] = []
   /// For a row that came behind all others of its table: the one that came before. Empty for a normal table.
   @exclusivity(unchecked) private var previous: [Int32] = []
+  /// The name of its database.
+  let database: String
   let isFamily: Bool
   /// Whether the second column belongs to the key.
   let hasSecondKey: Bool
@@ -40,9 +42,9 @@ final class RowStore {
   /// By the time of their first row.
   var segments: [SegmentView] = []
 
-  init(_ types: [StoredType], isFamily: Bool, hasSecondKey: Bool) throws {
-    columns = try types.map { try $0.empty() }
-    (self.isFamily, self.hasSecondKey) = (isFamily, hasSecondKey)
+  init(_ columns: [SeriesColumn], in database: SeriesDatabase, isFamily: Bool, hasSecondKey: Bool) throws {
+    self.columns = try columns.map { try $0.type.storage(database.precision).empty() }
+    (self.database, self.isFamily, self.hasSecondKey) = (database.name, isFamily, hasSecondKey)
     lines = isFamily ? [] : [Line()]
   }
 
@@ -274,7 +276,8 @@ final class RowStore {
       row = previous[Int(row)]
     }
     lines[table].newest = -1
-    for row in rows.reversed() { lines[table].order.append(row) }
+    rows.reverse()
+    lines[table].order.append(contentsOf: rows)
   }
 
   // MARK: Reading

@@ -15,6 +15,8 @@ enum SeriesEffect {
   /// The values of all tags of a child.
   case setTags(SeriesPath, [Scalar])
   case insert(JournalRows)
+  /// Segments with rows behind all others of their tables, and by ordinal the last time of each table in them.
+  case addSegments(SeriesPath, [Segment.Summary], lastTimes: [Int64])
   /// The path names a normal table or a super table.
   case delete(SeriesPath, [KeyRange])
   /// A nil definition drops the view.

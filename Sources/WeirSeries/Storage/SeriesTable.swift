@@ -26,8 +26,7 @@ final class SeriesTable {
     (self.name, self.database, self.created) = (name, database, created)
     (family, ordinal, tags) = (nil, 0, [])
     ownColumns = columns
-    store = try RowStore(
-      columns.map { $0.type.storage(database.precision) }, isFamily: false, hasSecondKey: hasSecondKey)
+    store = try RowStore(columns, in: database, isFamily: false, hasSecondKey: hasSecondKey)
   }
 
   /// A child, which its super table has to take in.

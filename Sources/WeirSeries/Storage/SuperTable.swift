@@ -22,8 +22,7 @@ final class SuperTable {
   ) throws {
     (self.name, self.database, self.columns, self.tags) = (name, database, columns, tags)
     self.created = created
-    store = try RowStore(
-      columns.map { $0.type.storage(database.precision) }, isFamily: true, hasSecondKey: hasSecondKey)
+    store = try RowStore(columns, in: database, isFamily: true, hasSecondKey: hasSecondKey)
   }
 
   /// In the order of their creation.

@@ -41,6 +41,7 @@ final class EventStreamCore: StreamCore {
 
   /// The query reads the tables as they are after the statement that brought the event.
   var dependsOnStatements: Bool { true }
+  var needsOnlyRows: Bool { false }
 
   func reads(_ column: Int) -> Bool { true }
 

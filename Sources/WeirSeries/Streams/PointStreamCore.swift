@@ -29,6 +29,7 @@ final class PointStreamCore: StreamCore {
   }
 
   var dependsOnStatements: Bool { isForced }
+  var needsOnlyRows: Bool { !isForced }
 
   func noteOtherTags() { hasMovedRows = true }
 

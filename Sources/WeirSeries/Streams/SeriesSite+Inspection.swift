@@ -15,7 +15,7 @@ extension SeriesSite {
   }
 
   func lateRows(_ name: String, in session: SessionContext) throws -> Table {
-    try withLock {
+    try withLock(on: .all) {
       let stream = try stream(named: name, in: session)
       let late = Array((stream.core as? WindowStreamCore)?.lateRows.newest ?? []) + Array(stream.untreated.newest)
       let precision = stream.source.source.precision
@@ -32,7 +32,7 @@ extension SeriesSite {
   }
 
   func notices(_ name: String, in session: SessionContext) throws -> Table {
-    try withLock {
+    try withLock(on: .all) {
       let stream = try stream(named: name, in: session)
       let messages = Array((stream.core as? EventStreamCore)?.messages.newest ?? [])
       let precision = stream.source.source.precision
@@ -53,7 +53,7 @@ extension SeriesSite {
   }
 
   func verify(_ name: String, in session: SessionContext) throws -> Table {
-    try withLock {
+    try withLock(on: .all) {
       let stream = try stream(named: name, in: session)
       // The comparison looks rows of the target up by their numbers.
       let store = stream.target.store

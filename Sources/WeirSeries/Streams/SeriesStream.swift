@@ -160,17 +160,17 @@ final class SeriesStream {
   var canPublish: Bool { isDirty && !isPaused && !isHeld }
 
   /// Writes what has changed.
-  /// - Parameter thaw: moves rows of the target from segments to its head.
-  func publish(now: Int64, thaw: (RowStore.TimeRanges) throws -> Void) -> [SeriesChange] {
+  /// - Parameter thaw: moves rows of the target from segments to its head. It is called under the lock.
+  func publish(now: Int64, _ lock: SeriesLock, thaw: (RowStore.TimeRanges) throws -> Void) -> [SeriesChange] {
     catchUp()
     (isDirty, needsCheckpoint) = (false, true)
     var changes: [SeriesChange] = []
     do {
       try target.store.compactIfSparse()
-      let outputs = try core.output(now: now)
+      let outputs = try lock.released { try core.output(now: now) }
       try thaw(try target.sealedTimes(of: outputs))
-      for output in outputs {
-        try target.write(output.parts, output.columns, now: now, into: &changes)
+      try lock.released {
+        for output in outputs { try target.write(output.parts, output.columns, now: now, into: &changes) }
       }
     } catch { fail(error) }
     return changes

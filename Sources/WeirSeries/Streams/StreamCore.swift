@@ -41,6 +41,9 @@ protocol StreamCore: AnyObject {
   /// several statements are handed on together.
   var dependsOnStatements: Bool { get }
 
+  /// Whether it neither waits for the clock nor queries tables.
+  var needsOnlyRows: Bool { get }
+
   /// - Parameter now: nanoseconds since 1970.
   func take(_ input: StreamInput, now: Int64) throws
 
@@ -97,6 +100,7 @@ extension StreamCore {
 
   var hasComputedOutput: Bool { false }
   func postponeQueries(_ isReplaying: Bool) {}
+  var needsOnlyRows: Bool { true }
   var countsRowsAgain: Bool { false }
   var firstMovedTick: Int64? { nil }
   func noteMissingRows() {}

@@ -6,7 +6,10 @@ import WeirTables
 /// Rows that come are not handed on at once: a stream gets those of many statements together, when somebody reads, when
 /// there are many, or when another kind of change follows them. Streams whose result depends on single statements get
 /// each one.
+///
+/// Work for all streams leaves out those of databases that other tasks have claimed.
 final class StreamNetwork {
+  private let lock: SeriesLock
   /// In the order of their creation.
   private(set) var streams: [SeriesStream] = []
   /// By the store that they read.
@@ -52,7 +55,19 @@ final class StreamNetwork {
     var all: [SeriesStream] { whole + ofChild.values.joined() }
   }
 
+  init(_ lock: SeriesLock) { self.lock = lock }
+
   // MARK: Streams
+
+  /// Whether the streams and topics of a database need nothing else: no other database, script code or clock.
+  func isSelfContained(_ database: String) -> Bool {
+    !feeds.contains { $0.topic != nil && $0.source.database == database }
+      && streams.allSatisfy { stream in
+        guard stream.depends(on: database) else { return true }
+        return stream.sourceDatabase == stream.targetDatabase && !stream.bindings.callsScripts
+          && stream.core.needsOnlyRows
+      }
+  }
 
   func add(_ stream: SeriesStream) throws {
     let store = stream.source.store
@@ -149,7 +164,7 @@ final class StreamNetwork {
   func thaw(_ times: RowStore.TimeRanges, of store: RowStore, now: Int64) throws {
     guard !times.isEmpty else { return }
     try announceRows(of: store, now: now)
-    try store.thaw(times)
+    try lock.released { try store.thaw(times) }
   }
 
   /// Moves all rows of a table to the head.
@@ -258,18 +273,18 @@ final class StreamNetwork {
 
   private func announce(_ change: SeriesChange, to known: StoreReaders, now: Int64) throws -> [SeriesStream] {
     var told: [SeriesStream] = []
-    let repeated = change.repeatedRows()
+    let repeated = change.replaced.isEmpty ? [] : lock.released(change.repeatedRows)
     func tell(_ stream: SeriesStream, _ part: StreamChange) throws {
       // Where updates are ignored each row counts, also one that is there already.
       let part = stream.options.ignoresUpdates ? part : part.without(repeated)
       if part.isNothing { return }
-      try stream.take(part, now: now)
+      try lock.released { try stream.take(part, now: now) }
       told.append(stream)
     }
     for stream in known.whole { try tell(stream, change.whole) }
     for feed in known.feeds { self.tell(feed, change, repeated, now: now) }
     if !known.ofChild.isEmpty {
-      for (table, part) in change.parts(isWanted: { known.ofChild[$0] != nil }) {
+      for (table, part) in lock.released({ change.parts { known.ofChild[$0] != nil } }) {
         for stream in known.ofChild[table] ?? [] { try tell(stream, part) }
       }
     }
@@ -305,6 +320,8 @@ final class StreamNetwork {
 
   // MARK: Output
 
+  private func mayTouch(_ stream: SeriesStream) -> Bool { lock.mayTouch(stream.source.store.database) }
+
   private func writesAtOnce(_ stream: SeriesStream) -> Bool {
     !isReplaying && (stream.core.hasComputedOutput || readersOfTarget(stream)?.needsStatements == true)
   }
@@ -321,7 +338,7 @@ final class StreamNetwork {
     try prepareOutput(of: stream, now: now)
     guard stream.canPublish else { return }
     let childCount = stream.target.store.lines.count
-    let changes = stream.publish(now: now) { try thaw($0, of: stream.target.store, now: now) }
+    let changes = stream.publish(now: now, lock) { try thaw($0, of: stream.target.store, now: now) }
     didPublish(stream, changes, childCount)
     noteWake(stream)
     try announce(changes, now: now)
@@ -336,11 +353,11 @@ final class StreamNetwork {
   /// Lets all streams take in all rows, and write what they owe.
   func publish(now: Int64) throws {
     while true {
-      if let store = unannounced.first {
+      if let store = unannounced.first(where: { lock.mayTouch($0.database) }) {
         try announceRows(of: store, now: now)
-      } else if !waiting.isEmpty {
-        let streams = waiting
-        waiting = []
+      } else if waiting.contains(where: mayTouch) {
+        let streams = waiting.filter(mayTouch)
+        waiting.removeAll(where: mayTouch)
         for stream in streams { stream.isWaiting = false }
         for stream in streams { try publish(stream, now: now) }
       } else {
@@ -351,13 +368,13 @@ final class StreamNetwork {
 
   /// What streams owe because time has passed.
   func wake(now: Int64) throws {
-    for store in unannounced { try announceRows(of: store, now: now) }
-    for stream in streams where stream.wakeTime <= now {
+    for store in unannounced where lock.mayTouch(store.database) { try announceRows(of: store, now: now) }
+    for stream in streams where mayTouch(stream) && stream.wakeTime <= now {
       try stream.wake(now: now)
       note(stream)
     }
-    nextWake = streams.map(\.wakeTime).min() ?? .max
-    for stream in waiting where writesAtOnce(stream) { try publish(stream, now: now) }
+    nextWake = streams.filter(mayTouch).map(\.wakeTime).min() ?? .max
+    for stream in waiting where mayTouch(stream) && writesAtOnce(stream) { try publish(stream, now: now) }
   }
 }
 

@@ -50,6 +50,8 @@ final class WindowStreamCore: StreamCore {
     return options.ignoresExpired || options.ignoresUpdates || readsClock || clockRule.isForced || historyEnd != nil
   }
 
+  var needsOnlyRows: Bool { if case .maxDelay = options.trigger { false } else { !clockRule.isForced } }
+
   var countsRowsAgain: Bool {
     !options.ignoresExpired && !options.ignoresUpdates && !readsClock && !clockRule.isForced
   }

@@ -365,11 +365,11 @@ struct PartitionLine {
   }
 }
 
-extension Array {
+extension RandomAccessCollection where Index == Int {
   /// The first element that `isBefore` does not hold for.
   /// - Precondition: it holds for a part at the beginning.
   func firstIndex(sortedBy isBefore: (Element) -> Bool) -> Int {
-    var (low, high) = (0, count)
+    var (low, high) = (startIndex, endIndex)
     while low < high {
       let middle = (low + high) / 2
       if isBefore(self[middle]) { low = middle + 1 } else { high = middle }

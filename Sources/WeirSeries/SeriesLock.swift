@@ -1,0 +1,141 @@
+import WeirHost
+
+/// The recursive lock of a site's time-series databases. Long work on one database runs without it.
+///
+/// A writer *claims* its database, and may then release the lock for steps that touch nothing else. Until the claim
+/// ends, other tasks leave that database alone:
+///
+/// - A statement names its databases when it takes the lock. It waits for their claims without the lock, in the order
+///   of arrival.
+/// - A statement that meets a claimed database later *lends* the lock: only tasks with a claim may take it meanwhile.
+///   Those never wait for a database, so there is no deadlock.
+final class SeriesLock: @unchecked Sendable {
+  // Unchecked: everything that changes is read and written under `lock`.
+
+  /// The databases that a statement needs.
+  enum Scope {
+    case databases([String])
+    case all
+
+    static let none = Scope.databases([])
+
+    fileprivate var names: [String] { if case .databases(let names) = self { names } else { [] } }
+    fileprivate var isAll: Bool { if case .all = self { true } else { false } }
+  }
+
+  /// The state of the task that holds the lock. A task takes it along when it releases the lock for a while.
+  struct Holder {
+    fileprivate var depth = 0
+    fileprivate(set) var claim: String?
+    /// The number of nested statements.
+    var statementDepth = 0
+    /// Whether a function runs that a stream or view calls: the streams and their tables are in use then.
+    var isCalling = false
+    /// The instant of the statement, in nanoseconds since 1970.
+    var now: Int64 = 0
+  }
+
+  private let lock = TaskLock()
+  private let monitor = Monitor()
+  @exclusivity(unchecked) var holder = Holder()
+  @exclusivity(unchecked) private var claims: [String] = []
+  /// The statements that wait to begin, in the order of their arrival.
+  @exclusivity(unchecked) private var queue: [(ticket: Int, scope: Scope)] = []
+  private var nextTicket = 0
+  @exclusivity(unchecked) private(set) var isLent = false
+
+  var isHeldByThisTask: Bool { lock.isHeldByThisTask }
+  var hasClaims: Bool { !claims.isEmpty }
+
+  /// Whether the holder may begin a claim. A statement that waits for all databases must not starve.
+  var admitsClaim: Bool { holder.depth == 1 && holder.claim == nil && !queue.contains { $0.scope.isAll } }
+
+  /// Whether the holder may touch a database without waiting. With a claim it touches no other.
+  func mayTouch(_ database: String) -> Bool {
+    claims.isEmpty || (holder.claim.map { $0 == database } ?? !claims.contains(database))
+  }
+
+  func withLock<Value: ~Copyable>(on scope: Scope = .none, _ body: () throws -> Value) rethrows -> Value {
+    if lock.isHeldByThisTask {
+      wait(for: scope)
+    } else {
+      lock.take()
+      if isLent || !claims.isEmpty || !queue.isEmpty { waitInQueue(for: scope) }
+    }
+    holder.depth += 1
+    defer {
+      holder.depth -= 1
+      if holder.depth == 0 { lock.release() }
+    }
+    return try body()
+  }
+
+  /// Waits in the middle of a statement until no other task has a claim in the scope.
+  func wait(for scope: @autoclosure () -> Scope) {
+    guard !claims.isEmpty, holder.claim == nil, isClaimed(scope()) else { return }
+    isLent = true
+    while isClaimed(scope()) { sleep() }
+    isLent = false
+    wakeAll()
+  }
+
+  /// - Precondition: `admitsClaim`, and no other task has claimed the database.
+  func claiming<Value>(_ database: String, _ body: () throws -> Value) rethrows -> Value {
+    claims.append(database)
+    holder.claim = database
+    defer {
+      claims.removeAll { $0 == database }
+      holder.claim = nil
+      wakeAll()
+      while isLent { sleep() }
+    }
+    return try body()
+  }
+
+  /// Runs work on the claimed database without the lock. Without a claim the lock stays held.
+  func released<Value>(_ work: () throws -> Value) rethrows -> Value {
+    guard holder.claim != nil else { return try work() }
+    let own = takeHolder()
+    lock.release()
+    defer {
+      lock.take()
+      holder = own
+    }
+    return try work()
+  }
+
+  private func isClaimed(_ scope: Scope) -> Bool {
+    scope.isAll ? !claims.isEmpty : scope.names.contains(where: claims.contains)
+  }
+
+  private func waitInQueue(for scope: Scope) {
+    let ticket = nextTicket
+    func mustWait() -> Bool {
+      isLent || isClaimed(scope)
+        || queue.contains { $0.ticket < ticket && $0.scope.names.contains(where: scope.names.contains) }
+    }
+    guard mustWait() else { return }
+    nextTicket += 1
+    queue.append((ticket, scope))
+    repeat { sleep() } while mustWait()
+    queue.removeAll { $0.ticket == ticket }
+    wakeAll()
+  }
+
+  private func takeHolder() -> Holder {
+    defer { holder = Holder(now: holder.now) }
+    return holder
+  }
+
+  private func sleep() {
+    let own = takeHolder()
+    monitor.withLock {
+      lock.release()
+      monitor.wait()
+    }
+    lock.take()
+    holder = own
+  }
+
+  private func wakeAll() { monitor.withLock { monitor.wakeAll() } }
+}

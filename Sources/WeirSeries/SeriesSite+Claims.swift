@@ -1,0 +1,63 @@
+import WeirRuntime
+import WeirSyntax
+
+// The rules for claims and scopes of `SeriesLock`.
+extension SeriesSite {
+  /// A write of fewer rows keeps the lock, because it ends within about a millisecond.
+  static let claimedRowsMin = 1 << 13
+
+  /// Runs `body` with a claim on a database where that is safe, and otherwise under the lock.
+  /// - Parameter body: touches no other database. After it, other statements may have changed this one.
+  func claiming<Value>(_ database: SeriesDatabase, _ body: () throws -> Value) throws -> Value {
+    // Overlapping claims would put off a flush for ever.
+    guard lock.admitsClaim, !isRepeating, journal?.isWritable != false, !(isFlushDue && lock.hasClaims),
+      network.isSelfContained(database.name)
+    else { return try body() }
+    return try lock.claiming(database.name) {
+      let result = Result { try body() }
+      // The statement that lent the lock has skipped these streams.
+      if lock.isLent { try SeriesSite.whole { try network.publish(now: now) } }
+      return try result.get()
+    }
+  }
+
+  /// The databases of some tables.
+  func scope(of tables: [QualifiedName], in session: SessionContext) -> SeriesLock.Scope {
+    let names = tables.compactMap { $0.parts.count == 2 ? $0.parts[0].seriesText : session.timeSeriesDatabase }
+    return names.contains(where: InformationSchema.names.contains) ? .all : .databases(names)
+  }
+
+  func scope(of statement: Statement, in session: SessionContext) -> SeriesLock.Scope {
+    let tables: [QualifiedName]? =
+      switch statement.kind {
+      case .insert(let insert): insert.targets.compactMap { $0.table.tableName }
+      case .delete(let delete): delete.table.tableName.map { [$0] }
+      case .createTable(let create): [create.name]
+      case .createSubtables(let tables): tables.map { $0.name }
+      case .alterTable(let alter): [alter.table]
+      case .describe(let name): [name]
+      case .drop(let drop) where ![.database, .stream, .topic].contains(drop.kind): drop.names
+      case .use, .createDatabase, .setTimeZone: []
+      default: nil
+      }
+    return tables.map { scope(of: $0, in: session) } ?? .all
+  }
+}
+
+extension SelectStatement {
+  /// The tables and views that the query reads directly.
+  var sourceNames: [QualifiedName] {
+    func names(of source: TableSource) -> [QualifiedName] {
+      switch source.kind {
+      case .join(_, let left, let right, _, _), .product(let left, let right): names(of: left) + names(of: right)
+      case .table(let expression):
+        if case .select(let query) = expression.kind {
+          query.sourceNames
+        } else {
+          expression.tableName.map { [$0] } ?? []
+        }
+      }
+    }
+    return (source.map(names) ?? []) + setOperations.flatMap { $0.query.sourceNames }
+  }
+}

@@ -1,0 +1,89 @@
+import WeirHost
+import WeirTables
+
+/// Rows that become segments: table by table, in the order of their keys.
+struct SegmentRows {
+  let columns: [Vector]
+  let rows: [Int]
+  /// For each table with rows, by ascending ordinal, its indices in `rows`.
+  let runs: [RowRun]
+
+  /// The files that one call of `write` makes at most. Rows that lie further apart share segments of a longer span.
+  private static let spansMax = 64
+
+  /// Writes and syncs one segment for each span of time.
+  /// - Parameter firstTime: earlier rows have expired, and are left out.
+  func write(span: Int64, from firstTime: Int64, into directory: SegmentDirectory) throws -> [Segment] {
+    let times = columns[0].pointer(Int64.self)
+    var span = span
+    var pieces = self.pieces(span: span, from: firstTime)
+    if pieces.count > Self.spansMax {
+      var numbers = Set(pieces.keys)
+      while numbers.count > Self.spansMax { (span, numbers) = (span * 2, Set(numbers.map { $0 / 2 })) }
+      pieces = self.pieces(span: span, from: firstTime)
+    }
+    let written = try pieces.sorted { $0.key < $1.key }.map { _, pieces in
+      let isAll = pieces.reduce(0) { $0 + $1.rows.count } == rows.count
+      let own = isAll ? rows : pieces.flatMap { rows[$0.rows] }
+      let low = pieces.reduce(.max) { min($0, times[rows[$1.rows.lowerBound]]) }
+      let high = pieces.reduce(.min) { max($0, times[rows[$1.rows.upperBound - 1]]) }
+      let index = SegmentIndex.encode(pieces.map { ($0.table, $0.rows.count) }) { times[own[$0]] }
+      return try directory.write(columns, rows: own, index: index, times: low...high)
+    }
+    try withExtendedLifetime(columns) { try directory.sync(written) }
+    return written
+  }
+
+  /// The runs cut at the borders of spans, by the number of the span.
+  private func pieces(span: Int64, from firstTime: Int64) -> [Int64: [RowRun]] {
+    let times = columns[0].pointer(Int64.self)
+    var pieces: [Int64: [RowRun]] = [:]
+    for run in runs {
+      var first = rows[run.rows].firstIndex(sortedBy: { times[$0] < firstTime })
+      while first < run.rows.upperBound {
+        let number = times[rows[first]] / span
+        let end = rows[first..<run.rows.upperBound].firstIndex(sortedBy: { times[$0] / span == number })
+        pieces[number, default: []].append(RowRun(table: run.table, rows: first..<end))
+        first = end
+      }
+    }
+    return pieces
+  }
+}
+
+extension SegmentRows {
+  /// The rows of an insert, with the ordinals that its new children will get.
+  /// - Returns: nil unless each row is later than all earlier rows of its table.
+  init?(appending part: InsertPart) throws {
+    let (lines, count) = (part.store.lines, part.rows.count)
+    let columns = try zip(part.rows.columns, part.store.columns).map { try $0.converted(to: $1.type, scale: $1.scale) }
+    let (times, tables) = (columns[0].pointer(Int64.self), part.tables)
+    func table(_ row: Int) -> Int {
+      let table = Int(tables[tables.count == 1 ? 0 : row])
+      return table < 0 ? lines.count - 1 - table : table
+    }
+    var lastTimes = lines.map { $0.lastTime } + repeatElement(.min, count: part.newChildren.count)
+    var places = [Int](repeating: 0, count: lastTimes.count)
+    for row in 0..<count {
+      let table = table(row)
+      guard times[row] > lastTimes[table] else { return nil }
+      lastTimes[table] = times[row]
+      places[table] += 1
+    }
+    var runs: [RowRun] = []
+    for table in places.indices where places[table] > 0 {
+      let first = runs.last?.rows.upperBound ?? 0
+      runs.append(RowRun(table: table, rows: first..<first + places[table]))
+      places[table] = first
+    }
+    try BufferPool.checkRoom(rowNumbers: count)
+    let rows = [Int].build(count) { rows in
+      for row in 0..<count {
+        let table = table(row)
+        rows[places[table]] = row
+        places[table] += 1
+      }
+    }
+    self.init(columns: columns, rows: rows, runs: runs)
+  }
+}
