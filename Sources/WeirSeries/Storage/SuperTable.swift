@@ -113,8 +113,18 @@ final class SuperTable {
   // MARK: Changes
 
   func setTag(_ index: Int, of child: SeriesTable, to value: Scalar) {
+    let known = tagColumns
     child.tags[index] = value
     noteTags()
+    // A cell cannot tell the empty text from null.
+    guard var columns = known, value != .text("") else { return }
+    do {
+      columns[index + 1] = columns[index + 1].sharingHeader()
+      try columns[index + 1].set(child.ordinal, try Vector.of([value], tags[index].type.form).cell(at: 0))
+      tagColumns = columns
+    } catch {
+      // The next reader builds the columns anew, and reports the lack of memory.
+    }
   }
 
   func addTag(_ tag: SeriesColumn) {
