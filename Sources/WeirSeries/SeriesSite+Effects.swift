@@ -70,6 +70,10 @@ extension SeriesSite {
 
   private func apply(_ effect: SeriesEffect, _ changes: inout [SeriesChange]) throws {
     switch effect {
+    case .dropTable, .alter, .setView: schemaVersion += 1
+    default: break
+    }
+    switch effect {
     case .createDatabase(let name, let precision, let delay):
       add(SeriesDatabase(name, precision: precision, created: now, syncDelay: delay))
     case .setSyncDelay(let name, let delay): try databaseInUse(name).syncDelay = delay

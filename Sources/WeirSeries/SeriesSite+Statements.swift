@@ -150,12 +150,12 @@ extension SeriesSite: TimeSeriesStatements {
 
   /// The precision of the first table of a query; that of the database in use for one without tables.
   private func precision(of query: SelectStatement, in session: SessionContext) -> TimePrecision {
-    query.source.flatMap { precision(of: $0, in: session.timeSeriesDatabase, []) } ?? .milliseconds
+    query.source.flatMap { precision(of: $0, in: session.timeSeriesDatabase, OpenViews()) } ?? .milliseconds
   }
 
   /// Nil for ordinary tables.
   /// - Parameter views: those that the source is a part of.
-  private func precision(of source: TableSource, in used: String?, _ views: [SeriesView]) -> TimePrecision? {
+  private func precision(of source: TableSource, in used: String?, _ views: OpenViews) -> TimePrecision? {
     switch source.kind {
     case .join(_, let left, let right, _, _), .product(let left, let right):
       return precision(of: left, in: used, views) ?? precision(of: right, in: used, views)
@@ -165,10 +165,11 @@ extension SeriesSite: TimeSeriesStatements {
       }
       guard let name = expression.tableName, let database = try? database(of: name, in: used) else { return nil }
       let wanted = name.last.seriesText
-      guard let view = database.readView(wanted), !view.isAmong(views) else {
-        return database.hasTable(wanted) ? database.precision : nil
+      guard let view = database.readView(wanted) else { return database.hasTable(wanted) ? database.precision : nil }
+      // The query reports a view that cannot be read.
+      return try? views.reading(view) {
+        view.query.source.flatMap { precision(of: $0, in: database.name, views) } ?? .milliseconds
       }
-      return view.query.source.flatMap { precision(of: $0, in: database.name, views + [view]) } ?? .milliseconds
     }
   }
 }

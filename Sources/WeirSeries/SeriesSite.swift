@@ -62,6 +62,8 @@ package final class SeriesSite: @unchecked Sendable {
   var locallyWritten: Set<ObjectIdentifier> = []
   /// Grows when a table or database is dropped.
   @exclusivity(unchecked) var dropCount = 0
+  /// Grows when the columns of a view may have changed.
+  var schemaVersion = 0
   /// Whether the script has ended without an interrupt.
   private var endsNormally = false
   /// When the first segment expires, in nanoseconds since 1970.
@@ -284,7 +286,7 @@ package final class SeriesSite: @unchecked Sendable {
     removeTopics { $0.database == database.name }
     listedDatabases.removeAll { $0 === database }
     database.removeAll()
-    dropCount += 1
+    (dropCount, schemaVersion) = (dropCount + 1, schemaVersion + 1)
   }
 
   func removeAll() {

@@ -18,8 +18,10 @@ struct QueryContext {
   var caller: ScriptCaller?
   /// The snapshots of a query that runs without the lock of the site.
   var sources: QuerySources?
-  /// The views that the query is a part of: none of them reads itself.
-  private(set) var openViews: [SeriesView] = []
+  /// The views that the query is a part of; nil for none.
+  var openViews: OpenViews?
+  /// Whether the query is only checked, so that views may stand in with their columns and no rows.
+  var takesShapes = false
 
   init(_ site: SeriesSite, _ session: SessionContext, _ variables: CapturedVariables, _ precision: TimePrecision) {
     self.init(
@@ -39,7 +41,7 @@ struct QueryContext {
   /// The context of a view's query.
   func inside(_ view: SeriesView) -> QueryContext {
     var own = QueryContext(site, view.owner, view.variables, clock, now: now * clock.precision.nanosecondsPerTick)
-    (own.sources, own.openViews) = (sources, openViews + [view])
+    (own.sources, own.openViews, own.takesShapes) = (sources, openViews ?? OpenViews(), takesShapes)
     return own
   }
 

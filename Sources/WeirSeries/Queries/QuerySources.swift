@@ -44,7 +44,11 @@ final class QuerySources {
       let entry = Result { try Self.find(name, context) }
       entries[Self.key(name, context)] = entry
       switch entry {
-      case .success(.view(let view)): add(view.query, context.inside(view))
+      case .success(.view(let view)):
+        do {
+          try NestingLimit.checkStack("the views are nested too deeply")
+          add(view.query, context.inside(view))
+        } catch { entries[Self.key(name, context)] = .failure(error) }
       case .success(.rows(let source)): pinned += source.snapshot?.store.segments.map(\.segment.summary.number) ?? []
       case .failure: break
       }

@@ -133,7 +133,8 @@ extension QueryContext {
     return site.lock.withLock(on: .databases([home ?? ""])) {
       let name = table.last.seriesText
       guard let database = home.flatMap({ site.database($0) }) else { return [] }
-      if let view = database.readView(name) { return columnNames(of: view.query) }
+      // The query reports views that are nested too deeply, or read themselves.
+      if let view = database.readView(name) { return NestingLimit.isNearStackEnd ? [] : columnNames(of: view.query) }
       let source =
         database.table(name).map { SeriesSource($0, name: nil) }
         ?? database.superTable(name).map { SeriesSource($0, name: nil) }

@@ -24,12 +24,24 @@ extension StatementRun {
     // A statement of format 2 was checked when it first ran.
     guard !site.isRepeating else { return }
     do {
-      _ = try QueryRun(context: context(database.precision)).rows(of: view, alias: nil)
+      if old != nil { site.schemaVersion += 1 }
+      view.shape = (try shape(of: view, database.precision), site.schemaVersion)
       try site.record([.setView(SeriesPath(database.name, name), view.definition)])
     } catch {
       database.setView(old, name)
       throw error
     }
+  }
+
+  /// Checks a view by running its query. The views that it reads are not run, unless it fails without their rows.
+  private func shape(of view: SeriesView, _ precision: TimePrecision) throws -> SeriesSource {
+    var context = context(precision)
+    context.takesShapes = true
+    let result: SeriesSource
+    do { result = try QueryRun(context: context).rows(of: view, alias: nil) } catch {
+      result = try QueryRun(context: self.context(precision)).rows(of: view, alias: nil)
+    }
+    return SeriesSource(result.columns, try result.columns.map { try $0.type.form.stored.empty() }, count: 0, precision)
   }
 
   /// Binds a view without running its query.
@@ -57,11 +69,17 @@ extension StatementRun {
 
 extension QueryRun {
   func rows(of view: SeriesView, alias: String?) throws -> SeriesSource {
-    guard !view.isAmong(context.openViews) else { throw KernelError.value("the view `\(view.name)` reads itself") }
+    if context.takesShapes, let shape = view.shape, shape.version == context.site.schemaVersion {
+      var source = shape.source
+      for index in source.columns.indices { source.columns[index].table = alias ?? view.name }
+      return source
+    }
     var own = context.inside(view)
     own.caller = ScriptCaller(viewOf: view.caller)
     let run = QueryRun(context: own)
-    return try own.caller?.whileLearning { try run.derived(view.query, alias ?? view.name) }
-      ?? run.derived(view.query, alias ?? view.name)
+    return try (own.openViews ?? OpenViews()).reading(view) {
+      try own.caller?.whileLearning { try run.derived(view.query, alias ?? view.name) }
+        ?? run.derived(view.query, alias ?? view.name)
+    }
   }
 }

@@ -25,8 +25,9 @@ final class SeriesDatabase {
   private var numbers: [String: Int] = [:]
   private var nextNumber = 0
 
+  private var viewsByName: [String: SeriesView] = [:]
   /// In the order of their names.
-  private(set) var views: [SeriesView] = []
+  var views: [SeriesView] { viewsByName.values.sorted { $0.name < $1.name } }
 
   init(_ name: String, precision: TimePrecision, created: Int64, syncDelay: Int64?) {
     (self.name, self.precision, self.created, self.syncDelay) = (name, precision, created, syncDelay)
@@ -54,7 +55,7 @@ final class SeriesDatabase {
 
   func hasTable(_ name: String) -> Bool { tablesByName[name] != nil || superTablesByName[name] != nil }
 
-  func view(_ name: String) -> SeriesView? { views.first { $0.name == name } }
+  func view(_ name: String) -> SeriesView? { viewsByName[name] }
 
   func noTable(_ name: String) -> KernelError {
     KernelError(
@@ -66,9 +67,7 @@ final class SeriesDatabase {
   func readView(_ name: String) -> SeriesView? { hasTable(name) ? nil : view(name) }
 
   /// - Parameter view: nil to remove it.
-  func setView(_ view: SeriesView?, _ name: String) {
-    views = (views.filter { $0.name != name } + [view].compactMap { $0 }).sorted { $0.name < $1.name }
-  }
+  func setView(_ view: SeriesView?, _ name: String) { viewsByName[name] = view }
 
   /// - Throws: `.name` when the name is taken.
   func requireNew(_ name: String) throws {

@@ -1,8 +1,9 @@
 import WeirRuntime
 import WeirSyntax
+import WeirTables
 
 /// `create view v as select …`: a query under a name. It runs whenever the view is read.
-struct SeriesView {
+final class SeriesView {
   let name: String
   /// The statement that made it.
   let definition: JournalStatement
@@ -12,8 +13,30 @@ struct SeriesView {
   let caller: ScriptCaller
   let query: SelectStatement
 
-  func isAmong(_ views: [SeriesView]) -> Bool {
-    views.contains { $0.name == name && $0.owner.database == owner.database }
+  /// The columns of its result when it was created, and the `SeriesSite.schemaVersion` then.
+  var shape: (source: SeriesSource, version: Int)?
+
+  init(
+    name: String, definition: JournalStatement, owner: QueryOwner, variables: CapturedVariables, caller: ScriptCaller,
+    query: SelectStatement
+  ) {
+    (self.name, self.definition, self.owner) = (name, definition, owner)
+    (self.variables, self.caller, self.query) = (variables, caller, query)
+  }
+}
+
+/// The views that a query is reading, one inside the other.
+final class OpenViews {
+  private var views: Set<ObjectIdentifier> = []
+
+  /// - Throws: `.value` for a view that reads itself, `.depth` for too many views.
+  func reading<Value>(_ view: SeriesView, _ body: () throws -> Value) throws -> Value {
+    try NestingLimit.checkStack("the views are nested too deeply")
+    guard views.insert(ObjectIdentifier(view)).inserted else {
+      throw KernelError.value("the view `\(view.name)` reads itself")
+    }
+    defer { views.remove(ObjectIdentifier(view)) }
+    return try body()
   }
 }
 
