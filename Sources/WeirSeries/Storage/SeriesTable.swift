@@ -42,9 +42,6 @@ final class SeriesTable {
       "", in: database, columns: [SeriesColumn(name: "ts", type: .timestamp)], hasSecondKey: false, created: 0)
   }
 
-  /// In the order of the columns that queries have behind the stored ones.
-  var tagsAndName: [Scalar] { tags + [.text(name)] }
-
   var columns: [SeriesColumn] { family?.columns ?? ownColumns }
   /// Whether the second column belongs to the key.
   var hasSecondKey: Bool { store.hasSecondKey }

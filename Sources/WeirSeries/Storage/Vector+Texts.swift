@@ -14,25 +14,3 @@ extension StringVector {
     return memcmp(first, second, own.count) == 0
   }
 }
-
-extension Vector {
-  /// The rows of each text, in the order in which the texts come.
-  func rowsByText() -> [(text: String, rows: [Int])] {
-    var places: [String: Int] = [:]
-    var members: [(text: String, rows: [Int])] = []
-    var last = 0
-    let texts = self as? StringVector
-    for row in 0..<count {
-      if texts?.repeatsText(at: row) != true {
-        let text = text(at: row)
-        last = places[text] ?? members.count
-        if last == members.count {
-          places[text] = last
-          members.append((text, []))
-        }
-      }
-      members[last].rows.append(row)
-    }
-    return members
-  }
-}
