@@ -29,6 +29,13 @@ import WeirHost
     #expect(try sandbox.run("diff '\(Self.samples)/\(format)/expected.txt' found.txt") == "")
   }
 
+  @Test func segmentsThatOnlyARecordNamesOpenWhole() throws {
+    let sandbox = try Sandbox()
+    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/bulk/home.tar.gz';"
+    let sums = try sandbox.weir("use d; exec sum(v) from st partition by tbname", after: unpack)
+    #expect(sums.contains("[100000,100009,100000]"), "\(sums)")
+  }
+
   @Test(arguments: [
     ("dfs/hash/database.manifest", "weirdb01"), ("dfs/hash/1.manifest", "weirtbl1"),
     ("dfs/hash/Key1/1.table/c0.0", "weircol1"), ("files/mvcc/a.tbl", "weirtbl1"), ("files/mvcc/a.sym", "weirlog1"),
