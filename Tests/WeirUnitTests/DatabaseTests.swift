@@ -348,6 +348,39 @@ import WeirTables
     #expect(try memory.list(folder).isEmpty)
   }
 
+  /// Enough partitions for several chunks of the map. The view that follows the writes equals a new one.
+  @Test func partitionsComeAndGoOneByOne() throws {
+    let memory = MemoryDisk()
+    var model: [Int: [Int]] = [1: [10, 11], 2: [20, 21], 3: [30, 31]]
+    var order = [1, 2, 3]
+    var random = SeededRandom(seed: 1)
+    func check(_ table: DatabaseTable) throws {
+      let view = try table.partitions()
+      let ids = order.filter { model[$0] != nil }
+      #expect((0..<view.count).map(view.path) == ids.map(String.init))
+      #expect((0..<view.count).map(view.rowCount) == ids.map { model[$0]?.count })
+    }
+    try autoreleased {
+      let table = try Self.make(on: memory)
+      for step in 0..<300 {
+        let id = Int.random(in: 0..<200, using: &random)
+        if Int.random(in: 0..<5, using: &random) == 0 {
+          try table.dropPartitions([String(id)])
+          model[id] = nil
+        } else {
+          try table.append(Self.rows([id], [step]))
+          model[id, default: []].append(step)
+          if !order.contains(id) { order.append(id) }
+        }
+        try check(table)
+      }
+    }
+    let table = try Self.open(on: memory)
+    try check(table)
+    let values = try table.rows(in: nil).columns[1]
+    #expect((0..<values.count).map { Int(values.cell(at: $0).rawInteger) } == order.flatMap { model[$0] ?? [] })
+  }
+
   // MARK: Configuration
 
   @Test(arguments: NewValuePolicy.allCases)

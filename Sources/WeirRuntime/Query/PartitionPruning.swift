@@ -81,7 +81,13 @@ enum PartitionPruning {
         guard let chosen = try LevelPruning(level.scheme, type, session).places(test) else { continue }
         places = places?.intersection(chosen) ?? Set(chosen)
       }
-      if let places { left = left.filter { places.contains(view.place(of: $0, at: index)) } }
+      guard let places else { continue }
+      // The range saves hashing the places of most partitions.
+      let range = (places.min() ?? 0)...(places.max() ?? 0)
+      left = left.filter { partition in
+        let place = view.place(of: partition, at: index)
+        return range.contains(place) && places.contains(place)
+      }
     }
     return left
   }

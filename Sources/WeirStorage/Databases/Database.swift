@@ -159,7 +159,7 @@ package final class Database: Sendable {
       guard before.kind == .range else {
         throw KernelError.value("level \(level) of \(directory) is no RANGE level but \(before.kind.name)")
       }
-      state.levels[level] = DatabaseLevel(try before.adding(borders: borders))
+      state.levels[level] = DatabaseLevel(state.levels[level], extendedTo: try before.adding(borders: borders))
       return state.levels[level].scheme.count - before.count
     }
   }
@@ -176,7 +176,7 @@ extension DatabaseLevel {
   /// The same with values that it does not have yet.
   func adding(_ values: Vector) throws -> DatabaseLevel {
     let new = try scheme.unknownValues(in: values)
-    return new.count == 0 ? self : DatabaseLevel(try scheme.adding(values: new))
+    return new.count == 0 ? self : DatabaseLevel(self, extendedTo: try PartitionScheme(scheme, addingValues: new))
   }
 }
 

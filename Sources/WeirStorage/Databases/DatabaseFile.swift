@@ -73,15 +73,19 @@ final class DatabasePartition: Sendable {
   let segments: [DatabaseSegment]
   /// How often it was written to.
   let version: Int
+  let path: String
+  /// Its entry in the manifest of the table.
+  let encoded: [UInt8]
   /// The symbols of all segments, by the number of the column.
   private let symbols = Mutex<[Int: LoadedColumn]>([:])
 
   init(labels: [String], segments: [DatabaseSegment], version: Int) {
     (self.labels, self.segments, self.version) = (labels, segments, version)
+    path = labels.joined(separator: "/")
+    encoded = DatabaseTableVersion.encode(labels, segments, version: version)
   }
 
   var rowCount: Int { segments.reduce(0) { $0 + $1.rowCount } }
-  var path: String { labels.joined(separator: "/") }
   var files: [DatabaseFile] { segments.flatMap { $0.files.values } }
 
   /// A SYMBOL column of several segments.

@@ -6,24 +6,54 @@ package final class DatabaseLevel: Sendable {
   /// The directory name of each partition: `20180801`, `0_50`, `List0`, `Key0`.
   package let labels: [String]
   private let places: [String: Int]
+  /// Shared with the levels that this one was made from by adding values or ranges.
+  private let lineage: Lineage
+
+  private final class Lineage: Sendable {}
 
   package init(_ scheme: PartitionScheme) {
     self.scheme = scheme
     labels = DatabaseLevel.labels(scheme)
     places = Dictionary(zip(labels, 0...), uniquingKeysWith: { first, _ in first })
+    lineage = Lineage()
   }
+
+  /// A level with further partitions; only these are given labels.
+  /// - Parameter scheme: that of `level`, with more values or ranges after its own.
+  init(_ level: DatabaseLevel, extendedTo scheme: PartitionScheme) {
+    var (labels, places) = (level.labels, level.places)
+    for place in labels.count..<scheme.count {
+      let word = DatabaseLevel.word(place, of: scheme)
+      var (label, count) = (word, 0)
+      // Numbered as in `distinguished`.
+      while scheme.kind == .value, scheme.given.type.isLiteral, places[label] != nil {
+        count += 1
+        label = "\(word)%%\(count)"
+      }
+      labels.append(label)
+      if places[label] == nil { places[label] = place }
+    }
+    (self.scheme, self.labels, self.places, lineage) = (scheme, labels, places, level.lineage)
+  }
+
+  /// Whether the partitions of an earlier state of this level have the same places here.
+  func keepsPlaces(of earlier: DatabaseLevel) -> Bool { lineage === earlier.lineage }
 
   /// Nil when there is no such partition any more.
   func place(of label: String) -> Int? { places[label] }
 
   fileprivate static func labels(_ scheme: PartitionScheme) -> [String] {
-    let word = { (place: Int) in PathWord.encoded(text(scheme.given.cell(at: place))) }
+    let words = (0..<scheme.count).map { word($0, of: scheme) }
+    return scheme.kind == .value && scheme.given.type.isLiteral ? distinguished(words) : words
+  }
+
+  private static func word(_ place: Int, of scheme: PartitionScheme) -> String {
+    let given = { (index: Int) in PathWord.encoded(text(scheme.given.cell(at: index))) }
     return switch scheme.kind {
-    case .value where scheme.given.type.isLiteral: distinguished((0..<scheme.count).map(word))
-    case .value: (0..<scheme.count).map(word)
-    case .range: (0..<scheme.count).map { word($0) + "_" + word($0 + 1) }
-    case .list: (0..<scheme.count).map { "List\($0)" }
-    case .hash: (0..<scheme.count).map { "Key\($0)" }
+    case .value: given(place)
+    case .range: given(place) + "_" + given(place + 1)
+    case .list: "List\(place)"
+    case .hash: "Key\(place)"
     }
   }
 
@@ -45,13 +75,6 @@ package final class DatabaseLevel: Sendable {
 }
 
 extension PartitionScheme {
-  /// The same with more values.
-  /// - Throws: `.value` when it is no VALUE scheme.
-  func adding(values: Vector) throws -> PartitionScheme {
-    guard kind == .value else { throw KernelError.value("only a VALUE scheme gets new values, this is \(kind.name)") }
-    return try PartitionScheme(.value, try joined(values))
-  }
-
   /// The same with more ranges behind the last one.
   /// - Parameter borders: the first is the last that there is.
   /// - Throws: `.value` when it is no RANGE scheme, or the borders do not go on from its end.

@@ -51,7 +51,7 @@ struct DatabaseState: Sendable {
     }
     encoder.add(UInt32(nextTable))
     encoder.add(UInt32(tables.count))
-    for (name, number) in tables.sorted(by: { $0.key < $1.key }) {
+    for (name, number) in tables.sorted(by: { $0.value < $1.value }) {
       encoder.add(name)
       encoder.add(UInt32(number))
     }

@@ -81,11 +81,11 @@ extension DatabaseTable {
       try publish { version in
         try change(&version.definition)
         let numbers = Set(version.definition.columns.map(\.number))
-        for (path, partition) in version.partitions where partition.files.count > 0 {
+        for partition in version.partitions.all where partition.files.count > 0 {
           let segments = partition.segments.map {
             DatabaseSegment(rowCount: $0.rowCount, files: $0.files.filter { numbers.contains($0.key) })
           }
-          version.partitions[path] = DatabasePartition(
+          version.partitions[partition.path] = DatabasePartition(
             labels: partition.labels, segments: segments, version: partition.version)
         }
       }
@@ -95,7 +95,7 @@ extension DatabaseTable {
   /// Removes all rows.
   package func truncate() throws {
     try check(.delete)
-    try change(nil) { try publish { $0.partitions = [:] } }
+    try change(nil) { try publish { $0.partitions = PartitionMap() } }
   }
 
   /// Removes the rows of some partitions.

@@ -28,15 +28,16 @@ extension DatabaseTable {
 
   /// What observers hear of the next version; nothing where there are none.
   /// - Throws: `.io`, `.memory`
-  func changes(from before: DatabaseTableVersion, to next: DatabaseTableVersion) throws -> [RowChanges] {
+  func changes(
+    _ changed: [PartitionMap.Change], from before: DatabaseTableVersion, to next: DatabaseTableVersion
+  ) throws -> [RowChanges] {
     guard participants.isObserved else { return [] }
     let levels = database.levels
     let hasSameColumns = before.definition.columns.elementsEqual(next.definition.columns) {
       $0.number == $1.number && $0.name == $1.name
     }
-    return try Set(before.partitions.keys).union(next.partitions.keys).sorted().compactMap { path in
-      let (old, new) = (before.partitions[path], next.partitions[path])
-      guard old !== new, let labels = new?.labels ?? old?.labels else { return nil }
+    return try changed.compactMap { old, new in
+      guard let labels = new?.labels ?? old?.labels else { return nil }
       // Rows that both versions have in the same files are not read.
       let common =
         hasSameColumns ? zip(old?.segments ?? [], new?.segments ?? []).prefix { $0.hasFiles(of: $1) }.count : 0

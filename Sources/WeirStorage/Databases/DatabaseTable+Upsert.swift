@@ -31,8 +31,7 @@ extension DatabaseTable {
       try write.requireColumns(of: definition)
       let view = try view()
       for piece in routed.pieces {
-        let path = piece.labels.joined(separator: "/")
-        let place = view.partitions.firstIndex { $0.path == path }
+        let place = view.index(of: piece.labels)
         let before = try place.map { try view.snapshot(of: $0).columns } ?? view.shape.columns
         let merge = try PartitionMerge(
           before, try rows.map { try $0.gather(piece.rows) }, keys: keyPlaces, ignoresNull: ignoresNull)

@@ -65,18 +65,17 @@ extension DatabaseTable: SegmentedTable {
     guard !chosen.isEmpty else { return }
     try write(chosen) { write in
       let view = try view()
-      let paths = Set(chosen.map { $0.joined(separator: "/") })
-      let touched = view.partitions.indices.filter { paths.contains(view.partitions[$0].path) }
+      let touched = chosen.compactMap(view.index(of:)).sorted()
       let all = try DatabaseTable.joined(try touched.map { try view.snapshot(of: $0) }, view.shape)
       var next = all
       let kept = try change(&next)
       try Interruption.check()
-      var start = 0
+      var (start, rest) = (0, (kept ?? [])[...])
       for partition in touched {
         let rows = start..<start + view.rowCount(of: partition)
         start = rows.upperBound
-        if let kept {
-          try write.keep(kept.filter { rows.contains($0) }.map { $0 - rows.lowerBound }, of: view, partition)
+        if kept != nil {
+          try write.keep(RowOrder.take(rows, from: &rest), of: view, partition)
         } else {
           try write.replaceColumns(of: view, partition) { column in
             all.columns[column] === next.columns[column] ? nil : next.columns[column].slice(rows.lowerBound, rows.count)

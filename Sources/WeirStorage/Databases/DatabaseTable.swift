@@ -94,8 +94,9 @@ package final class DatabaseTable: HeapObject, Sendable {
       try change(&next)
       next.number += 1
       next.nextFile = nextFile.load(ordering: .relaxed)
-      let (added, removed) = next.difference(from: before)
-      let changes = try changes(from: before, to: next)
+      let changed = next.partitions.changes(from: before.partitions)
+      let (added, removed) = DatabaseTableVersion.files(of: changed)
+      let changes = try changes(changed, from: before, to: next)
       for file in added { file.keep() }
       do {
         try next.write(to: database.manifestPath(of: number), on: database.disk)
@@ -104,7 +105,8 @@ package final class DatabaseTable: HeapObject, Sendable {
       }
       for file in removed { file.drop() }
       version.withLock { $0 = next }
-      views.withLock { $0 = nil }
+      let levels = database.levels
+      views.withLock { if $0?.advance(to: next, by: changed, levels, database.call) != true { $0 = nil } }
       if !changes.isEmpty { participants.tell(changes) {} }
     }
   }
@@ -142,7 +144,7 @@ package final class DatabaseTable: HeapObject, Sendable {
     isDropped.store(true, ordering: .releasing)
     version.withLock { version in
       for file in version.files { file.drop() }
-      version.partitions = [:]
+      version.partitions = PartitionMap()
     }
     views.withLock { $0 = nil }
   }

@@ -8,21 +8,16 @@ struct DatabaseTableVersion: Sendable {
   var number = 0
   var definition: TableDefinition
   /// The partitions with rows, by path.
-  var partitions: [String: DatabasePartition] = [:]
+  var partitions = PartitionMap()
   var nextFile = 0
 
   private static let kind: FormatMark = "weirtbl1"
 
-  var files: [DatabaseFile] { partitions.values.flatMap { $0.files } }
+  var files: [DatabaseFile] { partitions.all.flatMap { $0.files } }
 
-  /// The files that this version has and `earlier` has not, and the other way round.
-  func difference(from earlier: DatabaseTableVersion) -> (added: [DatabaseFile], removed: [DatabaseFile]) {
-    var (mine, others): ([DatabaseFile], [DatabaseFile]) = ([], [])
-    for path in Set(partitions.keys).union(earlier.partitions.keys) where partitions[path] !== earlier.partitions[path]
-    {
-      mine += partitions[path]?.files ?? []
-      others += earlier.partitions[path]?.files ?? []
-    }
+  /// The files that changes of partitions add and remove.
+  static func files(of changes: [PartitionMap.Change]) -> (added: [DatabaseFile], removed: [DatabaseFile]) {
+    let (mine, others) = (changes.flatMap { $0.new?.files ?? [] }, changes.flatMap { $0.old?.files ?? [] })
     let (own, old) = (Set(mine.map { ObjectIdentifier($0) }), Set(others.map { ObjectIdentifier($0) }))
     return (mine.filter { !old.contains(ObjectIdentifier($0)) }, others.filter { !own.contains(ObjectIdentifier($0)) })
   }
@@ -32,15 +27,18 @@ struct DatabaseTableVersion: Sendable {
     encoder.add(UInt64(number))
     encoder.add(UInt64(nextFile))
     definition.encode(into: &encoder)
-    encoder.add(UInt32(partitions.count))
-    for path in partitions.keys.sorted() {
-      guard let partition = partitions[path] else { continue }
-      encoder.add(partition.labels)
-      encoder.add(UInt64(partition.version))
-      encoder.add(UInt32(partition.segments.count))
-      for segment in partition.segments { DatabaseTableVersion.encode(segment, into: &encoder) }
-    }
+    partitions.encode(into: &encoder)
     try ManifestFile.replace(path, kind: DatabaseTableVersion.kind, with: encoder.bytes, on: disk)
+  }
+
+  /// The entry of a partition in the manifest.
+  static func encode(_ labels: [String], _ segments: [DatabaseSegment], version: Int) -> [UInt8] {
+    var encoder = ByteEncoder()
+    encoder.add(labels)
+    encoder.add(UInt64(version))
+    encoder.add(UInt32(segments.count))
+    for segment in segments { encode(segment, into: &encoder) }
+    return encoder.bytes
   }
 
   private static func encode(_ segment: DatabaseSegment, into encoder: inout ByteEncoder) {
@@ -65,6 +63,7 @@ struct DatabaseTableVersion: Sendable {
       let nextFile = try decoder.count()
       var version = DatabaseTableVersion(try TableDefinition(&decoder))
       (version.number, version.nextFile) = (number, nextFile)
+      var partitions: [DatabasePartition] = []
       for _ in 0..<(try decoder.number(UInt32.self)) {
         let labels = try decoder.names()
         let writes = try decoder.count()
@@ -75,9 +74,9 @@ struct DatabaseTableVersion: Sendable {
               DatabaseFile(number: $1, identity: $2, path: place(labels, $0, $1), on: disk)
             })
         }
-        let partition = DatabasePartition(labels: labels, segments: segments, version: writes)
-        version.partitions[partition.path] = partition
+        partitions.append(DatabasePartition(labels: labels, segments: segments, version: writes))
       }
+      version.partitions = PartitionMap(partitions)
       return version
     }
   }

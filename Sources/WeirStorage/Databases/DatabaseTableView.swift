@@ -1,15 +1,40 @@
 import Synchronization
+import WeirLog
 import WeirTables
 
 /// The partitions of a table on disk at one moment, in the order of their places.
 struct DatabaseTableView: PartitionView {
   let shape: TableSnapshot
-  let levels: [PartitionLevel]
+  private(set) var levels: [PartitionLevel]
   let definition: TableDefinition
-  let partitions: [DatabasePartition]
-  private let places: [[Int]]
-  private let number: Int
-  private let databaseLevels: [DatabaseLevel]
+  private(set) var partitions: [DatabasePartition]
+  private var ranks: [Rank]
+  private var number: Int
+  private var databaseLevels: [DatabaseLevel]
+  /// Whether a partition has a label that its level lacks. It gets a place when the value is added again.
+  private var hasUnplaced: Bool
+
+  /// The place of a partition at each of the three levels that a database can have; `Int.max` for none.
+  private struct Rank {
+    var places = SIMD4<Int>.zero
+
+    init(_ labels: [String], _ levels: [DatabaseLevel]) {
+      for (index, (label, level)) in zip(places.indices, zip(labels, levels)) {
+        places[index] = level.place(of: label) ?? .max
+      }
+    }
+
+    var isUnplaced: Bool { places.max() == .max }
+
+    func precedes(_ other: Rank, paths: @autoclosure () -> (String, String)) -> Bool {
+      for level in places.indices where places[level] != other.places[level] {
+        return places[level] < other.places[level]
+      }
+      // A SEQ database has no levels; `Part2` comes before `Part10`.
+      let (first, second) = paths()
+      return (first.utf8.count, first) < (second.utf8.count, second)
+    }
+  }
 
   /// - Parameter call: runs partition functions.
   init(
@@ -20,19 +45,49 @@ struct DatabaseTableView: PartitionView {
     number = version.number
     databaseLevels = levels
     self.levels = definition.partitionLevels(levels, call)
-    var placed: [(places: [Int], partition: DatabasePartition)] = []
-    for partition in version.partitions.values {
-      let places = zip(partition.labels, levels).map { $1.place(of: $0) }
-      placed.append((places.map { $0 ?? Int.max }, partition))
-    }
-    placed.sort { left, right in
-      guard left.places == right.places else { return left.places.lexicographicallyPrecedes(right.places) }
-      // A SEQ database has no levels; `Part2` comes before `Part10`.
-      let (first, second) = (left.partition.path, right.partition.path)
-      return (first.utf8.count, first) < (second.utf8.count, second)
-    }
+    let placed = version.partitions.all.map { (rank: Rank($0.labels, levels), partition: $0) }
+      .sorted { $0.rank.precedes($1.rank, paths: ($0.partition.path, $1.partition.path)) }
     partitions = placed.map(\.partition)
-    places = placed.map(\.places)
+    ranks = placed.map(\.rank)
+    hasUnplaced = ranks.contains(where: \.isUnplaced)
+  }
+
+  /// More changes than these are not worth moving the other partitions for each.
+  private static let changeCountMax = 64
+
+  /// Makes this the view of the next version, without sorting all partitions again.
+  /// - Returns: false, with nothing done, when the view has to be made anew.
+  mutating func advance(
+    to next: DatabaseTableVersion, by changes: [PartitionMap.Change], _ levels: [DatabaseLevel],
+    _ call: @escaping PartitionFunction.Caller
+  ) -> Bool {
+    guard next.number == number + 1, next.definition.encoded == definition.encoded, !hasUnplaced,
+      changes.count <= DatabaseTableView.changeCountMax,
+      levels.elementsEqual(databaseLevels, by: { $0.keepsPlaces(of: $1) })
+    else { return false }
+    (number, databaseLevels, self.levels) = (next.number, levels, definition.partitionLevels(levels, call))
+    for (old, new) in changes {
+      guard let labels = (new ?? old)?.labels else { continue }
+      let rank = Rank(labels, levels)
+      let start = position(of: rank, labels)
+      let replaced = start..<start + (old == nil ? 0 : 1)
+      partitions.replaceSubrange(replaced, with: new.map { [$0] } ?? [])
+      ranks.replaceSubrange(replaced, with: new == nil ? [] : [rank])
+      if rank.isUnplaced { hasUnplaced = true }
+    }
+    return true
+  }
+
+  /// The index that a partition has, or would have.
+  private func position(of rank: Rank, _ labels: [String]) -> Int {
+    let path = labels.joined(separator: "/")
+    return ranks.indices.firstOfSuffix { !ranks[$0].precedes(rank, paths: (partitions[$0].path, path)) }
+  }
+
+  /// The index of a partition; nil for one without rows.
+  func index(of labels: [String]) -> Int? {
+    let index = position(of: Rank(labels, databaseLevels), labels)
+    return index < count && partitions[index].labels == labels ? index : nil
   }
 
   func isOf(_ version: DatabaseTableVersion, _ levels: [DatabaseLevel]) -> Bool {
@@ -41,7 +96,7 @@ struct DatabaseTableView: PartitionView {
 
   var count: Int { partitions.count }
   var isExact: Bool { true }
-  func place(of partition: Int, at level: Int) -> Int { places[partition][level] }
+  func place(of partition: Int, at level: Int) -> Int { ranks[partition].places[level] }
   func path(of partition: Int) -> String { partitions[partition].path }
   func rowCount(of partition: Int) -> Int { partitions[partition].rowCount }
   func open(_ partition: Int) -> any PartitionRows { rows(of: partition) }
@@ -128,6 +183,12 @@ final class DatabaseRows: PartitionRows {
 }
 
 extension TableDefinition {
+  fileprivate var encoded: [UInt8] {
+    var encoder = ByteEncoder()
+    encode(into: &encoder)
+    return encoder.bytes
+  }
+
   /// The levels as conditions on the columns see them.
   /// - Parameter call: runs partition functions.
   fileprivate func partitionLevels(

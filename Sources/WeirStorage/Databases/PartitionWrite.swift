@@ -137,7 +137,7 @@ struct PartitionWrite {
       let new = try DatabaseColumn(number: next.nextColumn, name: name, like: shape, comment: old.comment)
       next.nextColumn += 1
       next.columns[index] = new
-      for (path, partition) in before.partitions { changed[path] = try converted(partition, old, new) }
+      for partition in before.partitions.all { changed[partition.path] = try converted(partition, old, new) }
     }
     newDefinition = next
   }

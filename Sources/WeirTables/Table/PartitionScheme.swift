@@ -76,9 +76,7 @@ package final class PartitionScheme: Sendable {
       keys = PartitionKeys()
       (count, self.type) = (Int(buckets), type)
     }
-    guard count <= PartitionScheme.countMax else {
-      throw KernelError.value("a scheme has at most \(PartitionScheme.countMax) partitions, got \(count)")
-    }
+    try checkCount()
   }
 
   /// A scheme for columns of which a function makes the values that `scheme` knows. Only single values of such a column
@@ -92,7 +90,26 @@ package final class PartitionScheme: Sendable {
     self.function = { try scheme.partitions(of: try function($0)) }
   }
 
+  /// A VALUE scheme with more values, which get the next places. Only the new ones are converted and hashed.
+  /// - Throws: `.value` for a value that it has, and for too many.
+  package init(_ scheme: PartitionScheme, addingValues values: Vector) throws {
+    precondition(scheme.kind == .value, "only a VALUE scheme gets values")
+    let all = try scheme.given.emptyLike(capacity: scheme.count + values.count)
+    try all.append(contentsOf: scheme.given)
+    try all.append(contentsOf: values)
+    (kind, hash, given, count, type, function) = (.value, scheme.hash, all, all.count, all.type, nil)
+    keys = PartitionKeys(scheme.keys, followedBy: try PartitionKeys(all.slice(scheme.count, values.count)))
+    guard keys.areDistinct else { throw KernelError.value("the values of a VALUE scheme must differ") }
+    try checkCount()
+  }
+
   private static let countMax = 1 << 20
+
+  private func checkCount() throws {
+    guard count <= PartitionScheme.countMax else {
+      throw KernelError.value("a scheme has at most \(PartitionScheme.countMax) partitions, got \(count)")
+    }
+  }
 
   private static func lists(_ given: Vector) throws -> [Vector] {
     guard given.storage == .any || given.storage == .array else {
@@ -255,6 +272,14 @@ package struct PartitionKeys: Sendable {
     for (place, key) in keys.enumerated() where known[key] == nil { known[key] = owners?[place] ?? place }
     areDistinct = known.count == keys.count
     self.owners = known
+  }
+
+  /// The keys of both; each key is its own partition.
+  fileprivate init(_ first: PartitionKeys, followedBy second: PartitionKeys) {
+    (keys, numbers) = (first.keys + second.keys, first.numbers + second.numbers)
+    var known = first.owners
+    for (offset, key) in second.keys.enumerated() { known[key] = first.keys.count + offset }
+    (owners, areDistinct) = (known, known.count == keys.count)
   }
 
   package func key(_ row: Int) -> PartitionKey { keys[row] }

@@ -9,12 +9,12 @@ extension PartitionedTable {
     let shape = try shape()
     let rows = try Table.converted(columns, for: shape, kind)
     let column = rows[try Table.require(columnName, in: shape)]
-    var chosen: [[Int]] = Array(repeating: [], count: parts.count)
-    for (row, part) in try scheme.partitions(of: column).enumerated() where part >= 0 { chosen[part].append(row) }
-    let total = column.count
-    let touched = parts.indices.filter { !chosen[$0].isEmpty }
+    let places = try scheme.partitions(of: column)
     // One partition needs no rows gathered, and its own write is whole.
-    if touched.count == 1, chosen[touched[0]].count == total { return try parts[touched[0]].append(rows) }
+    if let first = places.first, first >= 0, places.allSatisfy({ $0 == first }) { return try parts[first].append(rows) }
+    var chosen: [[Int]] = Array(repeating: [], count: parts.count)
+    for (row, part) in places.enumerated() where part >= 0 { chosen[part].append(row) }
+    let touched = parts.indices.filter { !chosen[$0].isEmpty }
     let pieces = try touched.map { place in try rows.map { try $0.gather(chosen[place]) } }
     return try appendTogether(touched, pieces)
   }
@@ -110,13 +110,14 @@ extension PartitionedTable {
     var all = all
     let joined = all.columns
     let kept = try change(&all)
+    var rest = (kept ?? [])[...]
     var start = 0
     return try before.map { snapshot in
       let rows = start..<start + snapshot.rowCount
       start = rows.upperBound
       var next = snapshot
-      if let kept {
-        let own = kept.filter { rows.contains($0) }.map { $0 - rows.lowerBound }
+      if kept != nil {
+        let own = RowOrder.take(rows, from: &rest)
         guard own.count < rows.count else { return (next, []) }
         try next.keep(own)
         return (next, RowOrder.others(than: own, below: rows.count))

@@ -1,5 +1,5 @@
 /// Row numbers in ascending order.
-enum RowOrder {
+package enum RowOrder {
   /// Rows of the table for each that is to be sorted, up to which a bit per row of the table is looked at sooner than
   /// rows are compared.
   private static let rowsPerNumberMax = 256
@@ -23,6 +23,15 @@ enum RowOrder {
     var isThere = [Bool](repeating: false, count: bound)
     for row in rows { isThere[row] = true }
     return isThere.indices.filter { !isThere[$0] }
+  }
+
+  /// Takes the rows of a range from the front of ascending rows.
+  /// - Returns: their offsets within the range.
+  /// - Precondition: no row is before the range.
+  package static func take(_ range: Range<Int>, from rows: inout ArraySlice<Int>) -> [Int] {
+    let taken = rows.prefix { $0 < range.upperBound }
+    rows = rows[taken.endIndex...]
+    return taken.map { $0 - range.lowerBound }
   }
 
   /// By a bit for each row that is there.
