@@ -7,13 +7,17 @@ import WeirTables
 final class SharedLeases {
   private let objects: SharedObjects
   private var leases: [String: SharedLease] = [:]
+  private let held = Held()
+
+  /// The leases that hold an object, so that the end of a statement does not visit all names that the session knows.
+  fileprivate final class Held { var leases: [Unmanaged<SharedLease>] = [] }
 
   init(_ objects: SharedObjects) { self.objects = objects }
 
   /// The lease of a name: one object for as long as the session lives, whatever is shared under it.
   func lease(of name: String) -> SharedLease {
     if let known = leases[name] { return known }
-    let lease = SharedLease(name, objects)
+    let lease = SharedLease(name, objects, held)
     leases[name] = lease
     return lease
   }
@@ -23,7 +27,10 @@ final class SharedLeases {
 
   /// Gives everything back.
   func end() {
-    for lease in leases.values { lease.end() }
+    guard !held.leases.isEmpty else { return }
+    let all = held.leases
+    held.leases = []
+    for lease in all where !lease.takeUnretainedValue().end() { held.leases.append(lease) }
   }
 }
 
@@ -44,6 +51,7 @@ struct LeasePlace {
 final class SharedLease {
   private let name: String
   private let objects: SharedObjects
+  private let held: SharedLeases.Held
   /// When the session looked, as `objects` counts; -1 while it has nothing.
   @exclusivity(unchecked) private var changes = -1
   /// The object, or `.missing`.
@@ -51,8 +59,9 @@ final class SharedLease {
   /// Calls that look at the object now, without counting references to it.
   @exclusivity(unchecked) private var lookers = 0
 
-  fileprivate init(_ name: String, _ objects: SharedObjects) {
+  fileprivate init(_ name: String, _ objects: SharedObjects, _ held: SharedLeases.Held) {
     self.name = name
+    self.held = held
     self.objects = objects
     cell = .allocate(capacity: 1)
     cell.initialize(to: .missing)
@@ -77,6 +86,7 @@ final class SharedLease {
     let result = value.isMissing ? nil : value.copy()
     // A call that is looking keeps what it looks at.
     if lookers == 0 {
+      if changes < 0 { held.leases.append(.passUnretained(self)) }
       changes = now
       cell.pointee = value
     }
@@ -101,9 +111,11 @@ final class SharedLease {
     return changes == objects.changeCount
   }
 
-  fileprivate func end() {
-    guard lookers == 0, changes >= 0 else { return }
+  /// - Returns: false while a call looks at the object.
+  fileprivate func end() -> Bool {
+    guard lookers == 0 else { return false }
     changes = -1
     cell.pointee = .missing
+    return true
   }
 }

@@ -7,6 +7,8 @@ package final class SharedObjects: @unchecked Sendable {
   // Unchecked: the cells lie behind the gate; what they refer to guards itself.
   private let gate = ReaderGate()
   private var cells: [String: Shelf] = [:]
+  /// The names of each shared object, by its address.
+  private var namesOfObjects: [UInt64: Set<String>] = [:]
   /// How often something was shared or removed. Counted behind the gate, looked at in front of it.
   private let changes = Atomic(0)
 
@@ -41,7 +43,16 @@ package final class SharedObjects: @unchecked Sendable {
   }
 
   /// - Precondition: the gate is held.
-  private func name(of bits: UInt64) -> String? { cells.keys.sorted().first { cells[$0]?.cell.bits == bits } }
+  private func name(of bits: UInt64) -> String? { namesOfObjects[bits]?.min() }
+
+  /// - Precondition: the gate is held for writing.
+  private func take(_ name: String) -> Shelf? {
+    guard let shelf = cells.removeValue(forKey: name) else { return nil }
+    let bits = shelf.cell.bits
+    namesOfObjects[bits]?.remove(name)
+    if namesOfObjects[bits]?.isEmpty == true { namesOfObjects[bits] = nil }
+    return shelf
+  }
 
   /// The identity of the object under a name; nil where there is none.
   func bits(of name: String) -> UInt64? { gate.read { cells[name]?.cell.bits } }
@@ -74,7 +85,10 @@ package final class SharedObjects: @unchecked Sendable {
         throw KernelError.range("no more than \(SharedObjects.countMax) objects can be shared")
       }
       changes.add(1, ordering: .releasing)
-      return cells.updateValue(shelf, forKey: name)
+      let former = take(name)
+      cells[name] = shelf
+      namesOfObjects[shelf.cell.bits, default: []].insert(name)
+      return former
     }
     withExtendedLifetime(former) {}
   }
@@ -85,7 +99,7 @@ package final class SharedObjects: @unchecked Sendable {
     // Released after the lock, because the last reference to an object may free much memory.
     let removed = gate.write {
       changes.add(1, ordering: .releasing)
-      return cells.removeValue(forKey: name)
+      return take(name)
     }
     return removed != nil
   }
@@ -93,7 +107,7 @@ package final class SharedObjects: @unchecked Sendable {
   func removeAll() {
     let removed = gate.write {
       changes.add(1, ordering: .releasing)
-      defer { cells = [:] }
+      defer { (cells, namesOfObjects) = ([:], [:]) }
       return cells
     }
     withExtendedLifetime(removed) {}
