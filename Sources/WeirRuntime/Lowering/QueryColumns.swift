@@ -1,3 +1,5 @@
+import WeirTables
+
 /// The columns that a query's expressions can name.
 final class QueryColumns {
   /// Column names in the order of their index; lookup is exact, then without regard to case.
@@ -15,21 +17,19 @@ final class QueryColumns {
   var renamedTables: [String: [String]]
   /// The row of the query around a correlated subquery.
   var outer: OuterRow?
+  private var finder: ColumnFinder
 
   init(
     names: [String], qualifiers: TableQualifiers = TableQualifiers(), renamedTables: [String: [String]] = [:],
     texts: [Int] = [], lists: [Int] = []
   ) {
     self.names = names
+    finder = ColumnFinder(names)
     self.renamedTables = renamedTables
     self.texts = texts
     self.lists = lists
     self.qualifiers = qualifiers
   }
 
-  func index(of name: String) -> Int? {
-    if let exact = names.firstIndex(of: name) { return exact }
-    let lowered = name.lowercased()
-    return names.firstIndex { $0.lowercased() == lowered }
-  }
+  func index(of name: String) -> Int? { finder.index(of: name) }
 }

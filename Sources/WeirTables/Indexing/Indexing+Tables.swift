@@ -26,9 +26,8 @@ extension Indexing {
   /// A column by name, or a tuple of columns by names; else rows: one row as a dictionary, several as a table.
   static func readTable(_ table: TableSnapshot, _ index: borrowing Cell) throws -> Cell {
     if index.areNames, let name = index.textValue { return .vector(try column(table, name).sharingHeader()) }
-    if index.areNames, let names = index.vector {
-      return .vector(
-        AnyVector(vectors: try (0..<names.count).map { try column(table, names.text(at: $0)).sharingHeader() }))
+    if index.areNames, index.vector != nil {
+      return .vector(AnyVector(vectors: try columns(table, index).indexes.map { table.columns[$0].sharingHeader() }))
     }
     let selection = try ResolvedIndex(index, extent: table.rowCount)
     if case .position(let row) = selection { return .dictionary(try rowDictionary(table, row)) }
@@ -62,7 +61,9 @@ extension Indexing {
   static func columns(_ table: TableSnapshot, _ index: borrowing Cell) throws -> (indexes: [Int], isOne: Bool) {
     if index.areNames, let name = index.textValue { return ([try columnIndex(table, name)], true) }
     if index.areNames, let names = index.vector {
-      return (try (0..<names.count).map { try columnIndex(table, names.text(at: $0)) }, false)
+      var finder = ColumnFinder(table.names)
+      let texts = (0..<names.count).map { names.text(at: $0) }
+      return (try texts.map { try finder.index(of: $0) ?? columnIndex(table, $0) }, false)
     }
     let selection = try ResolvedIndex(index, extent: table.columns.count)
     guard selection.count <= table.columns.count || index.vector != nil else {

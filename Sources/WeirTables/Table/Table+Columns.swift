@@ -2,10 +2,22 @@
 extension Table {
   /// - Throws: `.name` when there is no such column.
   package static func require(_ name: String, in snapshot: TableSnapshot) throws -> Int {
-    guard let index = snapshot.columnIndex(name) else {
-      throw KernelError(.name, "The column <\(name)> does not exist.")
-    }
+    guard let index = snapshot.columnIndex(name) else { throw noColumn(name) }
     return index
+  }
+
+  /// The indices of several columns.
+  /// - Throws: `.name` when one of them does not exist.
+  static func require(all names: [String], in snapshot: TableSnapshot) throws -> [Int] {
+    var finder = ColumnFinder(snapshot.names)
+    return try names.map { name in
+      guard let index = finder.index(of: name) else { throw noColumn(name) }
+      return index
+    }
+  }
+
+  private static func noColumn(_ name: String) -> KernelError {
+    KernelError(.name, "The column <\(name)> does not exist.")
   }
 
   /// Other columns with the same rows, so that the index stays right.
@@ -42,7 +54,9 @@ extension Table {
 
   static func rename(_ changes: [(old: String, new: String)], in snapshot: inout TableSnapshot) throws {
     var names = snapshot.names
-    for (old, new) in changes { names[try Table.require(old, in: snapshot)] = new }
+    for (index, change) in zip(try require(all: changes.map(\.old), in: snapshot), changes) {
+      names[index] = change.new
+    }
     try Table.checked(&snapshot, names: names, columns: snapshot.columns)
     snapshot.key?.rename(changes)
     snapshot.intake.rename(changes)
@@ -52,7 +66,8 @@ extension Table {
   /// - Parameter make: makes the column with this index in `names`, with this many rows.
   package func addColumns(_ names: [String], make: (Int, _ rows: Int) throws -> Vector) throws {
     try update(.addColumn) { snapshot in
-      for name in names where snapshot.columnIndex(name) != nil {
+      var finder = ColumnFinder(snapshot.names)
+      for name in names where finder.index(of: name) != nil {
         throw KernelError(.name, "A column with name <\(name)> already exists in table. RefId:S01014")
       }
       let added = try names.indices.map { try make($0, snapshot.rowCount) }
@@ -69,8 +84,7 @@ extension Table {
     if names.contains(where: { snapshot.key?.contains($0) == true }) {
       throw KernelError.value("Can't drop a key column. RefId: S05015")
     }
-    var dropped: Set<Int> = []
-    for name in names { dropped.insert(try Table.require(name, in: snapshot)) }
+    let dropped = Set(try require(all: names, in: snapshot))
     guard dropped.count < snapshot.names.count else {
       throw KernelError.value("A table must have at least one column.")
     }
@@ -85,11 +99,13 @@ extension Table {
     try update(.replace("replaceColumn!")) { snapshot in
       try Table.requireNoKey(names, in: snapshot)
       var next = snapshot.columns
+      var finder = ColumnFinder(snapshot.names)
       for (name, column) in zip(names, columns) {
         guard column.count == snapshot.rowCount else {
           throw KernelError.shape("All columns must be of the same length. RefId:S02010")
         }
-        next[try Table.require(name, in: snapshot)] = column.sharingHeader()
+        guard let index = finder.index(of: name) else { throw Table.noColumn(name) }
+        next[index] = column.sharingHeader()
       }
       snapshot.columns = next
     }
@@ -98,8 +114,8 @@ extension Table {
   /// Moves the named columns to the front, in this order.
   package func reorderColumns(_ names: [String]) throws {
     try update(.reorder("reorderColumns!")) { snapshot in
-      let first = try names.map { try Table.require($0, in: snapshot) }
-      let order = first + snapshot.names.indices.filter { !first.contains($0) }
+      let first = try Table.require(all: names, in: snapshot)
+      let order = first + RowOrder.others(than: first, below: snapshot.names.count)
       try Table.checked(&snapshot, names: order.map { snapshot.names[$0] }, columns: order.map { snapshot.columns[$0] })
     }
   }

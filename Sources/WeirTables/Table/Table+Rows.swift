@@ -122,9 +122,10 @@ extension RowTarget {
   package func appendEntries(_ dictionary: DictionaryObject) throws -> Int {
     let snapshot = try columnShape()
     let values = AnyVector(capacity: snapshot.names.count)
+    let names = Set(snapshot.names)
     for key in 0..<(try dictionary.keys.count) {
       let name = try dictionary.keys.text(at: key)
-      guard snapshot.names.contains(name) else { throw KernelError(.name, "The column <\(name)> does not exist.") }
+      guard names.contains(name) else { throw KernelError(.name, "The column <\(name)> does not exist.") }
     }
     for name in snapshot.names { values.push(try dictionary.value(.string(name)) ?? .void) }
     return try appendValues(values)

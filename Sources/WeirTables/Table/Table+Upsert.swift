@@ -105,6 +105,8 @@ extension Table {
     var plan = UpsertPlan(rows: rows, keyPlaces: places, indexes: indexes)
     // Where the rows of the batch with keys that the table has not are to come; made for the first of them.
     var added: RowIndex?
+    // The times of the rows that the batch has overwritten so far.
+    var newTimes: [Int: Int64] = [:]
     try batch.withHashes(of: 0..<batch.count) { row, hash in
       var place = indexes.unique.lastRow(hash, in: known, rowCount: snapshot.rowCount, equal: batch, row)
       if place == nil {
@@ -118,7 +120,11 @@ extension Table {
         }
       }
       guard let place else { return }
-      if let time, plan.time(of: place, snapshot, time) > rows[time].cell(at: row).rawInteger { return }
+      if let time {
+        let new = rows[time].cell(at: row).rawInteger
+        guard new >= newTimes[place] ?? plan.firstTime(of: place, snapshot, time) else { return }
+        newTimes[place] = new
+      }
       plan.overwritten.pairs.append((place, row))
     }
     guard snapshot.rowCount + plan.added.count <= Table.rowsMax else { throw Table.tooManyRows }
@@ -151,11 +157,8 @@ private struct UpsertPlan {
     return low
   }
 
-  /// The time of the row that stands at `place` after the rows planned so far.
-  func time(of place: Int, _ snapshot: TableSnapshot, _ column: Int) -> Int64 {
-    if let last = overwritten.pairs.last(where: { $0.place == place }) {
-      return rows[column].cell(at: last.row).rawInteger
-    }
+  /// The time of the row at `place` before the batch overwrites it.
+  func firstTime(of place: Int, _ snapshot: TableSnapshot, _ column: Int) -> Int64 {
     if place < snapshot.rowCount { return snapshot.columns[column].cell(at: place).rawInteger }
     return rows[column].cell(at: added[place - snapshot.rowCount]).rawInteger
   }
