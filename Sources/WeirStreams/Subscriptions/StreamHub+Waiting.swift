@@ -32,7 +32,7 @@ extension StreamHub {
   private func isSettled(for owner: RowOrigin) -> Bool {
     func isSlow(since start: Int64?) -> Bool { start.map { now - $0 >= StreamHub.patienceNanoseconds } ?? false }
     return lanes.allSatisfy { !$0.hasRows(of: owner) || isSlow(since: $0.busySince) }
-      && subscriptions.allSatisfy { !$0.hasWork(for: owner) || isSlow(since: ($0.server ?? $0.worker).busySince) }
+      && !schedule.contains { $0.hasWork(for: owner) && !isSlow(since: ($0.server ?? $0.worker).busySince) }
   }
 
   /// Hands over all rows, also those that wait for others, and returns when the handlers have returned.
@@ -46,20 +46,22 @@ extension StreamHub {
     }
     if isSynchronous { deliverHere(isFlushing: true) }
     monitor.withLock {
-      flusherCount += 1
+      schedule.flusherCount += 1
       monitor.wakeAll()
     }
-    defer { monitor.withLock { flusherCount -= 1 } }
+    defer { monitor.withLock { schedule.flusherCount -= 1 } }
     var noticeTime = isAnnounced ? now + StreamHub.noticeNanoseconds : .max
     try wait(looksAtClock: isAnnounced) {
-      let busy = subscriptions.filter {
-        (topic == nil || $0.topic == topic) && ($0.isBusy || $0.hasWork(isFlushing: true))
+      func isAtWork(_ subscription: Subscription) -> Bool {
+        subscription.isBusy || subscription.hasWork(isFlushing: true)
       }
-      if !busy.isEmpty, now >= noticeTime {
+      if let topic { return topics[topic].map(isAtWork) != true }
+      guard schedule.contains(where: isAtWork) else { return lanes.allSatisfy(\.isIdle) }
+      if now >= noticeTime {
         noticeTime = .max
-        announce(busy)
+        announce(subscriptions.filter(isAtWork))
       }
-      return busy.isEmpty && (topic != nil || lanes.allSatisfy(\.isIdle))
+      return false
     }
   }
 
@@ -85,9 +87,9 @@ extension StreamHub {
   /// Ends the subscriptions of a table whose name another one takes: a script that is run again subscribes again.
   package func willReplace(_ name: String) throws {
     endPublications(of: name, because: "Another table is shared as '\(name)'.")
-    let topics = monitor.withLock { subscriptions.filter { $0.tableName == name }.map(\.topic) }
-    guard !topics.isEmpty else { return }
-    for topic in topics where try unsubscribe(topic) { _ = try removeOffset(of: topic) }
+    let ended = monitor.withLock { (actions[name] ?? [:]).values.joined().sorted { $0.number < $1.number } }
+    guard !ended.isEmpty else { return }
+    for topic in ended.map(\.topic) where try unsubscribe(topic) { _ = try removeOffset(of: topic) }
     notify("weir: another table is shared as '\(name)': the subscriptions to the former one have ended")
   }
 

@@ -9,11 +9,12 @@ extension StreamHub {
     let scope = RowOrigin.scope
     monitor.withLock {
       let isFirst = subscription.queueDepth() == 0
-      let hadWork = subscription.hasWork(isFlushing: flusherCount > 0)
+      let hadWork = subscription.hasWork(isFlushing: schedule.flusherCount > 0)
       subscription.add(rows, from: scope?.origin)
+      schedule.update(subscription)
       if subscription.queueDepth() >= limits.queueRowsMax { subscription.isCrowded.store(true, ordering: .relaxed) }
       // The first rows begin a time in which others may come. A subscription that had work before has woken its worker.
-      if isFirst || !hadWork && subscription.hasWork(isFlushing: flusherCount > 0) { monitor.wakeAll() }
+      if isFirst || !hadWork && subscription.hasWork(isFlushing: schedule.flusherCount > 0) { monitor.wakeAll() }
       if let scope, scope.isCurrent { subscription.openQueue(upTo: limits.queueRowsMax, for: scope) }
     }
   }
@@ -71,7 +72,7 @@ extension StreamHub {
   /// them, too.
   private func rest(behind blocks: [MessageBlock]) {
     guard !host.isSimulated, blocks.reduce(0, { $0 + $1.rowCount }) < StreamHub.fewRows,
-      monitor.withLock({ flusherCount == 0 })
+      monitor.withLock({ schedule.flusherCount == 0 })
     else { return }
     host.clock.sleep(nanoseconds: StreamHub.restNanoseconds)
   }
@@ -81,7 +82,7 @@ extension StreamHub {
 
   private func end(step outcome: Subscription.Outcome, of subscription: Subscription, _ worker: StreamWorker) {
     monitor.withLock {
-      subscription.endStep(with: outcome)
+      schedule.endStep(of: subscription, with: outcome)
       worker.busySince = nil
       monitor.wakeAll()
     }
@@ -92,39 +93,18 @@ extension StreamHub {
   private func nextStep(of worker: StreamWorker) -> (Subscription, Subscription.Step)? {
     monitor.withLock {
       while true {
-        let own = subscriptions.filter { $0.worker === worker || limits.isPooling && $0.options.hash == nil }
-        guard !own.isEmpty else {
+        guard worker.subscriptionCount + pooledCount > 0 else {
           worker.isStarted = false
           return nil
         }
-        // What is due at once is left to the threads that append; those of other sites call no handlers.
-        let open = isSynchronous ? own.filter { $0.remote != nil || !$0.hasWork(isFlushing: false) } : own
-        if let next = takeStep(for: worker, among: open, isFlushing: flusherCount > 0) { return next }
-        let next = open.compactMap(\.nextTime).min()
         let start = now
+        if let next = schedule.takeStep(for: worker, at: start) { return next }
+        let next = schedule.nextTime(of: worker)
         monitor.waitAttentively(
           until: next.map { Deadline(after: max(0, $0 - start)) } ?? .never, attention: worker.attention)
         worker.noteWait(nanoseconds: now - start)
       }
     }
-  }
-
-  /// The next step of the subscription whose rows have waited longest: a worker handles the rows of several tables in
-  /// the order in which they came.
-  /// - Precondition: called under the monitor.
-  private func takeStep(
-    for worker: StreamWorker, among subscriptions: [Subscription], isFlushing: Bool
-  ) -> (Subscription, Subscription.Step)? {
-    let now = now
-    for subscription in subscriptions.sorted(by: {
-      ($0.firstArrival, $0.lastTurn) < ($1.firstArrival, $1.lastTurn)
-    }) where !subscription.isBusy {
-      guard let step = subscription.nextStep(for: worker, at: now, isFlushing: isFlushing) else { continue }
-      turnCount += 1
-      (subscription.lastTurn, worker.busySince) = (turnCount, now)
-      return (subscription, step)
-    }
-    return nil
   }
 
   // MARK: The synchronous mode
@@ -134,12 +114,21 @@ extension StreamHub {
   /// - Parameter isFlushing: also for rows that wait for others.
   func deliverHere(isFlushing: Bool = false) {
     guard StreamWorker.current.value == nil else { return }
+    if isFlushing { monitor.withLock { schedule.synchronousFlusherCount += 1 } }
+    defer { if isFlushing { endSynchronousFlush() } }
     let worker = StreamWorker(appending: SessionContext.ofTask.value)
     StreamWorker.current.withValue(worker) {
-      while let (subscription, step) = nextStepHere(worker, isFlushing: isFlushing) {
+      while let (subscription, step) = nextStepHere(worker) {
         let outcome = follow(worker.appender?.cancellation, subscription) { carryOut(step, for: subscription) }
         end(step: outcome, of: subscription, worker)
       }
+    }
+  }
+
+  private func endSynchronousFlush() {
+    monitor.withLock {
+      schedule.synchronousFlusherCount -= 1
+      monitor.wakeAll()
     }
   }
 
@@ -151,13 +140,12 @@ extension StreamHub {
     return script.whileFollowed(by: handler, body)
   }
 
-  private func nextStepHere(_ worker: StreamWorker, isFlushing: Bool) -> (Subscription, Subscription.Step)? {
+  private func nextStepHere(_ worker: StreamWorker) -> (Subscription, Subscription.Step)? {
     monitor.withLock {
       while true {
-        let due = subscriptions.filter { $0.hasWork(isFlushing: isFlushing) }
-        guard !due.isEmpty, worker.appender?.cancellation.isRequested != true else { return nil }
-        if let next = takeStep(for: worker, among: due, isFlushing: isFlushing) { return next }
-        // Another thread has the handler.
+        guard worker.appender?.cancellation.isRequested != true else { return nil }
+        if let next = schedule.takeStep(forAppender: worker, at: now) { return next }
+        guard schedule.hasBusyBacklog else { return nil }
         monitor.wait()
       }
     }

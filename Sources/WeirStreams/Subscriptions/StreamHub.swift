@@ -10,25 +10,30 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   let limits: StreamLimits
   /// Writes lines for the person at the terminal.
   let notify: @Sendable (String) -> Void
+  let schedule: SubscriptionSchedule
+  /// The subscriptions by topic.
+  private(set) var topics: [String: Subscription] = [:]
+  /// The subscriptions by the names of table and action; several publishers may have tables of one name.
+  private(set) var actions: [String: [String: [Subscription]]] = [:]
+  /// The number of subscriptions that any worker may serve.
+  private(set) var pooledCount = 0
   /// In the order in which they were made.
-  private(set) var subscriptions: [Subscription] = []
+  var subscriptions: [Subscription] { topics.values.sorted { $0.number < $1.number } }
   /// The subscriptions of clients in other processes.
   var publications: [Publication] = []
   let workers: [StreamWorker]
   /// The receivers of dispatch engines.
   var lanes: [DispatchLane] = []
-  /// Statements that want all rows handed over now, also those that wait for others.
-  var flusherCount = 0
-  /// How often subscriptions had their turn.
-  var turnCount = 0
   private var arrivalCount = 0
   /// Whether threads that append rows call the handlers themselves.
-  private(set) var isSynchronous = false
+  var isSynchronous: Bool { schedule.isSynchronous }
   /// Where the offsets of subscriptions are kept.
   private let offsetDirectory: String
   /// Whether a script has asked how the subscriptions are.
   var isStatusSeen = false
-  private var filterColumns: [FilterColumn] = []
+  private var filterColumns: [ObjectIdentifier: FilterColumn] = [:]
+  /// The number of entries from which those of tables that are gone are removed.
+  private var filterColumnsMax = 0
 
   /// The column of a stream table that filters look at.
   private struct FilterColumn {
@@ -41,6 +46,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     limits = try StreamLimits(session.site.settings.configuration)
     notify = session.site.settings.notify
     offsetDirectory = try PersistenceSettings(session.site.settings).offsetDirectory
+    schedule = SubscriptionSchedule(limits)
     workers = (0..<limits.workerCount).map(StreamWorker.init(number:))
   }
 
@@ -65,14 +71,17 @@ package final class StreamHub: SiteService, @unchecked Sendable {
 
   func setFilterColumn(_ name: String, of table: Table) {
     monitor.withLock {
-      filterColumns.removeAll { $0.table == nil || $0.table === table }
-      filterColumns.append(FilterColumn(table: table, name: name))
+      if filterColumns.count >= filterColumnsMax {
+        filterColumns = filterColumns.filter { $0.value.table != nil }
+        filterColumnsMax = 2 * filterColumns.count + 16
+      }
+      filterColumns[ObjectIdentifier(table)] = FilterColumn(table: table, name: name)
     }
   }
 
   func filterColumn(of table: Table) -> String? {
     if let replicator = table.replicator { return replicator.filterColumn }
-    return monitor.withLock { filterColumns.first { $0.table === table }?.name }
+    return monitor.withLock { filterColumns[ObjectIdentifier(table)].flatMap { $0.table === table ? $0.name : nil } }
   }
 
   // MARK: Subscriptions
@@ -84,14 +93,14 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     let runner = HandlerRunner(request, topic: topic, for: session, notify)
     let store = try storedOffset(topic, request, session.site)
     let subscription = try monitor.withLock {
-      guard subscriptions.allSatisfy({ $0.topic != topic }) else {
+      guard topics[topic] == nil else {
         throw KernelError.value(
           "Subscription to table \(request.tableName) already exists on this node. "
             + "Change an actionName or cancel the existing subscription first. RefId: S03002")
       }
       let subscription = Subscription(
         topic, request, runner, worker(for: request.options.hash), self, storing: store)
-      subscriptions.append(subscription)
+      register(subscription)
       return subscription
     }
     do {
@@ -144,7 +153,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
 
   func setSynchronous(_ isSynchronous: Bool) {
     monitor.withLock {
-      self.isSynchronous = isSynchronous
+      schedule.isSynchronous = isSynchronous
       monitor.wakeAll()
     }
     if isSynchronous { deliverHere() }
@@ -166,6 +175,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       if let rows = MessageBlock(table, from: max(first, table.firstOffset)) {
         subscription.add(WaitingRows(rows), from: RowOrigin.current)
       }
+      schedule.update(subscription)
       monitor.wakeAll()
     }
     return first
@@ -188,13 +198,28 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// The worker with a number, or the one with the fewest subscriptions.
   private func worker(for hash: Int?) -> StreamWorker {
     if let hash { return workers[hash % workers.count] }
-    let loads = workers.map { worker in subscriptions.count { $0.worker === worker } }
-    return workers[loads.indices.min { loads[$0] < loads[$1] } ?? 0]
+    return workers.min { $0.subscriptionCount < $1.subscriptionCount } ?? workers[0]
+  }
+
+  private func register(_ subscription: Subscription) {
+    topics[subscription.topic] = subscription
+    actions[subscription.tableName, default: [:]][subscription.actionName, default: []].append(subscription)
+    subscription.worker.subscriptionCount += 1
+    if schedule.isPooled(subscription) { pooledCount += 1 }
+    schedule.update(subscription)
   }
 
   private func forget(_ subscription: Subscription) {
+    guard subscription.isActive else { return }
     subscription.close()
-    subscriptions.removeAll { $0 === subscription }
+    schedule.update(subscription)
+    let (table, action) = (subscription.tableName, subscription.actionName)
+    topics[subscription.topic] = nil
+    let others = actions[table]?[action]?.filter { $0 !== subscription } ?? []
+    actions[table]?[action] = others.isEmpty ? nil : others
+    if actions[table]?.isEmpty == true { actions[table] = nil }
+    subscription.worker.subscriptionCount -= 1
+    if schedule.isPooled(subscription) { pooledCount -= 1 }
     monitor.wakeAll()
   }
 
@@ -207,25 +232,23 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// The topic that a subscription has or would have.
   /// - Parameter server: any site that publishes the table; nil for the session's own.
   func topic(_ table: String, _ action: String, at server: String?, _ site: Site) -> String {
-    let alike = monitor.withLock { subscriptions.filter { $0.tableName == table && $0.actionName == action } }
+    let alike = monitor.withLock { actions[table]?[action] ?? [] }
     let known = alike.first { $0.remote?.isServed(by: server ?? site.alias) == true }
     return known?.topic ?? StreamHub.topic(table, action, publisher: StreamHub.publisher(site))
   }
 
   func hasSubscribers(_ table: String) -> Bool {
-    monitor.withLock {
-      subscriptions.contains { $0.tableName == table } || publications.contains { $0.tableName == table }
-    }
+    monitor.withLock { actions[table] != nil || publications.contains { $0.tableName == table } }
   }
 
-  func hasSubscription(_ topic: String) -> Bool { monitor.withLock { subscriptions.contains { $0.topic == topic } } }
+  func hasSubscription(_ topic: String) -> Bool { monitor.withLock { topics[topic] != nil } }
 
   /// Ends a subscription: rows that wait are dropped. A handler that runs has a second to finish, then it is stopped.
   /// - Returns: false when there is no such subscription.
   /// - Throws: `.interrupted` while it waits for the handler.
   func unsubscribe(_ topic: String) throws -> Bool {
     let found: Subscription? = monitor.withLock {
-      let found = subscriptions.first { $0.topic == topic }
+      let found = topics[topic]
       if let found { forget(found) }
       return found
     }
@@ -245,8 +268,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// - Parameter isGone: whether there is no such publisher any more.
   /// - Throws: as `unsubscribe`.
   package func unsubscribe(where isGone: (any RemoteStream) -> Bool) throws {
-    let topics = monitor.withLock { subscriptions.filter { $0.remote.map(isGone) == true }.map(\.topic) }
-    for topic in topics {
+    let gone = monitor.withLock { subscriptions.filter { $0.remote.map(isGone) == true }.map(\.topic) }
+    for topic in gone {
       // Rows that have come are handled first, except for a handler, which would wait for itself.
       if StreamWorker.current.value == nil { try flush(topic) }
       if try unsubscribe(topic) { _ = try removeOffset(of: topic) }

@@ -13,6 +13,8 @@ final class StreamWorker: @unchecked Sendable {
   /// The session whose rows these are, for a thread that appends them.
   let appender: SessionContext?
   var isStarted = false
+  /// The number of subscriptions that it was chosen for.
+  var subscriptionCount = 0
   /// Since when a handler or a filter runs; nil while none does.
   var busySince: Int64?
   /// The worker whose queue has no room for rows that a handler here has appended.

@@ -51,6 +51,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     case failed(HandledRows, ScriptError, at: Int64)
   }
 
+  /// Ascends in the order in which subscriptions are made.
+  let number: Int
   let topic: String
   let tableName: String
   let actionName: String
@@ -94,7 +96,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   private(set) var server: StreamWorker?
   var isBusy: Bool { server != nil }
   /// When a worker did something for it last, as the hub counts.
-  var lastTurn = 0
+  @exclusivity(unchecked) var lastTurn = 0
+  @exclusivity(unchecked) var entry = SubscriptionSchedule.Entry()
   /// The place of its oldest waiting rows among those of all subscriptions; 0 where none wait.
   var firstArrival: Int { ready.firstArrival ?? arrived.firstArrival ?? 0 }
   private(set) var counts = Counts()
@@ -108,7 +111,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     (self.topic, tableName, actionName) = (topic, request.tableName, request.actionName)
     (table, options, remote) = (request.table, request.options, request.remote)
     (self.runner, self.worker, self.hub, self.storedOffset) = (runner, worker, hub, storedOffset)
-    lastCall = hub.now
+    (lastCall, number) = (hub.now, hub.nextArrival())
   }
 
   // MARK: Called by threads that append rows
