@@ -14,7 +14,7 @@ package final class RowProgram {
     case running(RunningFunction, arguments: [Int])
   }
 
-  struct Step {
+  final class Step {
     /// Several for a function with several values per row.
     let slots: Range<Int>
     let operation: Operation
@@ -23,12 +23,15 @@ package final class RowProgram {
     /// As `RunningFunction.isPlain`.
     let isPlain: Bool
     let span: SourceSpan
+
+    init(slots: Range<Int>, operation: Operation, isStateful: Bool, isPlain: Bool, span: SourceSpan) {
+      (self.slots, self.operation, self.span) = (slots, operation, span)
+      (self.isStateful, self.isPlain) = (isStateful, isPlain)
+    }
   }
 
   private let columnCount: Int
   private let slotCount: Int
-  /// Whether it takes all rows, whatever their values are, and runs nothing of a script.
-  package let isPlain: Bool
   /// In an order in which each step finds its arguments.
   private let steps: [Step]
   /// Steps with states that need no results of each other, and may run at once.
@@ -38,9 +41,7 @@ package final class RowProgram {
   private let results: [Int]
   private let session: SessionContext
   /// The error that left the states half updated; nil while they are valid.
-  private var failure: String?
-  /// Whether an error has left the states half updated: every call throws.
-  package var hasFailed: Bool { failure != nil }
+  @exclusivity(unchecked) private var failure: String?
 
   init(columnCount: Int, steps: [Step], results: [Int], _ session: SessionContext) {
     self.columnCount = columnCount
@@ -54,7 +55,6 @@ package final class RowProgram {
     independent = steps.filter { $0.isStateful && isIndependent($0) }
     dependent = steps.filter { $0.isStateful && !isIndependent($0) }
     self.steps = stateless + independent + dependent
-    isPlain = steps.allSatisfy(\.isPlain)
     functions = (stateless + steps.filter(\.isStateful)).compactMap {
       if case .running(let function, _) = $0.operation { function } else { nil }
     }
@@ -141,8 +141,10 @@ package final class RowProgram {
     do {
       let values = try function.step(
         try arguments.map { try RowProgram.column($0, slots, rowCount: rows.rowCount) }, rows)
-      let parts = function.partCount.map { RowProgram.parts(of: values, count: $0) } ?? [values]
-      for (slot, part) in zip(step.slots, parts) { slots.base[slot] = .vector(part) }
+      guard let count = function.partCount else { return slots.base[step.slots.lowerBound] = .vector(values) }
+      for (slot, part) in zip(step.slots, RowProgram.parts(of: values, count: count)) {
+        slots.base[slot] = .vector(part)
+      }
     } catch { throw ScriptError(error, at: step.span) }
   }
 

@@ -10,10 +10,25 @@ final class EngineBoard: SiteService, @unchecked Sendable {
   /// Writes lines for the person at the terminal.
   private let notify: @Sendable (String) -> Void
   private var engines: [String: StreamEngine] = [:]
+  /// One for each engine with a wake time, by name and by time.
+  private var alarms: [String: Alarm] = [:]
+  private var order = IndexedHeap<Alarm>()
   private var clockTask: (any RunningThread)?
   private var isEnding = false
   /// Engines whose first error that no statement got was told.
   private var failed: Set<String> = []
+
+  /// A time at which an engine is not overdue yet. It is corrected when it comes first and the engine's is later.
+  private final class Alarm: IndexedHeapElement {
+    let engine: StreamEngine
+    let time: Int64
+    var index = 0
+
+    init(_ engine: StreamEngine, _ time: Int64) { (self.engine, self.time) = (engine, time) }
+
+    func precedes(_ other: Alarm) -> Bool { time == other.time ? engine.name < other.engine.name : time < other.time }
+    func didMove(to index: Int) { self.index = index }
+  }
 
   private init(_ session: SessionContext) {
     host = session.host
@@ -28,6 +43,7 @@ final class EngineBoard: SiteService, @unchecked Sendable {
       guard engines[engine.name] == nil else { throw EngineBoard.taken(engine.name) }
       if engine.core.usesClock { try startClock() }
       engines[engine.name] = engine
+      setAlarm(of: engine, to: engine.wakeTime)
       monitor.wakeAll()
       failed.remove(engine.name)
     }
@@ -53,11 +69,13 @@ final class EngineBoard: SiteService, @unchecked Sendable {
   func remove(_ name: String) throws {
     let removed = monitor.withLock {
       let removed = engines[name].map { [$0] } ?? engines.values.filter { $0.pipeline == name }
-      for engine in removed { engines[engine.name] = nil }
+      for engine in removed {
+        engines[engine.name] = nil
+        setAlarm(of: engine, to: nil)
+      }
       return removed
     }
     guard !removed.isEmpty else { throw EngineBoard.unknown(name) }
-    for engine in removed { engine.didDrop() }
   }
 
   /// In alphabetical order.
@@ -70,7 +88,22 @@ final class EngineBoard: SiteService, @unchecked Sendable {
   // MARK: Time
 
   /// An engine is to be woken earlier than before.
-  func wakeTimesChanged() { monitor.withLock { monitor.wakeAll() } }
+  func wakeTimeChanged(of engine: StreamEngine) {
+    monitor.withLock {
+      guard engines[engine.name] === engine else { return }
+      setAlarm(of: engine, to: engine.wakeTime)
+      monitor.wakeAll()
+    }
+  }
+
+  /// - Precondition: the monitor is held.
+  private func setAlarm(of engine: StreamEngine, to time: Int64?) {
+    if let old = alarms.removeValue(forKey: engine.name) { order.remove(at: old.index) }
+    guard let time else { return }
+    let alarm = Alarm(engine, time)
+    alarms[engine.name] = alarm
+    order.insert(alarm)
+  }
 
   /// - Precondition: the monitor is held.
   private func startClock() throws {
@@ -88,10 +121,12 @@ final class EngineBoard: SiteService, @unchecked Sendable {
   private func nextDueEngine() -> StreamEngine? {
     monitor.withLock {
       while !isEnding {
-        let next = engines.values.compactMap { engine in engine.wakeTime.map { (time: $0, engine: engine) } }
-          .min { ($0.time, $0.engine.name) < ($1.time, $1.engine.name) }
-        guard let next else {
+        guard let next = order.first else {
           monitor.wait()
+          continue
+        }
+        guard next.engine.wakeTime == next.time else {
+          setAlarm(of: next.engine, to: next.engine.wakeTime)
           continue
         }
         let now = host.clock.monotonicNanoseconds()
@@ -107,7 +142,7 @@ final class EngineBoard: SiteService, @unchecked Sendable {
   }
 
   /// Tells the first error of an engine that no statement gets.
-  func tell(of error: any Error, in engine: StreamEngine) {
+  private func tell(of error: any Error, in engine: StreamEngine) {
     guard monitor.withLock({ failed.insert(engine.name).inserted }) else { return }
     notify("weir: the engine \(engine.name) failed: \(ScriptError(error, at: .none).text)")
   }
@@ -130,12 +165,12 @@ final class EngineBoard: SiteService, @unchecked Sendable {
   }
 
   func close() -> [ScriptError] {
+    // Released after the monitor, because engines may free much memory.
     let last = monitor.withLock {
-      defer { engines = [:] }
-      return engines.values
+      defer { (engines, alarms, order) = ([:], [:], IndexedHeap()) }
+      return engines
     }
-    // A table refers to the engine whose rows it waits for.
-    for engine in last { engine.didDrop() }
+    withExtendedLifetime(last) {}
     return []
   }
 }

@@ -27,9 +27,9 @@ protocol EngineCore: AnyObject {
   /// - Returns: false, with nothing done, when `take` has to do it.
   func takeQuietly(_ values: UnsafePointer<Cell>) throws -> Bool
 
-  /// Whether rows may be computed later than they come, and together with others: that changes no result, and no row
-  /// can be refused.
-  var canWait: Bool { get }
+  /// Takes a batch where that gives no results and runs no script.
+  /// - Returns: false when `take` has to finish the batch; that must be the next call.
+  func takeQuietly(_ rows: TableSnapshot, at clock: any Clock) throws -> Bool
 
   /// Adds what open windows have so far to the results, and ends them.
   func showUnfinished(_ results: EngineResults) throws
@@ -47,7 +47,7 @@ protocol EngineCore: AnyObject {
 extension EngineCore {
   var droppedRowCount: Int { 0 }
   func takeQuietly(_ values: UnsafePointer<Cell>) throws -> Bool { false }
-  var canWait: Bool { false }
+  func takeQuietly(_ rows: TableSnapshot, at clock: any Clock) throws -> Bool { false }
   func showUnfinished(_ results: EngineResults) throws {}
   var readableRows: TableSnapshot? { nil }
   var usesClock: Bool { false }
@@ -100,7 +100,7 @@ struct PipelineStates: SavedStates {
 
 /// Rows that an engine gives for one batch, in their order.
 final class EngineResults {
-  private(set) var columns: [Vector] = []
+  @exclusivity(unchecked) private(set) var columns: [Vector] = []
 
   var rowCount: Int { columns.first?.count ?? 0 }
 
@@ -129,5 +129,5 @@ final class EngineResults {
   }
 
   /// Whether nobody else has the columns, so that rows can be added to them.
-  private var isOwn = false
+  @exclusivity(unchecked) private var isOwn = false
 }

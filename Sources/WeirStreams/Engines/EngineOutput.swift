@@ -51,18 +51,7 @@ final class EngineOutput {
   }
 
   /// The table in memory that takes results; nil for another engine, a function, and a table that others change.
-  let table: Table?
-
-  /// Whether the table takes these results whatever their values are.
-  func takesAll(_ results: [Vector]) throws -> Bool {
-    guard let columns = try table?.columnShape().columns, columns.count == results.count else { return false }
-    return zip(results, columns).allSatisfy { result, column in
-      if result.type == column.type, result.scale == column.scale, result.storage == column.storage { return true }
-      guard result.type.category == .integral else { return false }
-      return column.type == .double
-        || column.type.category == .integral && result.storage.width <= column.storage.width
-    }
-  }
+  private let table: Table?
 
   /// - Throws: `.shape` when a table has not a column for each result, `.type` when a column does not take the results.
   func check(_ core: any EngineCore) throws {

@@ -19,6 +19,7 @@ struct GroupNumbers {
 
   /// The number of a group that there is; nil for others.
   /// - Precondition: there is one key column, and the key is a scalar of its type.
+  @inline(__always)
   func known(_ key: borrowing Cell) -> Int? {
     // The column where it lies: a copy would count its references.
     columns.withUnsafeBufferPointer { $0[0].known(key) }

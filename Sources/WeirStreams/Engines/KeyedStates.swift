@@ -13,8 +13,8 @@ final class KeyedStates {
   /// For each metric a vector of its type, without rows.
   let samples: [Vector]
   private let program: RowProgram
-  private var groups: StateGroups
-  var purging: StatePurging?
+  @exclusivity(unchecked) private var groups: StateGroups
+  @exclusivity(unchecked) var purging: StatePurging?
 
   /// - Parameters:
   ///   - filter: computed behind the metrics.
@@ -32,13 +32,10 @@ final class KeyedStates {
   }
 
   var groupCount: Int { groups.count }
-  /// Whether no row can be refused, and none runs anything of a script.
-  var takesAllRows: Bool { program.isPlain && !program.hasFailed }
 
   /// Computes what depends on no state. When it throws, the states are as they were.
   func prepare(_ rows: TableSnapshot) throws -> PreparedRows {
-    let keys = keyColumns.map { rows.columns[$0] }
-    return try program.prepare(rows.columns, try groups.rows(of: keys, rowCount: rows.rowCount))
+    try program.prepare(rows.columns, try groups.rows(rows.columns, at: keyColumns, rowCount: rows.rowCount))
   }
 
   func run(_ rows: PreparedRows) throws -> [Vector] { try program.run(rows) }

@@ -35,6 +35,7 @@ struct NumberedIntegers {
   }
 
   /// Nil for a key that has not come yet.
+  @inline(__always)
   func known(_ key: Int64) -> Int? {
     let entry = entries.withUnsafeBufferPointer { $0[NumberedIntegers.place(of: key, in: $0)] }
     return entry.number > 0 ? Int(entry.number) - 1 : nil

@@ -3,6 +3,7 @@ import WeirTables
 /// The different values of a key column, numbered in the order in which they first come.
 struct NumberedValues {
   private let storage: Storage
+  private let isInteger: Bool
   private var integers = NumberedIntegers()
   /// Of a column whose values are no integers: the values, and where they are.
   private var values: Vector
@@ -13,15 +14,16 @@ struct NumberedValues {
 
   /// - Parameter column: of the type that is to come.
   init(_ column: Vector) throws {
-    storage = column.storage
+    (storage, isInteger) = (column.storage, column.storage.isInteger)
     values = try column.emptyLike(capacity: 0)
   }
 
-  var count: Int { storage.isInteger ? integers.count : values.count }
+  var count: Int { isInteger ? integers.count : values.count }
 
   /// The number of a scalar of the column's type; nil when it has not come yet.
+  @inline(__always)
   func known(_ value: borrowing Cell) -> Int? {
-    storage.isInteger ? integers.known(value.rawInteger) : index.find(value, in: values)
+    isInteger ? integers.known(Int64(bitPattern: value.raw.bits)) : index.find(value, in: values)
   }
 
   /// Writes the number of each value.

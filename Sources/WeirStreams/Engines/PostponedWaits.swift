@@ -3,14 +3,17 @@ import WeirHost
 /// Waits for queues that have no room for the results of an engine. The task that feeds the engine waits for them when
 /// it has let go of the engine's lock, which a handler may need to make room.
 final class PostponedWaits {
+  typealias Collected = (subscriptions: [Subscription], others: [() -> Void])
+
   private static let current = TaskLocal<PostponedWaits>()
-  private var subscriptions: [Subscription] = []
-  private var others: [() -> Void] = []
+  @exclusivity(unchecked) private var subscriptions: [Subscription] = []
+  @exclusivity(unchecked) private var known: Set<ObjectIdentifier> = []
+  @exclusivity(unchecked) private var others: [() -> Void] = []
 
   /// - Returns: false when the task holds no engine, and can wait at once.
   static func postpone(_ subscription: Subscription) -> Bool {
     guard let waits = current.value else { return false }
-    if !waits.subscriptions.contains(where: { $0 === subscription }) { waits.subscriptions.append(subscription) }
+    if waits.known.insert(ObjectIdentifier(subscription)).inserted { waits.subscriptions.append(subscription) }
     return true
   }
 
@@ -20,12 +23,12 @@ final class PostponedWaits {
   }
 
   /// - Returns: what has to be waited for behind `body`; nothing inside of another engine, which returns it.
-  func collecting(_ body: () throws -> Void) rethrows -> (subscriptions: [Subscription], others: [() -> Void]) {
+  func collecting(_ body: () throws -> Void) rethrows -> Collected {
     guard PostponedWaits.current.value == nil else {
       try body()
       return ([], [])
     }
-    if !subscriptions.isEmpty { subscriptions = [] }
+    if !subscriptions.isEmpty { (subscriptions, known) = ([], []) }
     if !others.isEmpty { others = [] }
     try PostponedWaits.current.withValue(self, body)
     return (subscriptions, others)

@@ -12,7 +12,7 @@ final class ReactiveStateCore: SavedCore {
   private let hasFilter: Bool
   private let parts: [KeyedStates]
   /// In nanoseconds; nil where no group is ever purged.
-  private var purgeInterval: Int64?
+  @exclusivity(unchecked) private var purgeInterval: Int64?
   private var lastPurge: Int64
 
   /// - Parameters:
@@ -55,15 +55,15 @@ final class ReactiveStateCore: SavedCore {
   var leadingColumnCount: Int { keyColumns.count }
   var groupCount: Int { parts.reduce(0) { $0 + $1.groupCount } }
 
-  var canWait: Bool { purgeInterval == nil && parts.allSatisfy(\.takesAllRows) }
-
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
     let prepared = try parts.map { try $0.prepare(rows) }
-    var values = keyColumns.map { rows.columns[$0] }
-    for (part, rows) in zip(parts, prepared) { values += try part.run(rows) }
+    var values: [Vector] = []
+    values.reserveCapacity(keyColumns.count + metricCount + 1)
+    for key in keyColumns { values.append(rows.columns[key]) }
+    for (part, rows) in zip(parts, prepared) { for column in try part.run(rows) { values.append(column) } }
     let kept = hasFilter ? try RowConditions.rows(values.removeLast()) : nil
     for (part, rows) in zip(parts, prepared) { try part.purging?.take(values, rows.groups) }
-    try results.add(try values.map { column in try kept.map { try column.gather($0) } ?? column })
+    try results.add(try kept.map { kept in try values.map { try $0.gather(kept) } } ?? values)
     try purge(at: clock)
   }
 

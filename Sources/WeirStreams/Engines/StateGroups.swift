@@ -19,12 +19,19 @@ struct StateGroups {
   var count: Int { slots.count }
 
   /// The rows of a batch by slots. New groups get slots.
-  mutating func rows(of keys: [Vector], rowCount: Int) throws -> BatchGroups {
+  /// - Parameter places: the indices of the key columns.
+  mutating func rows(_ columns: [Vector], at places: [Int], rowCount: Int) throws -> BatchGroups {
     guard hasKeys else {
       if slots.isEmpty { takeSlots(1) }
       return BatchGroups(rowCount: rowCount)
     }
-    var ids = try names.ids(of: keys, rowCount: rowCount)
+    guard rowCount != 1 else {
+      var id: Int32 = 0
+      try names.write(columns, at: places, rowCount: 1, into: &id)
+      takeSlots(names.count)
+      return BatchGroups(rowCount: 1, group: slots[Int(id)])
+    }
+    var ids = try names.ids(of: places.map { columns[$0] }, rowCount: rowCount)
     takeSlots(names.count)
     // As long as no group was removed, groups have the slots of their numbers.
     if slotCount > slots.count || !free.isEmpty || hasMoved { for row in ids.indices { ids[row] = slots[ids[row]] } }

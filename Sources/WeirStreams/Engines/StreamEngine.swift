@@ -5,11 +5,8 @@ import WeirTables
 
 /// A stream engine: the name, the inputs, the lock, the output and the counters around an `EngineCore`.
 ///
-/// Rows go through it on the thread that appends them. Results go on to the output before `append` returns, or, where
-/// that is a plain table, before the table is next read or changed.
-final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, TextRepresentable, RowSupplier,
-  @unchecked Sendable
-{
+/// Rows go through it on the thread that appends them. Results go on to the output before `append` returns.
+final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, TextRepresentable, @unchecked Sendable {
   // Unchecked: `lock` guards what changes.
   struct Definition {
     let name: String
@@ -59,18 +56,14 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// Nil where the core's states cannot be saved.
   private let states: (any SavedStates)?
   private let signature: [String]
-  private let host: Host
+  private let clock: any Clock
+  private let threads: any Threads
   /// Knows its task, so that an engine that feeds itself gets an error and does not wait for ever.
   private let lock = TableLock()
   @exclusivity(unchecked) private var rowCounts: [Int]
-  private var singleRow: SingleRow?
-  private let isDropped = Atomic(false)
-  /// How often the output was read when hardly any row had waited. After `earlyLooksMax` times the next thousand rows
-  /// do not wait.
-  private var earlyLooks = 0
-  private static let earlyLooksMax = 8
-  /// Rows that wait for the next reader of the output. Nil where rows are computed when they come.
-  private let waitingRows: RowBuffer?
+  @exclusivity(unchecked) private var singleRow: SingleRow?
+  /// The number of values in a row; nil for a join, which takes no rows without their side.
+  private let rowWidth: Int?
   private let results = EngineResults()
   private let waits = PostponedWaits()
   private let lastError = Mutex("")
@@ -90,12 +83,11 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     let own = core as? any SavedCore
     states = definition.statesBehind.isEmpty ? own : own.map { PipelineStates(parts: [$0] + definition.statesBehind) }
     user = session.user
-    host = session.host
+    (clock, threads) = (session.host.clock, session.host.threads)
     board = EngineBoard.of(session)
     rowCounts = definition.inputs.map { _ in 0 }
     (snapshots, signature, pipeline) = (definition.snapshots, definition.signature, definition.pipeline)
-    let mayWait = try snapshots == nil && !engineKind.isJoin && core.canWait && output.takesAll(core.resultColumns)
-    waitingRows = mayWait ? StreamEngine.buffer(like: inputs[0]) : nil
+    rowWidth = definition.kind.isJoin ? nil : definition.inputs.first?.columns.count
     super.init()
     target = self
     nextWake.store(core.wakeTime ?? .max, ordering: .relaxed)
@@ -164,115 +156,21 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   ) throws -> Int {
     let rows = try rows(columns, of: inputs[input])
     guard rows.rowCount > 0 else { return 0 }
-    if writesResults, let waitingRows, rows.rowCount <= waitingRows.capacityMax / 8, try keep(rows, in: waitingRows) {
-      return rows.rowCount
-    }
-    try run(rowCount: rows.rowCount, message: message, writesResults: writesResults) { results in
-      try core.take(rows, input: input, at: host.clock, results)
+    let mayBeQuiet = snapshots == nil && !output.isTimed
+    try run(rowCount: rows.rowCount, message: message, writesResults: writesResults) {
+      guard mayBeQuiet, try core.takeQuietly(rows, at: clock) else { return false }
+      rowCounts[input] += rows.rowCount
+      return true
+    } otherwise: { results in
+      try core.take(rows, input: input, at: clock, results)
       rowCounts[input] += rows.rowCount
     }
     return rows.rowCount
   }
 
   func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {
-    guard !engineKind.isJoin, count == inputs[0].columns.count else { return nil }
-    if let waitingRows, try keep(values, in: waitingRows) { return 1 }
-    if snapshots == nil, try takeQuietly(values) { return 1 }
-    guard SingleRow.takes(values, inputs[0]) else { return nil }
-    try run(rowCount: 1) { results in
-      if singleRow == nil { singleRow = try SingleRow(like: inputs[0]) }
-      try singleRow?.write(values)
-      guard let row = singleRow?.batch else { return }
-      try core.take(row, input: 0, at: host.clock, results)
-      rowCounts[0] += 1
-    }
-    return 1
-  }
-
-  // MARK: Rows that wait
-
-  private static func buffer(like shape: TableSnapshot) -> RowBuffer? {
-    let rowBytes = shape.columns.reduce(1) { $0 + $1.storage.width }
-    return RowBuffer(like: shape, capacity: 64, upTo: min(32_768, max(64, 1 << 20 / rowBytes)))
-  }
-
-  private func keep(_ values: UnsafePointer<Cell>, in waitingRows: RowBuffer) throws -> Bool {
-    try lock.hold(waits: true) {
-      guard waitingRows.takes(values), try canWait(waitingRows) else { return false }
-      try waitingRows.add(values)
-      rowCounts[0] += 1
-      if waitingRows.isFull { try computeWaitingRows() }
-      return true
-    }
-  }
-
-  private func keep(_ rows: TableSnapshot, in waitingRows: RowBuffer) throws -> Bool {
-    try lock.hold(waits: true) {
-      if waitingRows.count + rows.rowCount > waitingRows.capacity {
-        try computeWaitingRows()
-        waitingRows.grow(for: rows.rowCount)
-      }
-      guard try canWait(waitingRows) else { return false }
-      try waitingRows.add(rows)
-      rowCounts[0] += rows.rowCount
-      return true
-    }
-  }
-
-  /// Whether a row may wait for the next reader of the output. Not inside of a transaction, which may take back the
-  /// results of the row.
-  private func canWait(_ waitingRows: RowBuffer) throws -> Bool {
-    if waitingRows.count > 0 { return !TableTransaction.isUnderWay }
-    guard earlyLooks < StreamEngine.earlyLooksMax else {
-      earlyLooks += 1
-      if earlyLooks > StreamEngine.earlyLooksMax + 1000 { earlyLooks = 0 }
-      return false
-    }
-    guard core.canWait, !isDropped.load(ordering: .relaxed), let table = output.table, table.canAwaitRows,
-      try output.takesAll(core.resultColumns)
-    else {
-      return false
-    }
-    return table.awaitRows(from: self)
-  }
-
-  /// - Precondition: the lock is held.
-  private func computeWaitingRows() throws {
-    guard let waitingRows, waitingRows.count > 0, let table = output.table else { return }
-    do {
-      try table.supply(from: self) {
-        results.removeAll()
-        defer { results.removeAll() }
-        let rows = waitingRows.take()
-        try core.take(rows, input: 0, at: host.clock, results)
-        try write(rows.rowCount)
-      }
-    } catch {
-      note(error)
-      throw error
-    }
-  }
-
-  /// No row waits from now on: the output keeps an engine that it expects rows from, and may never be read again.
-  func didDrop() {
-    isDropped.store(true, ordering: .relaxed)
-    supplyRows()
-  }
-
-  func supplyRows() {
-    guard !lock.isHeldByThisTask else { return }
-    lock.takeWithoutLooking()
-    defer { lock.release() }
-    earlyLooks = waitingRows.map { $0.count <= 2 } == true ? earlyLooks + 1 : 0
-    do { try computeWaitingRows() } catch { board.tell(of: error, in: self) }
-  }
-
-  /// Runs `body` as the only task, behind the rows that wait.
-  private func hold<Result>(_ body: () throws -> Result) throws -> Result {
-    try lock.hold(waits: true) {
-      try computeWaitingRows()
-      return try body()
-    }
+    guard count == rowWidth else { return nil }
+    return try snapshots == nil && takeQuietly(values) || take(values) ? 1 : nil
   }
 
   private func takeQuietly(_ values: UnsafePointer<Cell>) throws -> Bool {
@@ -281,6 +179,28 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       rowCounts[0] += 1
       return true
     }
+  }
+
+  /// - Returns: false, with nothing done, for values that are not one element each.
+  @inline(never)
+  private func take(_ values: UnsafePointer<Cell>) throws -> Bool {
+    guard SingleRow.takes(values, inputs[0]) else { return false }
+    try run(rowCount: 1) { results in
+      if singleRow == nil { singleRow = try SingleRow(like: inputs[0]) }
+      try singleRow?.write(values)
+      guard let row = singleRow?.batch else { return }
+      try core.take(row, input: 0, at: clock, results)
+      rowCounts[0] += 1
+    }
+    return true
+  }
+
+  /// Runs `body` as the only task.
+  @inline(__always)
+  private func hold<Result>(_ body: () throws -> Result) throws -> Result {
+    try lock.take(waits: true)
+    defer { lock.release() }
+    return try body()
   }
 
   /// What rows would give now: the states stay as they are, and nothing goes to the output.
@@ -295,7 +215,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       let saved = try core.encode().map { $0.sharingHeader() }
       let results = EngineResults()
       let outcome = Result {
-        if rows.rowCount > 0 { try core.take(rows, input: 0, at: host.clock, results) }
+        if rows.rowCount > 0 { try core.take(rows, input: 0, at: clock, results) }
         try core.showUnfinished(results)
       }
       try core.decode(saved)
@@ -308,13 +228,20 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     guard columns.count == shape.columns.count else {
       throw KernelError.shape("the engine '\(name)' expects \(shape.columns.count) columns, got \(columns.count)")
     }
-    let count = columns.first?.count ?? 0
-    guard columns.allSatisfy({ $0.count == count }) else {
-      throw KernelError.shape("All columns must be of the same length. RefId:S02010")
-    }
     var rows = shape
-    rows.columns = try zip(columns, shape.columns).map(StreamEngine.converted)
-    rows.rowCount = count
+    (rows.columns, rows.rowCount) = (columns, columns.first?.count ?? 0)
+    var needsConversion = false
+    for index in columns.indices {
+      guard columns[index].count == rows.rowCount else {
+        throw KernelError.shape("All columns must be of the same length. RefId:S02010")
+      }
+      if columns[index].scalarTag != shape.columns[index].scalarTag
+        || columns[index].storage != shape.columns[index].storage
+      {
+        needsConversion = true
+      }
+    }
+    if needsConversion { rows.columns = try zip(columns, shape.columns).map(StreamEngine.converted) }
     return rows
   }
 
@@ -326,17 +253,21 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   }
 
   /// Runs the core as the only task, and hands its results on.
+  /// - Parameter quietStep: gives true when it has taken the rows without results; then `step` is not called.
+  @inline(__always)
   private func run(
-    rowCount: Int, message: Int64? = nil, writesResults: Bool = true, _ step: (EngineResults) throws -> Void
+    rowCount: Int, message: Int64? = nil, writesResults: Bool = true, _ quietStep: () throws -> Bool,
+    otherwise step: (EngineResults) throws -> Void
   ) throws {
-    let full: (subscriptions: [Subscription], others: [() -> Void])
+    let full: PostponedWaits.Collected?
     do {
       full = try hold {
-        try waits.collecting {
-          let start = output.isTimed ? host.clock.monotonicNanoseconds() : 0
+        if try quietStep() { return nil }
+        return try waits.collecting {
+          let start = output.isTimed ? clock.monotonicNanoseconds() : 0
           results.removeAll()
           try compute(step, results)
-          if writesResults { try write(rowCount, since: start) }
+          if writesResults { try output.write(results, of: core, rowCount: rowCount, since: start, clock, on: threads) }
           guard let snapshots, let states else { return }
           try snapshots.took(rowCount, message: message, states, signature: signature, rowCounts: rowCounts)
         }
@@ -345,12 +276,13 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
       note(error)
       throw error
     }
+    guard let full else { return }
     for subscription in full.subscriptions { subscription.catchUp() }
     for wait in full.others { wait() }
   }
 
-  private func write(_ rowCount: Int, since start: Int64 = 0) throws {
-    try output.write(results, of: core, rowCount: rowCount, since: start, host.clock, on: host.threads)
+  private func run(rowCount: Int, _ step: (EngineResults) throws -> Void) throws {
+    try run(rowCount: rowCount, { false }, otherwise: step)
   }
 
   private func note(_ error: any Error) { lastError.withLock { $0 = ScriptError(error, at: .none).text } }
@@ -389,14 +321,14 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private func plan(_ time: Int64?) {
     let time = time ?? .max
     let old = nextWake.exchange(time, ordering: .relaxed)
-    if time < old { board.wakeTimesChanged() }
+    if time < old { board.wakeTimeChanged(of: self) }
   }
 
   /// Lets the core do what is due by the clock.
   func wake() throws {
     try run(rowCount: 0) { results in
-      guard let time = core.wakeTime, time <= host.clock.monotonicNanoseconds() else { return }
-      try core.wake(at: host.clock, results)
+      guard let time = core.wakeTime, time <= clock.monotonicNanoseconds() else { return }
+      try core.wake(at: clock, results)
     }
   }
 }

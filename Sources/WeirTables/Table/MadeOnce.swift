@@ -12,9 +12,10 @@ struct MadeOnce<Object: AnyObject & Sendable>: ~Copyable, @unchecked Sendable {
   deinit { if let made = address.load(ordering: .acquiring) { Unmanaged<Object>.fromOpaque(made).release() } }
 
   /// Nil when nobody has needed it yet.
-  var present: Object? {
-    address.load(ordering: .acquiring).map { Unmanaged<Object>.fromOpaque($0).takeUnretainedValue() }
-  }
+  var present: Object? { unretained?.takeUnretainedValue() }
+
+  /// `present` without a reference count.
+  var unretained: Unmanaged<Object>? { address.load(ordering: .acquiring).map { .fromOpaque($0) } }
 
   func value(orMake make: () -> Object) -> Object {
     if let present { return present }

@@ -7,7 +7,6 @@ extension Table {
   /// Attaches the sink, which is asked before each change from now on.
   /// - Throws: `.value` when the table has a sink, and what `TableLock.hold` throws.
   package func attach(_ sink: any ChangeSink) throws {
-    awaitRows()
     try lock.hold(waits: true) {
       guard self.sink == nil else { throw KernelError.value("the changes of the table are kept already") }
       participants.attach(sink)
@@ -57,7 +56,6 @@ extension Table {
   /// - Throws: `.unsupported` in a transaction that has changed the table, and what `TableLock.hold` and `begin` throw.
   package func observe(with observer: any ChangeObserver, _ begin: (TableSnapshot) throws -> Void) throws {
     try requireNoTransaction("subscribed to")
-    awaitRows()
     try lock.hold(waits: true) {
       try begin(snapshot)
       participants.add(observer)

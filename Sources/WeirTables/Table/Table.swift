@@ -83,9 +83,7 @@ package struct TableSnapshot: Sendable {
 
   /// The index of a column: an exact match, else one that ignores case.
   package func columnIndex(_ name: String) -> Int? {
-    if let exact = names.firstIndex(of: name) { return exact }
-    let lowered = name.lowercased()
-    return names.firstIndex { $0.lowercased() == lowered }
+    ColumnFinder.scan(names, for: name)
   }
 
   /// Keeps the rows with these numbers, in this order.
@@ -114,8 +112,9 @@ private final class RareTraits: Sendable {
   }
 
   let values: Values
+  let firstKeyName: String?
 
-  init(_ values: Values) { self.values = values }
+  init(_ values: Values) { (self.values, firstKeyName) = (values, values.key?.columns.first) }
 }
 
 extension TableSnapshot {
@@ -132,6 +131,10 @@ extension TableSnapshot {
     get { rareTraits?.values.key }
     set { if newValue != key { changeTraits { $0.key = newValue } } }
   }
+
+  /// The index of the first key column; nil for a table without a key.
+  @inline(__always)
+  var firstKeyIndex: Int? { rareTraits?.firstKeyName.flatMap(columnIndex) }
 
   /// The version of an MVCC table; nil for other kinds.
   package var version: SnapshotVersion? {
@@ -201,7 +204,7 @@ package final class Table: HeapObject, Sendable {
   @exclusivity(unchecked) private nonisolated(unsafe) var addedRows: AddedRows?
   /// Read and written behind the gate.
   @exclusivity(unchecked) private nonisolated(unsafe) var present: TableSnapshot
-  /// Which state of which table `present` is: no two have one number.
+  /// Identifies the columns and the index of `present` among those of all tables.
   @exclusivity(unchecked) private nonisolated(unsafe) var stamp: UInt64
   /// Removed rows of `present`. While there are gaps, its columns and index have no other references.
   @exclusivity(unchecked) private nonisolated(unsafe) var gaps: [Int] = []
@@ -234,7 +237,6 @@ package final class Table: HeapObject, Sendable {
   }
 
   package var snapshot: TableSnapshot {
-    awaitRows()
     while true {
       if let whole = wholeSnapshot { return whole }
       gate.write { closeGaps() }
@@ -242,18 +244,14 @@ package final class Table: HeapObject, Sendable {
   }
 
   /// The columns of `snapshot`, without a copy of the snapshot.
-  package var columns: [Vector] {
-    awaitRows()
-    return gate.read { gaps.isEmpty ? present.columns : nil } ?? snapshot.columns
-  }
+  package var columns: [Vector] { gate.read { gaps.isEmpty ? present.columns : nil } ?? snapshot.columns }
 
   /// Nil while there are gaps.
   private var wholeSnapshot: TableSnapshot? { gate.read { gaps.isEmpty ? present : nil } }
 
   /// The columns with only these rows; nil when there are fewer, or gaps between them. Does not copy the snapshot.
   func part(_ rows: Range<Int>) -> TableSnapshot? {
-    awaitRows()
-    return gate.read {
+    gate.read {
       guard gaps.isEmpty, rows.upperBound <= present.rowCount else { return nil }
       return TableSnapshot(
         differentNames: present.names, columns: present.columns.map { $0.slice(rows.lowerBound, rows.count) })
@@ -264,8 +262,7 @@ package final class Table: HeapObject, Sendable {
   /// - Returns: false when they do not, or the columns differ. This table is of no use then.
   /// - Precondition: nobody else has this table, and it is a plain one.
   func takePart(_ rows: Range<Int>, of source: Table) -> Bool {
-    source.awaitRows()
-    return source.gate.read {
+    source.gate.read {
       guard source.gaps.isEmpty, rows.upperBound <= source.present.rowCount, !present.hasRareTraits,
         present.names == source.present.names,
         present.columns.withUnsafeMutableBufferPointer({ own in
@@ -280,7 +277,6 @@ package final class Table: HeapObject, Sendable {
 
   /// Names and types of the columns. Does not close gaps, so that the time does not depend on the size of the table.
   func shape() throws -> TableSnapshot {
-    awaitRows()
     if let whole = wholeSnapshot { return whole }
     return try look { _ in
       var shape = present
@@ -301,7 +297,6 @@ package final class Table: HeapObject, Sendable {
   package var isShared: Bool {
     get { sharing.load(ordering: .relaxed) }
     set {
-      awaitRows()
       // Few threads read a stream table at once, and each append locks all lanes.
       if newValue, !kind.isStream { gate.widen() }
       sharing.store(newValue, ordering: .relaxed)
@@ -310,7 +305,6 @@ package final class Table: HeapObject, Sendable {
 
   /// Makes writers wait for each other, as for a shared table, because another session has the table, too.
   package func allowConcurrentUse() {
-    awaitRows()
     if !kind.isStream { gate.widen() }
     hasSeveralUsers.store(true, ordering: .relaxed)
   }
@@ -318,10 +312,7 @@ package final class Table: HeapObject, Sendable {
   /// Whether all changes are refused.
   package var isReadOnly: Bool {
     get { readOnly.load(ordering: .relaxed) }
-    set {
-      awaitRows()
-      readOnly.store(newValue, ordering: .relaxed)
-    }
+    set { readOnly.store(newValue, ordering: .relaxed) }
   }
 
   /// Makes and publishes the next snapshot, and writes it to disk for a durable table. When `change` throws or the
@@ -386,7 +377,6 @@ package final class Table: HeapObject, Sendable {
   }
 
   private func takeForChange() throws {
-    awaitRows()
     try lock.take(waits: waitsForWriters)
     TableTransaction.ofThisTask?.join(self)
   }
@@ -457,8 +447,6 @@ package final class Table: HeapObject, Sendable {
   /// The snapshot that a query reads.
   /// - Throws: `.value` while another thread writes to a regular table that is not shared.
   package func snapshotForQuery() throws -> TableSnapshot {
-    // A supplier that this reader or another one has asked is no foreign writer.
-    awaitRows()
     if kind == .regular, !waitsForWriters, writerLock.present?.isHeldByAnother == true { throw TableLock.conflict }
     return snapshot
   }
@@ -475,6 +463,19 @@ package final class Table: HeapObject, Sendable {
     let result = try write(change)
     note(announced)
     return result
+  }
+
+  /// Overwrites values without the writers' lock, while no task holds it and nobody watches changes. A writer that
+  /// takes the lock meanwhile waits at the gate for its snapshot.
+  /// - Parameter change: leaves columns and index where they are; gives false when it did nothing.
+  @inline(__always)
+  func overwriteWhileIdle(_ change: (inout TableSnapshot) -> Bool) -> Bool {
+    gate.write {
+      guard writerLock.unretained?._withUnsafeGuaranteedRef({ $0.isFree }) != false else { return false }
+      // Sinks and observers are attached under the lock.
+      atomicMemoryFence(ordering: .acquiring)
+      return !participants.watchChanges && change(&present)
+    }
   }
 
   /// Removes rows without moving the others.
@@ -518,11 +519,10 @@ package final class Table: HeapObject, Sendable {
 
   /// Calls `body` while the present snapshot cannot change, for a look-up of a few rows. `body` must be short, and must
   /// not use this table except for `snapshotWhileLooking`.
-  /// - Parameter body: gets the stamp of the table's state, which is unique among all states of all tables.
+  /// - Parameter body: gets a stamp that changes when columns or index are replaced or moved. No two tables share one.
   @inline(__always)
   func look<Result: ~Copyable>(_ body: (_ stamp: UInt64) throws -> Result) rethrows -> Result {
-    awaitRows()
-    return try gate.read { try body(stamp) }
+    try gate.read { try body(stamp) }
   }
 
   /// With the rows of gaps, which no look-up by key finds.

@@ -8,7 +8,7 @@ package final class TableLock: @unchecked Sendable {
   /// The task that holds the lock keeps it between its statements.
   private let isKept = Atomic(false)
   /// Whether a statement of that task is at work.
-  private var isAtWork = false
+  @exclusivity(unchecked) private var isAtWork = false
 
   package init() {}
 
@@ -30,18 +30,24 @@ package final class TableLock: @unchecked Sendable {
     return try body()
   }
 
-  func take(waits: Bool) throws {
-    if lock.isHeldByThisTask {
-      guard !isAtWork else { throw KernelError.value("a table cannot be changed by the statement that is changing it") }
-    } else if !lock.tryTake() {
-      guard waits else { throw TableLock.conflict }
-      try wait()
-    }
+  /// Takes the lock until `release`.
+  /// - Throws: as `hold`.
+  package func take(waits: Bool) throws {
+    if !lock.tryTake() { try takeHeld(waits: waits) }
     isAtWork = true
   }
 
+  private func takeHeld(waits: Bool) throws {
+    if lock.isHeldByThisTask {
+      guard !isAtWork else { throw KernelError.value("a table cannot be changed by the statement that is changing it") }
+    } else {
+      guard waits else { throw TableLock.conflict }
+      try wait()
+    }
+  }
+
   /// Takes the lock from a holder that is about to release it, also when this task was asked to stop.
-  package func takeWithoutLooking() {
+  func takeWithoutLooking() {
     lock.take()
     isAtWork = true
   }

@@ -61,25 +61,19 @@ package protocol ReadPreparation: AnyObject, Sendable {
   func prepare(_ table: Table, for reader: any TableReader) throws
 }
 
-/// Has rows for a table that it has not added yet.
-package protocol RowSupplier: AnyObject, Sendable {
-  /// Adds them. Does nothing in the task that is adding them.
-  func supplyRows()
-}
-
 /// A session, as the tables know it.
 package protocol TableReader: AnyObject {}
 
 /// What takes part in the life of one table: a sink before each change, observers after it, a preparation before each
-/// query, a replicator in the place of each change, a supplier of rows that come later. Most tables have none of them,
-/// and pay one look at a flag.
+/// query, a replicator in the place of each change. Most tables have none of them, and pay one look at a flag.
 package struct TableParticipants: ~Copyable, Sendable {
   struct Members: Sendable {
     var sink: (any ChangeSink)?
     var observers: [any ChangeObserver] = []
+    /// The number of observers that do not read new rows themselves.
+    var receiverCount = 0
     var preparation: (any ReadPreparation)?
     var replicator: (any RowReplicator)?
-    var supplier: (any RowSupplier)?
   }
 
   private struct Roles: OptionSet {
@@ -90,7 +84,6 @@ package struct TableParticipants: ~Copyable, Sendable {
     static let replicator = Roles(rawValue: 8)
     /// An observer that does not read new rows itself.
     static let receiver = Roles(rawValue: 16)
-    static let supplier = Roles(rawValue: 32)
   }
 
   // Not private: other modules hold a `TableParticipants` in place, and their code needs to know the type.
@@ -113,10 +106,9 @@ package struct TableParticipants: ~Copyable, Sendable {
     var roles: Roles = []
     if members.sink != nil { roles.insert(.sink) }
     if !members.observers.isEmpty { roles.insert(.observer) }
-    if !members.observers.allSatisfy(\.readsNewRows) { roles.insert(.receiver) }
+    if members.receiverCount > 0 { roles.insert(.receiver) }
     if members.preparation != nil { roles.insert(.preparation) }
     if members.replicator != nil { roles.insert(.replicator) }
-    if members.supplier != nil { roles.insert(.supplier) }
     return roles
   }
 
@@ -139,8 +131,6 @@ package struct TableParticipants: ~Copyable, Sendable {
   var replicator: (any RowReplicator)? { look(.replicator) { $0.replicator } }
   package var observers: [any ChangeObserver] { look(.observer) { $0.observers } ?? [] }
 
-  var supplier: (any RowSupplier)? { look(.supplier) { $0.supplier } }
-  @inline(__always) var hasSupplier: Bool { has(.supplier) }
   var isEmpty: Bool { roles.load(ordering: .acquiring) == 0 }
 
   package var isObserved: Bool { has(.observer) }
@@ -152,18 +142,21 @@ package struct TableParticipants: ~Copyable, Sendable {
   func attach(_ sink: (any ChangeSink)?) { change { $0.sink = sink } }
   func attach(_ replicator: any RowReplicator) { change { $0.replicator = replicator } }
 
-  /// - Returns: false when another one is there.
-  func add(_ supplier: any RowSupplier) -> Bool {
+  package func add(_ observer: any ChangeObserver) {
     change {
-      guard $0.supplier == nil else { return false }
-      $0.supplier = supplier
-      return true
+      $0.observers.append(observer)
+      if !observer.readsNewRows { $0.receiverCount += 1 }
     }
   }
 
-  func remove(_ supplier: any RowSupplier) { change { if $0.supplier === supplier { $0.supplier = nil } } }
-  package func add(_ observer: any ChangeObserver) { change { $0.observers.append(observer) } }
-  package func remove(_ observer: any ChangeObserver) { change { $0.observers.removeAll { $0 === observer } } }
+  package func remove(_ observer: any ChangeObserver) {
+    change { members in
+      let identity = ObjectIdentifier(observer)
+      guard let index = members.observers.firstIndex(where: { ObjectIdentifier($0) == identity }) else { return }
+      members.observers.remove(at: index)
+      if !observer.readsNewRows { members.receiverCount -= 1 }
+    }
+  }
 
   /// Tells the observers of changes, after those of earlier changes.
   /// - Parameter release: lets other writers in.

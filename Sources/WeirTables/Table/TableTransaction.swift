@@ -142,17 +142,6 @@ package final class TableTransaction {
 
   // MARK: The task's transaction
 
-  /// Runs `body` as if this task had no transaction.
-  static func ofNone<Result>(_ body: () throws -> Result) rethrows -> Result {
-    let present = ofThisTask
-    if present != nil { ofTask.value = nil }
-    defer { if present != nil { ofTask.value = present } }
-    return try body()
-  }
-
-  /// Whether this task is inside of a transaction.
-  package static var isUnderWay: Bool { ofThisTask != nil }
-
   /// Nil outside of a transaction.
   static var ofThisTask: TableTransaction? { runningCount.load(ordering: .relaxed) == 0 ? nil : ofTask.value }
   /// Of all tasks. Each change asks for the transaction of its task, and hardly ever is there one.

@@ -3,7 +3,7 @@ import WeirTables
 /// Metrics without incremental states: keeps the rows of all slots in use, and runs a query over them.
 final class RowSlots: SlotMetrics {
   let samples: [Vector]
-  let isPlain = false
+  let plainColumns: [Int]? = nil
   let canTakeBack = true
   private let query: RowQuery
   private let names: [String]

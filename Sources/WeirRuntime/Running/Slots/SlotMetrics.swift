@@ -11,8 +11,8 @@ package protocol SlotMetrics: AnyObject {
   /// Whether `takeBack` is supported.
   var canTakeBack: Bool { get }
 
-  /// Whether rows cannot fail in `begin`, and are not kept.
-  var isPlain: Bool { get }
+  /// The columns that are read, when rows cannot fail in `begin` and are not kept; nil for other metrics.
+  var plainColumns: [Int]? { get }
 
   /// Makes room for `count` slots. New ones have no rows.
   func reserve(_ count: Int)

@@ -22,14 +22,13 @@ final class StateSlots: SlotMetrics {
 
   let samples: [Vector]
   let canTakeBack = false
-  var isPlain: Bool { !isComputed }
+  let plainColumns: [Int]?
   private let session: SessionContext
   private let arguments: [Argument]
-  private let isComputed: Bool
   private let aggregations: [Aggregation]
   private let items: [SplitExpression]
   /// The values of `arguments` for the current batch.
-  private var values: [Vector] = []
+  @exclusivity(unchecked) private var values: [Vector] = []
 
   /// - Returns: nil when an item has an aggregate without an incremental state.
   init?(_ items: [SelectItem], over shape: TableSnapshot, _ binder: QueryBinder) throws {
@@ -48,7 +47,7 @@ final class StateSlots: SlotMetrics {
     arguments = collector.arguments.map { argument in
       argument.column.map { .column($0) } ?? .expression(argument.node, like: argument.sample, argument.span)
     }
-    isComputed = collector.arguments.contains { $0.column == nil }
+    plainColumns = collector.arguments.contains { $0.column == nil } ? nil : collector.arguments.compactMap(\.column)
     aggregations = splitter.parts
     self.items = split
     samples = try StateSlots.values(of: split, aggregations, SlotRuns(), session)
@@ -61,8 +60,8 @@ final class StateSlots: SlotMetrics {
   // MARK: Rows
 
   func begin(_ rows: TableSnapshot) throws {
-    guard isComputed else {
-      for argument in arguments { if case .column(let index) = argument { values.append(rows.columns[index]) } }
+    if let plainColumns {
+      for index in plainColumns { values.append(rows.columns[index]) }
       return
     }
     session.measureStack()

@@ -119,7 +119,8 @@ struct JoinSide {
 
   /// Frees the memory of rows that are no longer needed, when there are many.
   mutating func collectGarbage() throws {
-    guard kept.count - neededCount > max(garbageSize, neededCount) else { return }
+    // It visits all queues, also the empty ones of keys that are gone.
+    guard kept.count - neededCount > max(garbageSize, neededCount, queues.count / 2) else { return }
     let rows = queues.flatMap { $0.rows[$0.indices] }.sorted()
     var numbers = [Int](repeating: 0, count: kept.count)
     for (number, row) in rows.enumerated() { numbers[row] = number }

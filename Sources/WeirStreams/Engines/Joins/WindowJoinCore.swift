@@ -62,8 +62,8 @@ final class WindowJoinCore: SavedCore {
   private var timeouts: JoinTimeouts?
   /// The time of the last right row of any group.
   private var newestRight = Int64.min
-  /// No left row that waits is older.
-  private var oldestWaiting = Int64.max
+  /// The left queues by the time of their first row, where right rows of other groups can end windows.
+  private var waiting = DueGroups()
   private var nextPurge = Int64.min
   /// Whether there are left rows of a former run, which begin to wait anew.
   private var hasOldRows = false
@@ -124,10 +124,10 @@ final class WindowJoinCore: SavedCore {
     } catch {
       sides[input].takeBack(places)
       newestRight = newest
+      waiting.invalidate()
       throw error
     }
     droppedRowCount += rows.rowCount - batch.count
-    if input == 0 { oldestWaiting = batch.times.reduce(oldestWaiting, min) }
     if input == 0 || hasOldRows { plan(hasOldRows ? Array(sides[0].queues.indices) : places, clock) }
     if input == 1 { purge(clock) }
     hasOldRows = false
@@ -142,7 +142,7 @@ final class WindowJoinCore: SavedCore {
     let joined = joinedTimes.sorted { $0.key < $1.key }
     try writer.add(joined.map(\.key))
     try writer.add(joined.map(\.value))
-    try writer.add([newestRight, oldestWaiting, Int64(droppedRowCount)])
+    try writer.add([newestRight, waiting.firstTime ?? .max, Int64(droppedRowCount)])
     return writer.columns
   }
 
@@ -153,19 +153,20 @@ final class WindowJoinCore: SavedCore {
     let joined = try reader.integers()
     joinedTimes = Dictionary(zip(joined, try reader.numbers(joined.count))) { $1 }
     let numbers = try reader.numbers(3)
-    (newestRight, oldestWaiting, droppedRowCount) = (numbers[0], numbers[1], Int(numbers[2]))
+    (newestRight, droppedRowCount) = (numbers[0], Int(numbers[2]))
+    waiting.invalidate()
     hasOldRows = true
   }
 
   /// The queue of the left rows of a group.
   private func queue(_ group: Int) -> Int { options.sortsByTime ? 0 : group }
 
-  /// The left queues that right rows may end windows in: those of their groups, and when they are late enough all.
+  /// The left queues that right rows may end windows in: those of their groups, and those that have waited too long.
   private func queuesWaiting(for batch: JoinBatch) -> [Int] {
-    guard !options.sortsByTime, let end = windowEnd,
-      newestRight > oldestWaiting.clampedSum(end).clampedSum(options.maxDelayedTime)
-    else { return Set(batch.groups.map(queue)).sorted() }
-    return sides[0].queues.indices.filter { !sides[0].queues[$0].isEmpty }
+    let own = Set(batch.groups.map(queue))
+    guard !options.sortsByTime, let end = windowEnd else { return own.sorted() }
+    let bound = newestRight.clampedSum(-options.maxDelayedTime).clampedDifference(end)
+    return own.union(waiting.take(before: bound, groupCount: sides[0].queues.count)).sorted()
   }
 
   // MARK: Windows
@@ -231,9 +232,10 @@ final class WindowJoinCore: SavedCore {
   }
 
   private func finish(_ due: Due) {
-    for (place, index) in due.leftEnds { sides[0].drop(before: index, in: place) }
-    if due.latestTimes.values.contains(where: { $0 <= oldestWaiting }) {
-      oldestWaiting = sides[0].queues.lazy.filter { !$0.isEmpty }.map { $0.times[$0.first] }.min() ?? .max
+    for (place, index) in due.leftEnds {
+      sides[0].drop(before: index, in: place)
+      let queue = sides[0].queues[place]
+      if !queue.isEmpty, !options.sortsByTime, windowEnd != nil { waiting.add(place, at: queue.times[queue.first]) }
     }
     for (group, time) in due.latestTimes {
       joinedTimes[group] = time

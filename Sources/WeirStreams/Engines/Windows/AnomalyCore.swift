@@ -34,7 +34,7 @@ final class AnomalyCore: SavedCore {
     self.times = times
     metricCount = parts.conditions.count
     groups = try GroupNumbers(keyColumns.map { shape.columns[$0] })
-    states = metrics.map { metrics in WindowStates([metrics]) { StepWindows(windows, canTakeBack: $0) } }
+    states = metrics.map { metrics in WindowStates([metrics], over: shape) { StepWindows(windows, canTakeBack: $0) } }
     known = try metrics?.samples.map { try $0.emptyLike(capacity: 0) } ?? []
     let aggregates = TableSnapshot(differentNames: parts.names, columns: known)
     let rows = TableSnapshot(differentNames: shape.names + parts.names, columns: shape.columns + known)
@@ -183,35 +183,46 @@ final class AnomalyCore: SavedCore {
   /// The conditions of the kept rows, and whether their groups have had a window.
   private func rowConditions(_ batch: Batch, _ rows: TableSnapshot) throws -> ([Vector], [Bool]) {
     try extendKnown()
-    // For each group where its last window is: among those that are known, then those of the batch.
-    var latest = Array(0..<groups.count)
+    // The last window of each group that has one in the batch, after one known window for each kept row.
+    var latest: [Int: Int] = [:]
     var places: [Int] = []
     var window = 0
+    func note(upTo end: Int) {
+      for index in window..<end { latest[batch.closed.groups[index]] = batch.kept.count + index }
+      window = end
+    }
     for row in batch.kept {
-      while window < batch.closedCounts[row] {
-        latest[batch.closed.groups[window]] = groups.count + window
-        window += 1
-      }
-      places.append(latest[batch.ids[row]])
+      note(upTo: batch.closedCounts[row])
+      places.append(latest[batch.ids[row]] ?? places.count)
     }
-    while window < batch.closed.count {
-      latest[batch.closed.groups[window]] = groups.count + window
-      window += 1
-    }
-    let all = try known.enumerated().map { index, column in
-      let column = batch.closed.count > 0 ? try column.widened(for: batch.values[index]) : column
-      let all = try column.emptyLike(capacity: column.count + batch.closed.count)
-      try all.append(contentsOf: column)
+    let ids = batch.kept.map { batch.ids[$0] }
+    if batch.closed.count > 0 { known = try zip(known, batch.values).map { try $0.widened(for: $1) } }
+    let aggregates = try known.enumerated().map { index, column in
+      let all = try column.gather(ids)
       if batch.closed.count > 0 { try all.append(contentsOf: batch.values[index]) }
-      return all
+      return try all.gather(places)
     }
-    let counts = places.map { $0 >= groups.count || hasWindow[$0] }
-    let values = try self.values(of: rows, batch, try all.map { try $0.gather(places) })
-    if batch.closed.count > 0 {
-      known = try all.map { try $0.gather(latest) }
-      for group in batch.closed.groups { hasWindow[group] = true }
-    }
+    let counts = zip(places, ids).map { $0 >= ids.count || hasWindow[$1] }
+    let values = try self.values(of: rows, batch, aggregates)
+    if batch.closed.count > 0 { try remember(batch) }
     return (values, counts)
+  }
+
+  /// Makes the windows of a batch the last ones of their groups.
+  private func remember(_ batch: Batch) throws {
+    for (index, values) in batch.values.enumerated() {
+      if known[index].storage.isFixedWidth {
+        for (window, group) in batch.closed.groups.enumerated() { try known[index].set(group, values.cell(at: window)) }
+        continue
+      }
+      // Strings that are overwritten again and again would fill the memory of their vector.
+      var places = Array(0..<groups.count)
+      for (window, group) in batch.closed.groups.enumerated() { places[group] = groups.count + window }
+      let all = try known[index].emptyLike(capacity: groups.count + values.count)
+      for part in [known[index], values] { try all.append(contentsOf: part) }
+      known[index] = try all.gather(places)
+    }
+    for group in batch.closed.groups { hasWindow[group] = true }
   }
 
   private func values(of rows: TableSnapshot, _ batch: Batch, _ aggregates: [Vector]) throws -> [Vector] {

@@ -7,8 +7,18 @@ struct CrossSection {
   private var keys: GroupNumbers
   /// For each key its row; -1 for one that has none.
   private var places: [Int] = []
+  /// The key of each row.
+  private var owners: [Int] = []
+  /// The changes since `commit`. Undoing them costs less than a copy of all rows for each batch.
+  private var journal: [Change] = []
   /// Elements that were written over others since the texts were put together.
   private var overwrittenCount = 0
+
+  private enum Change {
+    /// The number of rows before an update, and the old values of those that it overwrote.
+    case updated(rowCount: Int, places: [Int], values: [Vector])
+    case cleared(TableSnapshot, owners: [Int])
+  }
 
   init(_ shape: TableSnapshot, keyColumns: [Int]) throws {
     self.keyColumns = keyColumns
@@ -32,16 +42,31 @@ struct CrossSection {
     guard rows.columns.allSatisfy({ $0.count == rows.rowCount }), places.allSatisfy({ $0 < rows.rowCount }) else {
       throw RunningFunction.damaged
     }
+    owners = Array(repeating: -1, count: rows.rowCount)
+    for (key, place) in places.enumerated() where place >= 0 { owners[place] = key }
+    guard !owners.contains(-1) else { throw RunningFunction.damaged }
   }
 
-  /// What `restore` needs to undo later changes.
-  func saved() -> (rows: TableSnapshot, places: [Int]) {
-    var rows = rows
-    rows.columns = rows.columns.map { $0.sharingHeader() }
-    return (rows, places)
-  }
+  /// Keeps the changes so far for good.
+  mutating func commit() { journal.removeAll(keepingCapacity: true) }
 
-  mutating func restore(_ saved: (rows: TableSnapshot, places: [Int])) { (rows, places) = saved }
+  /// Undoes the changes since the last `commit`.
+  /// - Throws: `.memory`
+  mutating func takeBack() throws {
+    while let change = journal.popLast() {
+      switch change {
+      case .updated(let count, let overwritten, let values):
+        while owners.count > count { places[owners.removeLast()] = -1 }
+        (rows.columns, rows.rowCount) = (rows.columns.map { $0.slice(0, count) }, count)
+        for (own, old) in zip(rows.columns, values) {
+          for (index, place) in overwritten.enumerated() { try own.set(place, old.cell(at: index)) }
+        }
+      case .cleared(let former, let keys):
+        (rows, owners) = (former, keys)
+        for (place, key) in keys.enumerated() { places[key] = place }
+      }
+    }
+  }
 
   /// Takes rows in.
   /// - Returns: for each its row here.
@@ -50,6 +75,9 @@ struct CrossSection {
     let columns = batch.columns.map { $0.slice(range.lowerBound, range.count) }
     let ids = try keys.ids(of: keyColumns.map { columns[$0] }, rowCount: range.count)
     while places.count < keys.count { places.append(-1) }
+    let overwritten = ids.map { places[$0] }.filter { $0 >= 0 }
+    let old = overwritten.isEmpty ? [] : try rows.columns.map { try $0.gather(overwritten) }
+    journal.append(.updated(rowCount: rows.rowCount, places: overwritten, values: old))
     for (row, id) in ids.enumerated() {
       if places[id] >= 0 {
         for (own, column) in zip(rows.columns, columns) { try own.set(places[id], column.cell(at: row)) }
@@ -57,6 +85,7 @@ struct CrossSection {
       } else {
         for (own, column) in zip(rows.columns, columns) { try own.append(column.cell(at: row)) }
         places[id] = rows.rowCount
+        owners.append(id)
         rows.rowCount += 1
       }
     }
@@ -75,8 +104,9 @@ struct CrossSection {
   }
 
   mutating func removeAll() throws {
-    rows.columns = try rows.columns.map { try $0.emptyLike(capacity: $0.count) }
-    rows.rowCount = 0
-    places = places.map { _ in -1 }
+    let empty = try rows.columns.map { try $0.emptyLike(capacity: $0.count) }
+    journal.append(.cleared(rows, owners: owners))
+    for key in owners { places[key] = -1 }
+    (rows.columns, rows.rowCount, owners) = (empty, 0, [])
   }
 }

@@ -53,10 +53,13 @@ final class CrossSectionalCore: SavedCore {
   // MARK: Rows
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
-    let before = (section.saved(), changed, state, droppedRowCount)
+    // `wake` may have left changes.
+    section.commit()
+    defer { section.commit() }
+    let before = (changed, state, droppedRowCount)
     do { try add(rows, clock, results) } catch {
-      section.restore(before.0)
-      (changed, state, droppedRowCount) = (before.1, before.2, before.3)
+      (changed, state, droppedRowCount) = before
+      try StopFlag.watching(nil) { try section.takeBack() }
       throw error
     }
   }

@@ -34,22 +34,26 @@ class GroupWindows {
   final let chains = StepChains()
   @exclusivity(unchecked) final var closed: ClosedWindows
   /// Whether the results of `closed` have to be computed before another row is added.
-  final var isUrgent = false
+  @exclusivity(unchecked) final var isUrgent = false
   final private(set) var droppedCount = 0
   /// The time from which on windows of groups without rows may be due.
   @exclusivity(unchecked) final var dueTime = Int64.max
+  /// The groups whose windows may end without another row of theirs.
+  @exclusivity(unchecked) final var ending = DueGroups()
   /// How often open windows are output, too; nil for never.
   final let updateRule: WindowUpdates?
   /// Groups whose open windows are output when the batch is done.
-  final var touched: [Int] = []
+  @exclusivity(unchecked) final var touched: [Int] = []
   /// When the batch came, in nanoseconds of the monotonic clock, when open windows are output by the clock.
   final var batchTime: Int64 = 0
   /// No row waits for longer than since then to be output.
   final var firstWaiting = Int64.max
+  /// The groups with such rows, by `GroupUpdate.waitingSince`.
+  @exclusivity(unchecked) final var waiting = DueGroups()
   /// The latest trading day, where a new one forgets the groups of the one before.
   @exclusivity(unchecked) final var day = Int64.min
   /// Whether there are groups that were forgotten and have their number still.
-  final private(set) var hasForgotten = false
+  @exclusivity(unchecked) final private(set) var hasForgotten = false
   /// Slots that are free when the batch is done.
   @exclusivity(unchecked) private final var retired: [Int32] = []
   @exclusivity(unchecked) private final var journal: Journal?
@@ -89,8 +93,8 @@ class GroupWindows {
 
   // MARK: Rows
 
-  /// Whether results depend on where one batch ends and the next begins, or rows may be refused.
-  var dependsOnBatches: Bool { updateRule != nil }
+  /// Whether the rows so far have closed no window and freed no slot.
+  final var isQuiet: Bool { closed.count == 0 && touched.isEmpty && retired.isEmpty }
 
   /// Whether rows that close nothing have to be looked at one by one.
   final var watchesEachRow: Bool { journal != nil || updateRule != nil }
@@ -156,6 +160,12 @@ class GroupWindows {
     retired.removeAll()
     touched.removeAll()
     removeClosed()
+    invalidateDueGroups()
+  }
+
+  private func invalidateDueGroups() {
+    ending.invalidate()
+    waiting.invalidate()
   }
 
   final func removeClosed() {
@@ -189,6 +199,7 @@ class GroupWindows {
     groups.exchange(with: try reader.plain(Group()))
     updates.exchange(with: try reader.plain(GroupUpdate()))
     try chains.decode(&reader)
+    invalidateDueGroups()
     let numbers = try reader.numbers(4)
     (droppedCount, dueTime, day, hasForgotten) = (Int(numbers[0]), numbers[1], numbers[2], numbers[3] != 0)
     // The clock of the former run tells nothing: rows that waited then have waited long enough.
@@ -202,6 +213,7 @@ class GroupWindows {
   /// - Precondition: the others have no rows.
   final func keep(_ ids: [Int]) {
     groups.keep(ids)
+    invalidateDueGroups()
     hasForgotten = false
     if updateRule != nil { updates.keep(ids) }
   }

@@ -1,39 +1,138 @@
 import WeirTables
 
-/// Rows that came one by one and change nothing but the states of open windows. They wait here and go into the states
-/// together, so that hundreds of rows share what it takes to begin a batch.
+/// Rows that change nothing but the states of open windows, with the slot of each. They go into the states together, so
+/// that single rows and small batches share the cost of beginning a batch.
 ///
-/// Nobody can tell: whoever looks at the states, or changes windows, adds these rows first.
+/// No result is delayed: `WindowStates` adds these rows before it reads or changes a state.
 final class QuietRows {
-  private let rows: RowBuffer
-  @exclusivity(unchecked) private(set) var takesNone = false
-  let timeColumn: Int
-  private let slots = PlainMemory<Int32>()
-  var count: Int { rows.count }
-  var isFull: Bool { rows.isFull }
-
-  /// - Returns: nil when a column holds more than plain values.
-  init?(like shape: TableSnapshot, timeColumn: Int) {
-    guard let rows = RowBuffer(like: shape, capacity: 512) else { return nil }
-    self.rows = rows
-    self.timeColumn = timeColumn
-    slots.extend(to: rows.capacity, with: 0)
+  /// A column that metrics read. Values are written through its address, without counting references to the vector.
+  private struct Lane: BitwiseCopyable {
+    var column = 0
+    var storage = Storage.int8
+    var width = 0
+    /// Nil for strings and symbols.
+    var base: UnsafeMutableRawPointer?
   }
 
-  /// From now on each row may do more than change states.
-  func takeNone() { takesNone = true }
+  private static let capacity = 2048
+  /// A larger batch is not worth a copy.
+  private static let batchRowsMax = 256
+  /// Stands for the tag of a column of strings or symbols.
+  private static let textTag = UInt64.max
+
+  /// Whether rows are taken.
+  @exclusivity(unchecked) private(set) var isOpen = false
+  @exclusivity(unchecked) private(set) var count = 0
+  /// The columns that no metric reads stay empty.
+  @exclusivity(unchecked) private var rows: TableSnapshot
+  private let shape: TableSnapshot
+  /// For each column the tag of its scalars.
+  private let tags = PlainMemory<UInt64>()
+  private let lanes = PlainMemory<Lane>()
+  /// Empty until the first row comes.
+  private let slots = PlainMemory<Int32>()
+
+  /// - Parameter shape: the columns of the rows, without rows.
+  init(like shape: TableSnapshot) {
+    (self.shape, rows) = (shape, shape)
+    for column in shape.columns {
+      let isText = column.storage == .symbol || column.storage == .string
+      // No value has the tag of a column of tuples or lists.
+      let tag = column.storage.isFixedWidth ? column.scalarTag : QuietRows.textTag - (isText ? 0 : 1)
+      tags.extend(to: tags.count + 1, with: tag)
+    }
+  }
+
+  /// Drops the rows, and says which columns are kept of the next ones.
+  /// - Parameter columns: nil to take no rows.
+  func reset(keeping columns: [Int]?) {
+    (rows, count) = (shape, 0)
+    lanes.keep([])
+    slots.keep([])
+    for column in Set(columns ?? []).sorted() {
+      let storage = shape.columns[column].storage
+      lanes.extend(to: lanes.count + 1, with: Lane(column: column, storage: storage, width: storage.width))
+    }
+    isOpen = columns?.allSatisfy { tags[$0] != QuietRows.textTag - 1 } ?? false
+  }
+
+  var isFull: Bool { count > QuietRows.capacity - QuietRows.batchRowsMax }
+
+  func takes(rowCount: Int) -> Bool { isOpen && rowCount <= QuietRows.batchRowsMax }
 
   /// Whether these are values of exactly the columns' types.
-  func takes(_ values: UnsafePointer<Cell>) -> Bool { !takesNone && rows.takes(values) }
-
-  /// - Precondition: it takes the values, and is not full.
-  func add(_ values: UnsafePointer<Cell>, slot: Int32) throws {
-    slots[rows.count] = slot
-    try rows.add(values)
+  @inline(__always)
+  func takes(_ values: UnsafePointer<Cell>) -> Bool {
+    for index in 0..<tags.count where values[index].raw.tag != tags[index] {
+      guard tags[index] == QuietRows.textTag, values[index].heapKind == .string else { return false }
+    }
+    return isOpen
   }
 
-  /// Hands the rows over with the slot of each.
-  func take(_ body: (TableSnapshot, UnsafePointer<Int32>) throws -> Void) rethrows {
-    try body(rows.take(), slots.base)
+  /// - Precondition: it takes the values, and is not full.
+  @inline(__always)
+  func add(_ values: UnsafePointer<Cell>, slot: Int32) throws {
+    if slots.count == 0 { try allocate() }
+    for index in 0..<lanes.count {
+      let lane = lanes[index]
+      if let base = lane.base {
+        lane.storage.write(values[lane.column].raw, to: base, at: count)
+      } else {
+        try addTexts(to: lane.column) { try $0.append(values[lane.column]) }
+      }
+    }
+    slots[count] = slot
+    count += 1
+  }
+
+  /// - Precondition: it takes so many rows, and is not full.
+  @inline(__always)
+  func add(_ batch: TableSnapshot, slots new: UnsafePointer<Int32>) throws {
+    if slots.count == 0 { try allocate() }
+    for index in 0..<lanes.count {
+      let lane = lanes[index]
+      if let base = lane.base {
+        (base + count * lane.width).copyMemory(
+          from: batch.columns[lane.column].raw, byteCount: batch.rowCount * lane.width)
+      } else {
+        try addTexts(to: lane.column) { try $0.append(contentsOf: batch.columns[lane.column]) }
+      }
+    }
+    (slots.base + count).update(from: new, count: batch.rowCount)
+    count += batch.rowCount
+  }
+
+  private func allocate() throws {
+    for index in 0..<lanes.count {
+      let (column, isFixed) = (lanes[index].column, lanes[index].storage.isFixedWidth)
+      let model = shape.columns[column]
+      rows.columns[column] = isFixed ? try model.nulls(QuietRows.capacity) : try model.emptyLike(capacity: 0)
+      if isFixed { lanes[index].base = rows.columns[column].raw }
+    }
+    slots.extend(to: QuietRows.capacity, with: 0)
+  }
+
+  /// After an error, such as an interruption, all columns have the rows that they had.
+  @inline(never)
+  private func addTexts(to column: Int, _ add: (Vector) throws -> Void) throws {
+    do { try add(rows.columns[column]) } catch {
+      for index in 0..<lanes.count where lanes[index].base == nil {
+        rows.columns[lanes[index].column] = rows.columns[lanes[index].column].slice(0, count)
+      }
+      throw error
+    }
+  }
+
+  /// Hands over the rows, with the slot of each. Columns may be longer than `rowCount`; `body` must not keep them.
+  func take(_ body: (TableSnapshot, UnsafePointer<Int32>) throws -> Void) throws {
+    (rows.rowCount, count) = (count, 0)
+    try body(rows, slots.base)
+    for index in 0..<lanes.count where lanes[index].base == nil {
+      let column = lanes[index].column
+      // Symbols keep their dictionary.
+      let isSymbol = lanes[index].storage == .symbol
+      rows.columns[column] =
+        isSymbol ? rows.columns[column].slice(0, 0) : try shape.columns[column].emptyLike(capacity: 0)
+    }
   }
 }

@@ -26,7 +26,10 @@ final class SessionWindows: GroupWindows {
     groups[id].lastTime = time
     // Other rows may follow before the gap: the limit moves on when one comes behind it.
     groups[id].limit = watchesEachRow ? .min : time + gap
-    if endsByClock { dueTime = min(dueTime, time + gap) }
+    if endsByClock {
+      ending.add(id, at: time + gap)
+      dueTime = min(dueTime, time + gap)
+    }
     return groups[id].newest
   }
 
@@ -46,15 +49,15 @@ final class SessionWindows: GroupWindows {
   override func shownTime(of window: Int64) -> Int64 { window }
 
   override func closeDue(at time: Int64) {
-    dueTime = .max
-    for id in 0..<groups.count where groups[id].newest != 0 {
+    for id in ending.take(before: time + 1, groupCount: groups.count) where groups[id].newest != 0 {
       if groups[id].lastTime + gap <= time {
         note(id)
         close(id)
-      } else if endsByClock {
-        dueTime = min(dueTime, groups[id].lastTime + gap)
+      } else {
+        ending.add(id, at: groups[id].lastTime + gap)
       }
     }
+    dueTime = ending.firstTime ?? .max
   }
 
   override func closeAll() {

@@ -78,8 +78,6 @@ final class StepWindows: GroupWindows {
     }
   }
 
-  override var dependsOnBatches: Bool { super.dependsOnBatches || rules.fills || rules.isLastMoment != nil }
-
   override func slot(for time: Int64, of id: Int) -> Int32 {
     guard time != .min else { return drop() }
     if !hasGrid { makeGrid(from: time) }
@@ -215,14 +213,15 @@ final class StepWindows: GroupWindows {
   }
 
   private func closeAll(before bound: Int64) {
-    dueTime = .max
-    for id in 0..<groups.count {
+    let isForced = rules.forceAfter != nil
+    for id in isForced ? ending.take(before: bound, groupCount: groups.count) : Array(0..<groups.count) {
       if let window = openWindow(of: id), window < bound {
         note(id)
         close(id, before: bound)
       }
-      if rules.forceAfter != nil { expect(id) }
+      if isForced { expect(id) }
     }
+    dueTime = isForced ? ending.firstTime.map(forcedEnd) ?? .max : .max
   }
 
   override func openWindow(of id: Int) -> Int64? {
@@ -236,6 +235,9 @@ final class StepWindows: GroupWindows {
 
   private func expect(_ id: Int) {
     guard let window = openWindow(of: id) else { return }
-    dueTime = min(dueTime, grid.end(of: window) + (rules.forceAfter ?? 0))
+    ending.add(id, at: window)
+    dueTime = min(dueTime, forcedEnd(of: window))
   }
+
+  private func forcedEnd(of window: Int64) -> Int64 { grid.end(of: window) + (rules.forceAfter ?? 0) }
 }

@@ -37,7 +37,7 @@ final class ThresholdCore: SavedCore {
     self.definition = definition
     groups = try GroupNumbers(keyColumns.map { shape.columns[$0] })
     var made: ThresholdWindows?
-    states = WindowStates([metrics]) { canTakeBack in
+    states = WindowStates([metrics], over: shape) { canTakeBack in
       let windows = ThresholdWindows(threshold: definition.threshold, canTakeBack: canTakeBack)
       made = windows
       return windows

@@ -28,7 +28,7 @@ final class WindowCore: SavedCore {
   }
 
   private(set) var resultColumns: [Vector]
-  private(set) var metricCount: Int
+  @exclusivity(unchecked) private(set) var metricCount: Int
   private let definition: Definition
   /// So many rows that no window needs are kept for metrics that are added.
   private static let spareRowsMax = 50_000
@@ -38,13 +38,17 @@ final class WindowCore: SavedCore {
   private let windows: GroupWindows
   private var metrics: [any SlotMetrics] { states.metrics }
   /// For each of `metrics` the index of the length of its windows.
-  private var lengths: [Int]
+  @exclusivity(unchecked) private var lengths: [Int]
   private var fills: [[FilledColumn]]
   /// The columns of the rows, without rows.
   private let shape: TableSnapshot
   @exclusivity(unchecked) private var groups: GroupNumbers
-  /// Nil where each row may do more than change states.
-  private let quietRows: QuietRows?
+  private let quietRows: QuietRows
+  /// The column with the times, where single rows may be quiet: with one key at most, and without a clock.
+  private let quietTimeColumn: Int?
+  /// What `assignSlots` gave for a batch that `takeQuietly` has left to `take`.
+  @exclusivity(unchecked) private var urgentRow: Int?
+  let usesClock: Bool
   private let ids = PlainMemory<Int32>()
   private let slots = PlainMemory<Int32>()
   private let times = PlainMemory<Int64>()
@@ -67,12 +71,15 @@ final class WindowCore: SavedCore {
     firstKey = keyColumns.first
     self.definition = definition
     groups = try GroupNumbers(keyColumns.map { shape.columns[$0] })
-    states = WindowStates(metrics, windows)
+    states = WindowStates(metrics, over: shape, windows)
     self.windows = states.windows
     metricCount = metrics.reduce(0) { $0 + $1.samples.count }
     fills = try WindowCore.fills(metrics, definition.fills)
-    let timeColumn = keyColumns.count < 2 && metrics.allSatisfy(\.isPlain) ? definition.times?.column : nil
-    quietRows = timeColumn.flatMap { QuietRows(like: shape, timeColumn: $0) }
+    quietRows = states.quietRows
+    let updatesByClock = if case .every? = states.windows.updateRule { true } else { false }
+    usesClock =
+      updatesByClock || definition.times == nil || definition.idleNanoseconds != nil || definition.sessionEnds != nil
+    quietTimeColumn = keyColumns.count < 2 && !usesClock ? definition.times?.column : nil
     resultColumns =
       [try WindowTimes.column([], definition.times?.type ?? .timestamp)] + keyColumns.map { shape.columns[$0] }
       + metrics.flatMap(\.samples)
@@ -96,37 +103,50 @@ final class WindowCore: SavedCore {
   // MARK: Rows
 
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws {
-    try addQuietRows()
-    if definition.purgeInterval != nil { try purge(at: clock) }
-    if windows.hasForgotten { try keep((0..<windows.groups.count).filter { windows.groups[$0].lastTime != .min }) }
-    readTimes(rows, clock)
-    try windows.check(times.base, count: rows.rowCount)
-    try groups.write(rows.columns, at: keyColumns, rowCount: rows.rowCount, into: ids.base)
-    windows.extend(toGroup: groups.count)
-    try states.change(rows) { try add(rows.rowCount, results) }
+    let assigned = urgentRow.take()
+    if assigned == nil { try prepare(rows, clock) }
+    try states.change(rows) { try add(rows.rowCount, urgent: assigned, results) }
     if usesClock {
       idleEnd = definition.idleNanoseconds.map { clock.monotonicNanoseconds() + $0 }
       planWaking(clock)
     }
   }
 
-  var canWait: Bool {
-    quietRows?.takesNone == false && !usesClock && definition.purgeInterval == nil && !windows.dependsOnBatches
-      && !states.hasFailed
+  /// Reads the time and finds the group of each row.
+  private func prepare(_ rows: TableSnapshot, _ clock: any Clock) throws {
+    if definition.purgeInterval != nil { try purge(at: clock) }
+    if windows.hasForgotten { try keep((0..<windows.groups.count).filter { windows.groups[$0].lastTime != .min }) }
+    readTimes(rows, clock)
+    try windows.check(times.base, count: rows.rowCount)
+    try groups.write(rows.columns, at: keyColumns, rowCount: rows.rowCount, into: ids.base)
+    windows.extend(toGroup: groups.count)
+  }
+
+  func takeQuietly(_ rows: TableSnapshot, at clock: any Clock) throws -> Bool {
+    guard !usesClock, quietRows.takes(rowCount: rows.rowCount) else { return false }
+    try prepare(rows, clock)
+    let urgent = assignSlots(0..<rows.rowCount)
+    guard urgent == rows.rowCount, windows.isQuiet else {
+      urgentRow = urgent
+      return false
+    }
+    try states.losingStatesOnError { try quietRows.add(rows, slots: slots.base) }
+    if quietRows.isFull { try states.flush() }
+    return true
   }
 
   func takeQuietly(_ values: UnsafePointer<Cell>) throws -> Bool {
-    guard let quietRows, !usesClock, quietRows.takes(values) else { return false }
-    let time = values[quietRows.timeColumn].rawInteger - (definition.closesRight ? 1 : 0)
-    guard time < windows.dueTime, let id = firstKey.map({ groups.known(values[$0]) }) ?? 0,
-      id < windows.groups.count
-    else { return false }
+    guard let timeColumn = quietTimeColumn, quietRows.takes(values) else { return false }
+    let time = Int64(bitPattern: values[timeColumn].raw.bits) &- (definition.closesRight ? 1 : 0)
+    var id = 0
+    if let firstKey { id = groups.known(values[firstKey]) ?? .max }
+    guard time < windows.dueTime, id < windows.groups.count else { return false }
     let group = windows.groups.base + id
-    // As for most rows of a batch, see `add`.
+    // As for most rows of a batch, see `assignSlots`.
     guard time >= group.pointee.lastTime, time < group.pointee.limit else { return false }
     try quietRows.add(values, slot: group.pointee.newest)
     group.pointee.lastTime = time
-    if quietRows.isFull { try addQuietRows() }
+    if quietRows.isFull { try states.flush() }
     return true
   }
 
@@ -135,11 +155,6 @@ final class WindowCore: SavedCore {
       windows.closeAll()
       try compute(0..<0, results)
     }
-  }
-
-  private func addQuietRows() throws {
-    guard let quietRows, quietRows.count > 0 else { return }
-    try quietRows.take { rows, slots in try states.change(rows) { try states.add(0..<rows.rowCount, to: slots) } }
   }
 
   private func readTimes(_ rows: TableSnapshot, _ clock: any Clock) {
@@ -158,10 +173,24 @@ final class WindowCore: SavedCore {
     if case .every? = windows.updateRule { windows.batchTime = clock.monotonicNanoseconds() }
   }
 
-  private func add(_ count: Int, _ results: EngineResults) throws {
-    let (times, ids, slots, groups) = (times.base, ids.base, slots.base, windows.groups.base)
+  /// - Parameter urgent: what `assignSlots` has given for all rows; nil when it was not called.
+  private func add(_ count: Int, urgent: Int?, _ results: EngineResults) throws {
     if definition.times == nil, times[0] >= windows.dueTime { windows.closeDue(at: times[0]) }
-    var (start, row) = (0, 0)
+    var (start, row) = (0, urgent ?? assignSlots(0..<count))
+    while row < count {
+      try compute(start..<row, results)
+      (start, row) = (row, assignSlots(row + 1..<count))
+    }
+    if !windows.touched.isEmpty { windows.endBatch() }
+    try compute(start..<count, results)
+  }
+
+  /// Finds the slots of rows, and closes the windows that they end.
+  /// - Returns: the first row that may be added only after results are computed; else the end of `rows`.
+  private func assignSlots(_ rows: Range<Int>) -> Int {
+    let (times, ids, slots, groups) = (times.base, ids.base, slots.base, windows.groups.base)
+    let count = rows.upperBound
+    var row = rows.lowerBound
     while row < count {
       // Most rows go where the one before of their group went.
       let dueTime = windows.dueTime
@@ -174,38 +203,41 @@ final class WindowCore: SavedCore {
       }
       guard row < count else { break }
       slots[row] = windows.slot(for: times[row], of: Int(ids[row]))
-      if windows.isUrgent {
-        try compute(start..<row, results)
-        start = row
-      }
+      if windows.isUrgent { break }
       row += 1
     }
-    if !windows.touched.isEmpty { windows.endBatch() }
-    try compute(start..<count, results)
+    return row
   }
 
   /// Adds rows to their slots, then computes the windows that are due.
   private func compute(_ rows: Range<Int>, _ results: EngineResults) throws {
     try states.add(rows, to: slots.base + rows.lowerBound)
     guard windows.closed.count > 0 else { return }
-    let closed = windows.closed
-    let times = try WindowTimes.column(
-      closed.numbers.map { windows.shownTime(of: $0) }, definition.times?.type ?? .timestamp)
-    let keys = try groups.keys.map { try $0.gather(closed.groups) }
-    try results.add([times] + keys + metrics.indices.flatMap { try values(of: $0, closed) })
+    try results.add(try columns(of: windows.closed))
     windows.removeClosed()
+  }
+
+  private func columns(of closed: ClosedWindows) throws -> [Vector] {
+    var columns: [Vector] = []
+    columns.reserveCapacity(1 + keyColumns.count + metricCount)
+    let shown = closed.numbers.map { windows.shownTime(of: $0) }
+    columns.append(try WindowTimes.column(shown, definition.times?.type ?? .timestamp))
+    for key in groups.keys { columns.append(try key.gather(closed.groups)) }
+    for index in metrics.indices { for values in try values(of: index, closed) { columns.append(values) } }
+    return columns
   }
 
   private func values(of index: Int, _ closed: ClosedWindows) throws -> [Vector] {
     var runs = SlotRuns()
-    runs.slots = closed.slots
+    (runs.slots, runs.starts, runs.ends) = (closed.slots, closed.starts[lengths[index]], closed.ends)
+    if definition.fills.isEmpty, zip(runs.starts, runs.ends).allSatisfy(<) { return try metrics[index].values(runs) }
+    (runs.starts, runs.ends) = ([], [])
     var places: [Int] = []
     for (start, end) in zip(closed.starts[lengths[index]], closed.ends) {
       places.append(start < end ? runs.count : -1)
       if start < end { runs.add(start, end) }
     }
     let values = runs.count > 0 ? try metrics[index].values(runs) : metrics[index].samples
-    guard !definition.fills.isEmpty || runs.count < closed.count else { return values }
     return try zip(values, fills[index]).map { try $1.column($0, places, closed.groups) }
   }
 
@@ -230,7 +262,6 @@ final class WindowCore: SavedCore {
   // MARK: Snapshots
 
   func encode() throws -> [Vector] {
-    try addQuietRows()
     var writer = StateWriter()
     for key in groups.keys { writer.add(key) }
     try states.encode(into: &writer)
@@ -248,11 +279,6 @@ final class WindowCore: SavedCore {
   }
 
   // MARK: Time
-
-  var usesClock: Bool {
-    if case .every? = windows.updateRule { return true }
-    return definition.times == nil || definition.idleNanoseconds != nil || definition.sessionEnds != nil
-  }
 
   /// The time of rows that come now, when they have none of their own: local milliseconds. Later than the first one by
   /// `clockDelay` less, so that windows take rows for so long behind their end.
@@ -280,7 +306,6 @@ final class WindowCore: SavedCore {
   }
 
   func wake(at clock: any Clock, _ results: EngineResults) throws {
-    try addQuietRows()
     let now = clock.monotonicNanoseconds()
     // After an error the next batch sets the time anew.
     wakeTime = nil
@@ -311,9 +336,8 @@ extension WindowCore: GrowingCore {
     }
     let filled = try WindowCore.fills([added], new.fills)
     // Rows that came before do not count for the new metrics.
-    try addQuietRows()
+    try states.flush()
     try accept(added.samples)
-    if !added.isPlain { quietRows?.takeNone() }
     states.add(added)
     lengths.append(length)
     fills += filled

@@ -28,6 +28,7 @@ extension GroupWindows {
     case .every(let interval, _):
       if updates[id].waitingSince != .max, time >= updates[id].nextTime { outputOpenWindow(id) }
       if updates[id].waitingSince == .max { updates[id].waitingSince = batchTime }
+      waiting.add(id, at: updates[id].waitingSince)
       firstWaiting = min(firstWaiting, batchTime)
       updates[id].nextTime = start + ((time - start) / interval + 1) * interval
     }
@@ -60,14 +61,15 @@ extension GroupWindows {
   /// Outputs the open windows whose rows have waited long enough.
   final func outputWaiting(at now: Int64) {
     guard case .every(_, let nanoseconds)? = updateRule else { return }
-    firstWaiting = .max
-    for id in 0..<groups.count where updates[id].waitingSince != .max {
+    let due = waiting.take(before: now - nanoseconds + 1, groupCount: groups.count)
+    for id in due where updates[id].waitingSince != .max {
       if updates[id].waitingSince + nanoseconds <= now {
         note(id)
         outputOpenWindow(id)
       } else {
-        firstWaiting = min(firstWaiting, updates[id].waitingSince)
+        waiting.add(id, at: updates[id].waitingSince)
       }
     }
+    firstWaiting = waiting.firstTime ?? .max
   }
 }
