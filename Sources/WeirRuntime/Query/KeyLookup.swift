@@ -22,9 +22,11 @@ final class KeyLookup {
   private let areColumns: Bool
   /// Nothing in the query changes when words change their meaning.
   let findsNames: Bool
-  /// For a whole key, and columns as items: what reads them, one for each partition or for the table. Empty for other
-  /// queries.
-  @exclusivity(unchecked) private var readers: [PointReader] = []
+  /// Reads the row of a whole key when all items are columns; nil for other queries.
+  private let reader: PointReader?
+  /// One reader for each partition that was read.
+  private var partitionReaders: [Int: PointReader] = [:]
+  private let givesVector: Bool
   /// The names of the result's columns.
   private let resultNames: [String]
   private let isExec: Bool
@@ -69,6 +71,9 @@ final class KeyLookup {
     self.key = key
     keyColumns = Array(try key.indices(in: table).prefix(values.nodes.count))
     keyTypes = keyColumns.map { table.columns[$0].type }
+    givesVector = isExec && items.count == 1
+    let read = items.compactMap { if case .column(let index) = $0.item { table.names[index] } else { nil } }
+    reader = areColumns && values.nodes.count == key.columns.count ? PointReader(read, in: (names, key)) : nil
   }
 
   private func fits(_ snapshot: TableSnapshot) -> Bool { snapshot.names == names && snapshot.key == key }
@@ -77,9 +82,8 @@ final class KeyLookup {
 
   /// The row of a whole key, read without taking the table's snapshot. Nil when it has to be looked for in another way.
   func element(of source: borrowing Cell, _ frame: Frame) throws -> Cell? {
-    let partitions = source.partitionedTable
+    guard let reader else { return nil }
     let count = values.count
-    guard areColumns, count == key.columns.count else { return nil }
     do {
       let slab = try frame.state.pointee.push(count)
       var ready = 0
@@ -91,23 +95,26 @@ final class KeyLookup {
         try values[ready].evaluate(frame, into: slab + ready)
         ready += 1
       }
-      let part: Int
-      let table: Table
-      if let partitions {
-        guard let place = partition(of: partitions, with: slab) else { return nil }
-        (part, table) = (place, partitions.parts[place])
-      } else {
-        guard let whole = source.table else { return nil }
-        (part, table) = (0, whole)
-      }
       try frame.state.pointee.checkCancellation()
-      guard !isExec || items.count > 1 else {
-        return try reader(part).element(of: table, withKey: slab, count).map { .vector($0) }
+      if let table = source.unretainedTable, givesVector {
+        let element = try table._withUnsafeGuaranteedRef { try reader.element(of: $0, withKey: slab, count) }
+        return element.map { .vector($0) }
       }
-      return try reader(part).row(of: table, withKey: slab, count).map {
-        .table(Table(TableSnapshot(differentNames: resultNames, columns: $0)))
-      }
+      return try read(source, slab, reader)
     } catch { throw ScriptError(error, at: span) }
+  }
+
+  private func read(_ source: borrowing Cell, _ key: UnsafeMutablePointer<Cell>, _ whole: PointReader) throws -> Cell? {
+    var (table, reader) = (source.table, whole)
+    if table == nil, let partitions = source.partitionedTable, let part = partition(of: partitions, with: key) {
+      (table, reader) = (partitions.parts[part], partitionReaders[part] ?? PointReader(like: whole))
+      partitionReaders[part] = reader
+    }
+    guard let table else { return nil }
+    guard !givesVector else { return try reader.element(of: table, withKey: key, values.count).map { .vector($0) } }
+    return try reader.row(of: table, withKey: key, values.count).map {
+      .table(Table(TableSnapshot(differentNames: resultNames, columns: $0)))
+    }
   }
 
   /// Where the row of a key is if it is anywhere; nil when the key does not tell.
@@ -118,14 +125,6 @@ final class KeyLookup {
       let partition = table.scheme.partition(of: key, in: keyTypes[place]), partition >= 0
     else { return nil }
     return partition
-  }
-
-  private func reader(_ part: Int) -> PointReader {
-    while readers.count <= part {
-      let columns = items.compactMap { entry in if case .column(let index) = entry.item { names[index] } else { nil } }
-      readers.append(PointReader(columns, in: (names, key)))
-    }
-    return readers[part]
   }
 
   /// The rows of a key. Nil when the query has to be run in the general way.

@@ -9,11 +9,11 @@ package final class PointReader {
   private let shape: (names: [String], key: TableKey)?
   /// The state of the table that the rest belongs to: objects inside of it, which are good only inside of `Table.look`,
   /// for that state.
-  private var stamp: UInt64 = 0
+  @exclusivity(unchecked) private var stamp: UInt64 = 0
   /// Nil while the table has none.
-  private var index: Unmanaged<RowIndex>?
-  private var rowCount = 0
-  private var keys: [KeyColumn] = []
+  @exclusivity(unchecked) private var index: Unmanaged<RowIndex>?
+  @exclusivity(unchecked) private var rowCount = 0
+  @exclusivity(unchecked) private var keys: [KeyColumn] = []
   /// As many as `names`, when there is an index.
   private let columns: UnsafeMutablePointer<Unmanaged<Vector>>
   private struct KeyColumn {
@@ -22,7 +22,9 @@ package final class PointReader {
   }
 
   /// The last result of `element`. It is reused when no other reference to it is left, which is the common case.
-  private var answer: FixedVector?
+  @exclusivity(unchecked) private var answer: FixedVector?
+  /// The tag and the range of the values of the first key column, when the index holds integers.
+  @exclusivity(unchecked) private var integers: (tag: UInt64, range: ClosedRange<Int64>) = (0, 0...0)
 
   /// - Parameter shape: the column names and key that the table must have; a table with others is not read by this
   ///   reader.
@@ -31,6 +33,9 @@ package final class PointReader {
     self.shape = shape
     columns = .allocate(capacity: names.count)
   }
+
+  /// A reader of the same columns for another table.
+  package convenience init(like other: PointReader) { self.init(other.names, in: other.shape) }
 
   deinit { columns.deallocate() }
 
@@ -85,9 +90,11 @@ package final class PointReader {
   /// By a key of one integer or moment.
   @inline(__always)
   private func found(_ value: borrowing Cell, _ index: RowIndex) -> Row? {
-    guard let key = PointKey(value, of: keys[0].type) else { return nil }
-    guard case .integer(let number) = key else { return Row.none }
-    return index.lastRow(withInteger: number, rowCount: rowCount).map { .at($0) } ?? Row.none
+    if value.raw.tag != integers.tag || !integers.range.contains(value.rawInteger) {
+      guard let key = PointKey(value, of: keys[0].type) else { return nil }
+      guard case .integer = key else { return Row.none }
+    }
+    return index.lastRow(withInteger: value.rawInteger, rowCount: rowCount).map { .at($0) } ?? Row.none
   }
 
   /// By a key of text, or of several columns.
@@ -136,6 +143,7 @@ package final class PointReader {
     keys = try key.indices(in: present).map {
       KeyColumn(type: present.columns[$0].type, column: .passUnretained(present.columns[$0]))
     }
+    integers = keys[0].column._withUnsafeGuaranteedRef { ($0.scalarTag, PointKey.range(of: $0.storage)) }
     rowCount = present.rowCount
     index = .passUnretained(unique)
   }

@@ -14,6 +14,11 @@ extension Table {
   package func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {
     guard takesRowsInPlace else { return nil }
     try TableRules.check(.insert, self)
+    if kind.overwrites, TableTransaction.ofThisTask == nil,
+      overwriteWhileIdle({ count == $0.columns.count && RowWriter.overwriteInPlace(values, &$0) })
+    {
+      return 0
+    }
     return try holdForChange {
       takesRowsInPlace ? try growInPlace { try RowWriter.write(values, count, to: &$0) } : nil
     }
@@ -53,7 +58,6 @@ private enum RowWriter {
   ///   rows of gaps, which are closed on the general way.
   static func write(_ values: UnsafePointer<Cell>, _ count: Int, to snapshot: inout TableSnapshot) throws -> Int? {
     guard snapshot.takesCompleteRows(of: count) else { return nil }
-    if overwriteInPlace(values, &snapshot) { return 0 }
     for (place, column) in snapshot.columns.enumerated() where !fits(values[place], column) { return nil }
     guard let key = snapshot.key else {
       try append(values, to: &snapshot)
@@ -110,25 +114,29 @@ private enum RowWriter {
   /// columns no other references. This is the path of loops over single rows, so it counts no references and copies
   /// nothing.
   /// - Returns: false, with nothing done, for any other row.
-  private static func overwriteInPlace(_ values: UnsafePointer<Cell>, _ snapshot: inout TableSnapshot) -> Bool {
-    guard let name = snapshot.key?.columns.first, let index = snapshot.index?.unique, index.holdsIntegers,
-      let keyPlace = snapshot.columnIndex(name)
+  static func overwriteInPlace(_ values: UnsafePointer<Cell>, _ snapshot: inout TableSnapshot) -> Bool {
+    guard let index = snapshot.index.map({ Unmanaged.passUnretained($0.unique) }),
+      let keyPlace = snapshot.firstKeyIndex, !values[keyPlace].isHeap
     else { return false }
-    let rowCount = snapshot.rowCount
+    let (key, rowCount) = (values[keyPlace].rawInteger, snapshot.rowCount)
+    // The look-up comes first, so that the tests below run while its cache miss is served.
+    let row = index._withUnsafeGuaranteedRef {
+      $0.holdsIntegers ? $0.lastRow(withInteger: key, rowCount: rowCount) : nil
+    }
+    guard let row else { return false }
     return snapshot.columns.withUnsafeMutableBufferPointer { columns in
       for place in columns.indices {
-        guard columns[place].scalarTag == values[place].raw.tag, columns[place].storage.isFixedWidth,
-          isKnownUniquelyReferenced(&columns[place]),
-          unsafeDowncast(columns[place], to: FixedVector.self).isBufferUnique
+        guard isKnownUniquelyReferenced(&columns[place]),
+          Unmanaged.passUnretained(columns[place])._withUnsafeGuaranteedRef({ column in
+            column.scalarTag == values[place].raw.tag && column.storage.isFixedWidth
+              && unsafeDowncast(column, to: FixedVector.self).isBufferUnique
+          })
         else { return false }
       }
-      // No key is null: the last row of its smallest integer would be found, but a null is looked for in another way.
-      let key = values[keyPlace].rawInteger
-      guard PointKey.range(of: columns[keyPlace].storage).contains(key),
-        let row = index.lastRow(withInteger: key, rowCount: rowCount)
-      else { return false }
+      // A null key is looked for in another way.
+      guard PointKey.range(of: columns[keyPlace].storage).contains(key) else { return false }
       for place in columns.indices where place != keyPlace {
-        unsafeDowncast(columns[place], to: FixedVector.self).write(values[place].raw, at: row)
+        Unmanaged.passUnretained(columns[place])._withUnsafeGuaranteedRef { $0.write(values[place].raw, at: row) }
       }
       return true
     }
