@@ -27,6 +27,12 @@ if words.first == "native-get" {
   try benchmarkSeries(Array(words.dropFirst()))
 } else if words.first == "history" {
   try benchmarkHistory(Array(words.dropFirst()))
+} else if words.first == "algebra" {
+  try benchmarkDecompositions(Array(words.dropFirst()))
+} else if words.first == "json" {
+  try benchmarkJSON(Array(words.dropFirst()))
+} else if words.first == "views" {
+  try benchmarkViews(Array(words.dropFirst()))
 } else if words.first == "wide" {
   try benchmarkWideTables(Array(words.dropFirst()))
 } else if words.first == "raft" || words.first == "raft-sim" {
