@@ -65,8 +65,18 @@ extension Lowerer {
     let lowered = name.lowercased()
     if QueryFunction(rawValue: lowered) != nil { return lowered }
     if let known = Lowerer.standardNames[lowered] ?? session.catalog.name(inAnyCase: name) { return known }
-    let scripted = module == nil ? Array(session.functions.keys) : []
-    return (unitFunctions.keys + scripted + imports.flatMap(\.functions.keys)).filter { $0.lowercased() == lowered }
-      .min()
+    let scripted = module == nil ? session.functionName(lowered: lowered) : nil
+    let imported = imports.flatMap(\.functions.keys).filter { $0.lowercased() == lowered }
+    return (imported + [unitSpellings[lowered], scripted].compactMap { $0 }).min()
+  }
+}
+
+extension SessionContext {
+  /// The function of a script whose name has these small letters.
+  fileprivate func functionName(lowered: String) -> String? {
+    if functionSpellings == nil {
+      functionSpellings = Dictionary(functions.keys.map { ($0.lowercased(), $0) }, uniquingKeysWith: min)
+    }
+    return functionSpellings?[lowered]
   }
 }

@@ -13,6 +13,8 @@ final class Lowerer {
   private(set) var imports: [Module]
   /// Functions and classes of this unit, which the session or the module gets once the whole unit is lowered.
   private(set) var unitFunctions: [String: Function] = [:]
+  /// The names of `unitFunctions` by their small letters; the first in the alphabet where several fit.
+  private(set) var unitSpellings: [String: String] = [:]
   /// Variables that earlier statements of this unit assign.
   var unitNames: Set<String> = []
   /// Variables that earlier statements of this unit make constants.
@@ -103,7 +105,11 @@ final class Lowerer {
   }
 
   /// Makes a function known to what follows in the unit.
-  func define(_ name: String, _ function: Function) { unitFunctions[name] = function }
+  func define(_ name: String, _ function: Function) {
+    unitFunctions[name] = function
+    let lowered = name.lowercased()
+    unitSpellings[lowered] = min(name, unitSpellings[lowered] ?? name)
+  }
 
   /// Looks ahead at the classes of the unit.
   func announce(_ statements: [Statement]) {

@@ -26,8 +26,10 @@ package final class SessionContext: TableReader {
   var methodNames: Set<String> = []
   /// Functions and classes that scripts defined, by name.
   package var functions: [String: Function] = [:] {
-    didSet { functionChanges &+= 1 }
+    didSet { (functionChanges, functionSpellings) = (functionChanges &+ 1, nil) }
   }
+  /// The names of `functions` by their small letters; nil until a query asks.
+  var functionSpellings: [String: String]?
   private var functionChanges = 0
   /// Grows when a word may have come to mean another function.
   var definitionChanges: Int { functionChanges &+ modules.importChanges &+ methodNames.count }
