@@ -69,8 +69,12 @@ extension Cell {
     }
   }
 
-  /// The fast conversions of loops: INT and LONG to INT, LONG and DOUBLE. Gives `.missing` for all others.
+  /// The fast conversions of loops: among INT, LONG and DOUBLE. Gives `.missing` for all others.
   package static func plainNumber(_ number: RawCell, as type: ElementType) -> RawCell {
+    if number.tag == Cell.doubleTag {
+      guard type == .int || type == .long else { return type == .double ? number : Cell.missing.raw }
+      return plainNumber(Cell.long(rounded(Double(bitPattern: number.bits))).raw, as: type)
+    }
     guard number.tag == Cell.intTag || number.tag == Cell.longTag else { return Cell.missing.raw }
     let value = Int64(bitPattern: number.bits)
     let isNull = value == (number.tag == Cell.intTag ? Int64(Int32.min) : .min)
