@@ -36,7 +36,7 @@ extension StandardCatalog {
   private static let formsOfSizes: [Builtin] = [
     Builtin(
       "size(X)", summary: "The number of elements of `X`, or of rows of a table.",
-      example: Example("size(3 NULL 5)", gives: "3"), merge: .size
+      example: Example("size(3 NULL 5)", gives: "3"), merge: .size, scalar: { ScalarForms.size($0) }
     ) { call in
       .int(try Shape.size(call[0]))
     },

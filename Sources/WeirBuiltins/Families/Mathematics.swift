@@ -27,19 +27,19 @@ extension StandardCatalog {
   static let roundings: [Builtin] = [
     Builtin(
       "abs(X)", summary: "The magnitude of every number, in its own type.",
-      example: Example("abs(-2 -3 4)", gives: "[2,3,4]"), rowwiseFrom: 1
+      example: Example("abs(-2 -3 4)", gives: "[2,3,4]"), scalar: { ScalarForms.absolute($0) }, rowwiseFrom: 1
     ) { call in
       try ElementMath.absolute(call[0])
     },
     Builtin(
       "floor(X)", summary: "The greatest integer that is not greater.",
-      example: Example("floor(-2.1 2.9)", gives: "[-3,2]"), rowwiseFrom: 1
+      example: Example("floor(-2.1 2.9)", gives: "[-3,2]"), scalar: { ScalarForms.rounded($0, .down) }, rowwiseFrom: 1
     ) { call in
       try Rounding.toIntegers(call[0], .floor)
     },
     Builtin(
       "ceil(X)", summary: "The least integer that is not less.", example: Example("ceil(-2.1 2.9)", gives: "[-2,3]"),
-      rowwiseFrom: 1
+      scalar: { ScalarForms.rounded($0, .up) }, rowwiseFrom: 1
     ) { call in
       try Rounding.toIntegers(call[0], .ceil)
     },
@@ -47,7 +47,8 @@ extension StandardCatalog {
       "round(X, [precision])",
       summary:
         "The nearest integer, or the nearest number of `precision` digits behind the point; halves away from zero.",
-      example: Example("round(2.156, 2)", gives: "2.16"), rowwiseFrom: 1
+      example: Example("round(2.156, 2)", gives: "2.16"),
+      scalar: { ScalarForms.rounded($0, .toNearestOrAwayFromZero) }, rowwiseFrom: 1
     ) { call in
       let digits = try call.int(1, default: 0)
       guard digits >= 0, digits <= 10 else { throw call.invalid(1, "must lie in 0 to 10") }
@@ -97,7 +98,7 @@ extension StandardCatalog {
     },
     Builtin(
       "pow(X, Y)", aliases: ["power"], summary: "`X` to the power of `Y`, always DOUBLE.",
-      example: Example("pow(1 2 3, 3)", gives: "[1,8,27]"), rowwiseFrom: 1
+      example: Example("pow(1 2 3, 3)", gives: "[1,8,27]"), operation: .power, rowwiseFrom: 1
     ) { call in try OperatorKernel.apply(.power, call[0], call[1]) },
   ]
 

@@ -9,13 +9,15 @@ extension StandardCatalog {
   static let nullTests: [Builtin] = [
     Builtin(
       "isNull(X)", summary: "Whether each element is null.",
-      example: Example("isNull(1 NULL 3)", gives: "[false,true,false]"), axis: .elementwise
+      example: Example("isNull(1 NULL 3)", gives: "[false,true,false]"), axis: .elementwise,
+      scalar: { ScalarForms.isNull($0, true) }
     ) { call in
       try NullTests.test(call[0]) { $0 }
     },
     Builtin(
       "isValid(X)", summary: "Whether each element is not null.",
-      example: Example("isValid(1 NULL 3)", gives: "[true,false,true]"), axis: .elementwise
+      example: Example("isValid(1 NULL 3)", gives: "[true,false,true]"), axis: .elementwise,
+      scalar: { ScalarForms.isNull($0, false) }
     ) { call in
       try NullTests.test(call[0]) { !$0 }
     },

@@ -16,7 +16,7 @@ extension StandardCatalog {
   ) -> Builtin {
     Builtin(
       "\(name)(\(parameters))", aliases: aliases, summary: summary, example: Example(script, gives: result),
-      rowwiseFrom: 2
+      operation: operation, rowwiseFrom: 2
     ) { call in
       try OperatorKernel.apply(operation, call[0], call[1])
     }

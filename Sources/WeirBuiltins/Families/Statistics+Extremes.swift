@@ -10,7 +10,7 @@ extension StandardCatalog {
       example: Example("max(7 9 NULL 5)", gives: "9"), isAggregate: true,
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.maximum.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.maximum.byRange(columns, ranges) : nil },
-      merge: .maximum, rowwiseFrom: 2
+      merge: .maximum, operation: .maximum, rowwiseFrom: 2
     ) { call in try extreme(call, .maximum, .maximum) },
     Builtin(
       "min(X, [Y])",
@@ -18,7 +18,7 @@ extension StandardCatalog {
       example: Example("min(7 9 NULL 5)", gives: "5"), isAggregate: true,
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.minimum.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.minimum.byRange(columns, ranges) : nil },
-      merge: .minimum, rowwiseFrom: 2
+      merge: .minimum, operation: .minimum, rowwiseFrom: 2
     ) { call in try extreme(call, .minimum, .minimum) },
     Builtin(
       "maxIgnoreNull(X, Y)", summary: "The larger of two, element by element; a null gives way to the other.",

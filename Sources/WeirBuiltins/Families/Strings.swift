@@ -15,7 +15,8 @@ extension StandardCatalog {
   private static let stringParts: [Builtin] = [
     Builtin(
       "strlen(X)", summary: "The length of each text in bytes of UTF-8.",
-      example: Example("strlen([\"abc\", \"123456789\"])", gives: "[3,9]"), rowwiseFrom: 1
+      example: Example("strlen([\"abc\", \"123456789\"])", gives: "[3,9]"), scalar: { ScalarForms.byteCount($0) },
+      rowwiseFrom: 1
     ) { call in
       try mappingTexts(call, toInts: { $0.count })
     },

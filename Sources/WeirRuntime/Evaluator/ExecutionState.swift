@@ -22,6 +22,10 @@ struct ExecutionState {
   var refusesUserFunctions = false
   /// Turns of loops so far.
   private var turnCount: UInt32 = 0
+  /// The turns after which a loop is compiled; `.max` for never.
+  var typedLoopThreshold = TypedLoop.defaultThreshold
+  /// The statements of loops that were compiled to typed instructions so far.
+  var typedStatementCount = 0
 
   /// Cells; untouched pages cost address space only. A frame of an ordinary function takes 5 to 20 cells, so that the
   /// native stack ends first.
@@ -43,7 +47,7 @@ struct ExecutionState {
   @inline(__always)
   mutating func push(_ size: Int) throws -> UnsafeMutablePointer<Cell> {
     let cells = top
-    guard cells + size <= end else { throw ExecutionState.overflow }
+    guard cells + size <= end else { throw ExecutionState.overflow() }
     top = cells + size
     return cells
   }
@@ -64,7 +68,7 @@ struct ExecutionState {
   /// - Throws: `.depth`
   @inline(__always)
   func checkDepth() throws {
-    if ExecutionState.frameAddress() < stackLimit { throw ExecutionState.overflow }
+    if ExecutionState.frameAddress() < stackLimit { throw ExecutionState.overflow() }
   }
 
   /// An address in the present frame.
@@ -83,6 +87,16 @@ struct ExecutionState {
     try checkCancellation()
   }
 
+  /// Counts a turn for which `checkTurn` would do nothing else.
+  /// - Returns: false, with nothing counted, when the turn needs `checkTurn`.
+  @inline(__always)
+  mutating func countQuietTurn() -> Bool {
+    let count = turnCount &+ 1
+    guard count % ExecutionState.turnsPerRest != 0, !attention.pointee.load(ordering: .relaxed) else { return false }
+    turnCount = count
+    return true
+  }
+
   private static let turnsPerRest: UInt32 = 1 << 20
 
   /// Lets the other tasks of a simulation go on, and virtual time pass: a loop without end would stop them all.
@@ -96,11 +110,15 @@ struct ExecutionState {
   /// - Throws: `.interrupted` when the statement is to stop, `.memory` when there is hardly any left.
   @inline(__always)
   func checkCancellation() throws {
-    if attention.pointee.load(ordering: .relaxed) { try attend() }
+    if attention.pointee.load(ordering: .relaxed) { try ExecutionState.attend(flag, attention, session) }
   }
 
+  /// Static, because a method would make each check copy the whole state.
   @inline(never)
-  private func attend() throws {
+  private static func attend(
+    _ flag: UnsafeMutablePointer<Atomic<Bool>>, _ attention: UnsafeMutablePointer<Atomic<Bool>>,
+    _ session: Unmanaged<SessionContext>
+  ) throws {
     // Lowered first: a request that comes now raises it again.
     attention.pointee.store(false, ordering: .sequentiallyConsistent)
     if flag.pointee.load(ordering: .sequentiallyConsistent) {
@@ -113,17 +131,23 @@ struct ExecutionState {
     try MemoryWatch.checkShortage()
   }
 
-  private static let overflow = KernelError(.depth, "the recursion is too deep")
+  @inline(never)
+  private static func overflow() -> any Error { KernelError(.depth, "the recursion is too deep") }
+
   private static let interrupted = KernelError(.interrupted, "interrupted")
 }
 
 extension UnsafeMutablePointer<ExecutionState> {
+  /// Every frame has this many locals at least, so that a small one is filled and emptied without a loop.
+  @inline(__always) private static var localsMin: Int { 4 }
+
   /// A frame of `size` empty locals.
   /// - Throws: `.depth` when the stack ends.
   @inline(__always)
   func pushFrame(_ size: Int) throws -> Frame {
-    let frame = Frame(header: try pointee.push(size &+ Frame.headerSize), state: self)
-    var slot = 0
+    let frame = Frame(header: try pointee.push(Swift.max(size, Self.localsMin) &+ Frame.headerSize), state: self)
+    for slot in 0..<Self.localsMin { (frame.locals + slot).initialize(to: .missing) }
+    var slot = Self.localsMin
     while slot < size {
       (frame.locals + slot).initialize(to: .missing)
       slot &+= 1
@@ -134,7 +158,12 @@ extension UnsafeMutablePointer<ExecutionState> {
   /// Empties the topmost frame and gives it back.
   @inline(__always)
   func popFrame(_ frame: Frame, _ size: Int) {
-    emptyCells(frame.locals, count: size)
-    pointee.pop(to: frame.locals - Frame.headerSize)
+    let locals = frame.locals
+    let kinds = locals[0].kindByte | locals[1].kindByte | locals[2].kindByte | locals[3].kindByte
+    if size > Self.localsMin || UInt64(kinds) >= Cell.firstHeapTag { Self.empty(locals, count: size) }
+    pointee.pop(to: locals - Frame.headerSize)
   }
+
+  @inline(never)
+  private static func empty(_ locals: UnsafeMutablePointer<Cell>, count: Int) { emptyCells(locals, count: count) }
 }

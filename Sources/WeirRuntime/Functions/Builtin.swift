@@ -54,7 +54,8 @@ package enum ElementTest: Sendable {
 /// A kernel for `over` windows: one value per range of rows; nil when it does not support these types.
 package typealias WindowedKernel = @Sendable (_ arguments: [Vector], _ ranges: RowRanges) throws -> Vector?
 
-/// A fast path for a call with one inline scalar. Gives `.missing` when the body has to compute the result.
+/// A fast path for a call with one argument, which has no side effect and gives an inline scalar. Gives `.missing` when
+/// the body has to compute the result.
 package typealias ScalarFunction = @Sendable (RawCell) -> RawCell
 
 /// The declaration of a built-in function. Help, completion, the reference and the test of its example are derived from
@@ -82,6 +83,8 @@ package final class Builtin: @unchecked Sendable {
   /// The role in an `ElementChain`, for calls with one argument.
   package let chain: ChainRole?
   package let scalar: ScalarFunction?
+  /// The operator whose fast path for scalars computes a call with two arguments.
+  package let operation: BinaryOperation?
   /// Whether the body needs the source text of its arguments, to name columns (`Call.argumentName`).
   package let wantsArgumentNames: Bool
   /// Whether a query written as the argument is run with `HINT_EXPLAIN`, so that the body gets the explanation.
@@ -130,8 +133,9 @@ package final class Builtin: @unchecked Sendable {
     _ signature: String, aliases: [String] = [], summary: String, example: Example? = nil, axis: AxisRule = .whole,
     isAggregate: Bool? = nil,
     grouped: GroupedKernel? = nil, windowed: WindowedKernel? = nil, merge: MergeForm? = nil, chain: ChainRole? = nil,
-    scalar: ScalarFunction? = nil, wantsArgumentNames: Bool = false, explainsQueries: Bool = false,
-    isConcurrent: Bool = false, ascendsOver: TemporalLine? = nil, rowwiseFrom: Int? = nil, tests: ElementTest? = nil,
+    scalar: ScalarFunction? = nil, operation: BinaryOperation? = nil, wantsArgumentNames: Bool = false,
+    explainsQueries: Bool = false, isConcurrent: Bool = false, ascendsOver: TemporalLine? = nil,
+    rowwiseFrom: Int? = nil, tests: ElementTest? = nil,
     findsTableByName: Bool = false, sharesUnder: String? = nil, running: RunningForm? = nil, body: @escaping Body
   ) {
     self.signature = signature
@@ -149,6 +153,7 @@ package final class Builtin: @unchecked Sendable {
     self.merge = merge
     self.chain = chain
     self.scalar = scalar
+    self.operation = operation
     self.wantsArgumentNames = wantsArgumentNames
     self.explainsQueries = explainsQueries
     self.isConcurrent = isConcurrent
@@ -234,11 +239,13 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
   package let declaration: Builtin
   private let axis: AxisRule
   private let body: Builtin.Body
+  let operation: BinaryOperation?
 
   package init(_ declaration: Builtin) {
     self.declaration = declaration
     axis = declaration.axis
     body = declaration.body
+    operation = declaration.operation
     super.init(
       name: declaration.name, parameters: SignatureParser.parse(declaration.signature),
       isAggregate: declaration.isAggregate)
@@ -253,7 +260,11 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
 
   @inline(__always)
   private func evaluate(_ call: borrowing Call) throws -> Cell {
-    switch axis {
+    if let operation, call.count == 2 {
+      let scalar = operation.apply(scalars: call.arguments[0].raw, call.arguments[1].raw)
+      if scalar.tag != noFastPath { return Cell(owning: scalar) }
+    }
+    return switch axis {
     case .whole: try body(call)
     // A scalar in place is the common case of a loop: no form to look into.
     case .elementwise where call.count > 0 && !call[0].isHeap: try body(call)

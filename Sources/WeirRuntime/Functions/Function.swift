@@ -24,6 +24,11 @@ package class Function: HeapObject, @unchecked Sendable {
   /// Whether a script's code runs when it is called.
   var runsScript: Bool { false }
 
+  /// The code of a function that a script defined; nil for all others.
+  final var scriptCode: Unmanaged<FunctionCode>? {
+    type(of: self) == ScriptFunction.self ? .passUnretained(unsafeDowncast(self, to: ScriptFunction.self).code) : nil
+  }
+
   /// Whether it changes an argument, one that is bound already included: then each call depends on the one before.
   var changesArguments: Bool { parameters.list.contains(where: \.isMutable) }
 

@@ -11,6 +11,7 @@ final class FunctionCode {
   @exclusivity(unchecked) var body: Action? {
     didSet {
       bodyReference = body.map { .passUnretained($0) }
+      blockReference = (body as? BlockAction).map { .passUnretained($0) }
       let statements = (body as? BlockAction)?.members ?? [body].compactMap { $0 }
       let only = statements.count == 1 ? statements[0] as? ReturnAction : nil
       resultReference = only.map { .passUnretained($0.node) }
@@ -20,6 +21,8 @@ final class FunctionCode {
   @exclusivity(unchecked) private(set) var resultReference: Unmanaged<Node>?
   /// `body` without a reference count, for calls. It does not change after the unit was lowered.
   @exclusivity(unchecked) private(set) var bodyReference: Unmanaged<Action>?
+  /// `body` when it is a block, whose statements a call runs itself.
+  @exclusivity(unchecked) private(set) var blockReference: Unmanaged<BlockAction>?
   /// The default value of each parameter; nil for none.
   var defaults: [ConstantNode?] = [] {
     didSet { hasOptionalParameters = !defaults.isEmpty }
@@ -48,7 +51,7 @@ final class FunctionCode {
 package final class ScriptFunction: Function, @unchecked Sendable {
   let code: FunctionCode
   /// The captured values, one for each of the code's capture slots.
-  private let captures: AnyVector?
+  let captures: AnyVector?
   private let hasMutable: Bool
 
   init(name: String, parameters: FunctionParameters, code: FunctionCode, captures: AnyVector? = nil) {
@@ -74,16 +77,17 @@ package final class ScriptFunction: Function, @unchecked Sendable {
 
   package override func invoke(_ call: borrowing Call) throws -> Cell {
     let frame = try enter(call.state)
-    defer { leave(frame) }
-    guard hasMutable else {
-      var index = 0
-      while index < call.count {
-        frame.locals[index &+ 1] = call.arguments[index].copy()
-        index &+= 1
-      }
-      return try run(frame)
+    guard !hasMutable else {
+      defer { leave(frame) }
+      return try invokeChanging(call, frame)
     }
-    return try invokeChanging(call, frame)
+    var index = 0
+    while index < call.count {
+      // An empty slot is a plain word: writing over it releases nothing.
+      (frame.locals + (index &+ 1)).initialize(to: call.arguments[index].copy())
+      index &+= 1
+    }
+    return try runAndLeave(frame)
   }
 
   /// Arguments that the function may change are moved into its frame, and back when it ends, however it ends.
@@ -109,6 +113,19 @@ package final class ScriptFunction: Function, @unchecked Sendable {
   @inline(__always)
   func leave(_ frame: Frame) { frame.state.popFrame(frame, code.frameSize) }
 
+  /// `run` and `leave` without a `defer`, which the compiler makes a function of its own.
+  @inline(__always)
+  func runAndLeave(_ frame: Frame, isComplete: Bool = false) throws -> Cell {
+    do {
+      let result = try run(frame, isComplete: isComplete)
+      leave(frame)
+      return result
+    } catch {
+      leave(frame)
+      throw error
+    }
+  }
+
   /// Runs the body on a frame whose parameters are set.
   ///
   /// - Parameter isComplete: every parameter has a value.
@@ -120,17 +137,22 @@ package final class ScriptFunction: Function, @unchecked Sendable {
       if code.hasOptionalParameters { try fillDefaults(frame) }
       try checkRequired(frame)
     }
-    if let captures {
-      for index in 0..<captures.count { frame.locals[code.captureSlots[index]] = captures.cell(at: index) }
-    }
+    if captures != nil { fillCaptures(frame) }
     if let result = code.resultReference {
       do { return try result.eval(frame) } catch { throw name.isEmpty ? error : leaving(error) }
     }
     guard let body = code.bodyReference else { throw undefined() }
     do {
-      guard try body.run(frame) == .returned else { return .nothing }
+      let completion = if let block = code.blockReference { try block.run(frame) } else { try body.run(frame) }
+      guard case .returned = completion else { return .nothing }
     } catch { throw leaving(error) }
     return exchange(frame.locals + returnSlot, .missing)
+  }
+
+  @inline(never)
+  private func fillCaptures(_ frame: Frame) {
+    guard let captures else { return }
+    for index in 0..<captures.count { replace(frame.locals + code.captureSlots[index], captures.cell(at: index)) }
   }
 
   @inline(never)
@@ -139,6 +161,7 @@ package final class ScriptFunction: Function, @unchecked Sendable {
   @inline(never)
   private func undefined() -> KernelError { KernelError(.name, "the function `\(name)` is declared but not defined") }
 
+  @inline(never)
   private func fillDefaults(_ frame: Frame) throws {
     for (index, node) in code.defaults.enumerated() where frame.locals[index + 1].isMissing {
       if let node { frame.locals[index + 1] = try node.eval(frame) }

@@ -29,10 +29,10 @@ extension HigherOrder {
     let slab = ArgumentSlab(count: 2)
     var results = ResultCollector(rule, capacity: places)
     for place in 0..<places {
-      slab[0] = try elements.cell(at: place)
+      replace(slab.cells, try elements.cell(at: place))
       let neighbour = place + step
       if neighbour >= 0, neighbour < places {
-        slab[1] = try elements.cell(at: neighbour)
+        replace(slab.cells + 1, try elements.cell(at: neighbour))
       } else {
         slab[1] = outside.isMissing ? .void : outside.copy()
       }
@@ -87,9 +87,10 @@ extension HigherOrder {
     } else {
       slab[0] = initial.isMissing ? .void : initial.copy()
     }
+    let list = ChildList(sources)
     for place in start..<places {
-      for index in 0..<sources.count { slab[index + 1] = try sources[index].cell(at: place) }
-      slab[0] = try session.call(function, slab.cells, count: slab.count)
+      for index in 0..<list.count { try list[index].put(place, into: slab.cells + index + 1) }
+      replace(slab.cells, try session.call(function, slab.cells, count: slab.count))
       try report(slab[0])
     }
     return sources[0]

@@ -20,7 +20,7 @@ struct ResultCollector: ~Copyable {
   mutating func add(_ value: consuming Cell) throws {
     if let tuple {
       tuple.push(value)
-    } else if rule == .columnar {
+    } else if case .columnar = rule {
       try addLikeFirst(value)
     } else {
       try values.add(value)

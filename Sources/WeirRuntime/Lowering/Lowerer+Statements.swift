@@ -33,7 +33,8 @@ extension Lowerer {
     case .forIn(let names, let source, let body): return lowerFor(names, source, body, scope, at: span)
     case .doWhile(let body, let condition):
       let bodyAction = loopBody(body, scope, at: span)
-      return DoWhileAction(body: bodyAction, condition: lower(condition, scope), span: span)
+      return DoWhileAction(
+        body: bodyAction, condition: lower(condition, scope), isTopLevel: scope.isTopLevel, span: span)
     case .breakLoop:
       return scope.loops > 0
         ? BreakAction(span: span) : failedAction(.syntax, "`break` stands outside of a loop", at: span)
@@ -148,10 +149,7 @@ extension Lowerer {
     let sourceNode = lower(source, scope)
     let places = names.map { statementVariable($0, scope) }
     let bodyAction = loopBody(body, scope, at: span)
-    guard places.count == 1 else {
-      return ForEntriesAction(variables: places, source: sourceNode, body: bodyAction, span: span)
-    }
-    return ForAction(variable: places[0], source: sourceNode, body: bodyAction, span: span)
+    return ForAction(variables: places, source: sourceNode, body: bodyAction, isTopLevel: scope.isTopLevel, span: span)
   }
 
   /// Several values are a vector when they are scalars of one type, else a tuple.

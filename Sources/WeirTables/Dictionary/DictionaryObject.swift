@@ -163,36 +163,41 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
 
   private func position(_ key: borrowing Cell) -> Int? { index.find(key, in: keyVector) }
 
-  /// The position of a key that is an integer or temporal scalar of the very type of the keys.
+  /// The position of a key that needs no conversion: a string among strings, an integer or temporal scalar of the
+  /// type of the keys, an INT among LONG keys. Nil for other keys.
   @inline(__always)
   private func position(_ key: RawCell) -> Int? {
     switch keyVector.storage {
-    case .int32:
+    case .int32 where key.tag == keyVector.scalarTag:
       let keys = keyVector.pointer(Int32.self)
-      return index.find(bits: key.bits) { keys[$0] == Int32(truncatingIfNeeded: key.bits) }
-    case .int64:
+      return index.find(hash: KeyHash.mix(key.bits)) { keys[$0] == Int32(truncatingIfNeeded: key.bits) }
+    case .int64 where key.tag == keyVector.scalarTag || isWidenedKey(key):
       let keys = keyVector.pointer(Int64.self)
-      return index.find(bits: key.bits) { keys[$0] == Int64(bitPattern: key.bits) }
+      return index.find(hash: KeyHash.mix(key.bits)) { keys[$0] == Int64(bitPattern: key.bits) }
+    case .string where key.kindByte == HeapKind.string.byte, .symbol where key.kindByte == HeapKind.string.byte:
+      return position(ofString: key)
     default: return nil
     }
   }
 
-  /// A fast path of `value(_:)` for the dictionary that `words` refer to, without reference counting. Nil when there is
-  /// no such key, and when the key or the value is not an inline scalar of the dictionary's own types.
-  package static func scalar(in words: RawCell, at key: RawCell) -> RawCell? {
-    words.withObject(as: DictionaryObject.self) { dictionary in
-      guard dictionary.lock == nil, key.tag == dictionary.keyVector.scalarTag, let position = dictionary.position(key)
-      else { return nil }
-      return dictionary.valueVector.scalar(at: position)
-    }
+  @inline(__always)
+  private func isWidenedKey(_ key: RawCell) -> Bool {
+    key.tag == Cell.intTag && keyVector.scalarTag == Cell.longTag && Int64(bitPattern: key.bits) != Int64(Int32.min)
   }
 
-  /// A value and its position in `values`, for the dictionary that `words` refer to.
-  /// - Returns: nil when the key is absent, for a shared dictionary, and when the values are not inline scalars.
+  @inline(never)
+  private func position(ofString key: RawCell) -> Int? {
+    var text = key.withObject(as: StringObject.self) { $0.value }
+    let keys = keyVector
+    return text.withUTF8 { bytes in index.find(hash: KeyHash.hash(bytes)) { KeyHash.equals(keys, $0, bytes: bytes) } }
+  }
+
+  /// A value and its position in `values`, for the dictionary that `words` refer to: a fast path of `value(_:)`.
+  /// - Returns: nil when the key is absent or needs a conversion, for a shared dictionary, and when the values are not
+  ///   inline scalars.
   package static func entry(in words: RawCell, at key: RawCell) -> (value: RawCell, position: Int)? {
     words.withObject(as: DictionaryObject.self) { dictionary in
-      guard dictionary.lock == nil, key.tag == dictionary.keyVector.scalarTag, let position = dictionary.position(key)
-      else { return nil }
+      guard dictionary.lock == nil, let position = dictionary.position(key) else { return nil }
       return Unmanaged.passUnretained(dictionary.valueVector)._withUnsafeGuaranteedRef { values in
         values.scalar(at: position).map { ($0, position) }
       }
@@ -204,18 +209,6 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
   package static func store(_ value: RawCell, in words: RawCell, atPosition position: Int) throws -> Bool {
     try words.withObject(as: DictionaryObject.self) { dictionary in
       try Unmanaged.passUnretained(dictionary.valueVector)._withUnsafeGuaranteedRef {
-        try $0.store(value, at: position)
-      }
-    }
-  }
-
-  /// Replaces the value of an existing key in the dictionary that `words` refer to.
-  /// - Returns: false, with nothing written, when `scalar(in:at:)` would give nil or the value has another type.
-  package static func store(_ value: RawCell, in words: RawCell, at key: RawCell) throws -> Bool {
-    try words.withObject(as: DictionaryObject.self) { dictionary in
-      guard dictionary.lock == nil, key.tag == dictionary.keyVector.scalarTag, let position = dictionary.position(key)
-      else { return false }
-      return try Unmanaged.passUnretained(dictionary.valueVector)._withUnsafeGuaranteedRef {
         try $0.store(value, at: position)
       }
     }

@@ -61,14 +61,29 @@ package enum KeyHash {
     case .int32: Int64(keys.pointer(Int32.self)[row]) == key.rawInteger
     case .int64: keys.pointer(Int64.self)[row] == key.rawInteger
     case .double: keys.pointer(Double.self)[row] == key.rawDouble
+    case .string where key.heapKind == .string, .symbol where key.heapKind == .string:
+      equals(keys, row, text: key.unsafeObject(as: StringObject.self).value)
     default: equals(keys.cell(at: row), key)
     }
+  }
+
+  private static func equals(_ keys: Vector, _ row: Int, text: consuming String) -> Bool {
+    text.withUTF8 { equals(keys, row, bytes: $0) }
+  }
+
+  /// - Precondition: `keys` are strings or symbols.
+  static func equals(_ keys: Vector, _ row: Int, bytes: UnsafeBufferPointer<UInt8>) -> Bool {
+    if let strings = keys as? StringVector { return ByteOrder.equal(strings.bytes(at: row), bytes) }
+    var symbol = unsafeDowncast(keys, to: SymbolVector.self).symbol(at: row)
+    return symbol.withUTF8 { ByteOrder.equal($0, bytes) }
   }
 
   package static func equals(_ keys: Vector, _ row: Int, _ others: Vector, _ other: Int) -> Bool {
     switch keys.storage {
     case .int32: keys.pointer(Int32.self)[row] == others.pointer(Int32.self)[other]
     case .int64: keys.pointer(Int64.self)[row] == others.pointer(Int64.self)[other]
+    case .string where others.storage == .string:
+      equals(keys, row, bytes: unsafeDowncast(others, to: StringVector.self).bytes(at: other))
     default: equals(keys, row, others.cell(at: other))
     }
   }

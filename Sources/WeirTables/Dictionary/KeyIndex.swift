@@ -22,23 +22,15 @@ package struct KeyIndex {
   /// The position of `key`, or nil.
   /// - Precondition: `key` is a scalar of the type of `keys`.
   package func find(_ key: borrowing Cell, in keys: Vector) -> Int? {
-    let mask = slots.count - 1
-    var slot = Int(truncatingIfNeeded: KeyHash.hash(key)) & mask
-    while true {
-      let entry = slots[slot]
-      if entry == 0 { return nil }
-      if entry > 0, KeyHash.equals(keys, Int(entry) - 1, key) { return Int(entry) - 1 }
-      slot = (slot + 1) & mask
-    }
+    find(hash: KeyHash.hash(key)) { KeyHash.equals(keys, $0, key) }
   }
 
-  /// The position of the key with the words of a scalar in place, or nil. `equals` compares the key at a position with
-  /// it.
+  /// The position of the key with this `KeyHash`, or nil. `equals` compares the key at a position with it.
   @inline(__always)
-  func find(bits: UInt64, where equals: (Int) -> Bool) -> Int? {
+  func find(hash: UInt64, where equals: (Int) -> Bool) -> Int? {
     slots.withUnsafeBufferPointer { slots in
       let mask = slots.count &- 1
-      var slot = Int(truncatingIfNeeded: KeyHash.mix(bits)) & mask
+      var slot = Int(truncatingIfNeeded: hash) & mask
       while true {
         let entry = Int(slots[slot])
         if entry == 0 { return nil }

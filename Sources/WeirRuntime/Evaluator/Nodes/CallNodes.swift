@@ -186,10 +186,9 @@ final class ScriptCallNode: Node {
   private let arguments: ChildList<Node>
   /// Which arguments the function may change; empty when none.
   private let mutable: [Bool]
-  private let changesArguments: Bool
   private let parameterCount: Int
-  /// Whether the call gives a value to every parameter.
-  private let isComplete: Bool
+  /// Whether the call gives a value to every parameter, and none is mutable.
+  private let isPlain: Bool
 
   init(_ function: ScriptFunction, _ arguments: [Node?], span: SourceSpan) {
     self.function = function
@@ -197,28 +196,46 @@ final class ScriptCallNode: Node {
     let parameters = function.parameters.list
     parameterCount = parameters.count
     let flags = arguments.indices.map { $0 < parameters.count && parameters[$0].isMutable }
-    changesArguments = flags.contains(true)
-    mutable = changesArguments ? flags : []
-    isComplete = arguments.count == parameterCount && arguments.allSatisfy { $0 != nil }
+    mutable = flags.contains(true) ? flags : []
+    isPlain = mutable.isEmpty && arguments.count == parameterCount && arguments.allSatisfy { $0 != nil }
     super.init(span: span)
   }
 
   override var isCall: Bool { true }
 
+  /// The arguments in the order of the parameters; an omitted one is the constant `.missing`.
+  var argumentNodes: [Node] { (0..<arguments.count).map { arguments[$0].takeUnretainedValue() } }
+
   override func eval(_ frame: Frame) throws -> Cell {
     do {
-      guard arguments.count <= parameterCount else { throw frame.session.argumentCountError(function, arguments.count) }
+      guard isPlain else { return try callInFull(frame) }
       let inner = try function.enter(frame.state)
-      defer { function.leave(inner) }
-      if changesArguments { return try callWithMutable(inner, frame) }
-      var index = 0
-      while index < arguments.count {
-        // An empty slot is a plain word: writing over it releases nothing.
-        try arguments[index].evaluate(frame, into: inner.locals + index + 1)
-        index &+= 1
+      do { try evaluateArguments(frame, into: inner) } catch {
+        function.leave(inner)
+        throw error
       }
-      return try function.run(inner, isComplete: isComplete)
+      return try function.runAndLeave(inner, isComplete: true)
     } catch { throw placed(error) }
+  }
+
+  @inline(__always)
+  private func evaluateArguments(_ frame: Frame, into inner: Frame) throws {
+    var index = 0
+    while index < arguments.count {
+      // An empty slot is a plain word: writing over it releases nothing.
+      try arguments[index].evaluate(frame, into: inner.locals + (index &+ 1))
+      index &+= 1
+    }
+  }
+
+  @inline(never)
+  private func callInFull(_ frame: Frame) throws -> Cell {
+    guard arguments.count <= parameterCount else { throw frame.session.argumentCountError(function, arguments.count) }
+    let inner = try function.enter(frame.state)
+    defer { function.leave(inner) }
+    if !mutable.isEmpty { return try callWithMutable(inner, frame) }
+    try evaluateArguments(frame, into: inner)
+    return try function.run(inner)
   }
 
   /// Variables that the function may change are moved into its frame, after everything else is evaluated, and back when
@@ -306,7 +323,7 @@ final class DynamicCallNode: Node {
     do { return try call.eval(frame) } catch { throw placed(error) }
   }
 
-  private func boundCall(_ function: Function) throws -> Node {
+  func boundCall(_ function: Function) throws -> Node {
     if let script = function as? ScriptFunction {
       return ScriptCallNode(
         script, try ArgumentBinding.bindScript(arguments, to: script.parameters, name: script.name), span: span)

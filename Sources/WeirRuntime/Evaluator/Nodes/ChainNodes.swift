@@ -7,6 +7,8 @@ enum ChainEvaluation {
   static func apply(
     _ operation: BinaryOperation, _ left: consuming Cell, _ right: consuming Cell, _ frame: Frame, _ forChain: Bool
   ) throws -> Cell {
+    let scalar = operation.apply(scalars: left.raw, right.raw)
+    if scalar.tag != noFastPath { return Cell(owning: scalar) }
     if let chain = try ElementChain.make(operation, left, right) {
       return forChain ? .chain(chain) : .vector(try chain.vector(frame.session.host.threads))
     }
@@ -20,14 +22,15 @@ enum ChainEvaluation {
 final class UnaryCallNode: Node {
   private let function: BuiltinFunction
   /// Not optional: one that may be nil is counted with every call.
-  private let scalar: ScalarFunction
+  let scalar: ScalarFunction
   private let role: ChainRole?
   private let argument: Operand
 
   /// Nil for a built-in that is like any other.
   init?(_ function: BuiltinFunction, _ argument: Node, span: SourceSpan) {
     role = function.declaration.chain
-    if function.declaration.scalar == nil, role == nil { return nil }
+    // `CallNode` reads a shared object without counting a reference.
+    if role == nil, function.declaration.scalar == nil || argument is LateNameNode { return nil }
     // Not by `??`, which wraps the closure into two others.
     if let scalar = function.declaration.scalar { self.scalar = scalar } else { scalar = { _ in Cell.missing.raw } }
     self.function = function
@@ -48,10 +51,8 @@ final class UnaryCallNode: Node {
   override func eval(_ frame: Frame) throws -> Cell {
     let known = argument.words(frame)
     let value = known.isPlain ? Cell(owning: known) : try argument.node.eval(frame)
-    if value.raw.isPlain {
-      let result = scalar(value.raw)
-      if !result.isMissing { return Cell(owning: result) }
-    }
+    let result = scalar(value.raw)
+    if !result.isMissing { return Cell(owning: result) }
     return try evaluate(value, frame)
   }
 

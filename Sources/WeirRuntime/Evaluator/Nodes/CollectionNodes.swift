@@ -181,6 +181,7 @@ final class ElementNode: Node {
     }
     if let element = ElementNode.scalar(container.raw, position.raw) {
       container.release()
+      position.release()
       return Cell(owning: element)
     }
     return try read(container.cell(), position.cell(), frame)
@@ -216,9 +217,10 @@ final class ElementNode: Node {
 
   @inline(__always)
   static func scalar(_ container: RawCell, _ position: RawCell) -> RawCell? {
-    if container.kindByte == HeapKind.dictionary.byte { return DictionaryObject.scalar(in: container, at: position) }
-    guard position.tag == Cell.intTag || position.tag == Cell.longTag else { return nil }
-    return container.scalar(at: position.integer)
+    guard container.kindByte == HeapKind.dictionary.byte else {
+      return position.isInteger ? container.scalar(at: position.integer) : nil
+    }
+    return DictionaryObject.entry(in: container, at: position)?.value
   }
 
   /// A function as the index picks what it holds for, and one before the bracket is called; everything else is
@@ -257,8 +259,32 @@ final class IndexNode: Node {
     let value = try target.eval(frame)
     let slab = ArgumentSlab(count: indices.count)
     for (place, index) in indices.enumerated() { slab[place] = try index?.eval(frame) ?? .missing }
+    if slab.count == 2, let element = value.raw.locate(row: slab[0].raw, column: slab[1].raw),
+      let scalar = element.values.scalar(at: element.position)
+    {
+      return Cell(owning: scalar)
+    }
     do { return try FunctionCall.subscripted(value, slab.cells, count: slab.count, session: frame.session) } catch {
       throw placed(error)
+    }
+  }
+}
+
+extension RawCell {
+  /// Words for reading and writing the elements of a vector that its owner keeps alive.
+  @inline(__always)
+  init(unretained vector: Vector) {
+    self.init(tag: UInt64(HeapKind.vector.byte), bits: UInt64(UInt(bitPattern: ObjectIdentifier(vector))))
+  }
+
+  /// The vector of a matrix's values, and the position of an element in it; nil for other values, and when there is no
+  /// such element. The matrix keeps the reference.
+  @inline(__always)
+  func locate(row: RawCell, column: RawCell) -> (values: RawCell, position: Int64)? {
+    guard kindByte == HeapKind.matrix.byte, row.isInteger, column.isInteger else { return nil }
+    return withObject(as: MatrixObject.self) { matrix in
+      guard row.bits < UInt64(matrix.rows), column.bits < UInt64(matrix.columns) else { return nil }
+      return (RawCell(unretained: matrix.values), column.integer &* Int64(matrix.rows) &+ row.integer)
     }
   }
 }

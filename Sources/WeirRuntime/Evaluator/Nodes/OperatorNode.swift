@@ -123,7 +123,8 @@ final class NegateNode: Node {
 
   override func eval(_ frame: Frame) throws -> Cell {
     let loaded = try operand.load(frame)
-    if loaded.raw.tag == Cell.doubleTag { return Cell(owning: NegateOperation.double(loaded.raw.double)) }
+    let scalar = NegateOperation.apply(loaded.raw)
+    if scalar.tag != noFastPath { return Cell(owning: scalar) }
     let value = loaded.cell()
     do { return try OperatorKernel.negate(value) } catch { throw placed(error) }
   }
@@ -139,6 +140,7 @@ final class NotNode: Node {
 
   override func eval(_ frame: Frame) throws -> Cell {
     let value = try operand.eval(frame)
+    if value.raw.isTrueOrFalse { return .bool(value.bits == 0) }
     do { return try OperatorKernel.not(value) } catch { throw placed(error) }
   }
 }

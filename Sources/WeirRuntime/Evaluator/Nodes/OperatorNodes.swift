@@ -21,15 +21,13 @@ enum OperatorNodes {
     default: return nil
     }
     let isNested = Operand.isComputed(left) || Operand.isComputed(right)
-    return (isNested ? classes.nested : classes.atHand).init(left, right, span: span)
+    let nodeClass = isNested ? classes.nested : classes.atHand
+    return OperatorFunctions.kernel(operation).map { nodeClass.init($0, left, right, span: span) }
   }
 
   /// `x op= e` on a variable.
   static func update(_ operation: BinaryOperator, _ place: Place, _ value: Node, _ span: SourceSpan) -> Action? {
-    OperatorFunctions.kernel(operation).map {
-      Operand.isComputed(value)
-        ? NestedUpdateAction(place, $0, value, span: span) : UpdateAction(place, $0, value, span: span)
-    }
+    OperatorFunctions.kernel(operation).map { UpdateAction(place, $0, value, span: span) }
   }
 
   /// `x = e`.

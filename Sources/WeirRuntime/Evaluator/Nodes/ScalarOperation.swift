@@ -1,3 +1,4 @@
+import CKernels
 import WeirTables
 
 extension RawCell {
@@ -11,8 +12,17 @@ extension RawCell {
     RawCell(tag: Cell.doubleTag, bits: value.bitPattern)
   }
   @inline(__always) static func bool(_ value: Bool) -> RawCell { RawCell(tag: Cell.boolTag, bits: value ? 1 : 0) }
+  /// The answer of a fast path that does not apply.
+  @inline(__always) static var declined: RawCell { RawCell(tag: noFastPath, bits: 0) }
   @inline(__always) var integer: Int64 { Int64(bitPattern: bits) }
   @inline(__always) var double: Double { Double(bitPattern: bits) }
+
+  /// Whether this is an INT or LONG.
+  @inline(__always) var isInteger: Bool { tag == Cell.intTag || tag == Cell.longTag }
+  /// An INT or LONG as a LONG, null as null.
+  @inline(__always) var widened: Int64 { tag == Cell.intTag && integer == Int64(Int32.min) ? .min : integer }
+  /// An INT or LONG as a DOUBLE, null as null.
+  @inline(__always) var floated: Double { widened == .min ? nullDouble : Double(integer) }
 }
 
 // The nulls, again: those of `VectorElement` are witnesses in another module, which are called and not inlined.
@@ -38,7 +48,6 @@ private func isNull(_ left: Double, _ right: Double) -> Bool { _slowPath(left.is
 /// An operator with its fast paths for two scalars. Each path treats null as the sentinel it is; every other
 /// combination goes to `OperatorKernel`.
 protocol ScalarOperation {
-  static var operation: BinaryOperation { get }
   static func ints(_ left: Int32, _ right: Int32) -> RawCell
   static func longs(_ left: Int64, _ right: Int64) -> RawCell
   static func doubles(_ left: Double, _ right: Double) -> RawCell
@@ -57,7 +66,6 @@ extension ScalarComparison {
 }
 
 enum AddOperation: ScalarOperation {
-  static var operation: BinaryOperation { .add }
   @inline(__always) static func ints(_ left: Int32, _ right: Int32) -> RawCell {
     isNull(left, right) ? .int(.min) : .int(left &+ right)
   }
@@ -70,7 +78,6 @@ enum AddOperation: ScalarOperation {
 }
 
 enum SubtractOperation: ScalarOperation {
-  static var operation: BinaryOperation { .subtract }
   @inline(__always) static func ints(_ left: Int32, _ right: Int32) -> RawCell {
     isNull(left, right) ? .int(.min) : .int(left &- right)
   }
@@ -83,7 +90,6 @@ enum SubtractOperation: ScalarOperation {
 }
 
 enum MultiplyOperation: ScalarOperation {
-  static var operation: BinaryOperation { .multiply }
   @inline(__always) static func ints(_ left: Int32, _ right: Int32) -> RawCell {
     isNull(left, right) ? .int(.min) : .int(left &* right)
   }
@@ -97,8 +103,6 @@ enum MultiplyOperation: ScalarOperation {
 
 /// `/`: rounds towards minus infinity on integers; by zero is null.
 enum DivideOperation: ScalarOperation {
-  static var operation: BinaryOperation { .divide }
-
   @inline(__always)
   static func floored<Number: FixedWidthInteger>(_ left: Number, _ right: Number) -> Number {
     if isNull(left, right) || right == 0 { return .min }
@@ -115,7 +119,6 @@ enum DivideOperation: ScalarOperation {
 
 /// `\`: a DOUBLE always; by zero is null.
 enum RatioOperation: ScalarOperation {
-  static var operation: BinaryOperation { .ratio }
   @inline(__always)
   static func ints(_ left: Int32, _ right: Int32) -> RawCell {
     .double(isNull(left, right) || right == 0 ? nullDouble : Double(left) / Double(right))
@@ -130,10 +133,8 @@ enum RatioOperation: ScalarOperation {
   }
 }
 
-/// `%`: the sign of the divisor; by zero is null. Floats go to the kernel.
+/// `%`: the sign of the divisor; by zero is null.
 enum ModuloOperation: ScalarOperation {
-  static var operation: BinaryOperation { .modulo }
-
   @inline(__always)
   static func modulo<Number: FixedWidthInteger>(_ left: Number, _ right: Number) -> Number {
     if isNull(left, right) || right == 0 { return .min }
@@ -150,37 +151,177 @@ enum ModuloOperation: ScalarOperation {
   }
 }
 
-/// The sign of a DOUBLE, the other way round.
+/// `-x`.
 enum NegateOperation {
   @inline(__always) static func double(_ value: Double) -> RawCell { .double(value.isSentinel ? value : -value) }
+
+  static func apply(_ value: RawCell) -> RawCell {
+    value.tag == Cell.doubleTag ? double(value.double) : ScalarDispatch<SubtractOperation>.apply(.int(0), value)
+  }
+}
+
+/// `min` and `max` of two numbers. Nulls and NaN, where the functions differ, go to the kernel.
+protocol ScalarChoice: ScalarOperation {
+  static func choose<Value: Comparable>(_ left: Value, _ right: Value) -> Value
+}
+
+extension ScalarChoice {
+  @inline(__always) static func ints(_ left: Int32, _ right: Int32) -> RawCell {
+    isNull(left, right) ? .declined : .int(choose(left, right))
+  }
+  @inline(__always) static func longs(_ left: Int64, _ right: Int64) -> RawCell {
+    isNull(left, right) ? .declined : .long(choose(left, right))
+  }
+  @inline(__always) static func doubles(_ left: Double, _ right: Double) -> RawCell {
+    isNull(left, right) || left.isNaN || right.isNaN ? .declined : .double(choose(left, right))
+  }
+}
+
+enum MinimumOperation: ScalarChoice {
+  @inline(__always)
+  static func choose<Value: Comparable>(_ left: Value, _ right: Value) -> Value { left < right ? left : right }
+}
+
+enum MaximumOperation: ScalarChoice {
+  @inline(__always)
+  static func choose<Value: Comparable>(_ left: Value, _ right: Value) -> Value { left > right ? left : right }
+}
+
+/// `pow`: a DOUBLE always; null where there is no real result.
+enum PowerOperation: ScalarOperation {
+  static func ints(_ left: Int32, _ right: Int32) -> RawCell {
+    doubles(RawCell.int(left).floated, RawCell.int(right).floated)
+  }
+  static func longs(_ left: Int64, _ right: Int64) -> RawCell {
+    doubles(RawCell.long(left).floated, RawCell.long(right).floated)
+  }
+  static func doubles(_ left: Double, _ right: Double) -> RawCell {
+    let power = pow(left, right)
+    return .double(isNull(left, right) || power.isNaN ? nullDouble : power)
+  }
 }
 
 enum LessOperation: ScalarComparison {
-  static var operation: BinaryOperation { .less }
   @inline(__always) static func compare<Value: Comparable>(_ left: Value, _ right: Value) -> Bool { left < right }
 }
 
 enum LessOrEqualOperation: ScalarComparison {
-  static var operation: BinaryOperation { .lessOrEqual }
   @inline(__always) static func compare<Value: Comparable>(_ left: Value, _ right: Value) -> Bool { left <= right }
 }
 
 enum EqualOperation: ScalarComparison {
-  static var operation: BinaryOperation { .equal }
   @inline(__always) static func compare<Value: Comparable>(_ left: Value, _ right: Value) -> Bool { left == right }
 }
 
 enum NotEqualOperation: ScalarComparison {
-  static var operation: BinaryOperation { .notEqual }
   @inline(__always) static func compare<Value: Comparable>(_ left: Value, _ right: Value) -> Bool { left != right }
 }
 
 enum GreaterOperation: ScalarComparison {
-  static var operation: BinaryOperation { .greater }
   @inline(__always) static func compare<Value: Comparable>(_ left: Value, _ right: Value) -> Bool { left > right }
 }
 
 enum GreaterOrEqualOperation: ScalarComparison {
-  static var operation: BinaryOperation { .greaterOrEqual }
   @inline(__always) static func compare<Value: Comparable>(_ left: Value, _ right: Value) -> Bool { left >= right }
+}
+
+extension BinaryOperation {
+  /// The fast path of an operator that is chosen at run time; `.declined` when there is none. The types of the
+  /// operands alone decide the type of a result.
+  @inline(never)
+  func apply(scalars left: RawCell, _ right: RawCell) -> RawCell {
+    switch self {
+    case .add: arithmetic(AddOperation.self, left, right)
+    case .subtract: arithmetic(SubtractOperation.self, left, right)
+    case .multiply: arithmetic(MultiplyOperation.self, left, right)
+    case .divide: arithmetic(DivideOperation.self, left, right)
+    case .ratio: arithmetic(RatioOperation.self, left, right)
+    // The kernel's remainder of doubles is exact, and differs from that of `ModuloOperation` for huge quotients.
+    case .modulo where left.tag != Cell.doubleTag && right.tag != Cell.doubleTag:
+      arithmetic(ModuloOperation.self, left, right)
+    case .less: comparison(LessOperation.self, left, right)
+    case .lessOrEqual: comparison(LessOrEqualOperation.self, left, right)
+    case .equal: comparison(EqualOperation.self, left, right)
+    case .greater: comparison(GreaterOperation.self, left, right)
+    case .greaterOrEqual: comparison(GreaterOrEqualOperation.self, left, right)
+    case .notEqual: comparison(NotEqualOperation.self, left, right)
+    case .minimum: ScalarDispatch<MinimumOperation>.apply(left, right)
+    case .maximum: ScalarDispatch<MaximumOperation>.apply(left, right)
+    case .power: ScalarDispatch<PowerOperation>.apply(left, right)
+    case .bitAnd, .bitOr, .bitXor, .shiftLeft, .shiftRight: bitwise(left, right)
+    case .and where left.isTrueOrFalse && right.isTrueOrFalse: .bool(left.bits & right.bits == 1)
+    case .or where left.isTrueOrFalse && right.isTrueOrFalse, .orSign where left.isTrueOrFalse && right.isTrueOrFalse:
+      .bool(left.bits | right.bits == 1)
+    default: .declined
+    }
+  }
+
+  /// A BOOL, CHAR or SHORT beside a wider number counts as an INT.
+  @inline(__always)
+  private func arithmetic<Operation: ScalarOperation>(_: Operation.Type, _ left: RawCell, _ right: RawCell) -> RawCell {
+    let first = left.narrowAsInt
+    return ScalarDispatch<Operation>.apply(first, first.tag == left.tag ? right.narrowAsInt : right)
+  }
+
+  /// Integers and times of one type compare as their bits do.
+  @inline(__always)
+  private func comparison<Operation: ScalarComparison>(
+    _: Operation.Type, _ left: RawCell, _ right: RawCell
+  ) -> RawCell {
+    guard left.tag == right.tag else { return arithmetic(Operation.self, left, right) }
+    if left.kindByte == HeapKind.string.byte { return Operation.longs(order(strings: left, right), 0) }
+    return left.isCounted ? Operation.longs(left.integer, right.integer) : arithmetic(Operation.self, left, right)
+  }
+
+  /// -1, 0 or 1; strings compare byte by byte.
+  @inline(never)
+  private func order(strings left: RawCell, _ right: RawCell) -> Int64 {
+    let first = left.withObject(as: StringObject.self) { $0.value }
+    let second = right.withObject(as: StringObject.self) { $0.value }
+    if first.hasSameBytes(as: second) { return 0 }
+    return first.bytesPrecede(second) ? -1 : 1
+  }
+
+  @inline(__always)
+  private func bitwise(_ left: RawCell, _ right: RawCell) -> RawCell {
+    if left.tag == Cell.intTag, right.tag == Cell.intTag {
+      return .int(bits(Int32(truncatingIfNeeded: left.bits), Int32(truncatingIfNeeded: right.bits)))
+    }
+    guard left.isInteger, right.isInteger else { return .declined }
+    switch self {
+    // A shift keeps the type of its left operand.
+    case .shiftLeft where left.tag == Cell.intTag, .shiftRight where left.tag == Cell.intTag:
+      return .declined
+    default: return .long(bits(left.widened, right.widened))
+    }
+  }
+
+  /// Shifts fill with zeros.
+  @inline(__always)
+  private func bits<Number: FixedWidthInteger>(_ left: Number, _ right: Number) -> Number {
+    if isNull(left, right) { return .min }
+    switch self {
+    case .bitAnd: return left & right
+    case .bitOr: return left | right
+    case .bitXor: return left ^ right
+    case .shiftLeft: return right < 0 ? 0 : left << right
+    default: return right < 0 ? 0 : Number(truncatingIfNeeded: Number.Magnitude(truncatingIfNeeded: left) >> right)
+    }
+  }
+}
+
+extension RawCell {
+  /// Whether this is a BOOL that is not null.
+  @inline(__always) var isTrueOrFalse: Bool { tag == Cell.boolTag && bits <= 1 }
+
+  /// Whether the type is one from BOOL to NANOTIMESTAMP: an integer whose null is the lowest value.
+  @inline(__always) var isCounted: Bool { tag &- Cell.boolTag < 14 }
+
+  /// A BOOL, CHAR or SHORT as an INT, null as null; any other value unchanged.
+  @inline(__always)
+  fileprivate var narrowAsInt: RawCell {
+    guard tag &- Cell.boolTag < 3 else { return self }
+    let null = tag == 3 ? Int64(Int16.min) : Int64(Int8.min)
+    return .int(integer == null ? .min : Int32(truncatingIfNeeded: bits))
+  }
 }

@@ -78,7 +78,7 @@ final class GlobalNode: Node {
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
-    let cell = frame.session.globals.cells + slot
+    let cell = frame.sessionVariables + slot
     if cell.pointee.isMissing {
       return try frame.session.lookUpShared(name, &place, at: span).upToDate(frame, at: span)
     }
@@ -86,13 +86,13 @@ final class GlobalNode: Node {
   }
 
   override func take(_ frame: Frame) throws -> Cell {
-    let cell = frame.session.globals.cells + slot
+    let cell = frame.sessionVariables + slot
     if cell.pointee.isMissing { return try frame.session.lookUpShared(name, &place, at: span) }
     if isConstant { throw placed(KernelError.constant(name)) }
     return exchange(cell, .missing)
   }
 
-  override func restore(_ frame: Frame, _ value: consuming Cell) { frame.session.globals.cells[slot] = value }
+  override func restore(_ frame: Frame, _ value: consuming Cell) { frame.sessionVariables[slot] = value }
 
   override func lease(_ frame: Frame) -> Unmanaged<SharedLease>? {
     let session = frame.session
@@ -104,7 +104,9 @@ extension Cell {
   /// The value of a variable. A cached table first gets the rows that it should have now.
   @inline(__always)
   fileprivate consuming func upToDate(_ frame: Frame, at span: SourceSpan) throws -> Cell {
-    if unretainedTable?._withUnsafeGuaranteedRef({ if case .cached = $0.kind { true } else { false } }) == true {
+    if kindByte == HeapKind.table.byte,
+      unretainedTable?._withUnsafeGuaranteedRef({ if case .cached = $0.kind { true } else { false } }) == true
+    {
       try prepareTable(frame, at: span)
     }
     return self

@@ -66,7 +66,7 @@ private final class AssertionObserver {
   func observing(_ node: Node) -> Node {
     if let comparison = node as? ComparisonNode {
       return ObservedComparisonNode([comparison.left.node, comparison.right.node], self, span: node.span) {
-        type(of: comparison).init($0[0], $0[1], span: node.span)
+        type(of: comparison).init(comparison.operation, $0[0], $0[1], span: node.span)
       }
     }
     if let comparison = node as? TypeComparisonNode {

@@ -115,8 +115,8 @@ final class AliasAction: Action {
   }
 }
 
-/// `x += e` and its kin on a variable, where `e` is a variable or a constant.
-class UpdateAction: Action {
+/// `x += e` and its kin on a variable.
+final class UpdateAction: Action {
   let place: Place
   let operation: BinaryOperation
   let value: Operand
@@ -129,24 +129,21 @@ class UpdateAction: Action {
   }
 
   override func run(_ frame: Frame) throws -> Completion {
-    // An empty slot has no fast path, and its error comes from the node.
-    if !update(frame, value.words(frame)) { try updateByKernel(frame, try value.node.eval(frame)) }
+    let known = value.words(frame)
+    let operand = known.isPlain ? Cell(owning: known) : try value.node.eval(frame)
+    let cell = place.cell(frame)
+    let fast = ScalarUpdate.apply(operation, cell.pointee.raw, operand.raw)
+    if fast.tag == noFastPath {
+      try updateByKernel(frame, operand)
+    } else {
+      // The fast path is for scalars: the variable holds no reference.
+      cell.initialize(to: Cell(owning: fast))
+    }
     return .normal
   }
 
-  /// - Returns: whether the variable and the operand were plain numbers, and the variable has its new value.
-  @inline(__always)
-  fileprivate final func update(_ frame: Frame, _ operand: RawCell) -> Bool {
-    let cell = place.cell(frame)
-    let fast = ScalarUpdate.apply(operation, cell.pointee.raw, operand)
-    guard fast.tag != noFastPath else { return false }
-    // The fast path is for scalars: what stood in the variable holds no reference.
-    cell.initialize(to: Cell(owning: fast))
-    return true
-  }
-
   @inline(never)
-  fileprivate final func updateByKernel(_ frame: Frame, _ operand: consuming Cell) throws {
+  private func updateByKernel(_ frame: Frame, _ operand: consuming Cell) throws {
     let cell = place.cell(frame)
     if cell.pointee.isMissing { throw ScriptError(.name, "the variable `\(place.name)` has no value here", at: span) }
     do {
@@ -156,15 +153,6 @@ class UpdateAction: Action {
       }
       cell.pointee = try OperatorKernel.apply(operation, cell.pointee, operand)
     } catch { throw placed(error) }
-  }
-}
-
-/// The same where `e` has to be evaluated.
-final class NestedUpdateAction: UpdateAction {
-  override func run(_ frame: Frame) throws -> Completion {
-    let operand = try value.node.eval(frame)
-    if !update(frame, operand.raw) { try updateByKernel(frame, operand) }
-    return .normal
   }
 }
 
@@ -428,31 +416,35 @@ final class VariableElementAction: Action {
       newValue.release()
       throw error
     }
-    if try store(newValue.raw, variable.cell(frame).pointee.raw, position.raw) { return .normal }
-    try write(newValue.cell(), position.cell(), frame)
+    try assign(newValue.cell(), at: position.cell(), frame)
     return .normal
   }
 
-  /// - Returns: whether this was a number in place of another of the same type, and was written. No reference is held
-  ///   by any of the two then.
+  /// The statement after its value and index were evaluated.
+  func assign(_ value: borrowing Cell, at position: borrowing Cell, _ frame: Frame) throws {
+    do {
+      if !value.isHeap, try store(value.raw, variable.cell(frame).pointee.raw, position.raw) { return }
+    } catch { throw placed(error) }
+    try write(value, position, frame)
+  }
+
+  /// - Returns: whether this was a number in place of another, and was written.
   @inline(__always)
   private func store(_ value: RawCell, _ container: RawCell, _ position: RawCell) throws -> Bool {
-    guard !value.isHeap, !position.isHeap else { return false }
-    let isDictionary = container.kindByte == HeapKind.dictionary.byte
-    guard isDictionary || position.tag == Cell.intTag || position.tag == Cell.longTag else { return false }
-    do {
-      guard let operation else {
-        if isDictionary { return try DictionaryObject.store(value, in: container, at: position) }
-        return try Vector.store(value, in: container, at: position.integer)
-      }
-      if isDictionary {
-        guard let old = DictionaryObject.entry(in: container, at: position) else { return false }
-        let new = ScalarUpdate.apply(operation, old.value, value)
-        return try DictionaryObject.store(new, in: container, atPosition: old.position)
-      }
-      guard let old = container.scalar(at: position.integer) else { return false }
-      return try Vector.store(ScalarUpdate.apply(operation, old, value), in: container, at: position.integer)
-    } catch { throw placed(error) }
+    if container.kindByte == HeapKind.dictionary.byte {
+      guard let old = DictionaryObject.entry(in: container, at: position) else { return false }
+      return try DictionaryObject.store(replacement(of: old.value, value), in: container, atPosition: old.position)
+    }
+    guard position.isInteger, let old = container.scalar(at: position.integer) else { return false }
+    return try Vector.store(replacement(of: old, value), in: container, at: position.integer)
+  }
+
+  /// The new element; an integer is widened to the type of the old one.
+  @inline(__always)
+  private func replacement(of old: RawCell, _ value: RawCell) -> RawCell {
+    if let operation { return ScalarUpdate.apply(operation, old, value) }
+    guard value.isInteger else { return value }
+    return old.tag == Cell.doubleTag ? .double(value.floated) : old.tag == Cell.longTag ? .long(value.widened) : value
   }
 
   @inline(never)
@@ -492,11 +484,8 @@ private enum ElementChange {
 enum ScalarUpdate {
   @inline(__always)
   static func apply(_ operation: BinaryOperation, _ left: RawCell, _ right: RawCell) -> RawCell {
-    switch operation {
-    case .add: ScalarDispatch<AddOperation>.apply(left, right)
-    case .subtract: ScalarDispatch<SubtractOperation>.apply(left, right)
-    case .multiply: ScalarDispatch<MultiplyOperation>.apply(left, right)
-    default: RawCell(tag: noFastPath, bits: 0)
-    }
+    guard case .add = operation else { return operation.apply(scalars: left, right) }
+    let sum = ScalarDispatch<AddOperation>.apply(left, right)
+    return sum.tag != noFastPath ? sum : operation.apply(scalars: left, right)
   }
 }

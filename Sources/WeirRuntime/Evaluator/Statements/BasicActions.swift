@@ -3,7 +3,7 @@ import WeirTables
 
 final class BlockAction: Action {
   let members: [Action]
-  private let actions: ChildList<Action>
+  fileprivate let actions: ChildList<Action>
 
   init(_ actions: [Action], span: SourceSpan) {
     members = actions
@@ -11,7 +11,21 @@ final class BlockAction: Action {
     super.init(span: span)
   }
 
-  override func run(_ frame: Frame) throws -> Completion { try actions.run(frame) }
+  override func run(_ frame: Frame) throws -> Completion { try Unmanaged.passUnretained(self).run(frame) }
+}
+
+extension Unmanaged<BlockAction> {
+  /// Runs the statements in order, up to one that does not end normally.
+  @inline(__always)
+  func run(_ frame: Frame) throws -> Completion {
+    var index = 0
+    while index < _withUnsafeGuaranteedRef({ $0.actions.count }) {
+      let completion = try _withUnsafeGuaranteedRef { $0.actions[index] }.run(frame)
+      guard case .normal = completion else { return completion }
+      index &+= 1
+    }
+    return .normal
+  }
 }
 
 /// An expression as a statement inside a function or block: its value is dropped.
@@ -67,16 +81,18 @@ final class ShowAction: Action {
 
 /// The end of a function whose body is one expression.
 final class ReturnAction: Action {
-  let node: Node
+  private let value: Operand
+  var node: Node { value.node }
 
   init(_ node: Node, span: SourceSpan) {
-    self.node = node
+    value = Operand(node)
     super.init(span: span)
   }
 
   override func run(_ frame: Frame) throws -> Completion {
     // Nothing stood in the slot: it is emptied when the frame is made, and a function returns once.
-    (frame.locals + returnSlot).initialize(to: try node.eval(frame))
+    let known = value.words(frame)
+    (frame.locals + returnSlot).initialize(to: known.isPlain ? Cell(owning: known) : try value.node.eval(frame))
     return .returned
   }
 }
@@ -109,8 +125,8 @@ final class IfAction: Action {
 
 /// `if` with one `else if` or more.
 final class BranchesAction: Action {
-  private let branches: [(condition: Node, body: Action)]
-  private let otherwise: Action?
+  let branches: [(condition: Node, body: Action)]
+  let otherwise: Action?
 
   init(_ branches: [(condition: Node, body: Action)], otherwise: Action?, span: SourceSpan) {
     self.branches = branches

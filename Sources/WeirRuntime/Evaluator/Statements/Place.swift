@@ -17,7 +17,7 @@ struct Place {
   func cell(_ frame: Frame) -> UnsafeMutablePointer<Cell> {
     switch kind {
     case .local(let slot): frame.locals + slot
-    case .global(let slot): frame.session.globals.cells + slot
+    case .global(let slot): frame.sessionVariables + slot
     case .field(let field): field.cell(frame)
     }
   }
@@ -28,7 +28,7 @@ struct Place {
     let cell: UnsafeMutablePointer<Cell>
     switch kind {
     case .local(let slot): cell = frame.locals + slot
-    case .global(let slot): cell = frame.session.globals.cells + slot
+    case .global(let slot): cell = frame.sessionVariables + slot
     case .field: return nil
     }
     return cell.pointee.isHeap ? nil : cell

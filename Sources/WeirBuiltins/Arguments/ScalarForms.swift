@@ -1,0 +1,40 @@
+import WeirTables
+
+/// The `ScalarFunction`s of built-ins that loops often call. Each gives what the body of its built-in gives.
+enum ScalarForms {
+  static func absolute(_ number: RawCell) -> RawCell {
+    if number.tag == Cell.doubleTag {
+      let value = Double(bitPattern: number.bits)
+      return value.isNull ? number : Cell.double(value.magnitude).raw
+    }
+    guard number.tag == Cell.intTag || number.tag == Cell.longTag else { return Cell.missing.raw }
+    // A null is its own negative when it wraps.
+    let magnitude = Int64(truncatingIfNeeded: Int64(bitPattern: number.bits).magnitude)
+    return number.tag == Cell.intTag ? Cell.int(Int(magnitude)).raw : Cell.long(magnitude).raw
+  }
+
+  /// See `Rounding.toIntegers`.
+  @inline(__always)
+  static func rounded(_ number: RawCell, _ rule: FloatingPointRoundingRule) -> RawCell {
+    if number.tag == Cell.intTag || number.tag == Cell.longTag { return number }
+    guard number.tag == Cell.doubleTag else { return Cell.missing.raw }
+    let rounded = Double(bitPattern: number.bits).rounded(rule)
+    return rounded.magnitude < 9.2e18 ? Cell.long(Int64(rounded)).raw : Cell.missing.raw
+  }
+
+  /// Whether the scalar's being null equals `answer`.
+  static func isNull(_ value: RawCell, _ answer: Bool) -> RawCell {
+    value.isPlain ? Cell.bool(Cell(owning: value).isNull == answer).raw : Cell.missing.raw
+  }
+
+  static func size(_ value: RawCell) -> RawCell {
+    guard value.kindByte == HeapKind.vector.byte else { return Cell.missing.raw }
+    return Cell.int(value.withObject(as: Vector.self) { $0.count }).raw
+  }
+
+  static func byteCount(_ value: RawCell) -> RawCell {
+    guard value.kindByte == HeapKind.string.byte else { return Cell.missing.raw }
+    var text = value.withObject(as: StringObject.self) { $0.value }
+    return Cell.int(text.withUTF8 { ForeignBytes.withBytes(of: $0) { $0.count } }).raw
+  }
+}

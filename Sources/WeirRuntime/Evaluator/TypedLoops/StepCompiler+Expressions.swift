@@ -1,0 +1,255 @@
+import WeirSyntax
+import WeirTables
+
+extension StepCompiler {
+  /// Emits the code of an expression without side effects, and gives the register of its value.
+  mutating func value(_ node: Node) throws(Unsupported) -> TypedRegister {
+    try spendFuel()
+    switch node {
+    case let node as LocalNode: return try read(Place(kind: .local(node.slot), name: node.name))
+    case let node as GlobalNode: return try read(Place(kind: .global(node.slot), name: node.name))
+    case let node as ConstantNode where !node.value.isMissing: return constant(node.value.raw)
+    case let node as BinaryNode: return try apply(node.operation, try value(node.left.node), try value(node.right.node))
+    case let node as KernelOperatorNode: return try apply(node.operation, try value(node.left), try value(node.right))
+    case let node as NegateNode: return try negate(try value(node.operand.node))
+    case is LogicalNode, is NotNode: return try choose(if: node) { $0.constant(.bool($1)) }
+    case let node as ConditionalNode:
+      return try choose(if: node.condition) { compiler, truth throws(Unsupported) in
+        try compiler.value(truth ? node.then : node.otherwise)
+      }
+    case let node as ElementNode:
+      return try load(try element(of: try value(node.target.node), at: try value(node.index.node)))
+    case let node as IndexNode: return try load(try element(of: try value(node.target), at: node.indices))
+    case let node as UnaryCallNode:
+      let argument = try value(node.parts.arguments[0])
+      return try produce(.function, node.scalar(argument.sample).tag, argument, subject: node)
+    case let node as CallNode: return try call(node)
+    case let node as ScriptCallNode: return try inline(node)
+    case let node as DynamicCallNode: return try inline(node)
+    default: throw Unsupported()
+    }
+  }
+
+  mutating func spendFuel() throws(Unsupported) {
+    fuel -= 1
+    guard fuel > 0, !NestingLimit.isNearStackEnd else { throw Unsupported() }
+  }
+
+  /// Emits an instruction whose result is a new temporary.
+  mutating func produce(
+    _ opcode: TypedInstruction.Opcode, _ tag: UInt64, _ left: TypedRegister, _ right: TypedRegister? = nil,
+    operation: BinaryOperation = .add, subject: Node? = nil
+  ) throws(Unsupported) -> TypedRegister {
+    let result = try temporary(tag)
+    emit(opcode, result: result, left, right, operation: operation, tag: tag, subject: subject, failure: Self.retry)
+    return result
+  }
+
+  /// A built-in that is an operator, or `iif`.
+  private mutating func call(_ node: CallNode) throws(Unsupported) -> TypedRegister {
+    let arguments = node.parts.arguments
+    guard let function = node.function as? BuiltinFunction else { throw Unsupported() }
+    if let operation = function.operation, arguments.count == 2 {
+      return try call(operation, try value(arguments[0]), try value(arguments[1]))
+    }
+    guard function === session.catalog.function("iif"), arguments.count == 3 else { throw Unsupported() }
+    let (then, otherwise) = (try value(arguments[1]), try value(arguments[2]))
+    return try choose(if: arguments[0]) { $1 ? then : otherwise }
+  }
+
+  // MARK: Elements
+
+  /// A scalar in a vector or dictionary.
+  struct Element {
+    let container: TypedRegister
+    let index: TypedRegister
+    let tag: UInt64
+  }
+
+  mutating func element(of container: TypedRegister, at index: TypedRegister) throws(Unsupported) -> Element {
+    let type: ElementType
+    switch HeapKind(byte: container.sample.kindByte) {
+    case .vector where index.sample.isInteger: type = container.sample.unsafeObject(as: Vector.self).rowType
+    case .dictionary where index.sample.isPlain || index.sample.kindByte == HeapKind.string.byte:
+      let dictionary = container.sample.unsafeObject(as: DictionaryObject.self)
+      guard !dictionary.isShared else { throw Unsupported() }
+      type = dictionary.valueType
+    default: throw Unsupported()
+    }
+    return Element(container: container, index: index, tag: try guess(type))
+  }
+
+  /// An element of a matrix, as one of the vector of its values.
+  mutating func element(of matrix: TypedRegister, at indices: [Node?]) throws(Unsupported) -> Element {
+    guard matrix.sample.kindByte == HeapKind.matrix.byte, indices.count == 2, let row = indices[0],
+      let column = indices[1]
+    else { throw Unsupported() }
+    let (first, second) = (try value(row), try value(column))
+    guard first.sample.isInteger, second.sample.isInteger else { throw Unsupported() }
+    let tag = try guess(matrix.sample.unsafeObject(as: MatrixObject.self).values.rowType)
+    let (values, position) = (try temporary(UInt64(HeapKind.vector.byte)), try temporary(Cell.longTag))
+    emit(.locate, result: matrix, first, second, failure: Self.retry)
+    code.drafts[code.drafts.count - 1].instruction.subject = UnsafeMutableRawPointer(values.words)
+    return Element(container: values, index: position, tag: tag)
+  }
+
+  /// The tag of the elements of a container that has `type` at present.
+  private mutating func guess(_ type: ElementType) throws(Unsupported) -> UInt64 {
+    let tag = UInt64(type.rawValue)
+    guard RawCell(tag: tag, bits: 0).isCounted || type.isFloating else { throw Unsupported() }
+    guesses.append(tag)
+    return tag
+  }
+
+  mutating func load(_ element: Element) throws(Unsupported) -> TypedRegister {
+    try produce(.element, element.tag, element.container, element.index)
+  }
+
+  // MARK: Operators
+
+  /// An operator as a function or in `op=`, which has a typed form only where it has a fast path for scalars.
+  mutating func call(
+    _ operation: BinaryOperation, _ left: TypedRegister, _ right: TypedRegister
+  ) throws(Unsupported) -> TypedRegister {
+    guard operation.apply(scalars: left.sample, right.sample).tag != noFastPath else { throw Unsupported() }
+    return try apply(operation, left, right)
+  }
+
+  private mutating func apply(
+    _ operation: BinaryOperation, _ left: TypedRegister, _ right: TypedRegister
+  ) throws(Unsupported) -> TypedRegister {
+    let opcodes: [TypedInstruction.Opcode] =
+      switch operation {
+      case .add: [.addInts, .addLongs, .addDoubles]
+      case .subtract: [.subtractInts, .subtractLongs, .subtractDoubles]
+      case .multiply: [.multiplyInts, .multiplyLongs, .multiplyDoubles]
+      case .divide: [.divideInts, .divideLongs, .divideDoubles]
+      case .ratio: [.ratioInts, .ratioLongs, .ratioDoubles]
+      case .modulo: [.moduloInts, .moduloLongs, .moduloDoubles]
+      default: []
+      }
+    guard !opcodes.isEmpty, let (first, second) = try promoted(left, right) else {
+      let tag = operation.apply(scalars: left.sample, right.sample).tag
+      return try produce(.operation, tag, left, right, operation: operation)
+    }
+    let opcode = opcodes[first.tag == Cell.intTag ? 0 : first.tag == Cell.longTag ? 1 : 2]
+    return try produce(opcode, operation == .ratio ? Cell.doubleTag : first.tag, first, second)
+  }
+
+  /// Both operands in their wider type, as `ScalarDispatch` takes them; nil unless they are INT, LONG or DOUBLE.
+  private mutating func promoted(
+    _ left: TypedRegister, _ right: TypedRegister
+  ) throws(Unsupported) -> (TypedRegister, TypedRegister)? {
+    guard [left, right].allSatisfy({ $0.sample.isInteger || $0.tag == Cell.doubleTag }) else { return nil }
+    let tag = max(left.tag, right.tag)
+    return (try converted(left, to: tag), try converted(right, to: tag))
+  }
+
+  mutating func converted(_ number: TypedRegister, to tag: UInt64) throws(Unsupported) -> TypedRegister {
+    guard number.tag != tag else { return number }
+    if number.kind == .constant {
+      let value = number.words.pointee
+      return constant(tag == Cell.longTag ? .long(value.widened) : .double(value.floated))
+    }
+    return try produce(
+      tag == Cell.longTag ? .intToLong : number.tag == Cell.intTag ? .intToDouble : .longToDouble, tag, number)
+  }
+
+  private mutating func negate(_ number: TypedRegister) throws(Unsupported) -> TypedRegister {
+    guard NegateOperation.apply(number.sample).tag != noFastPath else { throw Unsupported() }
+    if number.kind == .constant { return constant(NegateOperation.apply(number.words.pointee)) }
+    if number.tag == Cell.doubleTag { return try produce(.negateDouble, number.tag, number) }
+    return try apply(.subtract, constant(.int(0)), number)
+  }
+
+  // MARK: Conditions
+
+  /// Emits code that goes to `label` when the truth of `condition` is `truth`, and else goes on.
+  /// - Parameter isStrict: whether the value is used, so that only `true` and `false` will do. Otherwise null is false,
+  ///   and an integer is true unless it is 0.
+  mutating func branch(
+    to label: Int, if condition: Node, is truth: Bool, isStrict: Bool = false
+  ) throws(Unsupported) {
+    try spendFuel()
+    switch condition {
+    case let node as ComparisonNode:
+      try branch(to: label, if: node.operation, try value(node.left.node), try value(node.right.node), is: truth)
+    case let node as NotNode: try branch(to: label, if: node.operand, is: !truth, isStrict: true)
+    case let node as LogicalNode:
+      let decided = node.isAnd == truth ? makeLabel() : label
+      try branch(to: decided, if: node.left, is: !node.isAnd, isStrict: true)
+      try branch(to: label, if: node.right, is: truth, isStrict: isStrict)
+      if decided != label { bind(decided) }
+    default: try branch(to: label, if: try value(condition), is: truth, isStrict: isStrict)
+    }
+  }
+
+  private mutating func branch(
+    to label: Int, if value: TypedRegister, is truth: Bool, isStrict: Bool
+  ) throws(Unsupported) {
+    if value.tag == Cell.boolTag {
+      if isStrict { emit(.lessIntegers, value, constant(.long(0)), flag: true, target: Self.retry) }
+      return emit(.equalIntegers, value, constant(.bool(true)), flag: truth, target: label)
+    }
+    guard !isStrict, value.sample.isInteger else { throw Unsupported() }
+    let null: RawCell = value.tag == Cell.intTag ? .int(.min) : .long(.min)
+    emit(.equalIntegers, value, constant(null), flag: true, target: Self.retry)
+    emit(.equalIntegers, value, constant(.long(0)), flag: !truth, target: label)
+  }
+
+  private mutating func branch(
+    to label: Int, if operation: BinaryOperation, _ left: TypedRegister, _ right: TypedRegister, is truth: Bool
+  ) throws(Unsupported) {
+    let isAlike = left.tag == right.tag && left.sample.isCounted
+    guard let (first, second) = isAlike ? (left, right) : try promoted(left, right) else {
+      return try branch(to: label, if: try apply(operation, left, right), is: truth, isStrict: false)
+    }
+    let isDouble = first.tag == Cell.doubleTag
+    let opcode: TypedInstruction.Opcode =
+      switch operation {
+      case .less, .greater: isDouble ? .lessDoubles : .lessIntegers
+      case .lessOrEqual, .greaterOrEqual: isDouble ? .lessOrEqualDoubles : .lessOrEqualIntegers
+      default: isDouble ? .equalDoubles : .equalIntegers
+      }
+    let isMirrored = operation == .greater || operation == .greaterOrEqual
+    emit(
+      opcode, isMirrored ? second : first, isMirrored ? first : second, flag: truth != (operation == .notEqual),
+      target: label)
+  }
+
+  /// The value that `side` gives for the truth of a condition.
+  private mutating func choose(
+    if condition: Node, _ side: (inout StepCompiler, Bool) throws(Unsupported) -> TypedRegister
+  ) throws(Unsupported) -> TypedRegister {
+    var merge = Merge(end: makeLabel())
+    let skip = makeLabel()
+    try branch(to: skip, if: condition, is: false, isStrict: true)
+    try give(try side(&self, true), to: &merge)
+    bind(skip)
+    try give(try side(&self, false), to: &merge)
+    return try finish(merge)
+  }
+
+  /// The point where branches meet, each with a value.
+  struct Merge {
+    let end: Int
+    var result: TypedRegister?
+  }
+
+  /// Ends a branch. The first one decides the type; a branch with another type leaves the step to the nodes.
+  mutating func give(_ value: TypedRegister, to merge: inout Merge) throws(Unsupported) {
+    guard value.sample.isPlain else { throw Unsupported() }
+    let result = if let result = merge.result { result } else { try temporary(value.tag, .merged) }
+    merge.result = result
+    guard result.tag == value.tag else { return emit(.jump, target: Self.retry) }
+    emit(.move, result: result, value, tag: value.tag)
+    emit(.jump, target: merge.end)
+  }
+
+  mutating func finish(_ merge: Merge) throws(Unsupported) -> TypedRegister {
+    guard let result = merge.result else { throw Unsupported() }
+    if code.drafts.last?.target == merge.end { code.drafts.removeLast() }
+    bind(merge.end)
+    return result
+  }
+}

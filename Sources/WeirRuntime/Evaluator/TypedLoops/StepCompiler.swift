@@ -1,0 +1,248 @@
+import WeirSyntax
+import WeirTables
+
+/// Compiles one version of a step, just before it runs.
+///
+/// Unknown tags are guessed from the present values, and checked by the code. A step changes nothing before its last
+/// instruction, so after a failed check it runs again from its beginning: with new guesses, or by its nodes.
+struct StepCompiler {
+  /// The step has no typed form for the present values.
+  struct Unsupported: Error {}
+
+  /// After this many versions have failed in a row, the nodes run the step.
+  private static let attemptCountMax = 3
+  /// The label of the code that runs the step again.
+  static let retry = 0
+
+  let program: TypedProgram
+  private let state: UnsafeMutablePointer<ExecutionState>
+  private let request: StepRequest
+  private var known: KnownTags
+  var code = StepCode(labels: [.draft(0)])
+  var guesses: [UInt64] = []
+  private var temporaryCount = 0
+  /// The nodes that may still be visited: functions in line may be recursive.
+  var fuel = 400
+  /// The variables of the function that is compiled in line, by their slots; nil outside of one.
+  var locals: [Int: TypedRegister]?
+
+  init(_ request: StepRequest, in program: TypedProgram, state: UnsafeMutablePointer<ExecutionState>) {
+    self.state = state
+    self.request = request
+    self.program = program
+    known = request.known
+  }
+
+  var session: SessionContext { state.pointee.session.takeUnretainedValue() }
+
+  mutating func compile() -> StepCode {
+    let step = program.graph.steps[request.step]
+    // The only error says that the nodes have to run the step.
+    if request.failedGuesses.count < Self.attemptCountMax, (try? compileTyped(step)) != nil,
+      !request.failedGuesses.contains(guesses)
+    {
+      var again = request
+      again.failedGuesses.append(guesses)
+      code.labels[Self.retry] = .step(again)
+      if case .statement = step { state.pointee.typedStatementCount += 1 }
+    } else {
+      (code, known) = (StepCode(), [:])
+      compileGeneral(step)
+    }
+    return code
+  }
+
+  // MARK: Steps
+
+  /// The form that calls nodes, after which no tag is known.
+  private mutating func compileGeneral(_ step: LoopGraph.Step) {
+    switch step {
+    case .statement(let action, let next, let exits):
+      emit(.runStatement, subject: action, target: label(exits.broken), failure: label(exits.continued))
+      goOn(at: next)
+    case .branch(let condition, let then, let otherwise):
+      emit(.runCondition, subject: condition, target: label(otherwise))
+      goOn(at: then)
+    case .begin(let loop, let cursor, let next):
+      emit(.runBegin, tag: UInt64(cursor), subject: loop)
+      goOn(at: next)
+    case .advance(let place, let cursor, let body, let exit):
+      emit(.runNext, result: slot(of: place).map { variable($0, tag: noFastPath) }, target: label(body), cursor: cursor)
+      goOn(at: exit)
+    case .turn(let body): emit(.runTurn, target: label(body))
+    case .end(let cursor, let next):
+      emit(.endCursor, cursor: cursor)
+      goOn(at: next)
+    case .finish: break
+    }
+  }
+
+  private mutating func compileTyped(_ step: LoopGraph.Step) throws(Unsupported) {
+    switch step {
+    case .statement(let action, let next, _):
+      try compile(action)
+      goOn(at: next)
+    case .branch(let condition, let then, let otherwise):
+      let skip = makeLabel()
+      try branch(to: skip, if: condition, is: false)
+      code.labels[skip] = .step(StepRequest(step: otherwise, known: known))
+      goOn(at: then)
+    case .begin(let loop, let cursor, let next):
+      guard let range = loop.range else { throw Unsupported() }
+      let (first, last) = (try value(range.first), try value(range.last))
+      guard first.sample.isInteger, last.sample.isInteger else { throw Unsupported() }
+      emit(.beginRange, first, last, flag: range.isInclusive, failure: Self.retry, cursor: cursor)
+      goOn(at: next)
+    case .advance(let place, let cursor, let body, let exit):
+      goOn(at: exit)
+      try advance(place, cursor: cursor, body: body)
+    case .turn(let body): emit(.turn, stateRegister, target: label(body), failure: Self.retry)
+    case .end, .finish: compileGeneral(step)
+    }
+  }
+
+  private mutating func advance(_ place: Place, cursor: Int, body: Int) throws(Unsupported) {
+    let values = program.cursors[cursor]
+    let isRange = values.tag != noFastPath
+    guard let slot = slot(of: place) else { throw Unsupported() }
+    guard let tag = isRange ? values.tag : values.vector.scalar(at: 0)?.tag else { throw Unsupported() }
+    guesses += [tag, isRange ? 1 : 0]
+    known[slot] = tag
+    emit(
+      isRange ? .nextNumber : .nextElement, result: variable(slot, tag: tag), stateRegister, tag: tag,
+      target: label(body),
+      failure: Self.retry, cursor: cursor)
+  }
+
+  private mutating func compile(_ action: Action) throws(Unsupported) {
+    switch action {
+    case let action as AssignAction: try assign(try value(action.value.node), to: action.place)
+    case let action as UpdateAction:
+      let operand = try value(action.value.node)
+      try assign(try call(action.operation, try read(action.place), operand), to: action.place)
+    case let action as VariableElementAction: try compile(action)
+    case let action as ElementAssignAction:
+      guard case .element(let container, let indices, nil) = action.target else { throw Unsupported() }
+      let (new, matrix) = (try value(action.value), try value(container))
+      guard matrix.kind == .variable else { throw Unsupported() }
+      try store(new, action.operation, in: try element(of: matrix, at: indices))
+    default: throw Unsupported()
+    }
+  }
+
+  private mutating func compile(_ action: VariableElementAction) throws(Unsupported) {
+    let (new, index) = (try value(action.value.node), try value(action.index.node))
+    let container = try read(action.variable)
+    let element = try element(of: container, at: index)
+    guard container.sample.kindByte == HeapKind.dictionary.byte else {
+      return try store(new, action.operation, in: element)
+    }
+    guard new.sample.isPlain else { throw Unsupported() }
+    emit(.assignElement, new, index, subject: action)
+  }
+
+  private mutating func store(
+    _ value: TypedRegister, _ operation: BinaryOperation?, in element: Element
+  ) throws(Unsupported) {
+    var new = value
+    if let operation { new = try call(operation, try load(element), value) }
+    if new.sample.isInteger, element.tag == Cell.longTag || element.tag == Cell.doubleTag {
+      new = try converted(new, to: element.tag)
+    }
+    guard new.tag == element.tag else { throw Unsupported() }
+    emit(.storeElement, result: element.container, new, element.index, failure: Self.retry)
+  }
+
+  // MARK: Variables
+
+  private func slot(of place: Place) -> Int? {
+    switch place.kind {
+    case .local(let slot): program.isTopLevel ? nil : slot
+    case .global(let slot): program.isTopLevel ? slot : nil
+    case .field: nil
+    }
+  }
+
+  private func variable(_ slot: Int, tag: UInt64) -> TypedRegister {
+    let words = UnsafeMutableRawPointer(program.variables + slot).assumingMemoryBound(to: RawCell.self)
+    return TypedRegister(words: words, tag: tag, kind: .variable)
+  }
+
+  mutating func read(_ place: Place) throws(Unsupported) -> TypedRegister {
+    if let locals {
+      guard case .local(let slot) = place.kind, let register = locals[slot] else { throw Unsupported() }
+      return register
+    }
+    guard let slot = slot(of: place) else { throw Unsupported() }
+    if let tag = known[slot] { return variable(slot, tag: tag) }
+    let present = program.variables[slot].raw
+    // Reading a table may bring it up to date.
+    guard !present.isMissing, present.kindByte != HeapKind.table.byte else { throw Unsupported() }
+    let register = variable(slot, tag: present.tag)
+    let check = TypedInstruction(.checkTag, tag: present.tag)
+    code.checks.append(StepCode.Draft(instruction: check, left: register, failure: Self.retry))
+    guesses.append(present.tag)
+    known[slot] = present.tag
+    return register
+  }
+
+  private mutating func assign(_ value: TypedRegister, to place: Place) throws(Unsupported) {
+    guard value.sample.isPlain, let slot = slot(of: place) else { throw Unsupported() }
+    let target = variable(slot, tag: value.tag)
+    let holdsScalar = known[slot].map { RawCell(tag: $0, bits: 0).isPlain } ?? false
+    if holdsScalar, value.kind == .value, code.drafts.last?.result?.words == value.words {
+      code.drafts[code.drafts.count - 1].result = target
+    } else {
+      emit(holdsScalar ? .move : .assign, result: target, value, tag: value.tag)
+    }
+    known[slot] = value.tag
+  }
+
+  // MARK: Code
+
+  /// The address of the `ExecutionState`, as an operand.
+  private var stateRegister: TypedRegister {
+    TypedRegister(words: UnsafeMutableRawPointer(state).assumingMemoryBound(to: RawCell.self), tag: 0, kind: .constant)
+  }
+
+  /// - Precondition: a cell that outlives the program holds the reference of `value`, if it has one.
+  func constant(_ value: RawCell) -> TypedRegister {
+    let words: TypedInstruction.Words = program.allocate(1)
+    words.initialize(to: value)
+    return TypedRegister(words: words, tag: value.tag, kind: .constant)
+  }
+
+  mutating func temporary(_ tag: UInt64, _ kind: TypedRegister.Kind = .value) throws(Unsupported) -> TypedRegister {
+    guard temporaryCount < TypedProgram.temporaryCount, tag != noFastPath else { throw Unsupported() }
+    temporaryCount += 1
+    return TypedRegister(words: program.temporaries + temporaryCount - 1, tag: tag, kind: kind)
+  }
+
+  mutating func emit(
+    _ opcode: TypedInstruction.Opcode, result: TypedRegister? = nil, _ left: TypedRegister? = nil,
+    _ right: TypedRegister? = nil, flag: Bool = false, operation: BinaryOperation = .add, tag: UInt64 = 0,
+    subject: AnyObject? = nil, target: Int? = nil, failure: Int? = nil, cursor: Int? = nil
+  ) {
+    var instruction = TypedInstruction(opcode, tag: tag)
+    (instruction.flag, instruction.operation) = (flag, operation)
+    if let subject { instruction.subject = Unmanaged.passUnretained(subject).toOpaque() }
+    if let cursor { instruction.subject = UnsafeMutableRawPointer(program.cursors + cursor) }
+    code.drafts.append(
+      .init(instruction: instruction, result: result, left: left, right: right, target: target, failure: failure))
+  }
+
+  /// A label that `bind` gives its position.
+  mutating func makeLabel() -> Int {
+    code.labels.append(.draft(0))
+    return code.labels.count - 1
+  }
+
+  mutating func bind(_ label: Int) { code.labels[label] = .draft(code.drafts.count) }
+
+  private mutating func label(_ step: Int) -> Int {
+    code.labels.append(.step(StepRequest(step: step, known: known)))
+    return code.labels.count - 1
+  }
+
+  private mutating func goOn(at step: Int) { code.next = StepRequest(step: step, known: known) }
+}

@@ -1,0 +1,141 @@
+import WeirTables
+
+/// An instruction of a `TypedProgram`. Its operands are the addresses of cells whose tags the compiler knows.
+struct TypedInstruction {
+  typealias Address = UnsafeMutablePointer<TypedInstruction>
+  typealias Words = UnsafeMutablePointer<RawCell>
+  /// Takes the address of an instruction, and gives that of the instruction to run next.
+  typealias Handler = @convention(c) (UnsafeMutableRawPointer) -> UnsafeMutableRawPointer
+
+  enum Opcode: UInt8 {
+    /// `result = left op right`, for operands of the named type.
+    case addInts, subtractInts, multiplyInts, divideInts, ratioInts, moduloInts
+    case addLongs, subtractLongs, multiplyLongs, divideLongs, ratioLongs, moduloLongs
+    case addDoubles, subtractDoubles, multiplyDoubles, divideDoubles, ratioDoubles, moduloDoubles
+    /// `result = op left`. Only `assign` releases the old value.
+    case negateDouble, intToLong, intToDouble, longToDouble, move, assign
+    /// Goes to `target` when the comparison of `left` and `right` equals `flag`.
+    case lessIntegers, lessOrEqualIntegers, equalIntegers, lessDoubles, lessOrEqualDoubles, equalDoubles
+    case jump
+    /// Fails unless `left` has `tag`.
+    case checkTag
+    /// Fails unless the function `left` has the `FunctionCode` `subject`.
+    case checkCode
+    /// `result` is the captured value number `right` of the closure `left`. Fails unless it has `tag`.
+    case capture
+    /// `result = left operation right`, `left[right]` and `subject(left)`. They fail unless the result has `tag`.
+    case operation, element, function
+    /// `result[right] = left` in a vector. Fails when that needs more than a store.
+    case storeElement
+    /// Writes the values of the matrix `result`, and the position of `[left, right]` in them, to the two temporaries
+    /// at `subject`. Fails when there is no such element.
+    case locate
+    /// Gives the value `left` and the index `right` to the statement `subject`.
+    case assignElement
+    /// Sets the cursor `subject` to `left..right`, or without `flag` to `left:right`. Fails for a null.
+    case beginRange
+    /// Moves the next value of the cursor `subject` to `result` and goes to `target`; goes on when there is none. Fails
+    /// unless the value has `tag`, and when the turn needs `checkTurn` of the `ExecutionState` at `left`.
+    case nextNumber, nextElement
+    /// Counts a turn and goes to `target`. Fails when the turn needs `checkTurn`.
+    case turn
+    case endCursor
+    /// Runs the statement `subject`; `break` goes to `target`, `continue` to `failure`.
+    case runStatement
+    /// Evaluates the condition `subject`; goes to `target` when it is false.
+    case runCondition
+    /// The general forms of `beginRange`, `nextNumber` and `turn`. `tag` of `runBegin` numbers the cursor.
+    case runBegin, runNext, runTurn
+    /// Stands for code that is not compiled yet.
+    case stub
+    case finish
+  }
+
+  let handler: Handler
+  let opcode: Opcode
+  /// Whether `handler` does the work; otherwise it gives the instruction back.
+  let isTyped: Bool
+  var flag = false
+  var operation = BinaryOperation.add
+  /// The step that the instruction belongs to; for a stub, its number.
+  var index: Int32 = 0
+  let tag: UInt64
+  var result: Words?
+  var left: Words?
+  var right: Words?
+  var target: Address?
+  /// The code that runs the step again in another way.
+  var failure: Address?
+  /// A node, a statement, a cursor or the code of a function.
+  var subject: UnsafeMutableRawPointer?
+
+  init(_ opcode: Opcode, tag: UInt64 = 0) {
+    self.opcode = opcode
+    self.tag = tag
+    if let handler = opcode.handler {
+      (self.handler, isTyped) = (handler, true)
+    } else {
+      handler = { $0 }
+      isTyped = false
+    }
+  }
+}
+
+/// A cell whose tag is known to the compiler.
+struct TypedRegister {
+  enum Kind {
+    case variable, constant
+    /// A temporary that one instruction writes.
+    case value
+    /// A temporary that several branches write.
+    case merged
+  }
+
+  let words: TypedInstruction.Words
+  let tag: UInt64
+  let kind: Kind
+
+  /// A value of the register's type. An object is the one that the register holds at present.
+  var sample: RawCell {
+    let scalar = RawCell(tag: tag, bits: 1)
+    return scalar.isHeap ? words.pointee : scalar
+  }
+}
+
+/// The tags of variables by their slots, as far as they are known at a point of a program.
+typealias KnownTags = [Int: UInt64]
+
+/// A point of a program where a step is to run.
+struct StepRequest {
+  let step: Int
+  var known: KnownTags
+  /// The guesses of the versions that failed before this point is reached.
+  var failedGuesses: [[UInt64]] = []
+}
+
+/// The instructions of one version of a step, before they have addresses.
+struct StepCode {
+  struct Draft {
+    var instruction: TypedInstruction
+    var result: TypedRegister?
+    var left: TypedRegister?
+    var right: TypedRegister?
+    /// Indices in `labels`.
+    var target: Int?
+    var failure: Int?
+  }
+
+  enum Label {
+    case draft(Int)
+    case step(StepRequest)
+  }
+
+  /// The checks of tags, which come before all drafts.
+  var checks: [Draft] = []
+  var drafts: [Draft] = []
+  var labels: [Label] = []
+  /// The step that follows the last draft.
+  var next: StepRequest?
+  /// The code and bodies of the functions that were compiled in line, whose addresses the instructions hold.
+  var inlined: [AnyObject] = []
+}
