@@ -6,10 +6,8 @@ enum CachedRadixSort {
   private static let fewMax = 2048
   private static let fewBits = 8
   private static let manyBits = 10
-  /// Elements from which dealing out by the highest bits saves more passes over the lower ones than it costs.
-  private static let dealtMin = 512
-  /// Passes over the lower bits beyond which it does.
-  private static let passesMax = 3
+  /// Elements up to which one digit tells most of them apart; for more, two digits do.
+  private static let oneDigitMax = 64
 
   /// Sorts by the bits of `mask`.
   /// - Parameters:
@@ -20,12 +18,16 @@ enum CachedRadixSort {
     _ values: UnsafeMutablePointer<Element>, _ other: UnsafeMutablePointer<Element>, _ count: Int, _ mask: UInt64,
     intoOther: Bool
   ) {
-    sortStretch(values, other, count, mask, intoOther)
+    // Not `withUnsafeTemporaryAllocation`: the optimizer ends its closure with a tail call to `memmove` that does not
+    // restore the error register, and the caller then crashes.
+    let counters = UnsafeMutablePointer<Int>.allocate(capacity: 1 << manyBits)
+    defer { counters.deallocate() }
+    sortStretch(values, other, count, mask, counters, intoOther)
   }
 
   private static func sortStretch<Element: RadixElement>(
     _ values: UnsafeMutablePointer<Element>, _ other: UnsafeMutablePointer<Element>, _ count: Int, _ mask: UInt64,
-    _ intoOther: Bool
+    _ counters: UnsafeMutablePointer<Int>, _ intoOther: Bool
   ) {
     guard count > insertionMax else {
       insert(values, count, mask)
@@ -36,17 +38,16 @@ enum CachedRadixSort {
     let bits = differing == 0 ? 0 : 64 - differing.leadingZeroBitCount - differing.trailingZeroBitCount
     let width = count > fewMax ? manyBits : fewBits
     let passes = (bits + width - 1) / width
-    withUnsafeTemporaryAllocation(of: Int.self, capacity: 1 << manyBits) { counters in
-      guard let counters = counters.baseAddress else { return }
-      if passes > passesMax, count >= dealtMin {
-        deal(values, other, count, mask, RadixDigit(highestOf: differing, bits: fewBits), counters, intoOther)
-      } else {
-        // As wide as needed and no wider: 24 bits are three passes of 8 and not two of 10 and one of 4.
-        run(
-          values, other, count, from: differing.trailingZeroBitCount,
-          bits: passes == 0 ? 0 : (bits + passes - 1) / passes, passes, counters, intoOther)
-      }
-    }
+    // Only the highest digits are sorted when that saves more than one pass; few elements are tied then.
+    let highPasses = count > oneDigitMax ? 2 : 1
+    let leavesTies = passes > highPasses + 1
+    let shift = differing.trailingZeroBitCount + (leavesTies ? bits - highPasses * width : 0)
+    // As wide as needed and no wider: 24 bits are three passes of 8 and not two of 10 and one of 4.
+    let digitBits = leavesTies || passes == 0 ? width : (bits + passes - 1) / passes
+    run(values, other, count, from: shift, bits: digitBits, leavesTies ? highPasses : passes, counters, intoOther)
+    guard leavesTies else { return }
+    let (sorted, spare) = intoOther ? (other, values) : (values, other)
+    sortTies(sorted, spare, count, tiedIn: mask & (UInt64.max << shift), mask, counters)
   }
 
   /// The least significant digit first.
@@ -69,20 +70,19 @@ enum CachedRadixSort {
     if isInOther != intoOther { to.update(from: from, count: count) }
   }
 
-  /// By the most significant digit, and then each value's elements by the rest.
-  private static func deal<Element: RadixElement>(
-    _ values: UnsafeMutablePointer<Element>, _ other: UnsafeMutablePointer<Element>, _ count: Int, _ mask: UInt64,
-    _ digit: RadixDigit,
-    _ counters: UnsafeMutablePointer<Int>, _ intoOther: Bool
+  /// Sorts each run of elements that are equal in the bits of `high`.
+  @inline(__always)
+  private static func sortTies<Element: RadixElement>(
+    _ values: UnsafeMutablePointer<Element>, _ other: UnsafeMutablePointer<Element>, _ count: Int, tiedIn high: UInt64,
+    _ mask: UInt64, _ counters: UnsafeMutablePointer<Int>
   ) {
-    counters.update(repeating: 0, count: digit.values)
-    digit.count(values, count, counters)
-    place(counters, digit.values)
-    digit.move(values, count, to: other, counters)
     var start = 0
-    for value in 0..<digit.values where counters[value] > start {
-      sortStretch(other + start, values + start, counters[value] - start, mask, !intoOther)
-      start = counters[value]
+    while start < count {
+      let first = values[start].radixCode
+      var end = start &+ 1
+      while end < count, (values[end].radixCode ^ first) & high == 0 { end &+= 1 }
+      if end &- start > 1 { sortStretch(values + start, other + start, end &- start, mask, counters, false) }
+      start = end
     }
   }
 

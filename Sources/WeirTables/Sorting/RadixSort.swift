@@ -45,26 +45,38 @@ enum RadixSort {
     bits: Int, _ threads: any Threads
   ) throws {
     let mask = (bits >= 64 ? UInt64.max : (1 << UInt64(bits)) - 1) << UInt64(shift)
-    var long = [Stretch(rows: 0..<count, isInScratch: false)]
+    let cachedRows = cachedBytes / MemoryLayout<Element>.stride
+    guard count > cachedRows else { return CachedRadixSort.sort(values, scratch, count, mask, intoOther: false) }
+    // All threads split a long stretch together; each shorter one is left to one thread.
+    let whole = Stretch(rows: 0..<count, isInScratch: false)
+    let parts = try split(whole, rowsMax: RowPieces.parallelRowsMin - 1, values, scratch, mask, threads)
+    let serial = SerialThreads()
+    try (parts.count > 1 ? threads : serial).forEachParallel(parts.count) { index in
+      for stretch in try split(parts[index], rowsMax: cachedRows, values, scratch, mask, serial) {
+        try Interruption.check()
+        let (from, to) = stretch.isInScratch ? (scratch, values) : (values, scratch)
+        let start = stretch.rows.lowerBound
+        CachedRadixSort.sort(from + start, to + start, stretch.rows.count, mask, intoOther: stretch.isInScratch)
+      }
+    }
+  }
+
+  /// Distributes a stretch until no part that is left to sort has more than `rowsMax` elements.
+  private static func split<Element: RadixElement>(
+    _ whole: Stretch, rowsMax: Int, _ values: UnsafeMutablePointer<Element>, _ scratch: UnsafeMutablePointer<Element>,
+    _ mask: UInt64, _ threads: any Threads
+  ) throws -> [Stretch] {
+    var long = [whole]
     var short: [Stretch] = []
     while let stretch = long.popLast() {
-      if stretch.rows.count * MemoryLayout<Element>.stride <= cachedBytes {
+      if stretch.rows.count <= rowsMax {
         short.append(stretch)
       } else {
-        try Interruption.check()
         let (from, to) = stretch.isInScratch ? (scratch, values) : (values, scratch)
         long += try deal(stretch, from, to, mask, threads)
       }
     }
-    let helpers: any Threads = count < RowPieces.parallelRowsMin ? SerialThreads() : threads
-    helpers.perform(count: short.count) { index in
-      guard !StopFlag.isRaised else { return }
-      let rows = short[index].rows
-      let (from, to) = short[index].isInScratch ? (scratch, values) : (values, scratch)
-      CachedRadixSort.sort(
-        from + rows.lowerBound, to + rows.lowerBound, rows.count, mask, intoOther: short[index].isInScratch)
-    }
-    try Interruption.check()
+    return short
   }
 
   /// Moves a stretch to the other memory, by the highest bits in which its elements differ.
