@@ -2,50 +2,50 @@
 #include "clones.h"
 #include <float.h>
 
-#define WEIR_WIDEN(name, element, null) \
-  WEIR_CLONES \
-  size_t weir_widen_##name(const element *values, size_t count, int64_t *restrict target) { \
-    size_t nulls = 0; \
-    for (size_t row = 0; row < count; row++) { \
-      nulls += values[row] == null; \
-      target[row] = values[row] == null ? 0 : values[row]; \
+typedef uint64_t integer_sum __attribute__((may_alias));
+typedef double double_sum __attribute__((may_alias));
+
+// The loops read the columns themselves, so that waiting for memory overlaps with the additions.
+#define WEIR_SUM(name, element, sum, is_present) \
+  static inline void add_##name(weir_summand column, size_t row, size_t group, int64_t *target) { \
+    element value = ((const element *)column.values)[row]; \
+    if (__builtin_expect(is_present, 1)) \
+      *(sum *)target += (sum)value; \
+    else \
+      column.missing[group]++; \
+  } \
+  static void sum_##name(const int32_t *groups, weir_summand x, weir_summand y, size_t count, int64_t *sums, \
+                         size_t stride) { \
+    if (y.values) { \
+      _Pragma("clang loop unroll_count(4)") for (size_t row = 0; row < count; row++) { \
+        size_t group = (uint32_t)groups[row]; \
+        add_##name(x, row, group, sums + group * stride); \
+        add_##name(y, row, group, sums + group * stride + 1); \
+      } \
+    } else { \
+      _Pragma("clang loop unroll_count(4)") for (size_t row = 0; row < count; row++) { \
+        size_t group = (uint32_t)groups[row]; \
+        add_##name(x, row, group, sums + group * stride); \
+        sums[group * stride + 1]++; \
+      } \
     } \
-    return nulls; \
   }
 
-WEIR_WIDEN(i8, int8_t, INT8_MIN)
-WEIR_WIDEN(i16, int16_t, INT16_MIN)
-WEIR_WIDEN(i32, int32_t, INT32_MIN)
-WEIR_WIDEN(i64, int64_t, INT64_MIN)
+WEIR_SUM(i8, int8_t, integer_sum, value != INT8_MIN)
+WEIR_SUM(i16, int16_t, integer_sum, value != INT16_MIN)
+WEIR_SUM(i32, int32_t, integer_sum, value != INT32_MIN)
+WEIR_SUM(i64, int64_t, integer_sum, value != INT64_MIN)
+WEIR_SUM(f64, double, double_sum, islessgreater(value, -DBL_MAX))
 
-WEIR_CLONES
-size_t weir_zero_missing(const double *values, size_t count, double *restrict target) {
-  size_t missing = 0;
-  for (size_t row = 0; row < count; row++) {
-    int is_missing = values[row] == -DBL_MAX || values[row] != values[row];
-    missing += is_missing;
-    target[row] = is_missing ? 0 : values[row];
+void weir_sum_by_group(weir_element element, const int32_t *groups, weir_summand x, weir_summand y, size_t count,
+                       int64_t *sums, size_t stride) {
+  switch (element) {
+  case WEIR_INT8: sum_i8(groups, x, y, count, sums, stride); break;
+  case WEIR_INT16: sum_i16(groups, x, y, count, sums, stride); break;
+  case WEIR_INT32: sum_i32(groups, x, y, count, sums, stride); break;
+  case WEIR_INT64: sum_i64(groups, x, y, count, sums, stride); break;
+  default: sum_f64(groups, x, y, count, sums, stride);
   }
-  return missing;
-}
-
-typedef int64_t two_integers __attribute__((vector_size(16), aligned(8), may_alias));
-typedef double two_doubles __attribute__((vector_size(16), aligned(8), may_alias));
-
-void weir_add_pairs_integer(const int32_t *groups, const int64_t *x, const int64_t *y, size_t count, int64_t *sums) {
-  if (!y) {
-    for (size_t row = 0; row < count; row++) *(two_integers *)(sums + 2 * (size_t)groups[row]) += (two_integers){x[row], 1};
-    return;
-  }
-  for (size_t row = 0; row < count; row++) *(two_integers *)(sums + 2 * (size_t)groups[row]) += (two_integers){x[row], y[row]};
-}
-
-void weir_add_pairs_double(const int32_t *groups, const double *x, const double *y, size_t count, double *sums) {
-  if (!y) {
-    for (size_t row = 0; row < count; row++) *(two_doubles *)(sums + 2 * (size_t)groups[row]) += (two_doubles){x[row], 1};
-    return;
-  }
-  for (size_t row = 0; row < count; row++) *(two_doubles *)(sums + 2 * (size_t)groups[row]) += (two_doubles){x[row], y[row]};
 }
 
 #define WEIR_EXTREMES(name, element, lowest_of_all, highest_of_all) \

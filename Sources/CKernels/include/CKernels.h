@@ -204,21 +204,19 @@ uint32_t weir_crc32c_portable(const uint8_t *bytes, size_t count, uint32_t start
 /// The CRC-32C of each of `blocks` blocks of `block` bytes, a multiple of 8, that lie one behind the other.
 void weir_crc32c_blocks(const uint8_t *bytes, size_t block, size_t blocks, uint32_t *checksums);
 
-/// Writes integers as 64-bit ones, null as 0.
-/// - Returns: how many nulls there are.
-size_t weir_widen_i8(const int8_t *values, size_t count, int64_t *target);
-size_t weir_widen_i16(const int16_t *values, size_t count, int64_t *target);
-size_t weir_widen_i32(const int32_t *values, size_t count, int64_t *target);
-size_t weir_widen_i64(const int64_t *values, size_t count, int64_t *target);
+/// A column whose values are added to the sums of their groups.
+typedef struct {
+  /// NULL for no column.
+  const void *values;
+  /// For each group, the number of rows whose value is null or NaN; these are not added.
+  int32_t *missing;
+} weir_summand;
 
-/// Writes doubles, null and NaN as 0.
-/// - Returns: how many of those there are.
-size_t weir_zero_missing(const double *values, size_t count, double *target);
-
-/// Adds the values of each row to two sums, which lie side by side, of the row's group. Where `y` is NULL, rows are
-/// counted in the second.
-void weir_add_pairs_integer(const int32_t *groups, const int64_t *x, const int64_t *y, size_t count, int64_t *sums);
-void weir_add_pairs_double(const int32_t *groups, const double *x, const double *y, size_t count, double *sums);
+/// Adds the values of each row to two adjacent sums of 8 bytes: those at `stride` times the row's group. Both columns
+/// have the same type: integers, whose sums are integers and wrap around, or doubles. Without `y`, the second sum is an
+/// integer that counts the rows.
+void weir_sum_by_group(weir_element element, const int32_t *groups, weir_summand x, weir_summand y, size_t count,
+                       int64_t *sums, size_t stride);
 
 /// Asks for the memory at an address that will soon be read. Any address will do.
 static inline void weir_prefetch(const void *address) { __builtin_prefetch(address); }

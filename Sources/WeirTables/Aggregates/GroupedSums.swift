@@ -76,7 +76,7 @@ extension RowGrouping {
 
 /// One pass over the rows that sums several columns.
 private struct SumPass {
-  /// Two columns whose sums lie side by side; a column alone has the number of rows beside its sum.
+  /// Two columns of one storage whose sums lie side by side; a column alone has the row count beside its sum.
   private struct Pair {
     let first: Int
     let second: Int?
@@ -88,17 +88,16 @@ private struct SumPass {
   /// Pieces of the rows with sums of their own: see `Reduction`.
   private let pieces: Int
 
-  /// Few enough that what is done with a chunk stays in the nearest memory.
+  /// The ids of a chunk, and the sums that it touches, stay in the cache from one pair to the next.
   private static let chunkRows = 1024
 
   init(_ columns: [FixedVector], _ groups: Int, _ pieces: Int) {
     self.columns = columns
     self.groups = groups
     self.pieces = pieces
-    let integers: [Int] = columns.indices.filter { columns[$0].storage != .double }
-    let doubles: [Int] = columns.indices.filter { columns[$0].storage == .double }
     var pairs: [Pair] = []
-    for kind in [integers, doubles] {
+    for storage in [Storage.int8, .int16, .int32, .int64, .double] {
+      let kind = columns.indices.filter { columns[$0].storage == storage }
       for index in stride(from: 0, to: kind.count, by: 2) {
         pairs.append(Pair(first: kind[index], second: index + 1 < kind.count ? kind[index + 1] : nil))
       }
@@ -112,153 +111,99 @@ private struct SumPass {
     self.pairs = pairs
   }
 
-  /// Words of the sums of one piece.
-  private var pieceWords: Int { pairs.count * groups * 2 }
+  /// The words of one group lie side by side, so that a row touches few cache lines.
+  private var groupWords: Int { pairs.count * 2 }
+
+  /// The sums of a piece, and for each of its columns and groups the number of rows without a value.
+  private typealias Totals = (sums: UnsafeMutablePointer<Int64>, missing: UnsafeMutablePointer<Int32>)
+
+  private func totals(of piece: Int, in all: Totals) -> Totals {
+    (all.sums + piece * groups * groupWords, all.missing + piece * groups * columns.count)
+  }
 
   func run(_ ids: FixedVector, _ threads: any Threads) throws -> [ColumnSums] {
-    let missing = (0..<pieces).map { _ in MissingCounts(columns.count, groups) }
-    return try BufferPool.withScratch(Int64.self, pieces * pieceWords) { sums in
-      sums.initialize(repeating: 0, count: pieces * pieceWords)
-      let rows = ids.count
-      try withExtendedLifetime((ids, columns)) {
-        let numbers = ids.pointer(Int32.self)
-        Reduction.perform(pieces, rows, threads) { piece in
-          add(piece * rows / pieces..<(piece + 1) * rows / pieces, numbers, sums + piece * pieceWords, missing[piece])
-        }
-        try Interruption.check()
-      }
-      var results = [ColumnSums](repeating: .integers([]), count: columns.count)
-      results.withUnsafeMutableBufferPointer { results in
-        // The pointer, because a buffer that is captured `inout` cannot be written from several threads.
-        let target = results.baseAddress
-        Reduction.perform(columns.count, pieces * groups, threads) { column in
-          target?[column] = finished(column, sums, missing)
-        }
-      }
-      return results
-    }
-  }
-
-  private func add(
-    _ rows: Range<Int>, _ ids: UnsafePointer<Int32>, _ sums: UnsafeMutablePointer<Int64>, _ missing: MissingCounts
-  ) {
-    withUnsafeTemporaryAllocation(of: Int64.self, capacity: 2 * SumPass.chunkRows) { scratch in
-      guard let first = scratch.baseAddress else { return }
-      let second = first + SumPass.chunkRows
-      var start = rows.lowerBound
-      while start < rows.upperBound, !StopFlag.isRaised {
-        let count = min(SumPass.chunkRows, rows.upperBound - start)
-        for (place, pair) in pairs.enumerated() {
-          let sums = sums + place * groups * 2
-          read(pair.first, start, count, ids, first, missing)
-          if let other = pair.second { read(other, start, count, ids, second, missing) }
-          let isCounted = pair.second == nil
-          if columns[pair.first].storage == .double {
-            first.withMemoryRebound(to: Double.self, capacity: 2 * SumPass.chunkRows) { first in
-              sums.withMemoryRebound(to: Double.self, capacity: groups * 2) { sums in
-                weir_add_pairs_double(ids + start, first, isCounted ? nil : first + SumPass.chunkRows, count, sums)
-              }
-            }
-          } else {
-            weir_add_pairs_integer(ids + start, first, isCounted ? nil : second, count, sums)
+    try BufferPool.withScratch(Int64.self, pieces * groups * groupWords) { sums in
+      try BufferPool.withScratch(Int32.self, pieces * groups * columns.count) { missing in
+        let rows = ids.count
+        try withExtendedLifetime((ids, columns)) {
+          let numbers = ids.pointer(Int32.self)
+          Reduction.perform(pieces, rows, threads) { piece in
+            add(RowPieces.range(piece, of: pieces, rows: rows), numbers, totals(of: piece, in: (sums, missing)))
           }
+          try Interruption.check()
         }
-        start += count
+        var results = [ColumnSums](repeating: .integers([]), count: columns.count)
+        results.withUnsafeMutableBufferPointer { results in
+          // The pointer, because a buffer that is captured `inout` cannot be written from several threads.
+          let target = results.baseAddress
+          Reduction.perform(columns.count, pieces * groups, threads) { target?[$0] = finished($0, (sums, missing)) }
+        }
+        return results
       }
     }
   }
 
-  /// Writes a chunk of a column as words, 0 where there is no value, and counts those.
-  private func read(
-    _ column: Int, _ start: Int, _ count: Int, _ ids: UnsafePointer<Int32>, _ words: UnsafeMutablePointer<Int64>,
-    _ missing: MissingCounts
-  ) {
-    let vector = columns[column]
-    let missingCount =
-      switch vector.storage {
-      case .int8: weir_widen_i8(vector.pointer(Int8.self) + start, count, words)
-      case .int16: weir_widen_i16(vector.pointer(Int16.self) + start, count, words)
-      case .int32: weir_widen_i32(vector.pointer(Int32.self) + start, count, words)
-      case .int64: weir_widen_i64(vector.pointer(Int64.self) + start, count, words)
-      default:
-        words.withMemoryRebound(to: Double.self, capacity: count) {
-          weir_zero_missing(vector.pointer(Double.self) + start, count, $0)
-        }
+  private func add(_ rows: Range<Int>, _ ids: UnsafePointer<Int32>, _ totals: Totals) {
+    totals.sums.initialize(repeating: 0, count: groups * groupWords)
+    totals.missing.initialize(repeating: 0, count: groups * columns.count)
+    let widths = columns.map(\.storage.width)
+    let whole = columns.indices.map { weir_summand(values: columns[$0].raw, missing: totals.missing + $0 * groups) }
+    let elements = pairs.map { SumPass.element(columns[$0.first].storage) }
+    var start = rows.lowerBound
+    func summand(_ column: Int?) -> weir_summand {
+      guard let column else { return weir_summand() }
+      return weir_summand(values: whole[column].values + start * widths[column], missing: whole[column].missing)
+    }
+    while start < rows.upperBound, !StopFlag.isRaised {
+      let count = min(SumPass.chunkRows, rows.upperBound - start)
+      for (place, pair) in pairs.enumerated() {
+        weir_sum_by_group(
+          elements[place], ids + start, summand(pair.first), summand(pair.second), count, totals.sums + 2 * place,
+          groupWords)
       }
-    guard missingCount > 0 else { return }
-    let counts = missing.counts(of: column)
-    for row in start..<start + count where isMissing(vector, row) { counts[Int(ids[row])] &+= 1 }
+      start += count
+    }
   }
 
-  private func isMissing(_ vector: FixedVector, _ row: Int) -> Bool {
-    vector.storage == .double ? vector.pointer(Double.self)[row].isMissing : vector.isNull(at: row)
+  private static func element(_ storage: Storage) -> weir_element {
+    switch storage {
+    case .int8: WEIR_INT8
+    case .int16: WEIR_INT16
+    case .int32: WEIR_INT32
+    case .int64: WEIR_INT64
+    default: WEIR_DOUBLE
+    }
   }
 
   // MARK: Results
 
-  private func finished(_ column: Int, _ sums: UnsafeMutablePointer<Int64>, _ missing: [MissingCounts]) -> ColumnSums {
-    let isDouble = columns[column].storage == .double
-    var doubles = [DoubleSum](repeating: DoubleSum(), count: isDouble ? groups : 0)
-    var integers = [IntegerSum](repeating: IntegerSum(), count: isDouble ? 0 : groups)
-    let (own, rows) = lanes(of: column)
-    // The pieces in their order: a sum of doubles depends on it.
-    for piece in 0..<pieces {
-      let base = sums + piece * pieceWords
-      for group in 0..<groups {
-        let word = base[own + 2 * group]
-        let count = rowCount(base[rows + 2 * group]) - missing[piece].count(column, group)
-        if isDouble {
-          doubles[group].merge(DoubleSum(sum: SumPass.double(word), count: count))
-        } else {
-          integers[group].merge(IntegerSum(sum: word, count: count))
+  private func finished(_ column: Int, _ all: Totals) -> ColumnSums {
+    guard columns[column].storage == .double else { return .integers(merged(column, all, IntegerSum.init(sum:count:))) }
+    return .doubles(merged(column, all) { DoubleSum(sum: Double(bitPattern: UInt64(bitPattern: $0)), count: $1) })
+  }
+
+  /// Merges the pieces in their order: a sum of doubles depends on it.
+  /// - Parameter state: makes a state of the bits of a sum and the number of its values.
+  @inline(__always)
+  private func merged<State: AggregateState>(_ column: Int, _ all: Totals, _ state: (Int64, Int) -> State) -> [State] {
+    let (own, words) = (word(of: column), groupWords)
+    return .build(groups) { states in
+      for group in 0..<groups { states[group] = State() }
+      for piece in 0..<pieces {
+        let (sums, missing) = totals(of: piece, in: all)
+        for group in 0..<groups {
+          let count = Int(sums[group &* words &+ words &- 1]) &- Int(missing[column &* groups &+ group])
+          states[group].merge(state(sums[group &* words &+ own], count))
         }
       }
     }
-    return isDouble ? .doubles(doubles) : .integers(integers)
   }
 
-  /// Where among the words of a piece those of a column begin, and those that count rows.
-  private func lanes(of column: Int) -> (own: Int, rows: Int) {
-    var (own, rows) = (0, 0)
-    for (place, pair) in pairs.enumerated() {
-      if pair.first == column { own = place * groups * 2 }
-      if pair.second == column { own = place * groups * 2 + 1 }
-      if pair.second == nil { rows = place * groups * 2 + 1 }
+  /// The index of a column's sum among the words of a group.
+  private func word(of column: Int) -> Int {
+    guard let word = pairs.flatMap({ [$0.first, $0.second] }).firstIndex(of: column) else {
+      preconditionFailure("a column has neither integers nor doubles")
     }
-    return (own, rows)
+    return word
   }
-
-  /// Rows are counted as what the last pair sums.
-  private func rowCount(_ word: Int64) -> Int {
-    columns[pairs[pairs.count - 1].first].storage == .double ? Int(SumPass.double(word)) : Int(word)
-  }
-
-  private static func double(_ word: Int64) -> Double { Double(bitPattern: UInt64(bitPattern: word)) }
-}
-
-/// For a piece of the rows how many rows of each group have no value in a column. Most columns have one everywhere, and
-/// no counts.
-private final class MissingCounts: @unchecked Sendable {
-  // Unchecked: written by the one thread that has the piece, and read when it is done.
-  private var counts: [UnsafeMutablePointer<Int32>?]
-  private let groups: Int
-
-  init(_ columns: Int, _ groups: Int) {
-    counts = Array(repeating: nil, count: columns)
-    self.groups = groups
-  }
-
-  deinit {
-    for counts in counts { counts?.deallocate() }
-  }
-
-  func counts(of column: Int) -> UnsafeMutablePointer<Int32> {
-    if let known = counts[column] { return known }
-    let fresh = UnsafeMutablePointer<Int32>.allocate(capacity: groups)
-    fresh.initialize(repeating: 0, count: groups)
-    counts[column] = fresh
-    return fresh
-  }
-
-  func count(_ column: Int, _ group: Int) -> Int { counts[column].map { Int($0[group]) } ?? 0 }
 }
