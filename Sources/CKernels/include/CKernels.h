@@ -195,6 +195,8 @@ void weir_deal_digits_16(const void *elements, uint64_t shift, size_t count, siz
 /// Where `wanted` first lies in `bytes`, in time linear in both; null where it does not.
 const uint8_t *weir_find_bytes(const uint8_t *bytes, size_t count, const uint8_t *wanted, size_t wanted_count);
 
+#include "spans.h"
+
 /// The CRC-32C of `count` bytes behind others whose checksum is `start`; 0 where there are none.
 uint32_t weir_crc32c(const uint8_t *bytes, size_t count, uint32_t start);
 

@@ -114,7 +114,7 @@ final class GroupExecution {
       throw ScriptError(error, at: clause.span)
     }
     made = QueryGroups(query, grouping)
-    keys = try columns.map { try $0.gather(grouping.firstRows) }
+    keys = try columns.map { try $0.gather(grouping.firstRows, grouping.threads) }
   }
 
   /// Without keys there is one group, also of no rows.

@@ -1,3 +1,5 @@
+import WeirHost
+
 extension Vector {
   /// Converts to `type` by the rules of appending to a typed vector; gives the vector itself when it has the type
   /// already.
@@ -21,6 +23,7 @@ extension Vector {
     if let fixed = self as? FixedVector, let result = try fixed.castNumbers(to: type) ?? fixed.castTemporal(to: type) {
       return result
     }
+    if type == .symbol, storage == .string, count >= groupingChunkRows { return try distinctTextsAsSymbols() }
     if type.isLiteral, storage != .any, storage != .array { return try texts(as: type) }
     if let symbols = self as? SymbolVector, !type.isLiteral {
       return try symbols.castThroughDictionary(to: type, scale: scale)
@@ -62,6 +65,20 @@ extension Vector {
       return nil
     }
     return try (0..<count).mapRows { text(at: $0) }
+  }
+
+  /// Converts each distinct string once.
+  private func distinctTextsAsSymbols() throws -> Vector {
+    let threads = SerialThreads()
+    let encoded = try TextCodes(self, threads)
+    guard let symbols = try encoded.texts.texts(as: .symbol) as? SymbolVector else {
+      preconditionFailure("a vector of SYMBOL has a dictionary")
+    }
+    let codes = try FixedVector(.int, count: count)
+    try withExtendedLifetime(symbols) {
+      try encoded.decode(symbols.pointer(Int32.self), into: codes.pointer(Int32.self), threads)
+    }
+    return SymbolVector(codes: codes, dictionary: symbols.dictionary)
   }
 
   private func texts(as type: ElementType) throws -> Vector {

@@ -1,86 +1,80 @@
-/// Keys that are compared as bytes.
-protocol ByteKeys {
-  /// The bytes of one row; valid while the column lives.
-  func bytes(_ row: Int) -> UnsafeBufferPointer<UInt8>
-}
+import CKernels
+import WeirHost
 
-struct StringByteKeys: ByteKeys {
-  let strings: StringVector
+/// Groups by the bytes of the keys, a batch of rows at a time. Owns the memory of a `weir_span_table`.
+final class ByteGroupTable: GroupTable {
+  /// Thrown by `number` when the table has more than `groupsMax` groups.
+  struct Overflow: Error {}
 
-  @inline(__always)
-  func bytes(_ row: Int) -> UnsafeBufferPointer<UInt8> { strings.bytes(at: row) }
-}
+  private let keys: ByteKeys
+  private let groupsMax: Int
+  // Unchecked: a table is filled by one thread, and only read afterwards.
+  @exclusivity(unchecked) private var table = weir_span_table()
+  /// The slots, and after them room for half as many keys.
+  @exclusivity(unchecked) private var memory: Buffer?
+  @exclusivity(unchecked) private(set) var firstRows: [Int] = []
+  /// The indices in a batch of the keys that were new.
+  private let added = UnsafeMutablePointer<Int32>.allocate(capacity: ByteKeys.batchRows)
 
-struct WideByteKeys: ByteKeys {
-  let vector: Vector
-
-  @inline(__always)
-  func bytes(_ row: Int) -> UnsafeBufferPointer<UInt8> {
-    UnsafeBufferPointer(start: vector.raw.assumingMemoryBound(to: UInt8.self) + row * 16, count: 16)
-  }
-}
-
-/// Groups by the bytes of the keys: open addressing on their hashes; equal hashes are settled by the bytes of the
-/// group's first row.
-final class ByteGroupTable<Keys: ByteKeys>: GroupTable {
-  private struct Slot {
-    var hash: UInt64
-    /// The group plus one; 0 is an empty slot.
-    var mark: Int64
+  init(_ keys: ByteKeys, groupsMax: Int = .max) {
+    self.keys = keys
+    self.groupsMax = groupsMax
   }
 
-  private let keys: Keys
-  private var slots = [Slot](repeating: Slot(hash: 0, mark: 0), count: 1024)
-  private var hashes: [UInt64] = []
-  private(set) var firstRows: [Int] = []
-
-  init(_ keys: Keys) { self.keys = keys }
+  deinit { added.deallocate() }
 
   func number(_ rows: Range<Int>, into ids: UnsafeMutablePointer<Int32>) throws {
-    var row = rows.lowerBound
-    while row < rows.upperBound {
-      try Interruption.check(atRow: row)
-      ids[row] = group(row, hash: KeyHash.hash(keys.bytes(row)))
-      row &+= 1
+    try keys.forEachBatch(rows) { batch, spans in
+      try number(spans, batch.count, into: ids + batch.lowerBound) { batch.lowerBound &+ $0 }
+      if table.groups > groupsMax { throw Overflow() }
     }
   }
 
-  private func group(_ row: Int, hash: UInt64) -> Int32 {
-    if (firstRows.count + 1) * 2 > slots.count { grow() }
-    let mask = slots.count - 1
-    var place = Int(truncatingIfNeeded: hash) & mask
-    while slots[place].mark != 0 {
-      let slot = slots[place]
-      if slot.hash == hash, equal(firstRows[Int(slot.mark) - 1], row) { return Int32(slot.mark - 1) }
-      place = (place &+ 1) & mask
+  func adopt(_ other: ByteGroupTable) throws -> [Int32] {
+    let rows = other.firstRows
+    return try .build(rows.count) { numbers in
+      guard let numbers = numbers.baseAddress else { return }
+      try BufferPool.withScratch(weir_span.self, ByteKeys.batchRows) { spans in
+        for start in stride(from: 0, to: rows.count, by: ByteKeys.batchRows) {
+          try Interruption.check()
+          let count = min(ByteKeys.batchRows, rows.count - start)
+          keys.read(count, into: spans) { rows[start + $0] }
+          try number(spans, count, into: numbers + start) { rows[start + $0] }
+        }
+      }
     }
-    hashes.append(hash)
-    firstRows.append(row)
-    slots[place] = Slot(hash: hash, mark: Int64(firstRows.count))
-    return Int32(firstRows.count - 1)
+  }
+
+  /// Writes the group of each of `values`, or the number of groups for a value that is in none.
+  func find(_ values: ByteKeys, into ids: UnsafeMutablePointer<Int32>, _ threads: any Threads) throws {
+    guard table.groups > 0 else { return ids.update(repeating: 0, count: values.count) }
+    try withExtendedLifetime(self) {
+      try withUnsafePointer(to: table) { table in
+        try values.forEachBatch(threads) { weir_find_spans(table, $1, $0.count, ids + $0.lowerBound) }
+      }
+    }
   }
 
   @inline(__always)
-  private func equal(_ left: Int, _ right: Int) -> Bool {
-    let left = keys.bytes(left)
-    let right = keys.bytes(right)
-    return left.count == right.count && ByteOrder.equal(left, right)
+  private func number(
+    _ spans: UnsafePointer<weir_span>, _ count: Int, into ids: UnsafeMutablePointer<Int32>, row: (Int) -> Int
+  ) throws {
+    if (table.groups + count) * 2 > 1 << Int(table.bits) { try grow(toHold: table.groups + count) }
+    for index in 0..<weir_number_spans(&table, spans, count, ids, added) { firstRows.append(row(Int(added[index]))) }
   }
 
-  private func grow() {
-    slots = [Slot](repeating: Slot(hash: 0, mark: 0), count: slots.count * 4)
-    let mask = slots.count - 1
-    for (group, hash) in hashes.enumerated() {
-      var place = Int(truncatingIfNeeded: hash) & mask
-      while slots[place].mark != 0 { place = (place &+ 1) & mask }
-      slots[place] = Slot(hash: hash, mark: Int64(group) + 1)
-    }
-  }
-
-  func adopt(_ other: ByteGroupTable<Keys>) throws -> [Int32] {
-    try zip(other.firstRows, other.hashes).map { row, hash in
-      try Interruption.check(atRow: firstRows.count)
-      return group(row, hash: hash)
-    }
+  /// Makes the table at most a quarter full.
+  private func grow(toHold groups: Int) throws {
+    let bits = min(32, Int.bitWidth - (4 * groups - 1).leadingZeroBitCount)
+    let slots = 1 << bits
+    let slotBytes = slots * MemoryLayout<UInt32>.stride
+    let larger = try Buffer(byteCapacity: slotBytes + slots / 2 * MemoryLayout<weir_packed_key>.stride)
+    let packed = (larger.base + slotBytes).bindMemory(to: weir_packed_key.self, capacity: slots / 2)
+    if let known = table.keys { packed.initialize(from: known, count: table.groups) }
+    table = weir_span_table(
+      slots: larger.base.initializeMemory(as: UInt32.self, repeating: 0, count: slots), keys: packed,
+      groups: table.groups, bits: Int32(bits))
+    memory = larger
+    try Interruption.inChunks(table.groups) { weir_index_spans(&table, $0, $1) }
   }
 }

@@ -23,7 +23,7 @@ final class HashedGroupTable: GroupTable {
 
   init(_ keys: CombinedKeys) {
     self.keys = keys
-    capacity = 4 * groupingChunkRows
+    capacity = 16
     slots = HashedGroupTable.emptySlots(capacity)
     groups = .allocate(capacity: capacity / 2)
   }

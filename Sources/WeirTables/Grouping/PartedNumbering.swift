@@ -35,6 +35,9 @@ struct PartedNumbering {
     try BufferPool.withScratch(UInt64.self, rows) { partedKeys in
       try BufferPool.withScratch(Int32.self, rows) { partedRows in
         let bounds = try deal(partedKeys, partedRows)
+        try RowPieces.forEachChunk(rows: rows, threads) { _, rows in
+          (numbers + rows.lowerBound).initialize(repeating: -1, count: rows.count)
+        }
         try threads.forEachParallel(parts) { part in
           try Interruption.check()
           let range = bounds[part]..<bounds[part + 1]
@@ -117,7 +120,8 @@ struct PartedNumbering {
 
   // MARK: Groups of a part
 
-  /// Writes to the place of each row the first row of its group; to the place of a group's first row itself -1.
+  /// Writes to the place of each row the first row of its group. The place of a first row keeps its -1: each write
+  /// misses the cache.
   private func findFirstRows(
     _ keys: UnsafeMutablePointer<UInt64>, _ rows: UnsafeMutablePointer<Int32>, _ count: Int,
     _ numbers: UnsafeMutablePointer<Int32>
@@ -127,7 +131,8 @@ struct PartedNumbering {
     var index = 0
     while index < count {
       let row = rows[index]
-      numbers[Int(row)] = table.firstRow(of: keys[index], at: row)
+      let first = table.firstRow(of: keys[index], at: row)
+      if first >= 0 { numbers[Int(row)] = first }
       index &+= 1
     }
   }

@@ -31,8 +31,7 @@ struct GroupNumbering {
 
   func group(byOne key: Vector) throws -> RowGrouping {
     switch key.storage {
-    case .string: return try groupStrings(key)
-    case .wide: return try run { ByteGroupTable(WideByteKeys(vector: key)) }
+    case .string, .wide: return try group(ByteKeys(key))
     case .any: return try groupCells(key)
     case .array: throw KernelError.type("a column of array vectors cannot be a group key")
     default:
@@ -71,9 +70,11 @@ struct GroupNumbering {
   }
 
   private func group(_ keys: CombinedKeys) throws -> RowGrouping {
-    if let range = keys.range, range <= directRangeMax { return try run { DirectGroupTable(keys, range: Int(range)) } }
+    if let range = keys.range, range <= directRangeMax {
+      return try grouping { DirectGroupTable(keys, range: Int(range)) }
+    }
     if try areMany(keys) { return try PartedNumbering(keys, rows: rows, threads).grouping() }
-    return try run { HashedGroupTable(keys) }
+    return try grouping { HashedGroupTable(keys) }
   }
 
   /// Whether rows here and there fall into so many groups that a table of all groups would not stay in the cache. Rows
@@ -94,11 +95,18 @@ struct GroupNumbering {
   /// A table over the whole range must not cost more than the rows: it is cleared once per piece.
   private var directRangeMax: UInt64 { UInt64(max(min(65_536, rows * 16 + 256), rows / 4)) }
 
-  private func groupStrings(_ key: Vector) throws -> RowGrouping {
-    guard let strings = key as? StringVector else {
-      throw KernelError.type("a column of \(key.type.name) cannot be a group key")
+  /// Tables of the pieces come first. When they grow so large that one thread would take long to merge them, the rows
+  /// are grouped by the hashes of their keys instead, and the groups are verified.
+  private func group(_ keys: ByteKeys) throws -> RowGrouping {
+    let groupsMax = rows < GroupNumbering.parallelRowsMin ? .max : min(max(rows / pieces / 4, 1 << 16), 1 << 21)
+    do {
+      return try grouping { ByteGroupTable(keys, groupsMax: groupsMax) }
+    } catch is ByteGroupTable.Overflow {
+      var hashes = CombinedKeys()
+      _ = hashes.add(KeyCodes(hashes: try keys.hashes(threads)))
+      let byHashes = try PartedNumbering(hashes, rows: rows, threads).grouping()
+      return try keys.areEqual(within: byHashes) ? byHashes : grouping { ByteGroupTable(keys) }
     }
-    return try run { ByteGroupTable(StringByteKeys(strings: strings)) }
   }
 
   /// Cells of a tuple are equal when they have one type and one text.
@@ -108,26 +116,35 @@ struct GroupNumbering {
       let cell = key.cell(at: row)
       try texts.appendText("\(cell.elementType.rawValue) \(cell.text)")
     }
-    return try groupStrings(texts)
+    return try group(ByteKeys(texts))
   }
 
-  private func run<Table: GroupTable>(_ makeTable: () -> Table) throws -> RowGrouping {
+  private var pieces: Int { RowPieces.count(rows: rows, threads) }
+
+  private func grouping<Table: GroupTable>(_ makeTable: () -> Table) throws -> RowGrouping {
+    let (ids, table) = try run(makeTable)
+    let firstRows = table.firstRows
+    return RowGrouping(ids: ids, groupCount: firstRows.count, firstRows: firstRows, threads: threads)
+  }
+
+  /// Numbers each piece of the rows with a table of its own, and merges the tables.
+  /// - Returns: the group of each row, and the table of all groups.
+  func run<Table: GroupTable>(_ makeTable: () -> Table) throws -> (ids: FixedVector, table: Table) {
     let ids = try FixedVector(.int, count: rows)
     let numbers = ids.pointer(Int32.self)
-    let pieces = rows < GroupNumbering.parallelRowsMin ? 1 : threads.parallelism
+    let pieces = pieces
     let tables = (0..<pieces).map { _ in makeTable() }
     try shareFirstGroups(tables)
     try threads.forEachParallel(pieces) { piece in try tables[piece].number(range(piece, of: pieces), into: numbers) }
-    let renumberings = try tables.dropFirst().map { try tables[0].adopt($0) }
-    let firstRows = tables[0].firstRows
-    threads.perform(count: renumberings.count) { index in
-      let renumbering = renumberings[index]
-      if renumbering.indices.contains(where: { renumbering[$0] != Int32(truncatingIfNeeded: $0) }) {
-        renumber(range(index + 1, of: pieces), renumbering, numbers)
-      }
+    let changed = try (1..<pieces).map { (piece: $0, groups: try tables[0].adopt(tables[$0])) }
+      .filter { _, groups in groups.indices.contains { groups[$0] != Int32(truncatingIfNeeded: $0) } }
+    // Each piece is divided once more, so that all threads have work.
+    threads.perform(count: changed.count * pieces) { index in
+      let (piece, groups) = changed[index / pieces]
+      renumber(range(piece * pieces + index % pieces, of: pieces * pieces), groups, numbers)
     }
     try Interruption.check()
-    return RowGrouping(ids: ids, groupCount: firstRows.count, firstRows: firstRows, threads: threads)
+    return (ids, tables[0])
   }
 
   /// Numbers the groups of the first rows for all tables alike: where these are all groups there are, nothing has to be

@@ -165,10 +165,14 @@ private struct Probe {
         found.withUnsafeBufferPointer { found in
           RowPieces.forEach(rows: count, threads) { piece, places in
             var next = matched[..<piece].reduce(0, +)
-            for place in places where found[place] >= 0 {
-              left[next] = place
-              right[next] = found[place]
-              next &+= 1
+            let end = next + matched[piece]
+            var place = places.lowerBound
+            // Every row is written, and kept only when it has a match: no branch to mispredict.
+            while next < end {
+              let row = found[place]
+              (left[next], right[next]) = (place, row)
+              next &+= row >= 0 ? 1 : 0
+              place &+= 1
             }
           }
         }

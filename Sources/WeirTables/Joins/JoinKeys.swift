@@ -1,7 +1,7 @@
 import WeirHost
 
 /// Key ids of the rows of two tables: rows with equal keys have equal ids, in both tables. Null equals null until
-/// `separateNulls`.
+/// `separateNulls`. Rows of one table may share an id when the other table has none of their keys.
 package struct JoinKeys {
   /// One number per row: the left table's rows, then the right table's.
   private let ids: FixedVector
@@ -26,7 +26,10 @@ package struct JoinKeys {
       keyCount = 1
       return
     }
-    let columns = try zip(left, right).map { try JoinKeys.stacked($0, $1) }
+    let columns = try zip(left, right).map { left, right in
+      try JoinKeys.hasTexts(left) && JoinKeys.hasTexts(right)
+        ? JoinKeys.textIds(left, right, threads) : JoinKeys.stacked(left, right)
+    }
     if let codes = try JoinKeys.codes(columns, leftCount + rightCount, threads) {
       (ids, keyCount) = codes
       return
@@ -36,8 +39,19 @@ package struct JoinKeys {
     keyCount = grouping.groupCount
   }
 
-  /// Integers and symbols of a range not much larger than the rows are their numbers themselves: nothing has to be
-  /// looked up.
+  private static func hasTexts(_ column: Vector) -> Bool { column.storage == .string || column.storage == .symbol }
+
+  /// Ids for the strings of both columns, as INT: the shorter column is indexed, and both are looked up in the index.
+  private static func textIds(_ left: Vector, _ right: Vector, _ threads: any Threads) throws -> Vector {
+    let index = try TextIndex(left.count < right.count ? left : right, threads)
+    let ids = try FixedVector(.int, count: left.count + right.count)
+    try index.find(left, into: ids.pointer(Int32.self), threads)
+    try index.find(right, into: ids.pointer(Int32.self) + left.count, threads)
+    return ids
+  }
+
+  /// Integers of a range not much larger than the rows are their numbers themselves: nothing has to be looked up.
+  /// - Parameter columns: may be overwritten when the result is not nil.
   private static func codes(_ columns: [Vector], _ rows: Int, _ threads: any Threads) throws -> (FixedVector, Int)? {
     var combined = CombinedKeys()
     for column in columns {
@@ -49,6 +63,13 @@ package struct JoinKeys {
     guard let range = combined.range, range <= UInt64(max(65_536, 2 * rows)), range < UInt64(Int32.max),
       rows < Int(Int32.max)
     else { return nil }
+    if let base = combined.plain?.base, let ids = columns[0] as? FixedVector {
+      let numbers = ids.pointer(Int32.self)
+      try RowPieces.forEachChunk(rows: base == 0 ? 0 : rows, threads) { _, rows in
+        for row in rows { numbers[row] &-= base }
+      }
+      return (ids, Int(range))
+    }
     let ids = try FixedVector(.int, count: rows)
     let numbers = ids.pointer(Int32.self)
     let keys = combined
@@ -71,15 +92,17 @@ package struct JoinKeys {
   package mutating func separateNulls(left: [Vector], right: [Vector]) {
     let unmatched = Int32(truncatingIfNeeded: keyCount)
     withExtendedLifetime(ids) {
-      for column in left { JoinKeys.setNulls(of: column, in: self.left, to: unmatched) }
-      for column in right { JoinKeys.setNulls(of: column, in: self.right, to: unmatched + 1) }
+      for column in left { setNulls(of: column, in: self.left, to: unmatched) }
+      for column in right { setNulls(of: column, in: self.right, to: unmatched + 1) }
     }
     keyCount += 2
   }
 
-  private static func setNulls(of column: Vector, in ids: UnsafeMutablePointer<Int32>, to id: Int32) {
-    guard PresentRows.count(column) < column.count else { return }
-    for row in 0..<column.count where column.isNull(at: row) { ids[row] = id }
+  private func setNulls(of column: Vector, in ids: UnsafeMutablePointer<Int32>, to id: Int32) {
+    RowPieces.forEach(rows: column.count, threads) { _, rows in
+      guard PresentRows.count(column.slice(rows.lowerBound, rows.count)) < rows.count else { return }
+      for row in rows where column.isNull(at: row) { ids[row] = id }
+    }
   }
 
   var left: UnsafeMutablePointer<Int32> { ids.pointer(Int32.self) }

@@ -1,3 +1,5 @@
+import WeirHost
+
 /// The operator `in`.
 package enum InOperator {
   /// Whether each of `values` occurs in `keys`: BOOL in the form of `values`. False when `keys` is NULL.
@@ -130,6 +132,7 @@ package enum InOperator {
     case .int32: try search(values.pointer(Int32.self), values.count, keys.pointer(Int32.self), keys.count, target)
     case .int64: try search(values.pointer(Int64.self), values.count, keys.pointer(Int64.self), keys.count, target)
     case .symbol: searchSymbols(values, keys, target)
+    case .string: try searchStrings(values, keys, target)
     default: try searchCells(values, keys, target)
     }
     return result
@@ -155,6 +158,16 @@ package enum InOperator {
     let answers = symbols.dictionary.strings.map { members.contains(ByteKey($0)) ? Int8(1) : 0 }
     let codes = symbols.pointer(Int32.self)
     for row in 0..<symbols.count { result[row] = answers[Int(codes[row])] }
+  }
+
+  private static func searchStrings(_ values: Vector, _ keys: Vector, _ result: UnsafeMutablePointer<Int8>) throws {
+    let threads = SerialThreads()
+    let index = try TextIndex(keys, threads)
+    let missing = Int32(index.count)
+    try BufferPool.withScratch(Int32.self, values.count) { ids in
+      try index.find(values, into: ids, threads)
+      for row in 0..<values.count { result[row] = ids[row] == missing ? 0 : 1 }
+    }
   }
 
   private static func searchCells(_ values: Vector, _ keys: Vector, _ result: UnsafeMutablePointer<Int8>) throws {

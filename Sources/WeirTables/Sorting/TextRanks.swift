@@ -1,70 +1,98 @@
-/// Strings as the ranks of the distinct ones among them: sorting and comparing ranks is sorting and comparing strings.
-enum TextRanks {
-  /// One rank per row; 0 is null, which is the empty string.
-  /// - Precondition: `vector` is of symbols or strings.
-  static func ranks(_ vector: Vector) throws -> [Int32] {
-    if let symbols = vector as? SymbolVector { return ofSymbols(symbols) }
-    guard let strings = vector as? StringVector else {
-      throw KernelError.type("a column of \(vector.type.name) cannot be sorted")
-    }
-    return try ofStrings(strings)
+import CKernels
+import WeirHost
+
+/// Ranks distinct strings by a radix sort on seven bytes at a time, the first bytes first.
+struct TextRanks {
+  /// Entries whose strings have their first `depth` bytes in common.
+  private struct Run {
+    let places: Range<Int>
+    let depth: Int
   }
 
-  private static func ofSymbols(_ symbols: SymbolVector) -> [Int32] {
-    let codes = symbols.pointer(Int32.self)
-    let ranks = ranksOfCodes(symbols)
-    return .build(symbols.count) { target in
-      for row in 0..<symbols.count { target[row] = ranks[Int(codes[row])] }
-    }
-  }
+  private let strings: StringVector
+  private let entries: UnsafeMutablePointer<RadixSort.Entry>
+  private let scratch: UnsafeMutablePointer<RadixSort.Entry>
 
-  /// For every code that occurs its rank among those that do, counted from 1; 0 for null. A dictionary may hold far
-  /// more than a slice uses.
-  static func ranksOfCodes(_ symbols: SymbolVector) -> [Int32] {
-    let codes = symbols.pointer(Int32.self)
-    let dictionary = symbols.dictionary
-    let size = dictionary.count
-    var isUsed = [Bool](repeating: false, count: size)
-    for row in 0..<symbols.count { isUsed[Int(codes[row])] = true }
-    let used = (1..<Int32(size)).filter { isUsed[Int($0)] }.sorted {
-      dictionary.text(of: $0).utf8.lexicographicallyPrecedes(dictionary.text(of: $1).utf8)
-    }
-    var ranks = [Int32](repeating: 0, count: size)
-    for (rank, code) in used.enumerated() { ranks[Int(code)] = Int32(rank) + 1 }
-    return ranks
-  }
+  /// The bytes of a string in one code. The eighth byte of the code counts the remaining bytes, up to 8.
+  private static let codeBytes = 7
+  /// Runs up to this length are sorted by comparing their strings.
+  private static let comparedMax = 8
+  /// The bytes of a string are prefetched this many entries before they are read.
+  private static let entriesAhead = 16
 
-  private static func ofStrings(_ strings: StringVector) throws -> [Int32] {
-    let table = ByteGroupTable(StringByteKeys(strings: strings))
-    var ids = [Int32](repeating: 0, count: strings.count)
-    try ids.withUnsafeMutableBufferPointer { buffer in
-      if let base = buffer.baseAddress { try table.number(0..<strings.count, into: base) }
-    }
-    let order = try orderOfRows(table.firstRows, strings)
-    var ranks = [Int32](repeating: 0, count: order.count)
-    let hasNull = order.first.map { strings.bytes(at: table.firstRows[$0]).isEmpty } ?? false
-    for (rank, group) in order.enumerated() { ranks[group] = Int32(hasNull ? rank : rank + 1) }
-    return ids.map { ranks[Int($0)] }
-  }
-
-  /// The positions of `rows` in the order of their strings. Most pairs differ in the first eight bytes, which lie
-  /// beside the position.
-  private static func orderOfRows(_ rows: [Int], _ strings: StringVector) throws -> [Int] {
-    var compared = 0
-    return try rows.indices.map { (prefix: prefix(strings.bytes(at: rows[$0])), group: $0) }
-      .sorted { left, right in
-        compared &+= 1
-        try Interruption.check(atRow: compared)
-        if left.prefix != right.prefix { return left.prefix < right.prefix }
-        return ByteOrder.precedes(strings.bytes(at: rows[left.group]), strings.bytes(at: rows[right.group]))
+  /// The rank of each string in the order of bytes, from 1; 0 for the empty string, which is null.
+  /// - Precondition: no two strings are equal.
+  /// - Throws: `.memory`, `.interrupted`.
+  static func ranks(_ strings: StringVector, _ threads: any Threads) throws -> [Int32] {
+    let count = strings.count
+    guard count > 0 else { return [] }
+    return try BufferPool.withScratch(RadixSort.Entry.self, 2 * count) { entries in
+      try RowPieces.forEachChunk(rows: count, threads) { _, rows in
+        for row in rows { entries[row] = RadixSort.Entry(code: 0, row: row) }
       }
-      .map { $0.group }
+      try TextRanks(strings: strings, entries: entries, scratch: entries + count).sort(threads)
+      let first = strings.bytes(at: entries[0].row).isEmpty ? 0 : 1
+      return try .build(count) { ranks in
+        try RowPieces.forEachChunk(rows: count, threads) { _, places in
+          for place in places { ranks[entries[place].row] = Int32(truncatingIfNeeded: first &+ place) }
+        }
+      }
+    }
   }
 
-  /// The first eight bytes as a number that compares as they do.
-  private static func prefix(_ bytes: UnsafeBufferPointer<UInt8>) -> UInt64 {
-    var prefix: UInt64 = 0
-    for index in 0..<8 { prefix = prefix << 8 | UInt64(index < bytes.count ? bytes[index] : 0) }
-    return prefix
+  /// All threads work on a long run together; each short run is left to one thread.
+  private func sort(_ threads: any Threads) throws {
+    var long = [Run(places: 0..<strings.count, depth: 0)]
+    var short: [Run] = []
+    while let run = long.popLast() {
+      if run.places.count < RowPieces.parallelRowsMin { short.append(run) } else { try sort(run, &long, threads) }
+    }
+    let workers = min(short.count, 16 * threads.parallelism)
+    try (workers > 1 ? threads : SerialThreads()).forEachParallel(workers) { worker in
+      let serial = SerialThreads()
+      var runs = Array(short[RowPieces.range(worker, of: workers, rows: short.count)])
+      while let run = runs.popLast() { try sort(run, &runs, serial) }
+    }
+  }
+
+  /// Sorts a run by its next bytes.
+  /// - Parameter tied: gets the runs in which these bytes are equal.
+  private func sort(_ run: Run, _ tied: inout [Run], _ threads: any Threads) throws {
+    let (own, count) = (entries + run.places.lowerBound, run.places.count)
+    guard count > TextRanks.comparedMax else {
+      var few = UnsafeMutableBufferPointer(start: own, count: count)
+      few.sort { ByteOrder.precedes(bytes($0.row, from: run.depth), bytes($1.row, from: run.depth)) }
+      return try Interruption.check()
+    }
+    try RowPieces.forEachChunk(rows: count, threads) { _, places in
+      for place in places {
+        weir_prefetch(bytes(own[min(place &+ TextRanks.entriesAhead, count &- 1)].row, from: run.depth).baseAddress)
+        own[place].code = TextRanks.code(bytes(own[place].row, from: run.depth))
+      }
+    }
+    try RadixSort.sort(own, scratch + run.places.lowerBound, count, bits: 64, threads)
+    var start = run.places.lowerBound
+    while start < run.places.upperBound {
+      var end = start &+ 1
+      while end < run.places.upperBound, entries[end].code == entries[start].code { end &+= 1 }
+      if end &- start > 1 { tied.append(Run(places: start..<end, depth: run.depth + TextRanks.codeBytes)) }
+      start = end
+    }
+  }
+
+  @inline(__always)
+  private func bytes(_ row: Int, from depth: Int) -> UnsafeBufferPointer<UInt8> {
+    UnsafeBufferPointer(rebasing: strings.bytes(at: row)[depth...])
+  }
+
+  /// An integer that compares as the first bytes do. Distinct strings with equal codes have more bytes than these.
+  @inline(__always)
+  private static func code(_ bytes: UnsafeBufferPointer<UInt8>) -> UInt64 {
+    if bytes.count > codeBytes {
+      return UnsafeRawBufferPointer(bytes).loadUnaligned(as: UInt64.self).bigEndian & ~0xFF | 8
+    }
+    var code = UInt64(truncatingIfNeeded: bytes.count)
+    for index in bytes.indices { code |= UInt64(bytes[index]) &<< UInt64(truncatingIfNeeded: 56 &- 8 &* index) }
+    return code
   }
 }
