@@ -103,12 +103,8 @@ extension StandardCatalog {
     ) { call in
       let values = try call[0].matrix?.values ?? (call[0].vector as? ArrayVector)?.values ?? call.vectorOrScalar(0)
       guard values.storage != .any else { throw call.expected(0, "a vector of one type") }
-      var index = KeyIndex()
-      let rows = try (0..<values.count).filter { row in
-        try Interruption.check(atRow: row)
-        return index.insert(row, values) == nil
-      }
-      return .vector(try values.gather(rows))
+      let threads = call.session.host.threads
+      return .vector(try values.gather(try RowGrouping.make(keys: [values], threads: threads).firstRows, threads))
     }.listingGroups { ArrayVector(offsets: $1, values: $0) },
   ]
 }
