@@ -424,6 +424,9 @@ final class TimeSeriesAction: Action {
     do {
       let value = try series.run(statement, try variables.values(frame), in: frame.session)
       if !value.isMissing { try frame.session.output.show(value, in: frame.session) }
+      if case .createStream(let create) = statement.kind, let observer = frame.session.output as? any PlanObserver {
+        observer.didCreate(create, try variables.values(frame), in: frame.session)
+      }
     } catch { throw placed(error) }
     return .normal
   }

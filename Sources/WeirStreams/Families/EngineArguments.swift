@@ -28,6 +28,7 @@ extension Call {
     definition.signature = signature(kind, inputs, metrics: definition.metrics)
     let engine = try StreamEngine(definition, try TrialRun.silently { try core(self) }, in: session)
     try board.add(engine)
+    try (session.output as? any EngineObserver)?.didCreate(outline(of: engine, core), in: session)
     return .engine(engine)
   }
 

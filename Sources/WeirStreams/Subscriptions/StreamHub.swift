@@ -89,6 +89,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// - Returns: the topic.
   /// - Throws: `.value` when there is such a subscription, or no such offset; `.io` when no thread can be started.
   func subscribe(_ request: SubscriptionRequest, in session: SessionContext) throws -> String {
+    try (session.output as? any EngineObserver)?.didSubscribe(SubscriptionOutline(request, in: session), in: session)
     let topic = request.topic(at: session.site)
     let runner = HandlerRunner(request, topic: topic, for: session, notify)
     let store = try storedOffset(topic, request, session.site)
