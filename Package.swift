@@ -75,13 +75,20 @@ let package = Package(
     .target(
       name: "WeirEditor",
       dependencies: ["Weir", "WeirSeries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables", "WeirHost"]),
+    .target(
+      name: "WeirFlink",
+      dependencies: [
+        "WeirServer", "WeirWire", "WeirSearch", "WeirSeries", "WeirStreams", "WeirRuntime", "WeirAnalytics",
+        "WeirSyntax", "WeirTables", "WeirHost",
+      ]),
     .target(name: "CManual"),
     .target(name: "CEditLine", linkerSettings: [.linkedLibrary("edit")]),
     .target(
       name: "WeirCommand",
       dependencies: [
         "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
-        "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor", "CManual",
+        "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor", "CManual", "WeirFlink",
+        "WeirWire",
       ]),
     .target(
       name: "WeirC",

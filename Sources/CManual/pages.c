@@ -74,6 +74,12 @@ static const WeirManualPage pages[] = {
   {"search", (const unsigned char[]){
 #embed "../../docs/search.md" suffix(, 0)
   }},
+  {"scale-out", (const unsigned char[]){
+#embed "../../docs/scale-out.md" suffix(, 0)
+  }},
+  {"remote", (const unsigned char[]){
+#embed "../../docs/remote.md" suffix(, 0)
+  }},
   {0, 0},
 };
 

@@ -4,11 +4,15 @@ import NIOPosix
 import WeirHost
 import WeirSearch
 
-/// Posts one request, for `hape` and `sql_query`.
-enum SearchHTTPClient {
+/// Sends one request, for `hape`, `sql_query` and `weir flink`.
+package enum SearchHTTPClient {
+  package static func get(host: String, port: Int, path: String, seconds: Int64) throws -> (status: Int, body: String) {
+    try post("", host: host, port: port, path: path, timeout: .seconds(seconds), method: .GET)
+  }
+
   /// - Parameter timeout: the time to wait for the answer; nil for as long as the connection lasts.
   static func post(
-    _ body: String, host: String, port: Int, path: String, timeout: TimeAmount? = nil
+    _ body: String, host: String, port: Int, path: String, timeout: TimeAmount? = nil, method: HTTPMethod = .POST
   ) throws -> (status: Int, body: String) {
     let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     // The outcome of the request is known by then.
@@ -24,7 +28,7 @@ enum SearchHTTPClient {
     let headers = HTTPHeaders([
       ("Host", authority), ("Content-Length", String(body.utf8.count)), ("Connection", "close"),
     ])
-    let head = HTTPRequestHead(version: .http1_1, method: .POST, uri: path, headers: headers)
+    let head = HTTPRequestHead(version: .http1_1, method: method, uri: path, headers: headers)
     bootstrap.connect(host: host, port: port).map { channel in
       channel.write(HTTPClientRequestPart.head(head), promise: nil)
       channel.write(HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(string: body))), promise: nil)

@@ -1,0 +1,21 @@
+extension TextLoader {
+  /// The line of the file on which a loaded row begins. Takes O(`row`), so it is for errors only.
+  package func line(ofRow row: Int) -> Int {
+    var remaining = row
+    for (index, piece) in pieces.enumerated() {
+      let scanner = FieldScanner(format.delimiter, piece)
+      var position = piece.start
+      while position < piece.end, let (fields, next) = scanner.record(at: position) {
+        if fields.count > 1 || !fields[0].trimmed.isEmpty { remaining -= 1 }
+        if remaining < 0 { return line(of: position, index) }
+        position = next
+      }
+    }
+    return linesBefore + row + 1
+  }
+}
+
+extension TextPart {
+  /// Whether it has no bytes, as in a file with only a header.
+  package var isEmpty: Bool { start >= end }
+}

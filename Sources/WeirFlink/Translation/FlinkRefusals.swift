@@ -1,0 +1,59 @@
+import WeirHost
+import WeirRuntime
+import WeirSyntax
+
+/// The parts of a script that have no exact counterpart in Flink.
+final class FlinkRefusals {
+  private var found: [ScriptError] = []
+  /// The functions of the script, in small letters.
+  var scriptFunctions: Set<String> = []
+  /// The location of refusals that have none of their own.
+  var statement = SourceSpan.none
+
+  /// In the order of the script.
+  var errors: [ScriptError] { found.sorted { ($0.span.file, $0.span.start) < ($1.span.file, $1.span.start) } }
+
+  func add(_ subject: String, at span: SourceSpan, hint: String? = nil) {
+    add(KernelError(.unsupported, subject, hint: hint), at: span)
+  }
+
+  /// - Parameter error: a `KernelError.unsupported` has only the subject of the sentence. Others are kept as they are.
+  func add(_ error: any Error, at span: SourceSpan) {
+    var refusal = ScriptError(error, at: span == .none ? statement : span)
+    if (error as? KernelError)?.kind == .unsupported { refusal.text += " has no exact counterpart in Flink" }
+    if !found.contains(where: { $0.span == refusal.span && $0.text == refusal.text }) { found.append(refusal) }
+  }
+
+  func add(function name: String, at span: SourceSpan) {
+    if scriptFunctions.contains(name.lowercased()) { return add("the function `\(name)` of the script", at: span) }
+    let hint =
+      ["first", "last", "last_row", "firstNot", "lastNot"].contains(name)
+      ? "Flink follows the order of arrival"
+      : "the functions are count, sum, avg, min, max, spread, stddev, std and wavg"
+    add("the function `\(name)`", at: span, hint: hint)
+  }
+
+  /// Refuses the clauses of a query that no job has.
+  func addClauses(of query: SelectStatement) {
+    let words: Set<Keyword> = [
+      .stateWindow, .eventWindow, .countWindow, .externalWindow, .trueFor, .range, .every, .slimit, .limit, .fill,
+    ]
+    let clauses = query.clauses.filter {
+      words.contains($0.word) && ($0.word != .fill || query.fill?.mode != FillClause.Mode.none)
+    }
+    for clause in clauses { add("`\(clause.word.rawValue)`", at: clause.span) }
+    let others: [(String, Bool)] = [
+      ("`distinct`", query.isDistinct), ("`top`", query.top != nil), ("`with`", !query.commonTables.isEmpty),
+      ("`map`", query.isMap), ("`select tags`", query.readsTags),
+      ("`limit`", query.limit != nil && !clauses.contains { $0.word == .limit }),
+    ]
+    for (subject, isThere) in others where isThere { add(subject, at: query.span) }
+    for operation in query.setOperations { add("`\(operation.kind.rawValue)`", at: operation.query.span) }
+    let groupings: [GroupingKind: String] = [.context: "context by", .pivot: "pivot by", .cumulativeGroup: "cgroup by"]
+    for clause in query.grouping {
+      if let words = groupings[clause.kind] { add("`\(words)`", at: clause.span) }
+      if !clause.sets.isEmpty { add("`rollup`, `cube` or `grouping sets`", at: clause.span) }
+    }
+    for item in query.items where item.aliases.count > 1 { add("an item with several names", at: item.span) }
+  }
+}

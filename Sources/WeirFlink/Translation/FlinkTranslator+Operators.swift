@@ -1,0 +1,207 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+// The operators of both dialects. Time-series tables have the nulls of SQL and calculate in DOUBLE. In the script
+// language null is less than every value, and integers keep their width.
+extension FlinkTranslator {
+  func operation(_ expression: Expression, _ level: Level) throws -> FlinkTerm {
+    switch expression.kind {
+    case .tuple(let elements) where elements.count == 1:
+      if let element = elements[0] { return term(element, level) }
+    case .unary(.not, let operand): return try negation(term(operand, level))
+    case .unary(.negate, let operand): return try negative(term(operand, level))
+    case .isNull(let operand, let isNegated): return nullTest(term(operand, level), isNegated: isNegated)
+    case .between(let value, let low, let high):
+      return try range(term(value, level), term(low, level), term(high, level))
+    case .binary(let operation, let left, let right):
+      return try binary(operation, term(left, level), term(right, level))
+    case .comparisons(let first, let links):
+      let operands = ([first] + links.map(\.operand)).map { term($0, level) }
+      let tests = try links.indices.map { try binary(links[$0].comparison, operands[$0], operands[$0 + 1]) }
+      return try tests.dropFirst().reduce(tests[0]) { try binary(.and, $0, $1) }
+    default: break
+    }
+    if level == .refused, expression.word != nil { return .refused }
+    throw KernelError.unsupported(expression.construct ?? "`\(CodeObject(.expression(expression)).plainText)`")
+  }
+
+  private func binary(_ operation: BinaryOperator, _ left: FlinkTerm, _ right: FlinkTerm) throws -> FlinkTerm {
+    guard !left.isRefused, !right.isRefused else { return .refused }
+    switch operation {
+    case .and, .or, .orSign: return logical(operation, try truth(left), try truth(right))
+    case .less, .lessOrEqual, .equal, .notEqual, .greater, .greaterOrEqual:
+      let (left, right) = try comparable(left, right)
+      return comparison(operation, left, right)
+    case .add, .subtract, .multiply, .divide, .ratio, .modulo: return try arithmetic(operation, left, right)
+    default: throw KernelError.unsupported("the operator `\(operation.rawValue)`")
+    }
+  }
+
+  // MARK: Conditions
+
+  /// A number holds unless it is 0.
+  func truth(_ term: FlinkTerm) throws -> FlinkTerm {
+    if term.isRefused || term.type == .bool { return term }
+    guard term.isNumber else { throw KernelError.unsupported("a condition of the type \(term.type.name)") }
+    return .condition("(\(term.sql) <> 0)", isNullable: term.isNullable)
+  }
+
+  func negation(_ term: FlinkTerm) throws -> FlinkTerm {
+    term.isRefused ? term : .condition("(NOT \(try truth(term).sql))", isNullable: term.isNullable)
+  }
+
+  func nullTest(_ term: FlinkTerm, isNegated: Bool) -> FlinkTerm {
+    term.isRefused ? term : .condition("(\(term.sql) IS \(isNegated ? "NOT " : "")NULL)", isNullable: false)
+  }
+
+  func range(_ value: FlinkTerm, _ low: FlinkTerm, _ high: FlinkTerm) throws -> FlinkTerm {
+    try binary(.and, binary(.greaterOrEqual, value, low), binary(.lessOrEqual, value, high))
+  }
+
+  private func logical(_ operation: BinaryOperator, _ left: FlinkTerm, _ right: FlinkTerm) -> FlinkTerm {
+    let plain = "(\(left.sql) \(operation == .and ? "AND" : "OR") \(right.sql))"
+    let nullable = [left, right].filter(\.isNullable)
+    guard isScript, !nullable.isEmpty else { return .condition(plain, isNullable: !nullable.isEmpty) }
+    // For the word `or` a single null does not count. For `and` and `||` it makes the result null.
+    if operation == .or { return .condition("COALESCE(\(plain), \(left.sql), \(right.sql))", isNullable: true) }
+    let known = nullable.map { "\($0.sql) IS NOT NULL" }.joined(separator: " AND ")
+    return .condition("CASE WHEN \(known) THEN \(plain) END", isNullable: true)
+  }
+
+  // MARK: Comparisons
+
+  /// Both operands in the type in which Weir compares them.
+  private func comparable(_ left: FlinkTerm, _ right: FlinkTerm) throws -> (FlinkTerm, FlinkTerm) {
+    if left.isNull { return (.null(right.type), right) }
+    if right.isNull { return (left, .null(left.type)) }
+    if left.type == right.type || left.type.isLiteral && right.type.isLiteral { return (left, right) }
+    let types = [left.type, right.type]
+    if left.isNumber, right.isNumber {
+      if types.contains(where: \.isFloating) {
+        // A time-series table rounds the other number to its FLOAT, so that `current = 10.3` finds what was inserted.
+        let type: ElementType = !isScript && types.contains(.float) ? .float : .double
+        return (left.cast(to: type), right.cast(to: type))
+      }
+      return types.contains(.bool) ? (left.cast(to: .long), right.cast(to: .long)) : (left, right)
+    }
+    if types.allSatisfy(\.hasDate) || types.allSatisfy(\.isTimeOfDay) {
+      let finer = left.type.unitMilliseconds < right.type.unitMilliseconds ? left.type : right.type
+      return (left.inUnits(of: finer), right.inUnits(of: finer))
+    }
+    if types.contains(.timestamp), let first = try moment(left), let second = try moment(right) {
+      return (first, second)
+    }
+    throw KernelError.unsupported("a comparison of \(left.type.name) with \(right.type.name)")
+  }
+
+  /// An operand as a timestamp of a time-series table; nil where it is none.
+  private func moment(_ term: FlinkTerm) throws -> FlinkTerm? {
+    guard let series = plan.series else { return nil }
+    if term.type == .timestamp || term.type.category == .integral { return term }
+    guard case .text(let text)? = term.constant else { return nil }
+    return FlinkTerm(.init(.integer(try series.fit(StringVector([text]), 0).cell(at: 0).rawInteger), .timestamp))
+  }
+
+  private func comparison(_ operation: BinaryOperator, _ left: FlinkTerm, _ right: FlinkTerm) -> FlinkTerm {
+    let sign = operation == .equal ? "=" : operation == .notEqual ? "<>" : operation.rawValue
+    let plain = "\(left.sql) \(sign) \(right.sql)"
+    let isNullable = left.isNullable || right.isNullable
+    guard isScript, isNullable else { return .condition("(\(plain))", isNullable: isNullable) }
+    guard left.isNullable, right.isNullable else {
+      let holding: [BinaryOperator] = left.isNullable ? [.less, .lessOrEqual] : [.greater, .greaterOrEqual]
+      let test = holding.contains(operation) || operation == .notEqual ? "IS NULL OR" : "IS NOT NULL AND"
+      return .condition("(\((left.isNullable ? left : right).sql) \(test) \(plain))", isNullable: false)
+    }
+    // Where an operand is null, the result is that of comparing whether each has a value.
+    let ofNulls = "(\(left.sql) IS NOT NULL) \(sign) (\(right.sql) IS NOT NULL)"
+    return .condition("COALESCE(\(plain), \(ofNulls))", isNullable: false)
+  }
+
+  func membership(_ value: FlinkTerm, _ list: Expression) throws -> FlinkTerm {
+    guard let members = try plan.members(list)?.map(literal) else {
+      throw KernelError.unsupported(list.construct ?? "`in` with a list that is not constant")
+    }
+    guard !value.isRefused else { return value }
+    var lists: [String: [String]] = [:]
+    for member in members where !member.isNull {
+      let (left, right) = try comparable(value, member)
+      lists[left.sql, default: []].append(right.sql)
+    }
+    var tests = lists.sorted { $0.key < $1.key }.map { "\($0.key) IN (\($0.value.joined(separator: ", ")))" }
+    let hasNull = members.contains(where: \.isNull)
+    if hasNull, !isScript { tests.append(FlinkTerm.null(.bool).sql) }
+    let any = tests.isEmpty ? "FALSE" : "(\(tests.joined(separator: " OR ")))"
+    guard isScript else { return .condition(any, isNullable: true) }
+    return .condition("(\(value.sql) \(hasNull ? "IS NULL OR" : "IS NOT NULL AND") \(any))", isNullable: false)
+  }
+
+  // MARK: Arithmetic
+
+  private func negative(_ term: FlinkTerm) throws -> FlinkTerm {
+    if term.isRefused { return term }
+    guard term.isNumber, term.type != .bool else { throw KernelError.unsupported("`-` of \(term.type.name)") }
+    let operand = isScript || !term.type.isFloating ? term : term.cast(to: .double)
+    return FlinkTerm(sql: "(- \(operand.sql))", type: operand.type, isNullable: term.isNullable)
+  }
+
+  private func arithmetic(_ operation: BinaryOperator, _ left: FlinkTerm, _ right: FlinkTerm) throws -> FlinkTerm {
+    let refusal = KernelError.unsupported("`\(operation.rawValue)` of \(left.type.name) and \(right.type.name)")
+    guard left.isNumber, right.isNumber else {
+      guard let type = timeType(operation, left.type, right.type) else { throw refusal }
+      return FlinkTerm(sql: "(\(left.sql) \(operation.rawValue) \(right.sql))", type: .long).cast(to: type)
+    }
+    let type = isScript ? try scriptType(operation, left.type, right.type) : .double
+    let areIntegers = !left.type.isFloating && !right.type.isFloating
+    if operation == .modulo || !type.isFloating {
+      guard areIntegers else { throw refusal }
+      return integers(operation, left.cast(to: .long).sql, right.cast(to: .long).sql).cast(to: type)
+    }
+    let (first, second) = (left.cast(to: type).sql, right.cast(to: type).sql)
+    let isQuotient = operation == .divide || operation == .ratio
+    let sql = isQuotient ? "(\(first) / NULLIF(\(second), 0E0))" : "(\(first) \(operation.rawValue) \(second))"
+    return FlinkTerm(sql: sql, type: .double).cast(to: type)
+  }
+
+  private func integers(_ operation: BinaryOperator, _ left: String, _ right: String) -> FlinkTerm {
+    let divisor = "NULLIF(\(right), 0)"
+    let sql =
+      switch operation {
+      case .divide: FlinkTerm.floorQuotient(left, divisor)
+      case .modulo: isScript ? FlinkTerm.floorRemainder(left, divisor) : "MOD(\(left), \(divisor))"
+      default: "(\(left) \(operation.rawValue) \(right))"
+      }
+    return FlinkTerm(sql: sql, type: .long)
+  }
+
+  /// The type that the script language's own operator gives.
+  private func scriptType(_ operation: BinaryOperator, _ left: ElementType, _ right: ElementType) throws -> ElementType
+  {
+    let kernels: [BinaryOperator: BinaryOperation] = [
+      .subtract: .subtract, .multiply: .multiply, .divide: .divide, .ratio: .ratio, .modulo: .modulo,
+    ]
+    let (first, second) = (try Vector.nulls(left, count: 1), try Vector.nulls(right, count: 1))
+    return try OperatorKernel.apply(kernels[operation] ?? .add, .vector(first), .vector(second)).vector?.type ?? .double
+  }
+
+  /// The type of a time plus or minus a number, or of the difference of two times; nil for other operations.
+  private func timeType(_ operation: BinaryOperator, _ left: ElementType, _ right: ElementType) -> ElementType? {
+    if operation == .subtract, left == right, left.isTemporal { return left.storage == .int32 ? .int : .long }
+    if operation == .add || operation == .subtract, left.hasDate, right.category == .integral { return left }
+    return operation == .add && right.hasDate && left.category == .integral ? right : nil
+  }
+}
+
+extension Expression {
+  /// The name of a kind of expression, for a refusal; nil where its text names it best.
+  fileprivate var construct: String? {
+    switch kind {
+    case .caseWhen: "`case`"
+    case .cast: "`cast`"
+    case .over: "`over`"
+    case .filtered: "`filter`"
+    case .select, .exists, .quantified: "a subquery"
+    default: nil
+    }
+  }
+}
