@@ -1,4 +1,5 @@
 import Weir
+import WeirTables
 
 // Workloads that are single statements of a script. Each prints its name and the best of seven runs in milliseconds.
 
@@ -32,6 +33,8 @@ func benchmarkJSON(_ words: [String]) throws {
     ("integers", 500_000, "toStdJson(rand(1000000, n))"),
     ("nested", 38_000, "'{' + concat(\(nested), ', ') + '}'"),
   ]
+  // The command sets up `malloc` in this way.
+  BufferPool.keepFreedMemory()
   let session = Session()
   for (name, count, text) in texts {
     try session.evaluate("setRandomSeed(1); n = \(count); text = \(text)")

@@ -17,6 +17,7 @@ package struct JSONCells: JSONBuilder, ~Copyable {
   private var recentKeys = [JSONKeys?](repeating: nil, count: 128)
   /// Shared by the vectors of strings, most of which are short.
   private let arena = StringArena()
+  private var times = JSONTimes()
 
   /// The tag of no cell.
   private static var stringTag: UInt64 { 63 }
@@ -48,12 +49,7 @@ package struct JSONCells: JSONBuilder, ~Copyable {
   mutating func add(number digits: TextBytes) { push(.double(JSONNumber.double(digits))) }
 
   mutating func add(string bytes: TextBytes) {
-    // Dates and times begin with a digit or a sign, and no letter comes before these in ASCII.
-    if let first = bytes.first, first <= UInt8(ascii: "9"),
-      let moment = TemporalKind.value(of: String(decoding: bytes, as: UTF8.self))
-    {
-      return push(moment)
-    }
+    if let cell = times.value(of: bytes) { return push(cell) }
     strings.push(bytes)
     values.append(RawCell(tag: Self.stringTag, bits: UInt64(bytes.count)))
   }
@@ -156,6 +152,37 @@ package struct JSONCells: JSONBuilder, ~Copyable {
     values.removeLast(count)
     strings.count -= stringBytes
     return tuple
+  }
+}
+
+/// Finds dates and times among strings. `TemporalKind` parses a timestamp several times to tell its type, and the
+/// timestamps of one document mostly have one format.
+private struct JSONTimes {
+  /// The last timestamp for which `isRecent` held, and its type.
+  private var model: [UInt8] = []
+  private var type = ElementType.timestamp
+
+  mutating func value(of bytes: TextBytes) -> Cell? {
+    // Dates and times begin with a digit or a sign, and no letter comes before these in ASCII.
+    guard let first = bytes.first, first <= UInt8(ascii: "9") else { return nil }
+    let isRecent = Self.isRecent(bytes)
+    if isRecent, hasModelFormat(bytes), let time = TemporalParser.parse(bytes, as: type) { return .integer(time, type) }
+    guard let cell = TemporalKind.value(of: String(decoding: bytes, as: UTF8.self)) else { return nil }
+    if isRecent, bytes.contains(UInt8(ascii: ":")) { (model, type) = (Array(bytes), cell.elementType) }
+    return cell
+  }
+
+  /// Whether the text begins with a year from 2000 to 2036. Every type holds those, so the format decides the type.
+  private static func isRecent(_ bytes: TextBytes) -> Bool {
+    guard bytes.count > 10, bytes[0] == 50, bytes[1] == 48, bytes[3] &- 48 <= 9, bytes[4] &- 48 > 9 else {
+      return false
+    }
+    return (0...36).contains((Int(bytes[2]) - 48) * 10 + Int(bytes[3]) - 48)
+  }
+
+  /// Whether the text differs from `model` in digits only.
+  private func hasModelFormat(_ bytes: TextBytes) -> Bool {
+    bytes.count == model.count && zip(bytes, model).allSatisfy { $0 == $1 || $0 &- 48 <= 9 && $1 &- 48 <= 9 }
   }
 }
 

@@ -72,9 +72,10 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
   }
 
   /// A dictionary that shares its keys and their index with others until one of them changes.
-  /// - Precondition: `index` has all `keys`, which differ; `values` has as many elements and no other holder.
+  /// - Precondition: `index` has all `keys`, which differ and which the caller no longer changes; `values` has as many
+  ///   elements and no other holder.
   package init(sharing keys: Vector, index: KeyIndex, values: Vector) {
-    (keyVector, valueVector, self.index) = (keys.sharingHeader(), values, index)
+    (keyVector, valueVector, self.index) = (keys, values, index)
     (isOrdered, isSynchronized) = (false, false)
     checkInvariants(from: 0)
   }
@@ -233,6 +234,7 @@ package final class DictionaryObject: HeapObject, @unchecked Sendable {
       try valueVector.set(position, value)
       return
     }
+    if !isKnownUniquelyReferenced(&keyVector) { keyVector = keyVector.sharingHeader() }
     // Room for the key first: a value without its key would shift all that follow.
     try index.checkGrowth()
     try keyVector.reserve(1)
