@@ -32,7 +32,7 @@ integers = select tbname, avg(v), sum(v), stddev(v) from meters group by tbname;
 large = select stddev(x) from meters group by tbname;
 create stream sessions into o1 as select _wstart, _wend, count(*) from meters partition by street session(ts, 10s);
 create stream days into o2 as select _wstart, count(*) from meters interval(1d);
-create stream `../up` into o3 as select ts, v + 1 `a"; --` from meters where v < 2 partition by tbname;
+create stream `up/..` into o3 as select ts, v + 1 `a"; --` from meters where v < 2 partition by tbname;
 nothing = select _wstart, count(*) from meters where v < 0 interval(1s);
 
 trades = table(1:0, `day`clock`sym`qty, [DATE, SECOND, SYMBOL, INT])
@@ -92,7 +92,7 @@ def traps(tmp_path_factory):
             ],
         ),
         ("days", [["2024-03-29 00:00:00.000", "1"], ["2024-03-30 00:00:00.000", "4"]]),
-        ("%2E.%2Fup", [["2024-03-29 23:59:59.999", "2.0", "m1"]]),
+        ("up%2F..", [["2024-03-29 23:59:59.999", "2.0", "m1"]]),
         ("nothing", []),
         ("silent", []),
         ("bars", [["2024-01-02 09:30:14", "a", "2"]]),

@@ -215,7 +215,7 @@ extension SelectStatement {
   }
 
   /// Whether an item calls a function. Only then can `partition by` alone reduce rows.
-  private var hasCalls: Bool { items.contains { CodeObject(.expression($0.expression)).plainText.contains("(") } }
+  private var hasCalls: Bool { items.contains { $0.expression.metacodeText.contains("(") } }
 
   fileprivate var tableNames: [QualifiedName] {
     (source?.leaves ?? []).compactMap(\.tableName) + innerQueries.flatMap(\.tableNames)

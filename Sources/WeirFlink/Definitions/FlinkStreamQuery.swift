@@ -182,7 +182,7 @@ struct FlinkStreamQuery {
   }
 
   private static func text(_ expression: Expression) -> String {
-    (expression.word?.text ?? CodeObject(.expression(expression)).plainText).lowercased()
+    (expression.word?.text ?? expression.metacodeText).lowercased()
   }
 }
 

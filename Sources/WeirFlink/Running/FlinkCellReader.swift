@@ -50,13 +50,15 @@ struct FlinkCellReader {
     for row in 0..<values.count where !texts.isNull(at: row) {
       let isValid =
         values.isNull(at: row)
-        ? ValueRecords.isMissing(texts.text(at: row)) : numbers.map { isInRange($0, row, type) } ?? true
+        ? Self.isMissing(texts.text(at: row)) : numbers.map { isInRange($0, row, type) } ?? true
       guard isValid else {
         throw error(at: row, "'\(texts.text(at: row))' is no \(type.name), the type of `\(plan.shape.names[column])`")
       }
     }
     return values
   }
+
+  private static func isMissing(_ cell: String) -> Bool { ValueRecords.isMissing(cell.filter { !$0.isWhitespace }) }
 
   private func isInRange(_ numbers: Vector, _ row: Int, _ type: ElementType) -> Bool {
     if type.isFloating { return numbers.pointer(Double.self)[row].isFinite }

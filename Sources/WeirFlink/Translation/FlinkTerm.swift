@@ -15,6 +15,8 @@ struct FlinkTerm {
   var isRefused: Bool { sql.isEmpty }
   var isNull: Bool { if case .null? = constant { true } else { false } }
   var isNumber: Bool { type.isIntegerLike || type.isFloating }
+  /// The text in a comparison, where a whole number needs no cast.
+  var comparedSQL: String { if type != .bool, case .integer(let number)? = constant { "\(number)" } else { sql } }
 
   static func null(_ type: ElementType) -> FlinkTerm {
     FlinkTerm(

@@ -23,7 +23,7 @@ extension FlinkTranslator {
     default: break
     }
     if level == .refused, expression.word != nil { return .refused }
-    throw KernelError.unsupported(expression.construct ?? "`\(CodeObject(.expression(expression)).plainText)`")
+    throw KernelError.unsupported(expression.construct ?? "`\(expression.metacodeText)`")
   }
 
   private func binary(_ operation: BinaryOperator, _ left: FlinkTerm, _ right: FlinkTerm) throws -> FlinkTerm {
@@ -105,7 +105,7 @@ extension FlinkTranslator {
 
   private func comparison(_ operation: BinaryOperator, _ left: FlinkTerm, _ right: FlinkTerm) -> FlinkTerm {
     let sign = operation == .equal ? "=" : operation == .notEqual ? "<>" : operation.rawValue
-    let plain = "\(left.sql) \(sign) \(right.sql)"
+    let plain = "\(left.comparedSQL) \(sign) \(right.comparedSQL)"
     let isNullable = left.isNullable || right.isNullable
     guard isScript, isNullable else { return .condition("(\(plain))", isNullable: isNullable) }
     guard left.isNullable, right.isNullable else {
@@ -126,7 +126,7 @@ extension FlinkTranslator {
     var lists: [String: [String]] = [:]
     for member in members where !member.isNull {
       let (left, right) = try comparable(value, member)
-      lists[left.sql, default: []].append(right.sql)
+      lists[left.sql, default: []].append(right.comparedSQL)
     }
     var tests = lists.sorted { $0.key < $1.key }.map { "\($0.key) IN (\($0.value.joined(separator: ", ")))" }
     let hasNull = members.contains(where: \.isNull)

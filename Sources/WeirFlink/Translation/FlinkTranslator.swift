@@ -81,17 +81,34 @@ final class FlinkTranslator {
 
   private func resolved(_ expression: Expression, _ level: Level) throws -> FlinkTerm {
     if level == .results, let item = item(named: expression) { return item }
+    if level != .rows, operatesOnResults(expression) { return try operation(expression, level) }
     switch try plan.meaning(expression, level == .groups || level == .results) {
     case .column(let index): return try level == .rows || level == .refused ? column(index) : groupColumn(index)
     case .key(let index):
       return keys[index].isRefused ? .refused : FlinkTerm(sql: "key\(index + 1)", type: keys[index].type)
-    case .constant(let value): return try literal(value)
+    case .constant(let value): return level == .refused ? .refused : try literal(value)
     case .windowStart: return FlinkTerm(sql: "start_ms", type: .timestamp, isNullable: false)
     case .windowEnd: return FlinkTerm(sql: "end_ms", type: .timestamp, isNullable: false)
     case .windowDuration: return FlinkTerm(sql: "(end_ms - start_ms)", type: .long, isNullable: false)
     case .call(let name, let arguments): return try call(name, arguments, level, at: expression.span)
     case .operation: return try operation(expression, level)
     }
+  }
+
+  /// Whether an operator has an alias among its operands, which the binder of rows would take for a variable.
+  private func operatesOnResults(_ expression: Expression) -> Bool {
+    switch expression.kind {
+    case .unary, .binary, .tuple:
+      var collector = NameCollector()
+      collector.visit(expression)
+      let aliases = Set(plan.items.map { $0.name.lowercased() }).subtracting(plan.shape.names.map { $0.lowercased() })
+      return collector.names.contains { aliases.contains($0.lowercased()) } && !isKey(expression)
+    default: return false
+    }
+  }
+
+  private func isKey(_ expression: Expression) -> Bool {
+    plan.keys.contains { $0.metacodeText == expression.metacodeText }
   }
 
   private func item(named expression: Expression) -> FlinkTerm? {
@@ -115,18 +132,21 @@ final class FlinkTranslator {
 
   private func call(_ name: String, _ arguments: [Expression], _ level: Level, at span: SourceSpan) throws -> FlinkTerm
   {
-    switch (name, arguments.count) {
+    // Queries call functions in any case. The script language has no `spread`, and lets a script define `stddev`.
+    let word = name.lowercased()
+    let isOwn = isScript && (word == "spread" || refusals.scriptFunctions.contains(word))
+    switch (isOwn ? "" : word, arguments.count) {
     case ("in", 2): return try membership(term(arguments[0], level), arguments[1])
-    case ("notIn", 2): return try negation(membership(term(arguments[0], level), arguments[1]))
+    case ("notin", 2): return try negation(membership(term(arguments[0], level), arguments[1]))
     case ("not", 1): return try negation(term(arguments[0], level))
-    case ("isNull", 1), ("isValid", 1): return nullTest(term(arguments[0], level), isNegated: name == "isValid")
+    case ("isnull", 1), ("isvalid", 1): return nullTest(term(arguments[0], level), isNegated: word == "isvalid")
     case ("between", 2):
       guard let bounds = try plan.members(arguments[1])?.map(literal), bounds.count == 2 else { break }
       return try range(term(arguments[0], level), bounds[0], bounds[1])
     case ("count", 1), ("sum", 1), ("avg", 1), ("min", 1), ("max", 1), ("spread", 1), ("std", 1), ("stddev", 1),
       ("wavg", 2):
       guard level != .rows else { throw KernelError.unsupported("`\(name)` over single rows") }
-      return try aggregate(name, arguments)
+      return try aggregate(word, arguments)
     default: break
     }
     refusals.add(function: name, at: span)
@@ -185,6 +205,7 @@ final class FlinkTranslator {
 }
 
 extension Expression {
+  var metacodeText: String { CodeObject(.expression(self)).plainText }
   var isStarItem: Bool { if case .star = kind { true } else { false } }
 
   /// The name that an expression is, quoted or not.
