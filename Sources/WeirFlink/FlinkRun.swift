@@ -152,7 +152,8 @@ package struct FlinkRun {
   ) throws {
     let log = FilePath.join(scratch, "flink.log")
     let process = try flink.start(statements, in: scratch, logPath: log, on: disk)
-    defer { process.finish() }
+    // After Ctrl-C the JVM still needs time to cancel its job, so this wait cannot be interrupted.
+    defer { _ = StopFlag.watching(nil) { process.finish() } }
     var (doneCount, running, failure): (Int, String?, String?) = (0, nil, nil)
     var nextPoll = Int64.min
     var name: String { jobs[min(doneCount, jobs.count - 1)].name }
@@ -202,8 +203,7 @@ package struct FlinkRun {
     for (index, result) in results.enumerated() {
       let rows = counts[index] == 1 ? "1 row" : "\(counts[index]) rows"
       let columns = result.job.items.map(\.name).joined(separator: ", ")
-      let line =
-        "\(result.job.name): \(rows) in \(result.destination)/ (\(columns))"
+      let line = "\(result.job.name): \(rows) in \(result.destination)/ (\(columns))"
       for line in comparisons.isEmpty ? [line] : comparisons[index].lines(name: result.job.name) {
         output(FlinkSQL.printable(line))
       }
