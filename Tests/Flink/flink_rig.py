@@ -28,6 +28,7 @@ taskmanager.host: 127.0.0.1
 taskmanager.bind-host: 127.0.0.1
 io.tmp.dirs: {folder}
 web.tmpdir: {folder}
+web.refresh-interval: 50 ms
 heartbeat.interval: 1 s
 heartbeat.timeout: 6 s
 taskmanager.cpu.cores: 1

@@ -140,6 +140,20 @@ def test_thirty_random_definitions(tmp_path):
     assert len(counts) == 30 and counts.count(0) < 5, output
 
 
+def test_all_types_come_back(tmp_path):
+    script = """t = table(1:0, `a`b`c`d`e`f`g, [TIME, MINUTE, DATEHOUR, CHAR, SHORT, BOOL, FLOAT])
+    each_type = select max(a), max(b), max(c), max(d), min(e * e), max(f), sum(f), max(g * 3) from t group by f
+    sums = table(1:0, `a`n, [TIME, LONG])
+    createTimeSeriesEngine("clock", 2000, 1000, <sum(e)>, t, sums, `a)
+    create database p; use p; create table u (ts timestamp, v int, k int);
+    lone = select max(v) from u group by k order by 1;"""
+    rows = ["09:30:00.500,09:30m,2024.01.02T09,7,300,true,0.1", "09:30:02.000,,,,,,", "09:30:05.000,10:00m,,8,2,false,"]
+    (tmp_path / "t.csv").write_text("\n".join(["a,b,c,d,e,f,g", *rows, ""]))
+    (tmp_path / "u.csv").write_text("ts,v,k\n1,,1\n2,5,2\n3,4,3\n")
+    status, output, errors = finish(tmp_path, start(tmp_path, script, "--input", "t=t.csv", "u=u.csv", "--verify"))
+    assert (status, output) == (0, "each_type: 3 rows, equal\nclock: 4 rows, equal\nlone: 3 rows, equal\n"), errors
+
+
 def test_example(tmp_path):
     examples = Path(__file__).parents[2] / "examples"
     script, rows = (examples / "scale_out.dos").read_text(), examples / "data/meters.csv"

@@ -58,7 +58,7 @@ struct FlinkInstallation {
   }
 
   /// The PyPI package has no working SQL client. `executeSql` takes no `SET`, so these become the configuration.
-  private static let program = #"""
+  private static let program = """
     import java.nio.file.*;
     import java.util.concurrent.TimeUnit;
     import java.util.regex.*;
@@ -79,7 +79,7 @@ struct FlinkInstallation {
           System.exit(1);
         }).start();
         try {
-          run(Files.readString(Path.of(arguments[0])).split("\0"));
+          run(Files.readString(Path.of(arguments[0])).split("\\0"));
           System.exit(0);
         } catch (Throwable error) {
           error.printStackTrace();
@@ -107,5 +107,5 @@ struct FlinkInstallation {
         }
       }
     }
-    """#
+    """
 }
