@@ -15,7 +15,7 @@ struct BuiltinIndex: Sendable {
   private let declarations: [Builtin]
   private var slots: [Entry]
 
-  /// Of equal names the last counts.
+  /// A later declaration replaces an earlier one of the same name.
   init(_ declarations: [Builtin]) {
     self.declarations = declarations
     let count = declarations.reduce(0) { $0 + 1 + $1.aliases.count }

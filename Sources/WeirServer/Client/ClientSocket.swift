@@ -42,7 +42,7 @@ package final class ClientSocket: WireChannel {
         channel.eventLoop.makeCompletedFuture { try ListeningPort.shortenKeepAlive(of: channel) }
       }
       .connect(host: address.host, port: address.port)
-    // Of the addresses that a name has, only the one that answers gets the handler.
+    // A name may have several addresses; only the one that answers gets the handler.
     connecting.flatMapThrowing { [queue] in try queue.attach(to: $0) }.whenFailure { [queue] in queue.fail($0) }
     try wait(stalls: false) { $0.channel != nil }
   }

@@ -14,7 +14,7 @@ final class SubscriptionSchedule {
 
   /// Statements that want the workers to hand over all rows now, also those that wait for others.
   var flusherCount = 0 { didSet { if oldValue == 0 { updateAll() } } }
-  /// The same for statements that call the handlers themselves.
+  /// Statements that want all rows handed over, and call the handlers themselves.
   var synchronousFlusherCount = 0 { didSet { updateAll() } }
   /// Whether threads that append rows call the handlers themselves.
   var isSynchronous = false { didSet { updateAll() } }

@@ -46,7 +46,7 @@ final class WindowCore: SavedCore {
   private let quietRows: QuietRows
   /// The column with the times, where single rows may be quiet: with one key at most, and without a clock.
   private let quietTimeColumn: Int?
-  /// What `assignSlots` gave for a batch that `takeQuietly` has left to `take`.
+  /// The result of `assignSlots` for a batch that `takeQuietly` has left to `take`.
   @exclusivity(unchecked) private var urgentRow: Int?
   let usesClock: Bool
   private let ids = PlainMemory<Int32>()
