@@ -35,7 +35,8 @@ import WeirRuntime
   }
 
   private static let tables = """
-    create database a; create table a.t (ts timestamp, v int); create database b; create table b.t (ts timestamp, v int);
+    create database a; create table a.t (ts timestamp, v int);
+    create database b; create table b.t (ts timestamp, v int);
     def ones(first, n) { return table(timestamp(first + 0..(n - 1)) as ts, take(1, n) as v) }
 
     """
