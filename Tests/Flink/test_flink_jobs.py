@@ -143,6 +143,7 @@ def test_thirty_random_definitions(tmp_path):
 def test_all_types_come_back(tmp_path):
     script = """t = table(1:0, `a`b`c`d`e`f`g, [TIME, MINUTE, DATEHOUR, CHAR, SHORT, BOOL, FLOAT])
     each_type = select max(a), max(b), max(c), max(d), min(e * e), max(f), sum(f), max(g * 3) from t group by f
+    either = select count(*) from t where f or e not in (0, 2), f or not f group by f
     sums = table(1:0, `a`n, [TIME, LONG])
     createTimeSeriesEngine("clock", 2000, 1000, <sum(e)>, t, sums, `a)
     create database p; use p; create table u (ts timestamp, v int, k int);
@@ -151,7 +152,8 @@ def test_all_types_come_back(tmp_path):
     (tmp_path / "t.csv").write_text("\n".join(["a,b,c,d,e,f,g", *rows, ""]))
     (tmp_path / "u.csv").write_text("ts,v,k\n1,,1\n2,5,2\n3,4,3\n")
     status, output, errors = finish(tmp_path, start(tmp_path, script, "--input", "t=t.csv", "u=u.csv", "--verify"))
-    assert (status, output) == (0, "each_type: 3 rows, equal\nclock: 4 rows, equal\nlone: 3 rows, equal\n"), errors
+    lines = ["each_type: 3 rows, equal", "either: 1 row, equal", "clock: 4 rows, equal", "lone: 3 rows, equal"]
+    assert (status, output.splitlines()) == (0, lines), errors
 
 
 def test_example(tmp_path):

@@ -64,9 +64,10 @@ extension FlinkTranslator {
     let nullable = [left, right].filter(\.isNullable)
     guard isScript, !nullable.isEmpty else { return .condition(plain, isNullable: !nullable.isEmpty) }
     // For the word `or` a single null does not count. For `and` and `||` it makes the result null.
-    if operation == .or { return .condition("COALESCE(\(plain), \(left.sql), \(right.sql))", isNullable: true) }
-    let known = nullable.map { "\($0.sql) IS NOT NULL" }.joined(separator: " AND ")
-    return .condition("CASE WHEN \(known) THEN \(plain) END", isNullable: true)
+    let value = operation == .or ? "(\(plain) IS TRUE)" : plain
+    if operation == .or, nullable.count == 1 { return .condition(value, isNullable: false) }
+    let known = nullable.map { "\($0.sql) IS NOT NULL" }.joined(separator: operation == .or ? " OR " : " AND ")
+    return .condition("CASE WHEN \(known) THEN \(value) END", isNullable: true)
   }
 
   // MARK: Comparisons
@@ -115,7 +116,9 @@ extension FlinkTranslator {
     }
     // Where an operand is null, the result is that of comparing whether each has a value.
     let ofNulls = "(\(left.sql) IS NOT NULL) \(sign) (\(right.sql) IS NOT NULL)"
-    return .condition("COALESCE(\(plain), \(ofNulls))", isNullable: false)
+    // Flink fails to generate code for `COALESCE` when its planner finds that an operand is never null.
+    let hasNull = "\(left.sql) IS NULL OR \(right.sql) IS NULL"
+    return .condition("CASE WHEN \(hasNull) THEN \(ofNulls) ELSE \(plain) END", isNullable: false)
   }
 
   func membership(_ value: FlinkTerm, _ list: Expression) throws -> FlinkTerm {
