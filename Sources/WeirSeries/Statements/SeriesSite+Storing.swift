@@ -49,8 +49,9 @@ extension SeriesSite {
     let (database, directory, path) = (part.database, segments, JournalRows(part).path)
     let firstTime = database.firstTime(now: now)
     return try lock.released {
-      guard let rows = try SegmentRows(appending: part) else { return nil }
-      let times = rows.columns[0].pointer(Int64.self)
+      guard let rows = try SegmentDraft(appending: part) else { return nil }
+      let column = rows.columns[0]
+      let times = column.pointer(Int64.self)
       // Expired rows go the usual way, which tells of them.
       guard rows.runs.allSatisfy({ times[rows.rows[$0.rows.lowerBound]] >= firstTime }) else { return nil }
       let written = try rows.write(span: database.segmentSpan, from: firstTime, into: directory)

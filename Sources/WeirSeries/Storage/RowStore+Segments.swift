@@ -163,7 +163,7 @@ extension RowStore {
       select(table, into: &rows)
       if rows.count > first { runs.append(RowRun(table: table, rows: first..<rows.count)) }
     }
-    let head = SegmentRows(columns: columns, rows: rows.all, runs: runs)
+    let head = SegmentDraft(columns: columns, rows: rows.all, runs: runs)
     let written = try head.write(span: span, from: firstTime, into: directory)
     try emptyHead()
     add(written)

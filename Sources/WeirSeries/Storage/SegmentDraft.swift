@@ -2,7 +2,7 @@ import WeirHost
 import WeirTables
 
 /// Rows that become segments: table by table, in the order of their keys.
-struct SegmentRows {
+struct SegmentDraft {
   let columns: [Vector]
   let rows: [Int]
   /// For each table with rows, by ascending ordinal, its indices in `rows`.
@@ -14,7 +14,8 @@ struct SegmentRows {
   /// Writes and syncs one segment for each span of time.
   /// - Parameter firstTime: earlier rows have expired, and are left out.
   func write(span: Int64, from firstTime: Int64, into directory: SegmentDirectory) throws -> [Segment] {
-    let times = columns[0].pointer(Int64.self)
+    let column = columns[0]
+    let times = column.pointer(Int64.self)
     var span = span
     var pieces = self.pieces(span: span, from: firstTime)
     if pieces.count > Self.spansMax {
@@ -36,7 +37,8 @@ struct SegmentRows {
 
   /// The runs cut at the borders of spans, by the number of the span.
   private func pieces(span: Int64, from firstTime: Int64) -> [Int64: [RowRun]] {
-    let times = columns[0].pointer(Int64.self)
+    let column = columns[0]
+    let times = column.pointer(Int64.self)
     var pieces: [Int64: [RowRun]] = [:]
     for run in runs {
       var first = rows[run.rows].firstIndex(sortedBy: { times[$0] < firstTime })
@@ -51,13 +53,14 @@ struct SegmentRows {
   }
 }
 
-extension SegmentRows {
+extension SegmentDraft {
   /// The rows of an insert, with the ordinals that its new children will get.
   /// - Returns: nil unless each row is later than all earlier rows of its table.
   init?(appending part: InsertPart) throws {
     let (lines, count) = (part.store.lines, part.rows.count)
     let columns = try zip(part.rows.columns, part.store.columns).map { try $0.converted(to: $1.type, scale: $1.scale) }
-    let (times, tables) = (columns[0].pointer(Int64.self), part.tables)
+    let column = columns[0]
+    let (times, tables) = (column.pointer(Int64.self), part.tables)
     func table(_ row: Int) -> Int {
       let table = Int(tables[tables.count == 1 ? 0 : row])
       return table < 0 ? lines.count - 1 - table : table
