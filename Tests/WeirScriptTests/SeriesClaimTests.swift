@@ -30,7 +30,7 @@ import WeirRuntime
     func makeDirectory(_ path: String) throws(HostError) { try disk.makeDirectory(path) }
     func syncDirectory(_ path: String) throws(HostError) { try disk.syncDirectory(path) }
     func lock(_ path: String) throws(HostError) -> LockAttempt { try disk.lock(path) }
-    func linkTarget(of path: String) throws(HostError) -> String? { try disk.linkTarget(of: path) }
+    func linkTarget(of path: String) throws(HostError) -> String? { disk.linkTarget(of: path) }
     func canonical(_ path: String) throws(HostError) -> String { try disk.canonical(path) }
   }
 
