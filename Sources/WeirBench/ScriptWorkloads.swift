@@ -1,4 +1,6 @@
+import Synchronization
 import Weir
+import WeirHost
 import WeirTables
 
 // Workloads that are single statements of a script. Each prints its name and the best of seven runs in milliseconds.
@@ -54,6 +56,11 @@ func benchmarkViews(_ words: [String]) throws {
     let table = "create database d; use d; create table v0 (ts timestamp, v int); insert into v0 values (now, 1);"
     let views = (1...count).map { "create view v\($0) as select * from v\($0 - 1);" }
     let script = ([table] + views + ["select * from v\(count);"]).joined(separator: "\n")
-    try time("\(count) views") { try Session().evaluate(script) }
+    // Reading a view takes stack for each view below it.
+    let failure = Mutex<(any Error)?>(nil)
+    try host.threads.start(name: "views", stackBytes: 256 << 20) {
+      do { try time("\(count) views") { try Session().evaluate(script) } } catch { failure.withLock { $0 = error } }
+    }.join()
+    if let error = failure.withLock({ $0 }) { throw error }
   }
 }
