@@ -160,4 +160,4 @@ def test_example(tmp_path):
     examples = Path(__file__).parents[2] / "examples"
     script, rows = (examples / "scale_out.dos").read_text(), examples / "data/meters.csv"
     status, output, errors = finish(tmp_path, start(tmp_path, script, "--input", f"meters={rows}", "--verify"))
-    assert (status, output) == (0, "quarters: 24 rows, equal\nhours: 12 rows, equal\n"), errors
+    assert (status, output) == (0, "streets: 24 rows, equal\nhours: 12 rows, equal\n"), errors
