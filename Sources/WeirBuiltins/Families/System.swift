@@ -148,7 +148,7 @@ extension StandardCatalog {
 
 /// The version of the project, in one place.
 package enum WeirVersion {
-  package static let text = "0.1.0"
+  package static let text = "0.3.0"
   /// Clients choose their way to subscribe by the first number, and refuse to with that of Weir.
   static let textForClients = "3.00.4 2025.09.01 LINUX x86_64 weir/\(text)"
 }
