@@ -64,6 +64,14 @@ def test_a_frame_comes_back_as_it_was(server, compress):
     assert np.array_equal(np.concatenate(back.bids), np.concatenate(frame.bids))
 
 
+def test_hundreds_of_uploaded_names_keep_their_values(server):
+    session = connect(server.start())
+    for index in range(300):
+        session.upload({f"part{index}": index})
+        assert session.run(f"part{index}") == index
+    assert session.run("part0 + part64 + part128") == 192
+
+
 def test_values_of_python(server):
     session = connect(server.start())
     session.run("def same(x) { return x }")

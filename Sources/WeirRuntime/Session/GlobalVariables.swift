@@ -4,6 +4,7 @@ import WeirTables
 package final class GlobalVariables {
   private var slots: [String: Int] = [:]
   private(set) package var names: [String] = []
+  /// The values by slot. They move when a name is added, so no pointer may be kept across a call that runs a script.
   @exclusivity(unchecked) private(set) package var cells: UnsafeMutablePointer<Cell>
   private var capacity = 64
   /// The names that `const` defined.
@@ -83,7 +84,11 @@ package final class GlobalVariables {
     return cells[slot].copy()
   }
 
-  package func set(_ name: String, _ value: consuming Cell) { cells[slot(of: name)] = value }
+  package func set(_ name: String, _ value: consuming Cell) {
+    // Swift reads `cells` before it evaluates an index, and a new slot can move them.
+    let slot = slot(of: name)
+    cells[slot] = value
+  }
 
   package func remove(_ name: String) {
     constants.remove(name)

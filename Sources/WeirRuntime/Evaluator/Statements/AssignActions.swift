@@ -110,7 +110,9 @@ final class AliasAction: Action {
   }
 
   override func run(_ frame: Frame) throws -> Completion {
-    place.cell(frame).pointee = try value.eval(frame)
+    // The value comes first: its evaluation can add variables, which moves all of them.
+    let result = try value.eval(frame)
+    place.cell(frame).pointee = result
     return .normal
   }
 }
@@ -459,7 +461,8 @@ final class VariableElementAction: Action {
           cell.pointee.isAnyTable
           ? try MetacodeChange.assign(to: position, of: cell.pointee.copy(), newValue, where: .missing, frame.session)
           : false
-        if !isDone { try Indexing.write(cell.pointee, position, newValue) }
+        // Metacode can add variables, which moves `cell`.
+        if !isDone { try Indexing.write(variable.cell(frame).pointee, position, newValue) }
         return
       }
       let object = cell.pointee.copy()
