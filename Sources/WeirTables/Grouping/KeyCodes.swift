@@ -201,15 +201,18 @@ struct CombinedKeys {
   /// How many combinations there can be; nil for a single column of unbounded range.
   private(set) var range: UInt64? = 1
 
+  /// No columns.
+  init() {}
+
+  /// One column, of any range.
+  init(_ codes: KeyCodes) {
+    columns = [(codes, 1)]
+    range = codes.range
+  }
+
   /// Takes one more column; false, and nothing done, when the combinations would no longer fit 62 bits.
   mutating func add(_ codes: KeyCodes) -> Bool {
-    guard let range else { return false }
-    guard let own = codes.range else {
-      guard columns.isEmpty else { return false }
-      columns.append((codes, 1))
-      self.range = nil
-      return true
-    }
+    guard let range, let own = codes.range else { return false }
     let (product, overflow) = range.multipliedReportingOverflow(by: own)
     guard !overflow, product < 1 << 62 else { return false }
     columns.append((codes, range))

@@ -34,10 +34,7 @@ struct GroupNumbering {
     case .string, .wide: return try group(ByteKeys(key))
     case .any: return try groupCells(key)
     case .array: throw KernelError.type("a column of array vectors cannot be a group key")
-    default:
-      var combined = CombinedKeys()
-      _ = combined.add(KeyCodes(key, threads))
-      return try group(combined)
+    default: return try group(CombinedKeys(KeyCodes(key, threads)))
     }
   }
 
@@ -49,8 +46,7 @@ struct GroupNumbering {
       let codes = try codes(key)
       if combined.add(codes) { continue }
       let packed = try group(combined)
-      combined = CombinedKeys()
-      _ = combined.add(KeyCodes(ids: packed.ids, count: packed.groupCount))
+      combined = CombinedKeys(KeyCodes(ids: packed.ids, count: packed.groupCount))
       guard combined.add(codes) else { throw KernelError.memory("too many combinations of group keys") }
     }
     return try group(combined)
@@ -102,8 +98,7 @@ struct GroupNumbering {
     do {
       return try grouping { ByteGroupTable(keys, groupsMax: groupsMax) }
     } catch is ByteGroupTable.Overflow {
-      var hashes = CombinedKeys()
-      _ = hashes.add(KeyCodes(hashes: try keys.hashes(threads)))
+      let hashes = CombinedKeys(KeyCodes(hashes: try keys.hashes(threads)))
       let byHashes = try PartedNumbering(hashes, rows: rows, threads).grouping()
       return try keys.areEqual(within: byHashes) ? byHashes : grouping { ByteGroupTable(keys) }
     }
