@@ -7,12 +7,17 @@ import WeirTables
 ///
 /// Kept behind a pointer that the session owns, so that reaching it costs neither a reference count nor an access
 /// check.
+///
+/// The cells lie in two segments. The first is small, because each engine and each handler has a state of its own. The
+/// second is allocated when a deep recursion needs it.
 struct ExecutionState {
   /// Whose state this is; it keeps the state, not the other way round.
   let session: Unmanaged<SessionContext>
   private let base: UnsafeMutablePointer<Cell>
   private(set) var top: UnsafeMutablePointer<Cell>
-  private let end: UnsafeMutablePointer<Cell>
+  /// The address at which the first segment ends; 0 while `top` may lie in the second one.
+  private var endAddress: UInt
+  private var secondSegment: UnsafeMutablePointer<Cell>?
   /// The address below which the native stack of this thread must not grow.
   var stackLimit: UInt = 0
   /// Those of the session's cancellation, which the session keeps.
@@ -27,29 +32,59 @@ struct ExecutionState {
   /// The statements of loops that were compiled to typed instructions so far.
   var typedStatementCount = 0
 
-  /// Cells; untouched pages cost address space only. A frame of an ordinary function takes 5 to 20 cells, so that the
-  /// native stack ends first.
-  private static let capacity = 1 << 20
+  /// The cells of the first segment: enough for about 1,000 nested calls.
+  private static let firstCapacity = 1 << 13
+  /// A frame of an ordinary function takes 5 to 20 cells, so that the native stack ends first. Untouched pages cost
+  /// address space only.
+  private static let secondCapacity = 1 << 20
 
   init(session: SessionContext, cancellation: Cancellation) {
     self.session = .passUnretained(session)
-    base = .allocate(capacity: ExecutionState.capacity)
+    // With one more cell, the end of this segment cannot be the beginning of the other.
+    base = .allocate(capacity: ExecutionState.firstCapacity + 1)
     top = base
-    end = base + ExecutionState.capacity
+    endAddress = UInt(bitPattern: base + ExecutionState.firstCapacity)
     (flag, attention) = (cancellation.flag, cancellation.attention)
   }
 
   /// - Precondition: no frame is left.
-  func deallocate() { base.deallocate() }
+  func deallocate() {
+    base.deallocate()
+    secondSegment?.deallocate()
+  }
 
   /// `size` cells, which the caller initialises.
-  /// - Throws: `.depth` when the stack is full.
+  /// - Throws: `.depth` when the stack is full, `.memory` when it cannot grow.
   @inline(__always)
   mutating func push(_ size: Int) throws -> UnsafeMutablePointer<Cell> {
     let cells = top
-    guard cells + size <= end else { throw ExecutionState.overflow() }
+    guard UInt(bitPattern: cells + size) <= endAddress else { return try pushToEitherSegment(size) }
     top = cells + size
     return cells
+  }
+
+  @inline(never)
+  private mutating func pushToEitherSegment(_ size: Int) throws -> UnsafeMutablePointer<Cell> {
+    let firstEnd = base + ExecutionState.firstCapacity
+    let isInFirst = base <= top && top <= firstEnd
+    var cells = top
+    if isInFirst, size <= firstEnd - top {
+      endAddress = UInt(bitPattern: firstEnd)
+    } else {
+      let second = try secondSegment ?? ExecutionState.allocateSecondSegment()
+      secondSegment = second
+      // Frames end in the reverse order of their beginning, so the second segment is empty when `top` is in the first.
+      if isInFirst { cells = second }
+      guard size <= second + ExecutionState.secondCapacity - cells else { throw ExecutionState.overflow() }
+      endAddress = 0
+    }
+    top = cells + size
+    return cells
+  }
+
+  private static func allocateSecondSegment() throws -> UnsafeMutablePointer<Cell> {
+    try BufferPool.checkAddressSpace(bytes: secondCapacity * MemoryLayout<Cell>.stride)
+    return .allocate(capacity: secondCapacity)
   }
 
   /// Gives the cells back.

@@ -218,7 +218,7 @@ package enum BufferPool {
   /// Checks the limit of the address space before a block is allocated that the pool does not manage. Its pages count
   /// as used memory only when they are written.
   /// - Throws: `.memory`
-  static func checkAddressSpace(bytes: Int) throws {
+  package static func checkAddressSpace(bytes: Int) throws {
     guard fitsInAddressSpace(bytes) else { throw outOfMemory(bytes) }
   }
 
@@ -241,6 +241,13 @@ package enum BufferPool {
   /// The same for this many row numbers.
   package static func checkRoom(rowNumbers: Int) throws {
     try checkRoom(rowNumbers, bytesEach: MemoryLayout<Int>.stride)
+  }
+
+  /// The same for a matrix or another result with a value for each row and column.
+  package static func checkRoom(rows: Int, columns: Int, bytesEach: Int = 8) throws {
+    let (count, overflow) = rows.multipliedReportingOverflow(by: columns)
+    guard overflow || count >= pooledBytesMin / bytesEach else { return }
+    try checkRoom(overflow ? .max : count, bytesEach: bytesEach)
   }
 
   private static func checkRoom(_ count: Int, bytesEach: Int) throws {
