@@ -27,7 +27,7 @@ struct RunningWindow<Result: WindowResult>: TimedState, ~Copyable {
   private var next: Int32 = 0
   /// How many more rows may leave before the rows are summed up anew.
   private var leavingMax: Int32 = 0
-  private var places = UnsafeMutablePointer<Place>.allocate(capacity: 0)
+  private var ring = OwnedElements<Place>(capacity: 0)
   /// Of the rows since the last turn.
   private var head = Summary()
   /// The first of these rows that can be one, or a row that cannot.
@@ -35,7 +35,7 @@ struct RunningWindow<Result: WindowResult>: TimedState, ~Copyable {
 
   init() {}
 
-  deinit { places.deallocate() }
+  @inline(__always) private var places: UnsafeMutablePointer<Place> { ring.base }
 
   var lastTime: Int64 { start.lastTime }
 
@@ -194,12 +194,11 @@ struct RunningWindow<Result: WindowResult>: TimedState, ~Copyable {
 
   /// Gives the ring more places. The rows of the window come to stand from the first one on.
   private mutating func resize(to count: Int) {
-    let longer = UnsafeMutablePointer<Place>.allocate(capacity: count)
-    longer.initialize(repeating: Place(), count: count)
+    let longer = OwnedElements<Place>(capacity: count)
+    longer.base.initialize(repeating: Place(), count: count)
     // All places are taken, or there is none yet.
-    for distance in 0..<Int(placeCount) { longer[distance] = place(distance, behind: next).pointee }
-    places.deallocate()
-    places = longer
+    for distance in 0..<Int(placeCount) { longer.base[distance] = place(distance, behind: next).pointee }
+    ring = longer
     next = placeCount
     placeCount = Int32(count)
   }

@@ -109,7 +109,7 @@ extension WindowRows {
 /// block.
 struct SlidingWindow<Summary: WindowSummary>: ~Copyable {
   /// Of the rows from `tailsFrom + index` to `turn`.
-  private var tails = UnsafeMutablePointer<Summary>.allocate(capacity: 1)
+  private var tailMemory = OwnedElements<Summary>(capacity: 1)
   private var tailCount = 1
   private var tailsFrom = 0
   /// The last beginning of a window for which there is a summary with an origin of its own.
@@ -120,7 +120,7 @@ struct SlidingWindow<Summary: WindowSummary>: ~Copyable {
 
   init() { tails.initialize(to: Summary()) }
 
-  deinit { tails.deallocate() }
+  @inline(__always) private var tails: UnsafeMutablePointer<Summary> { tailMemory.base }
 
   /// The summary of the rows from `start` to `row`, whose turn it is.
   @inline(__always)
@@ -143,8 +143,7 @@ struct SlidingWindow<Summary: WindowSummary>: ~Copyable {
     head = Summary()
     let length = row &- start &+ 1
     if tailCount < length {
-      tails.deallocate()
-      tails = .allocate(capacity: length)
+      tailMemory = OwnedElements(capacity: length)
       tails.initialize(repeating: Summary(), count: length)
       tailCount = length
     }
