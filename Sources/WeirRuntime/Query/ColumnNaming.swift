@@ -46,8 +46,12 @@ struct ColumnNaming {
     for operand in operands {
       if let column = firstColumn(operand) { return "\(column)_\(function)" }
       switch operand.kind {
-      case .binary where name(operand).contains("_"): return name(operand)
-      case .call where name(operand).contains("_"): return "\(name(operand))_\(function)"
+      case .binary:
+        let inner = name(operand)
+        if inner.contains("_") { return inner }
+      case .call:
+        let inner = name(operand)
+        if inner.contains("_") { return "\(inner)_\(function)" }
       default: continue
       }
     }
