@@ -24,6 +24,7 @@ package final class CodeObject: HeapObject, TextRepresentable, @unchecked Sendab
   /// The items without the brackets around them: `sum(price), avg(price)`.
   package var plainText: String {
     if case .statement = content { return displayText }
+    if case .expression(let expression) = content { return TreePrinter.metacode.text(expression) }
     return items.map { TreePrinter.metacode.text($0.expression) }.joined(separator: ", ")
   }
 
@@ -42,10 +43,11 @@ package final class CodeObject: HeapObject, TextRepresentable, @unchecked Sendab
     }
   }
 
-  /// The items of a list `<[a, b as n]>`; a single item for other metacode.
+  /// The items of a list `<[a, b as n]>` or `parseExpr("[a, b as n]")`; a single item for other metacode.
   package var items: [SelectItem] {
     switch content {
-    case .expression(let expression): [SelectItem(expression: expression, span: expression.span)]
+    case .expression(let expression):
+      expression.listItems ?? [SelectItem(expression: expression, span: expression.span)]
     case .item(let item): [item]
     case .list(let items): items
     case .statement(let statement): statement.expression.map { [SelectItem(expression: $0, span: $0.span)] } ?? []
@@ -82,6 +84,19 @@ extension SelectItem {
 }
 
 extension Expression {
+  /// The elements of `[a, b as n]` as items. Nil for other expressions; a vector of constants is a value.
+  fileprivate var listItems: [SelectItem]? {
+    guard case .vector(let elements) = kind, !isConstantVector else { return nil }
+    let items = elements.compactMap { element -> SelectItem? in
+      guard let element else { return nil }
+      guard case .named(let value, let alias) = element.kind else {
+        return SelectItem(expression: element, span: element.span)
+      }
+      return SelectItem(expression: value, aliases: [alias], span: element.span)
+    }
+    return items.count == elements.count ? items : nil
+  }
+
   /// Whether this is a vector that is written out, such as `1 2 3` or `[1, 2, 3]`, or comes from a variable.
   var isConstantVector: Bool {
     switch kind {

@@ -42,8 +42,18 @@ extension SessionContext {
     let source = SourceText(name: function, text: text, file: SourceLibrary.noFile)
     if let change = tableChange(in: source) { return .statement(change) }
     do throws(SyntaxError) { return Metacode(try parseExpressionText(source, options: parserOptions())) } catch {
+      if let list = itemList(in: text) { return list }
       throw ScriptError(.syntax, "\(function): \(error.message)", at: .none)
     }
+  }
+
+  /// A list that only metacode can hold, because it is no vector: ``[f(x) as `a`b, y]``.
+  private func itemList(in text: String) -> Metacode? {
+    let source = SourceText(name: "list", text: "<\(text)>", file: SourceLibrary.noFile)
+    guard case .metacode(let content)? = try? parseExpressionText(source, options: parserOptions()).expression.kind,
+      case .list = content
+    else { return nil }
+    return content
   }
 
   /// The statement that changes a table, if the text is one. Asked first, because words in a row are an expression too.
