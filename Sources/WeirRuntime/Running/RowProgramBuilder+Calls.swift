@@ -27,26 +27,37 @@ extension RowProgramBuilder {
     case .prefix(let callee, let operand): return try replacement(callee, [Argument(value: operand)], expression, names)
     case .infix(let left, let callee, let right):
       return try replacement(callee, [Argument(value: left), Argument(value: right)], expression, names)
-    case .vector(let elements), .tuple(let elements): return try constantParts(expression, elements, names)
+    case .vector(let elements):
+      return Expression(.vector(try constantParts(expression, elements, names)), span: expression.span)
+    case .tuple(let elements):
+      return Expression(.tuple(try constantParts(expression, elements, names)), span: expression.span)
     case .index(let target, let indices): return try element(of: target, indices, expression, names)
     // `x$DOUBLE`: the type is no variable.
     case .binary(.cast, let value, let type) where type.plainName != nil:
       return Expression(.binary(.cast, try plain(value, names), type), span: expression.span)
-    case .binary(_, let left, let right): return try constantParts(expression, [left, right], names)
-    case .pair(let first, let second): return try constantParts(expression, [first, second], names)
+    case .binary(let operation, let left, let right):
+      let parts = try constantParts(expression, [left, right], names).compactMap(\.self)
+      return Expression(.binary(operation, parts[0], parts[1]), span: expression.span)
+    case .pair(let first, let second):
+      let parts = try constantParts(expression, [first, second], names)
+      return Expression(.pair(parts[0], parts[1]), span: expression.span)
     default: throw ScriptError(.unsupported, "this cannot be computed row by row", at: expression.span)
     }
   }
 
-  /// A vector such as `[1, 2]` or `1..3`: it must not read columns, because it has no element per row.
+  /// The plain parts of a vector such as `[1, 2]` or `1..3`. It must not read columns, because it has no element per
+  /// row.
   private func constantParts(
     _ expression: Expression, _ parts: [Expression?], _ names: ProgramNames
-  ) throws -> Expression? {
-    for part in parts {
-      guard let part, try constant(try plain(part, names)) == nil else { continue }
-      throw ScriptError(.unsupported, "this cannot be computed row by row", at: expression.span)
+  ) throws -> [Expression?] {
+    try parts.map { part -> Expression? in
+      guard let part else { return nil }
+      let value = try plain(part, names)
+      guard try constant(value) != nil else {
+        throw ScriptError(.unsupported, "this cannot be computed row by row", at: expression.span)
+      }
+      return value
     }
-    return nil
   }
 
   /// One value of a function with several values per row: `linearTimeTrend(price, 10)[1]`.
@@ -62,7 +73,10 @@ extension RowProgramBuilder {
       if isList(target), indices.count == 1, let index = indices[0], try constant(try plain(index, names)) != nil {
         return Expression(.index(target, [try plain(index, names)]), span: expression.span)
       }
-      return try constantParts(expression, [target] + indices, names)
+      guard try constant(target) != nil else {
+        throw ScriptError(.unsupported, "this cannot be computed row by row", at: expression.span)
+      }
+      return Expression(.index(target, try constantParts(expression, indices, names)), span: expression.span)
     }
     guard indices.count == 1, let index = try indices[0].flatMap({ try constant(try plain($0, names)) }),
       let place = try? index.asInt64(), values.indices.contains(Int(place))
@@ -113,10 +127,10 @@ extension RowProgramBuilder {
         return try startingBehindNulls(ordered.compactMap(\.self), expression, names)
       }
       guard let form = builtin.declaration.running else {
-        if builtin.declaration.takesRows, let call = try callWithRows(callee, arguments, names, at: expression.span) {
-          return call
+        if builtin.declaration.takesRows {
+          return try callWithRows(builtin, callee, arguments, names, at: expression.span)
         }
-        try requireRowwise(builtin, ordered, names, at: expression.span)
+        try requireRowwise(builtin, ordered, at: expression.span) { try plain($0, names) }
         return nil
       }
       try requireStates(builtin.name, at: expression.span)
@@ -134,7 +148,7 @@ extension RowProgramBuilder {
     if script.definition.annotations.contains(where: { $0.name.text == "jit" }) {
       return try callForEachRow(callee, ordered, names, at: expression.span)
     }
-    try requireStateless(script, at: expression.span)
+    try requireStateless(script, ordered, names, at: expression.span)
     return nil
   }
 
@@ -162,11 +176,11 @@ extension RowProgramBuilder {
     return session.catalog.function(name) == nil ? nil : Expression(.name(Name(name)), span: callee.span)
   }
 
-  /// A call such as `rowMax([a, b])` or `rowWavg(matrix(a, b), weights)`, whose rows are made of several columns; nil
-  /// where no argument is.
+  /// A call such as `rowMax([a, b])` or `rowWavg(matrix(a, b), weights)`, whose rows may be made of several columns.
   private func callWithRows(
-    _ callee: Expression, _ arguments: [Argument], _ names: ProgramNames, at span: SourceSpan
-  ) throws -> Expression? {
+    _ function: BuiltinFunction, _ callee: Expression, _ arguments: [Argument], _ names: ProgramNames,
+    at span: SourceSpan
+  ) throws -> Expression {
     var hasRows = false
     let values = try arguments.map { argument in
       guard let value = argument.value else { return argument }
@@ -174,7 +188,11 @@ extension RowProgramBuilder {
       hasRows = hasRows || rows != nil
       return Argument(keyword: argument.keyword, value: try rows ?? plain(value, names), aliases: argument.aliases)
     }
-    return hasRows ? Expression(.call(callee, values), span: span) : nil
+    if !hasRows {
+      try requireRowwise(function, try RowProgramBuilder.ordered(values, function, at: span), at: span) { $0 }
+    }
+    let isNamed = callee.plainName.map { binder().lowerer.function(named: $0) != nil } ?? false
+    return Expression(.call(try isNamed ? callee : plain(callee, names), values), span: span)
   }
 
   /// `[a, b]`, `(a, b)` or `matrix(a, b)` over columns; nil for anything else.
@@ -274,12 +292,14 @@ extension RowProgramBuilder {
     return ordered
   }
 
+  /// - Parameter plain: gives an argument with slots and values in place of its calls and variables.
   private func requireRowwise(
-    _ function: BuiltinFunction, _ arguments: [Expression?], _ names: ProgramNames, at span: SourceSpan
+    _ function: BuiltinFunction, _ arguments: [Expression?], at span: SourceSpan,
+    plain: (Expression) throws -> Expression
   ) throws {
     let declaration = function.declaration
     if declaration.isElementwise || declaration.rowwiseFrom.map({ arguments.count >= $0 }) == true { return }
-    if declaration.takesRows, try arguments.contains(where: { try $0.map { try isList($0, names) } ?? false }) {
+    if declaration.takesRows, try arguments.contains(where: { try $0.map { try hasLists(try plain($0)) } ?? false }) {
       return
     }
     if function.isAggregate {
@@ -288,7 +308,7 @@ extension RowProgramBuilder {
     // Arguments behind the columns may be lists, and an expression without columns is the same for all rows.
     let columns = declaration.tests == nil ? declaration.rowArguments ?? 0..<0 : 0..<1
     let whole = arguments.indices.filter { !columns.contains($0) }.map { arguments[$0] }
-    guard try whole.allSatisfy({ try $0.map { try constant(try plain($0, names)) != nil } ?? true }) else {
+    guard try whole.allSatisfy({ try $0.map { try constant(try plain($0)) != nil } ?? true }) else {
       throw ScriptError(
         .unsupported,
         "\(function.name) cannot be computed row by row: its values depend on rows that are still to come, or it has no form for single rows yet",
@@ -296,11 +316,9 @@ extension RowProgramBuilder {
     }
   }
 
-  /// Whether the values of an expression are lists, one for each row.
-  private func isList(_ expression: Expression, _ names: ProgramNames) throws -> Bool {
-    // First, because it may add the slot that the binder has to know.
-    let value = try plain(expression, names)
-    return try evaluate(try binder().bind(value).node).vector?.storage == .array
+  /// Whether the values of a plain expression are lists, one for each row.
+  private func hasLists(_ value: Expression) throws -> Bool {
+    try evaluate(try binder().bind(value).node).vector?.storage == .array
   }
 
   private func noAggregate(_ function: Function, at span: SourceSpan) -> ScriptError {
@@ -310,37 +328,35 @@ extension RowProgramBuilder {
       at: span)
   }
 
-  /// A function without `@state` is called once per batch, so it must not use functions of earlier rows.
-  private func requireStateless(_ function: ScriptFunction, at span: SourceSpan) throws {
+  /// A function without `@state` is called once per batch, so it must not apply functions of several rows to columns.
+  /// - Parameter arguments: in the order of the parameters.
+  private func requireStateless(
+    _ function: ScriptFunction, _ arguments: [Expression?], _ names: ProgramNames, at span: SourceSpan
+  ) throws {
     let lowerer = binder().lowerer
-    var (waiting, seen) = ([function], Set([function.name]))
-    while let called = waiting.popLast() {
-      if called.isAggregate {
-        throw noAggregate(called, at: span)
-      }
-      for name in RowProgramBuilder.names(in: called).sorted() {
-        let callee = lowerer.function(named: name)
-        if let script = callee as? ScriptFunction, seen.insert(name).inserted { waiting.append(script) }
-        guard let builtin = callee as? BuiltinFunction, builtin.declaration.running != nil || builtin.isAggregate else {
-          continue
-        }
-        throw ScriptError(
-          .unsupported,
-          "\(called.name) calls `\(name)`, which needs more than one row: write `@state` before `def \(called.name)`",
-          at: span)
-      }
+    let check = StatelessCheck { lowerer.function(named: $0) }
+    let hasRows = arguments.map { argument in argument.map { mayReadColumns($0, names) } ?? false }
+    guard let finding = try check.finding(in: function, rowArguments: hasRows) else { return }
+    switch finding {
+    case .aggregate(let called): throw noAggregate(called, at: span)
+    case .severalRows(let caller, let name):
+      throw ScriptError(
+        .unsupported,
+        "\(caller) calls `\(name)`, which needs more than one row: write `@state` before `def \(caller)`", at: span)
     }
   }
 
-  /// The names in the body that are no variables.
-  private static func names(in function: ScriptFunction) -> Set<String> {
+  /// False for an expression that names no column and no variable of a state function that stands for one.
+  private func mayReadColumns(_ expression: Expression, _ names: ProgramNames) -> Bool {
     var collector = NameCollector()
-    switch function.definition.body {
-    case .expression(let body): collector.visit(body)
-    case .block(let statements): for statement in statements { collector.visit(statement) }
-    case .none: break
-    }
-    return collector.names.subtracting(function.code.variableNames)
+    collector.visit(expression)
+    let columns = binder().columns
+    return !collector.members.isEmpty
+      || collector.names.contains { name in
+        guard let local = names.locals?[name] else { return columns.index(of: name) != nil }
+        if case .embedded = local.kind { return false }
+        return true
+      }
   }
 
   // MARK: State functions
