@@ -15,6 +15,10 @@ package final class ArgumentNames: Sendable {
     elementNames = elements
   }
 
+  func replacingNames(with names: [String?]) -> ArgumentNames {
+    ArgumentNames(names, elements: elementNames, aliased: aliased)
+  }
+
   package func elements(_ index: Int) -> [String]? { index < elementNames.count ? elementNames[index] : nil }
 
   package func name(_ index: Int) -> String? { index < names.count ? names[index] : nil }

@@ -196,7 +196,9 @@ extension Lowerer {
     {
       return call
     }
-    return CallNode(function, bound, names: argumentNames(function, arguments), span: span)
+    let names = argumentNames(function, arguments)
+    if let names, let call = ColumnNamingCallNode(function, bound, names: names, span: span) { return call }
+    return CallNode(function, bound, names: names, span: span)
   }
 
   /// `a` of `table(a=x)`; nil for functions that make no columns of their arguments, and for a misspelt parameter.

@@ -198,6 +198,23 @@ final class ElementNode: Node {
     return try read(container, pair, frame)
   }
 
+  /// Whether the index can be the name of a column.
+  var mayNameColumn: Bool {
+    guard let constant = index.node as? ConstantNode else { return isPlain }
+    return constant.value.stringValue != nil
+  }
+
+  /// The element; for `table[name]` also the name of the column, as the table spells it.
+  func eval(_ frame: Frame, columnName: inout String?) throws -> Cell {
+    let container = try target.node.eval(frame)
+    let position = try index.node.eval(frame)
+    let element = try readCell(container, position, frame)
+    if let name = position.stringValue, let columns = container.table?.snapshot {
+      columnName = columns.columnIndex(name).map { columns.names[$0] }
+    }
+    return element
+  }
+
   /// `x[mask]` as nulls where the mask is not true, when that can be done later block by block.
   private func evalForAggregate(_ frame: Frame) throws -> Cell {
     let container = try target.load(frame, before: index).cell()
