@@ -38,8 +38,8 @@ struct BlockRecoveryTests {
 
   @Test(arguments: ["{", "if(1){", "if(,){", "def f(){\n", "def f({", "class A {def f(){", "x = (\n", "}", "a=def(){"])
   func deepTextIsAnError(piece: String) {
-    // Parsing stops at 100 errors, and each block that is open then may add its own.
-    let most = 100 + ParserOptions().nestingMax
+    // Parsing stops at 100 errors, and each statement and expression that is open then may add its own.
+    let most = 102 + ParserOptions().nestingMax
     #expect((1...most).contains(parse(String(repeating: piece, count: 3_000)).diagnostics.count))
   }
 }

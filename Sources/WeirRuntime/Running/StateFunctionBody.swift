@@ -95,9 +95,9 @@ struct StateFunctionBody {
   private mutating func loop(_ variable: String, _ values: Expression, _ body: [Statement]) throws -> End {
     let range = try constant(values, "what a loop goes through")
     let turns = try StateFunctionBody.turns(range)
-    guard turns.count < StateFunctionBody.turnsMax else {
+    guard turns.count <= StateFunctionBody.turnsMax else {
       throw ScriptError(
-        .unsupported, "a loop in a state function has fewer than \(StateFunctionBody.turnsMax) turns", at: values.span)
+        .unsupported, "a loop in a state function has at most \(StateFunctionBody.turnsMax) turns", at: values.span)
     }
     isInLoop = true
     defer { isInLoop = false }
@@ -117,7 +117,7 @@ struct StateFunctionBody {
     if let ends = values.pair?.elements {
       let (first, last) = (Int(try ends.cell(at: 0).asInt64()), Int(try ends.cell(at: 1).asInt64()))
       guard first <= last, last - first <= turnsMax else {
-        throw KernelError.value("a loop in a state function goes upwards, in fewer than \(turnsMax) turns")
+        throw KernelError.value("a loop in a state function goes upwards, in at most \(turnsMax) turns")
       }
       return (first..<last).map { EmbeddedValue(.int($0)) }
     }

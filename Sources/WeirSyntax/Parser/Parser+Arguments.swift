@@ -3,8 +3,6 @@ extension Parser {
   ///
   /// grammar: arguments
   mutating func parseArguments(closing: TokenKind) throws(SyntaxError) -> [Argument] {
-    try enter()
-    defer { nesting -= 1 }
     let opening = advance()
     let saved = mode
     enterBracket()

@@ -38,8 +38,6 @@ extension Parser {
   ///
   /// grammar: elements
   mutating func parseElements(closing: TokenKind, canHaveNames: Bool = false) throws(SyntaxError) -> [Expression?] {
-    try enter()
-    defer { nesting -= 1 }
     let opening = advance()
     let saved = mode
     enterBracket()
@@ -87,8 +85,6 @@ extension Parser {
   ///
   /// grammar: dictionary
   private mutating func parseDictionary() throws(SyntaxError) -> Expression {
-    try enter()
-    defer { nesting -= 1 }
     let opening = advance()
     let saved = mode
     enterBracket()

@@ -182,8 +182,6 @@ extension Parser {
   ///
   /// grammar: transactionBlock
   private mutating func parseTransactionBlock() throws(SyntaxError) -> ([Statement], isCommitted: Bool) {
-    try enter()
-    defer { nesting -= 1 }
     let brace = index
     let opening = try expect(.leftBrace)
     let saved = mode

@@ -105,7 +105,8 @@ extension Parser {
   ) throws(SyntaxError) -> Expression {
     let sign = advance()
     if let error = increment(by: sign) ?? dashComment(by: sign) { throw error }
-    var right = try parseNested(levelAbove(operation.level))
+    // No level of nesting: each such recursion takes a higher precedence, so it ends.
+    var right = try parseOperators(levelAbove(operation.level))
     // `v @ 1:3` takes the pair, though a pair binds less tightly than `@`.
     if operation == .at, case .pair? = infixHere(after: right) { right = try parsePair(after: right) }
     return Expression(.binary(operation, left, right), span: left.span.through(right.span))
@@ -139,7 +140,7 @@ extension Parser {
       try checkChain(links.count)
       advance()
       if !mode.isArgument, let error = turnedSign(at: index - 1) { throw error }
-      links.append(ComparisonLink(operation, try parseNested(levelAbove(.comparison))))
+      links.append(ComparisonLink(operation, try parseOperators(levelAbove(.comparison))))
     }
     let span = left.span.through(links[links.count - 1].operand.span)
     if links.count == 1 { return Expression(.binary(links[0].comparison, left, links[0].operand), span: span) }

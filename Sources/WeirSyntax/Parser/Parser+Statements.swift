@@ -204,8 +204,6 @@ extension Parser {
   ///
   /// grammar: block
   mutating func parseBlock() throws(SyntaxError) -> [Statement] {
-    try enter()
-    defer { nesting -= 1 }
     let brace = index
     let opening = try expect(.leftBrace)
     let saved = mode

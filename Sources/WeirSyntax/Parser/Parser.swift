@@ -128,14 +128,18 @@ struct Parser {
 
   // MARK: Nesting
 
-  /// Counts one level of nesting; the caller leaves with `nesting -= 1`.
+  /// The levels of a statement and its expression, which are not nested in anything.
+  private static let outerLevels = 2
+
+  /// Counts one level of nesting; the caller leaves with `nesting -= 1`. A bracket or a block is counted by the
+  /// expression or statement inside.
   mutating func enter() throws(SyntaxError) {
     nesting += 1
     entered &+= 1
     if entered & 0xFFF == 0, let isStopped = options.isStopped, isStopped() {
       throw SyntaxError("interrupted", at: span(current))
     }
-    guard nesting <= options.nestingMax else {
+    guard nesting <= options.nestingMax + Self.outerLevels else {
       throw SyntaxError(
         "nested deeper than \(options.nestingMax) levels", at: span(current), hint: "use variables for the parts")
     }
