@@ -1,5 +1,8 @@
 #pragma once
 
+// A fused multiply-add rounds once, and only some processors have it. Without it all clones give the same bits.
+#pragma STDC FP_CONTRACT OFF
+
 /// Compiled several times, for processors with and without wide vectors; the loader takes the best that the machine
 /// has. Not under the thread sanitizer, which is not ready yet when the loader asks.
 #if defined(__x86_64__) && defined(__linux__) && !__has_feature(thread_sanitizer)

@@ -48,6 +48,8 @@ static inline __attribute__((always_inline)) double natural_log(double x) {
   return x > 0.0 && x <= DBL_MAX ? log_m : -DBL_MAX;
 }
 
+double weir_natural_log_of(double value) { return natural_log(value); }
+
 WEIR_CLONES
 void weir_natural_log(const double *values, double *results, size_t count) {
   for (size_t row = 0; row < count; row++) results[row] = natural_log(values[row]);

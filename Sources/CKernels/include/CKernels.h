@@ -29,6 +29,9 @@ static inline void weir_set_release_limit(uintptr_t address) { weir_release_limi
 /// null, for those that have none and for infinity.
 void weir_natural_log(const double *values, double *results, size_t count);
 
+/// The same for one number, with the same bits.
+double weir_natural_log_of(double value);
+
 /// The rows of a panel in `weir_multiply_panel`.
 #define WEIR_PANEL_ROWS 16
 

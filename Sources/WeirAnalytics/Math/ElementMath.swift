@@ -26,6 +26,18 @@ package enum ElementMath {
     }
   }
 
+  /// The same with a kernel for blocks of rows.
+  package static func map(_ value: borrowing Cell, _ function: String, by kernel: ElementFunction) throws -> Cell {
+    try OperatorKernel.mapElements(value, function) { vector in
+      let source = try doubles(vector, function)
+      let result = try FixedVector(.double, count: source.count)
+      try Interruption.inChunks(source.count) { start, end in
+        kernel.apply(source.pointer(Double.self) + start, result.pointer(Double.self) + start, end - start)
+      }
+      return withExtendedLifetime(source) { result }
+    }
+  }
+
   /// The same for one inline scalar; `.missing` unless it is INT, LONG or DOUBLE.
   package static func scalar(_ number: RawCell, _ body: (Double) -> Double) -> RawCell {
     let double = number.tag == Cell.doubleTag ? number : Cell.plainNumber(number, as: .double)

@@ -86,9 +86,10 @@ extension StandardCatalog {
     Builtin(
       "log(X, [Y])", summary: "The natural logarithm, or that to base `Y`; null where there is none.",
       example: Example("log(100, 10)", gives: "2"),
-      chain: .function(.naturalLogarithm), scalar: { ElementMath.scalar($0) { log($0) } }, rowwiseFrom: 1
+      chain: .function(.naturalLogarithm), scalar: { ElementMath.scalar($0) { weir_natural_log_of($0) } },
+      rowwiseFrom: 1
     ) { call in
-      guard call.has(1), !call[1].isVoid else { return try ElementMath.map(call[0], "log") { log($0) } }
+      guard call.has(1), !call[1].isVoid else { return try ElementMath.map(call[0], "log", by: .naturalLogarithm) }
       let base = try call.double(1)
       guard base > 0, base != 1 else { throw call.invalid(1, "must be positive and not 1") }
       if base == 10 { return try ElementMath.map(call[0], "log") { log10($0) } }
