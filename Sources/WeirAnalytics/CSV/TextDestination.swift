@@ -2,6 +2,7 @@ import WeirHost
 
 /// A text file to be written. A name that ends in `.gz` gets gzip.
 package struct TextDestination {
+  private let path: String
   private let file: UserFile
   private let isCompressed: Bool
 
@@ -18,6 +19,7 @@ package struct TextDestination {
         : ending == "parquet" ? "`parquet::saveParquet(table, fileName)` writes one" : "write .csv or .csv.gz"
       throw KernelError.unsupported("'\(path)' would be text, not a .\(ending) file; \(hint)")
     }
+    self.path = path
     file = try UserFile(path, on: disk)
     isCompressed = name.hasSuffix(".gz")
   }
@@ -34,13 +36,26 @@ package struct TextDestination {
     }
   }
 
-  /// Appends the chunks of `produce`, after `head` when the file is empty; see `UserFile.append`.
+  /// Appends the chunks of `produce`, after `head` when the file is empty; see `UserFile.append`. A last line without
+  /// its end gets one.
+  /// - Throws: `.io` when the file has an encoding in which the chunks would be other characters.
   func append(head: [UInt8], _ produce: (UserFile.Sink) throws -> Void) throws {
     // Each chunk is a gzip member of its own, because chunks of other writers may come between.
     let gzip = isCompressed ? try GzipStream(compressing: true) : nil
-    try file.append(head: head.withUnsafeBytes { gzip?.compress($0, endsMember: true) } ?? head) { sink in
+    func stored(_ bytes: [UInt8]) -> [UInt8] { bytes.withUnsafeBytes { gzip?.compress($0, endsMember: true) } ?? bytes }
+    var ends: TextEnds?
+    func joint(_ existing: any OpenFile) throws -> [UInt8] {
+      let found = try TextEnds(existing, path: path, isCompressed: isCompressed)
+      ends = found
+      return found.lacksLineEnd ? stored([10]) : []
+    }
+    try file.append(head: stored(head), joint: joint) { sink in
       try withoutActuallyEscaping(sink) { sink in
-        try produce { if !$0.isEmpty { try TextDestination.pass($0, through: gzip, endsMember: true, to: sink) } }
+        try produce { chunk in
+          guard !chunk.isEmpty else { return }
+          try ends?.requireSameEncoding(chunk)
+          try TextDestination.pass(chunk, through: gzip, endsMember: true, to: sink)
+        }
       }
     }
   }

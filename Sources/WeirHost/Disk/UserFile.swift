@@ -50,8 +50,13 @@ package struct UserFile {
 
   /// Appends each chunk that `produce` passes to its sink whole, also beside other writers. After a failure the chunks
   /// are taken back, unless another writer has appended meanwhile.
-  /// - Parameter head: written first when the file is empty.
-  package func append(head: [UInt8], _ produce: (Sink) throws -> Void) throws {
+  /// - Parameters:
+  ///   - head: written first when the file is empty.
+  ///   - joint: looks at a regular file that is not empty, while no other writer does, and gives the bytes to write
+  ///     first.
+  package func append(
+    head: [UInt8], joint: (any OpenFile) throws -> [UInt8] = { _ in [] }, _ produce: (Sink) throws -> Void
+  ) throws {
     let file = try disk.open(path, .readWrite)
     guard status == nil || status?.kind == .file else {
       try file.write(head, at: 0)
@@ -63,6 +68,13 @@ package struct UserFile {
       try locking(file) {
         let end = try file.size()
         own = end..<end
+        let bytes = end > 0 ? try joint(file) : []
+        guard !bytes.isEmpty else { return }
+        do { try file.write(bytes, at: end) } catch {
+          try file.truncate(to: end)
+          throw error
+        }
+        own = end..<end + bytes.count
       }
       let add: Sink = { bytes in
         try locking(file) {

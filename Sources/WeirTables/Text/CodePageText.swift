@@ -11,7 +11,7 @@ package enum CodePageText {
   package static let guessable = CodePageModel.allCases.map(\.rawValue)
 
   /// The most likely code page; nil for UTF-8 and for bytes that are no text.
-  static func guess(_ bytes: TextBytes) -> String? {
+  package static func guess(_ bytes: TextBytes) -> String? {
     var signs = Signs()
     let samples = samples(of: bytes)
     for sample in samples { signs.count(sample) }

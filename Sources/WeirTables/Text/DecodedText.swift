@@ -69,6 +69,11 @@ package struct DecodedText: Sendable {
       || endsLinesWithReturns(head)
   }
 
+  /// `UTF-16` or `UTF-32` for a text that begins with these bytes; nil for other encodings.
+  package static func wideEncoding(of head: [UInt8]) -> String? {
+    head.withUnsafeBufferPointer { CodeUnit(of: $0) }.map { "UTF-\($0.width * 8)" }
+  }
+
   package static func shorterError(_ path: String) -> KernelError { KernelError(.io, "'\(path)' has become shorter") }
 
   private mutating func replace(with bytes: [UInt8]) {
