@@ -46,6 +46,27 @@ package struct TextInput: Sendable {
     return line.endIndex == TextInput.probeBytes || "{}[,".utf8.contains(line.last { $0 > 32 } ?? 0)
   }
 
+  /// Whether the text is JSON with arrays for rows: an array of arrays, or an array on each line.
+  package var isJSONArrays: Bool {
+    let body = probe.drop { $0 <= 32 }
+    guard body.first == UInt8(ascii: "["), !isJSON else { return false }
+    if hasEnding("json") || hasEnding("jsonl") || hasEnding("ndjson") { return true }
+    // A CSV record may begin with brackets too: `[id],[name]` or `[1,2],[3,4]`.
+    let line = body.prefix { $0 != 10 }
+    if line.endIndex == TextInput.probeBytes { return line.dropFirst().first { $0 > 32 } == UInt8(ascii: "[") }
+    // An array that goes on in the next line is closed here.
+    let opened = Array(line.reversed().drop { $0 <= 32 || $0 == UInt8(ascii: ",") }.reversed())
+    return ["", "]", "]]"].contains { end in
+      (try? JSONParser.documents(opened + Array(end.utf8), path: path))?.count == 1
+    }
+  }
+
+  /// Whether the name of the file has this extension, alone or before `.gz`.
+  package func hasEnding(_ ending: String) -> Bool {
+    let name = path.lowercased()
+    return name.hasSuffix(".\(ending)") || name.hasSuffix(".\(ending).gz")
+  }
+
   /// Whether `name` occurs in double quotes near the beginning of the text.
   package func hasKey(_ name: String) -> Bool {
     let (probe, key) = (probe, Array("\"\(name)\"".utf8))

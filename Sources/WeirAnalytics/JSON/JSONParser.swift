@@ -133,9 +133,20 @@ package struct JSONParser {
     case UInt8(ascii: "{"): try object(&builder)
     case UInt8(ascii: "["): try array(&builder)
     case UInt8(ascii: "\""): try string { builder.add(string: $0) }
+    case UInt8(ascii: "N") where takeInFile("NaN"), UInt8(ascii: "I") where takeInFile("Infinity"),
+      UInt8(ascii: "-") where takeInFile("-Infinity"):
+      builder.addNull()
     case UInt8(ascii: "-"), 48...57: builder.add(number: try number())
     default: try word(&builder)
     }
+  }
+
+  /// Takes a word that JSON lacks, but that Python's `json.dump` writes to files for a number that is not finite.
+  @inline(__always)
+  private mutating func takeInFile(_ word: String) -> Bool {
+    guard path != nil, bytes[index...].starts(with: word.utf8) else { return false }
+    index += word.utf8.count
+    return true
   }
 
   /// Takes the bracket that begins an array or object, and the blanks after it.

@@ -111,7 +111,10 @@ enum TextArguments {
 
   /// Lines of JSON are records of strings for those who give a delimiter, or a schema that names none of their keys.
   static func areJSON(_ inputs: [TextInput], _ call: borrowing Call, _ places: Places) throws -> Bool {
-    guard inputs[0].isJSON, try call.string(places.delimiter, default: "").isEmpty else { return false }
+    guard try call.string(places.delimiter, default: "").isEmpty else { return false }
+    // With `arrayMarker`, brackets enclose the cells of array vectors.
+    if inputs[0].isJSONArrays { return places.arrayMarker.map { !call.has($0) || call[$0].isVoid } ?? true }
+    guard inputs[0].isJSON else { return false }
     guard let place = places.schema, hasSchema(call, places) else { return true }
     let schema = try call.table(place).snapshot
     guard let names = schema.columnIndex("name").map({ schema.columns[$0] }) else { return false }
@@ -124,7 +127,11 @@ enum TextArguments {
     }
     var schema: Table?
     if let place = places.schema, hasSchema(call, places) { schema = try call.table(place) }
-    let (table, notices) = try JSONFiles.table(inputs, schema: schema)
+    var hasHeader = false
+    if let place = places.header, call.has(place), !call[place].isVoid {
+      hasHeader = try call.bool(place, default: false)
+    }
+    let (table, notices) = try JSONFiles.table(inputs, schema: schema, hasHeader: hasHeader)
     call.session.site.notifyOnce(notices)
     return table
   }

@@ -2,21 +2,17 @@ import WeirAnalytics
 import WeirRuntime
 import WeirTables
 
-/// Reads files of JSON objects as a table: an array of objects, or JSON Lines.
+/// Reads JSON files as a table: an array of objects or of arrays, or JSON Lines.
 enum JSONFiles {
-  /// A row for each object. Without a schema there is a column for each key, and strings that are all dates or
-  /// timestamps get a temporal type.
-  /// - Parameter schema: selects keys by name and gives their types.
-  static func table(_ inputs: [TextInput], schema: Table?) throws -> (table: Table, notices: [String]) {
-    var objects: [[JSONValue.Member]] = []
-    for input in inputs {
-      let values = try input.jsonDocuments().flatMap { $0.elements ?? [$0] }
-      for (index, value) in values.enumerated() {
-        guard case .object(let members) = value else {
-          throw KernelError.value("'\(input.path)': the value \(index + 1) is no JSON object")
-        }
-        objects.append(members)
-      }
+  /// A row for each object or array. Without a schema there is a column for each key or position, and strings that are
+  /// all dates or timestamps get a temporal type.
+  /// - Parameters:
+  ///   - schema: gives the types. It selects the keys of objects by name, and names the elements of arrays.
+  ///   - hasHeader: whether the first of the rows that are arrays has the names of the columns.
+  static func table(_ inputs: [TextInput], schema: Table?, hasHeader: Bool) throws -> (table: Table, notices: [String])
+  {
+    let objects: [[JSONValue.Member]] = try inputs.flatMap {
+      try $0.isJSONArrays ? JSONFiles.arrays(of: $0, schema: schema, hasHeader: hasHeader) : JSONFiles.objects(of: $0)
     }
     let columns = try schema.map(JSONColumn.read) ?? JSONColumn.find(objects[...], isExact: true)
     guard !columns.isEmpty else { throw KernelError(.io, "'\(inputs[0].path)' has no records") }
@@ -35,6 +31,67 @@ enum JSONFiles {
       return values
     }
     return (try Table(names: columns.map(\.name), columns: vectors), notices)
+  }
+
+  private static func objects(of input: TextInput) throws -> [[JSONValue.Member]] {
+    try input.jsonDocuments().flatMap { $0.elements ?? [$0] }.enumerated().map { index, value in
+      guard case .object(let members) = value else {
+        throw KernelError.value("'\(input.path)': the value \(index + 1) is no JSON object")
+      }
+      return members
+    }
+  }
+
+  /// Rows that are arrays, with the names of the columns as keys.
+  private static func arrays(of input: TextInput, schema: Table?, hasHeader: Bool) throws -> [[JSONValue.Member]] {
+    var rows = try JSONFiles.rows(of: input)[...]
+    let header = hasHeader ? rows.popFirst()?.map { $0.text ?? $0.number ?? "" } : nil
+    let width = rows.map(\.count).max() ?? 0
+    let names =
+      try schema.map { try JSONFiles.names(in: $0, width: width, path: input.path) }
+      ?? JSONFiles.names(header ?? [], width: width)
+    return rows.map { row in zip(names, row).compactMap { name, value in name.map { .init(name: $0, value: value) } } }
+  }
+
+  /// The elements of each row. A file that is one array has a row for each element, unless it is named as JSON Lines.
+  private static func rows(of input: TextInput) throws -> [[JSONValue]] {
+    var values = try input.jsonDocuments()
+    if values.count == 1, !input.hasEnding("jsonl"), !input.hasEnding("ndjson"), let elements = values[0].elements {
+      if elements.allSatisfy({ $0.elements == nil }) { return elements.map { [$0] } }
+      values = elements
+    }
+    return try values.enumerated().map { index, value in
+      guard let elements = value.elements else {
+        throw KernelError.value("'\(input.path)': the value \(index + 1) is no JSON array")
+      }
+      return elements
+    }
+  }
+
+  /// The name of each position: that of the header, or `col0`, `col1`, ….
+  private static func names(_ header: [String], width: Int) -> [String?] {
+    ColumnNames.unique((0..<width).map { $0 < header.count && !header[$0].isEmpty ? header[$0] : "col\($0)" })
+  }
+
+  /// The name that a schema gives to each position; nil for a position that its column `col` leaves out.
+  private static func names(in schema: Table, width: Int, path: String) throws -> [String?] {
+    let names = try JSONColumn.read(schema).map(\.name)
+    let rows = schema.snapshot
+    guard let positions = rows.columnIndex("col").map({ rows.columns[$0] }) else {
+      guard names.count == width || width == 0 else {
+        throw KernelError.shape("the schema has \(names.count) columns, and '\(path)' has \(width)")
+      }
+      return names
+    }
+    var chosen = [String?](repeating: nil, count: width)
+    for (row, name) in names.enumerated() where width > 0 {
+      let position = Int(try positions.cell(at: row).asInt64())
+      guard chosen.indices.contains(position), chosen[position] == nil else {
+        throw KernelError.value("`col` of the schema must have different positions from 0 to \(width - 1)")
+      }
+      chosen[position] = name
+    }
+    return chosen
   }
 
   /// Names the first string of each key that has numbers too.
