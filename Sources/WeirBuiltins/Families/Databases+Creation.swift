@@ -175,14 +175,14 @@ enum DatabaseCreation {
 
   /// All but the last of several sort columns are an index, which exact times would make as large as the table.
   static func check(_ sortColumns: [String], of table: TableSnapshot, _ call: borrowing Call) throws {
-    let isIndex = sortColumns.indices.map { sortColumns.count == 1 || $0 < sortColumns.count - 1 }
-    for (name, isIndex) in zip(sortColumns, isIndex) {
+    for (position, name) in sortColumns.enumerated() {
+      let isIndex = position < sortColumns.count - 1
       let type = table.columns[try Table.require(name, in: table)].type
       if isIndex, [.time, .timestamp, .nanotime, .nanotimestamp].contains(type) {
         throw KernelError.type(
-          "\(call.name): the sort column `\(name)` of type \(type.name) can only be the last of several")
+          "\(call.name): the sort column `\(name)` of type \(type.name) can only be the last one")
       }
-      if !isIndex, !type.isTemporal, type.category != .integral {
+      if !isIndex, position > 0, !type.isTemporal, type.category != .integral {
         throw KernelError.type(
           "\(call.name): the last sort column `\(name)` must be temporal or an integer, not \(type.name)")
       }

@@ -161,7 +161,7 @@ extension StandardCatalog {
 
   private static let interpolationByModels: [Builtin] = [
     Builtin(
-      "predict(model, X)",
+      "predict(model, X)", aliases: ModelKind.functionNames,
       summary: "What a model predicts at `X`: the function that its entry `predict` names, called with both.",
       example: Example("predict(linearInterpolateFit(\(fitExample)), 0.5 1.5)", gives: "[0.5,2.5]")
     ) { call in

@@ -148,6 +148,10 @@ extension StandardCatalog {
       example: Example("size(\(name)(\(parameters), 3))", gives: "3")
     ) { call in
       let count = try sampleCount(call, family.parameters.count)
+      // A deviation of 0 has samples, but no density.
+      if family.name == "Normal", try call.double(1) == 0 {
+        return .vector(try Vector.repeating(.double(try call.double(0)), count: count))
+      }
       return .vector(try fill(call.session, Sampler(try distribution(family, call), count: count), count))
     }
   }

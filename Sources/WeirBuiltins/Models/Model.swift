@@ -36,6 +36,9 @@ enum ModelKind: String, CaseIterable {
     }
   }
 
+  /// The names of the models' functions, which scripts may call in place of `predict`.
+  static let functionNames = Set(allCases.map(\.functionName)).sorted()
+
   /// The function that answers for new samples.
   var predictor: BuiltinFunction {
     BuiltinFunction(

@@ -12,16 +12,14 @@ struct ReplayArguments {
     let parallelLevel = try call.positiveIfGiven("parallelLevel") ?? 1
     let dates = try ReplayArguments.columns(call, "dateColumn")
     let times = try ReplayArguments.columns(call, "timeColumn")
-    guard !dates.isEmpty || !times.isEmpty else {
-      throw KernelError.arguments("replay: `dateColumn` or `timeColumn` is needed")
-    }
+    let hasTimes = !dates.isEmpty || !times.isEmpty
     let place = call.index(of: "inputTables")
     let (values, keys) = try ReplayArguments.inputs(call, place)
     inputs = try values.enumerated().map { index, value in
       let key = keys?[index]
       let name = { (columns: [String: String]) in columns[key?.cell.text ?? "\(index)"] ?? columns[""] }
       let columns = ReplayTimes(date: name(dates), time: name(times))
-      guard columns.date != nil || columns.time != nil else {
+      guard columns.date != nil || columns.time != nil || !hasTimes else {
         throw call.invalid(call.index(of: "timeColumn"), "must name a column of each input")
       }
       return try ReplayInput(value.cell, key: key, columns, parallelLevel: parallelLevel, in: call.session)
@@ -29,6 +27,19 @@ struct ReplayArguments {
     output = try ReplayArguments.output(call, inputCount: inputs.count, hasKeys: keys != nil)
     pace = try ReplayArguments.pace(call)
     sortColumns = call.isGiven("sortColumns") ? try call.strings(call.index(of: "sortColumns")) : []
+    if !hasTimes, let purpose = purposeOfTimes {
+      throw KernelError.arguments("replay: `dateColumn` or `timeColumn` is needed \(purpose)")
+    }
+  }
+
+  /// Why the rows need times; nil when their order is enough.
+  private var purposeOfTimes: String? {
+    switch (output, pace) {
+    case (.mixed, _): "for a dictionary of inputs"
+    case (.same, _) where inputs.count > 1: "to merge several inputs"
+    case (_, .evenly), (_, .precisely): "for a rate that is relative to the recorded times"
+    default: nil
+    }
   }
 
   /// Names of columns: by the key of an input, by its index, or one for all under an empty text.

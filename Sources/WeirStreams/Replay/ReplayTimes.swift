@@ -5,8 +5,9 @@ struct ReplayTimes {
   let date: String?
   let time: String?
 
-  /// NANOTIMESTAMP, or NANOTIME for times without a date.
+  /// NANOTIMESTAMP, or NANOTIME for times without a date. Without both columns, the number of a row is its time.
   func column(of rows: TableSnapshot) throws -> Vector {
+    if date == nil, time == nil { return try FixedVector.moments(Array(0..<Int64(rows.rowCount)), .nanotimestamp) }
     guard let date, let time, date.lowercased() != time.lowercased() else {
       let column = rows.columns[try Table.require(date ?? time ?? "", in: rows)]
       return try column.cast(to: column.type.isTimeOfDay ? .nanotime : .nanotimestamp)
