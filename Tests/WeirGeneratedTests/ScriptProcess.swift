@@ -10,17 +10,14 @@ struct ScriptProcess {
     case silent
   }
 
-  /// Without a new line of output for so long, a process counts as hanging. Debug builds on a busy machine need some of
-  /// it.
-  static let secondsMax = 60
-
-  /// What a process may map beside the executable itself. A script that wants more has to get an error.
-  private static let addressKiB = 3 << 19
-
   /// The executable lies beside the tests.
   private static var executable: String { FilePath.join(FilePath.parent(of: CommandLine.arguments[0]), "weir") }
 
   let directory: String
+  /// Without a new line of output for so long, a process is killed. Debug builds on a busy machine need some of it.
+  var secondsMax = 60
+  /// The address space of a process. A script that wants more has to get an error.
+  var addressKiB = 3 << 19
 
   /// - Parameter fill: the byte that `malloc` leaves in freed memory, and the complement of the one in new memory.
   ///   What reads memory that is not its own gives other answers with another byte.
@@ -31,7 +28,7 @@ struct ScriptProcess {
     try disk.makeDirectories(place)
     try disk.replace(file, with: Array(script.utf8))
     try disk.replace(output, with: [])
-    let limits = "ulimit -c 0 && ulimit -v \(Self.addressKiB)"
+    let limits = "ulimit -c 0 && ulimit -v \(addressKiB)"
     let command =
       "cd '\(place)' && \(limits) && exec '\(Self.executable)' --home home --json '\(file)' >'\(output)' 2>&1"
     let ending = wait(for: try start(command, fill), output)
@@ -64,7 +61,7 @@ struct ScriptProcess {
       var now = stat()
       stat(output, &now)
       if now.st_size != length { (length, silentSince) = (now.st_size, time(nil)) }
-      guard time(nil) - silentSince > Self.secondsMax else { continue }
+      guard time(nil) - silentSince > secondsMax else { continue }
       kill(process, SIGKILL)
       waitpid(process, &status, 0)
       return .silent

@@ -13,12 +13,14 @@ struct SnippetRunner {
   private static let countMax = 200
 
   let process: ScriptProcess
+  /// Statements that each process runs before its snippets.
+  var prelude = ""
 
   func run(_ snippets: [String], fill: UInt8) throws -> [Answer] {
     var answers: [Answer] = []
     while answers.count < snippets.count {
       let batch = snippets[answers.count..<min(answers.count + Self.countMax, snippets.count)]
-      let (lines, ending) = try process.run(Self.script(batch), fill: fill)
+      let (lines, ending) = try process.run(prelude + Self.script(batch), fill: fill)
       let parts = lines.split(separator: Substring(Self.mark), omittingEmptySubsequences: false).dropFirst()
       guard !parts.isEmpty else { throw NothingRan(output: lines.joined(separator: "\n")) }
       answers += parts.map { .lines(Array($0)) }

@@ -14,6 +14,13 @@ package struct DenseMatrix: Sendable, Equatable {
     self.values = values
   }
 
+  /// Checks the memory for matrices that may be far larger than the arguments of a function. The initialisers do not.
+  /// - Parameter copies: how many matrices of this shape the algorithm holds at once.
+  /// - Throws: `.memory`
+  package static func checkRoom(_ rows: Int, _ columns: Int, copies: Int = 1) throws {
+    try BufferPool.checkRoom(rows: rows, columns: columns, bytesEach: copies * MemoryLayout<Double>.stride)
+  }
+
   package init(zeros rows: Int, _ columns: Int) {
     self.init(rows: rows, columns: columns, values: Array(repeating: 0, count: rows * columns))
   }

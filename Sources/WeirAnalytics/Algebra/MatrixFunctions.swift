@@ -24,6 +24,7 @@ package enum MatrixFunctions {
       throw KernelError.shape(
         "solve: `Y` must have \(matrix.rows) elements, one per row of the matrix, got \(right.rows)")
     }
+    try DenseMatrix.checkRoom(matrix.columns, right.columns)
     guard matrix.isSquare else { return pseudoInverse(matrix).multiplied(by: right) }
     let decomposition = LUDecomposition(matrix)
     guard !decomposition.isSingular else { throw KernelError.value("solve: the matrix is singular") }

@@ -53,6 +53,7 @@ package enum MatrixProduct {
       throw KernelError.shape(
         "`**` needs as many columns on the left as rows on the right, got \(first.columns) and \(second.rows)")
     }
+    try DenseMatrix.checkRoom(first.rows, second.columns)
     let result = try first.multiplied(by: second, threads: threads).matrixObject()
     result.rowLabels = left.matrix?.rowLabels
     result.columnLabels = right.matrix?.columnLabels

@@ -25,6 +25,7 @@ package struct BasisSpline: Sendable {
     else {
       throw KernelError.value("the knots must ascend and lie between the ends")
     }
+    try DenseMatrix.checkRoom(places.count, knots.count - order, copies: 3)
     var basis = DenseMatrix(zeros: places.count, knots.count - order)
     for (row, place) in places.enumerated() {
       let (start, weights) = BasisSpline.weights(knots, place)

@@ -12,6 +12,7 @@ package enum PolynomialFit {
     let middle = least / 2 + greatest / 2
     let reach = greatest > least ? greatest / 2 - least / 2 : 1
     let near = places.map { ($0 - middle) / reach }
+    try DenseMatrix.checkRoom(places.count, degree)
     var powers = DenseMatrix(zeros: places.count, degree)
     for (row, place) in near.enumerated() {
       var power = 1.0

@@ -32,6 +32,7 @@ package struct GaussianMixture: Sendable {
 
   /// How likely each sample, a row, comes from each distribution.
   private func expectation(_ samples: DenseMatrix) throws -> (memberships: DenseMatrix, likelihood: Double) {
+    try DenseMatrix.checkRoom(samples.columns, shares.count)
     var densities = DenseMatrix(zeros: samples.columns, shares.count)
     for (index, covariance) in covariances.enumerated() {
       guard

@@ -24,6 +24,7 @@ package struct KernelDensity: Sendable {
     let means = (0..<samples.columns).map { column in zip(shares, samples.column(column)).reduce(0) { $0 + $1.0 * $1.1 }
     }
     let freedom = 1 - shares.reduce(0) { $0 + $1 * $1 }
+    try DenseMatrix.checkRoom(samples.columns, samples.columns, copies: 2)
     var covariance = DenseMatrix(zeros: samples.columns, samples.columns)
     for column in 0..<samples.columns {
       for row in 0..<samples.columns {

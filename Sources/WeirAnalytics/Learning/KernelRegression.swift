@@ -43,6 +43,7 @@ package struct KernelRegression: Sendable {
   /// The kernel matrix: a row for each row of `left`, a column for each row of `right`.
   package static func values(_ left: DenseMatrix, _ right: DenseMatrix, _ settings: Settings) throws -> DenseMatrix {
     let (left, right) = (left.transposed, right.transposed)
+    try DenseMatrix.checkRoom(left.columns, right.columns)
     var result = DenseMatrix(zeros: left.columns, right.columns)
     for column in 0..<right.columns {
       try Interruption.check()

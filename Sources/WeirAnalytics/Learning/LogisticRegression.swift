@@ -20,6 +20,7 @@ package struct LogisticRegression: Sendable {
     _ events: [Double], _ factors: DenseMatrix, hasIntercept: Bool, coefficients: [Double], penalty: Double,
     tolerance: Double, roundsMax: Int
   ) throws {
+    try DenseMatrix.checkRoom(factors.columns, factors.columns, copies: 3)
     let samples = LogisticSamples(events, factors, hasIntercept: hasIntercept, penalty: penalty)
     self.coefficients = samples.scaled(coefficients)
     var value = samples.objective(self.coefficients)

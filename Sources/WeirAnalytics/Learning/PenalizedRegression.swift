@@ -78,6 +78,7 @@ package struct PenalizedRegression: Sendable {
   package init(ridge problem: CentredRegression, alpha: Double) throws {
     // A row per factor, whose residual is the square root of its penalty.
     let (rows, count) = (problem.factors.rows, problem.factors.columns)
+    try DenseMatrix.checkRoom(rows + count, count)
     var extended = DenseMatrix(zeros: rows + count, count)
     for column in 0..<count {
       for row in 0..<rows { extended[row, column] = problem.factors[row, column] }

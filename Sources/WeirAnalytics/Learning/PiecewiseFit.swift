@@ -27,6 +27,8 @@ package struct PiecewiseFit: Sendable {
   /// - Parameter breaks: in any order.
   package init(_ problem: Problem, breaks: [Double]) throws {
     self.breaks = breaks.sorted()
+    let termCount = breaks.count * max(problem.degree, 1) + problem.fixed.count
+    try DenseMatrix.checkRoom(problem.x.count + problem.fixed.count, termCount, copies: 4)
     let terms = problem.x.map { [breaks = self.breaks] in PiecewiseFit.terms($0, breaks, problem.degree) }
     let weights = problem.weights ?? Array(repeating: 1, count: problem.x.count)
     var factors = DenseMatrix(zeros: terms.count, terms.first?.count ?? 0)

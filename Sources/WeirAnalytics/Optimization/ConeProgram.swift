@@ -46,6 +46,7 @@ package struct ConeProgram {
   package static func minimum(
     _ quadratic: DenseMatrix, _ linear: [Double], _ constraints: [Constraint]
   ) throws -> Outcome {
+    try DenseMatrix.checkRoom(linear.count, linear.count, copies: 3)
     var program = ConeProgram(quadratic, linear, constraints)
     return try program.run()
   }

@@ -23,6 +23,7 @@ package enum QuasiNewton {
   package static func minimum(_ objective: Objective, from start: [Double], _ settings: Settings) throws -> Minimum {
     var result = Minimum(point: start, value: try objective(start))
     result.slopes = try objective.slopes(start, value: result.value)
+    try DenseMatrix.checkRoom(start.count, start.count)
     var inverse = DenseMatrix.identity(start.count)
     var before = result.value + PointMath.length(result.slopes) / 2
     while size(result.slopes, settings.norm) > settings.slopeTolerance {
@@ -87,6 +88,7 @@ package enum QuasiNewton {
     var result = Minimum(point: inside(start), value: 0)
     result.value = try objective(result.point)
     result.slopes = try objective.slopes(result.point, value: result.value)
+    try DenseMatrix.checkRoom(start.count, start.count)
     var inverse = DenseMatrix.identity(start.count)
     while true {
       let held = start.indices.filter {

@@ -36,6 +36,7 @@ package struct SequentialProgram {
   private mutating func run(_ start: [Double], _ tolerance: Double, _ roundsMax: Int) throws -> Minimum {
     var result = Minimum(point: start, value: try objective(start))
     result.slopes = try objective.slopes(start, value: result.value)
+    try DenseMatrix.checkRoom(start.count, start.count, copies: 3)
     var hessian = DenseMatrix.identity(start.count)
     while true {
       guard result.rounds < roundsMax else {

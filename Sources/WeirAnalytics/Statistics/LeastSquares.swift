@@ -25,6 +25,7 @@ package struct LeastSquares: Sendable {
     _ response: [Double], _ factors: DenseMatrix, weights: [Double]? = nil, hasIntercept: Bool,
     requiresUnique: Bool = false, coefficients: [Double]? = nil
   ) throws {
+    try DenseMatrix.checkRoom(factors.columns, factors.columns, copies: 3)
     basis = RegressionFactors(factors, weights: weights, hasIntercept: hasIntercept)
     try Interruption.check()
     guard !requiresUnique || !basis.isSingular else {

@@ -30,6 +30,7 @@ package enum TextEdit {
       turn &+= 1
       try Interruption.check(atRow: turn)
       result += text[start..<found]
+      try result.checkRoom(toAppend: replacement.count)
       result += replacement
       start = found + pattern.count
     }
@@ -126,6 +127,7 @@ package enum TextSearch {
 
   /// Joins the strings of a vector with `separator`.
   package static func joined(_ texts: Vector, by separator: String) throws -> String {
+    try BufferPool.checkRoom(rows: texts.count, columns: separator.utf8.count, bytesEach: 2)
     guard let strings = texts as? StringVector else {
       return try (0..<texts.count).mapRows { texts.text(at: $0) }.joined(separator: separator)
     }
@@ -133,7 +135,9 @@ package enum TextSearch {
     for row in 0..<strings.count {
       try Interruption.check(atRow: row)
       if row > 0 { bytes.append(contentsOf: separator.utf8) }
-      bytes.append(contentsOf: strings.bytes(at: row))
+      let text = strings.bytes(at: row)
+      try bytes.checkRoom(toAppend: text.count)
+      bytes.append(contentsOf: text)
     }
     return String(decoding: bytes, as: UTF8.self)
   }

@@ -44,6 +44,8 @@ package struct ARIMAModel: Sendable {
     _ series: [Double], factors: [[Double]], _ order: Order, seasonal: Order, period: Int, isInvertible: Bool,
     roundsMax: Int
   ) throws {
+    let stateCount = order.count + seasonal.count * period + 1
+    try DenseMatrix.checkRoom(stateCount, stateCount, copies: 4)
     let differenced = { (values: [Double]) in
       var result = values
       for _ in 0..<order.differences { result = zip(result.dropFirst(), result).map { $0 - $1 } }

@@ -32,6 +32,7 @@ package struct GroupVariance: Sendable {
   /// - Throws: `.value` when the samples do not vary within groups in some direction.
   package init(_ samples: DenseMatrix, groups: [Int]) throws {
     let (rows, size, count) = (samples.rows, samples.columns, (groups.max() ?? 0) + 1)
+    try DenseMatrix.checkRoom(max(size, count), max(size, count), copies: 4)
     let everyone = GroupVariance.means(samples, Array(repeating: 0, count: rows), 1)
     let centred = GroupVariance.less(samples, everyone) { _ in 0 }
     let means = GroupVariance.means(centred, groups, count)

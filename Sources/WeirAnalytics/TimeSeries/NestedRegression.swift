@@ -16,6 +16,7 @@ package struct NestedRegression: Sendable {
   /// - Precondition: the columns have equal length.
   /// - Throws: `.interrupted`.
   package init(_ columns: [[Double]]) throws {
+    try DenseMatrix.checkRoom(columns.count, columns.count)
     triangle = DenseMatrix(zeros: columns.count, columns.count)
     for (index, column) in columns.enumerated() {
       var rest = column

@@ -69,6 +69,8 @@ package struct VectorARMAModel: Sendable {
   /// - Throws: `.value` when there are too few rows.
   package init(_ series: DenseMatrix, _ terms: Terms, roundsMax: Int) throws {
     let (rows, size) = (series.rows, series.columns)
+    let stateCount = size * max(terms.autoregression, terms.movingAverage + 1)
+    try DenseMatrix.checkRoom(stateCount, stateCount, copies: 4)
     let scales = (0..<size).map { column -> Double in
       let mean = series.column(column).reduce(0, +) / Double(rows)
       return (series.column(column).reduce(0) { $0 + ($1 - mean) * ($1 - mean) } / Double(rows)).squareRoot()

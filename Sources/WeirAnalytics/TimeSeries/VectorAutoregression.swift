@@ -50,6 +50,7 @@ package struct VectorAutoregression: Sendable {
     _ series: DenseMatrix, factors: DenseMatrix?, _ trend: SeriesTrend, lags: Int, skipped: Int
   ) throws {
     let rows = (lags + skipped)..<series.rows
+    try DenseMatrix.checkRoom(max(rows.count, series.columns), series.columns * max(lags, 1), copies: 2)
     var columns = trend.columns(rows: rows.count)
     if let factors { columns += (0..<factors.columns).map { column in rows.map { factors[$0, column] } } }
     for lag in (1...max(lags, 1)).prefix(lags) {

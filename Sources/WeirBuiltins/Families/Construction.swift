@@ -159,6 +159,7 @@ extension StandardCatalog {
     for row in rows where row.count != width {
       throw KernelError.shape("the rows of the tuple differ in length: \(width) and \(row.count)")
     }
+    try BufferPool.checkRoom(rows: rows.count, columns: width)
     return try (0..<width).map { column in
       let collected = AnyVector(capacity: rows.count)
       for row in rows { collected.push(row.cell(at: column)) }

@@ -259,6 +259,8 @@ extension StandardCatalog {
           guard places.count < oneHotColumnsMax else {
             throw call.invalid(1, "must name columns of at most \(oneHotColumnsMax) values")
           }
+          // The pool does not check short columns; the session sees when they have filled the memory.
+          try call.session.checkCancellation()
           places[word] = names.count
           names.append("\(table.names[index])_\(word.text)")
           columns.append(try Vector.zeros(.int, count: source.count))

@@ -219,6 +219,7 @@ enum Layout {
     let columnLabels = try labels(call, 4, of: columns)
     let rowPlaces = try VectorSearch.firstPlaces(of: rows, in: rowLabels)
     let columnPlaces = try VectorSearch.firstPlaces(of: columns, in: columnLabels)
+    try BufferPool.checkRoom(rows: rowLabels.count, columns: columnLabels.count)
     var source = [Int](repeating: -1, count: rowLabels.count * columnLabels.count)
     for row in 0..<rows.count {
       try Interruption.check(atRow: row)
@@ -311,6 +312,8 @@ enum Layout {
       let sorted = try RowGrouping.make(keys: keys, threads: call.session.host.threads).sortedRows()
       groups = (0..<(sorted.offsets.count - 1)).map { Array(sorted.rows[sorted.offsets[$0]..<sorted.offsets[$0 + 1]]) }
     }
+    let panelCount = groups.reduce(0) { $0 + max($1.count - window + 1, 0) }
+    try BufferPool.checkRoom(rows: panelCount, columns: window, bytesEach: 16)
     var rows: [Int] = []
     var numbers: [Int] = []
     var panel = 0

@@ -62,6 +62,7 @@ extension StandardCatalog {
     guard !names.isEmpty else { throw call.invalid(2, "must name a column") }
     let keyColumns = try keys.map { table.columns[try Table.require($0, in: table)] }
     let columns = try names.map { table.columns[try Table.require($0, in: table)] }
+    try BufferPool.checkRoom(rows: table.rowCount, columns: names.count)
     let order = try (0..<(names.count * table.rowCount)).mapRows { $0 % max(table.rowCount, 1) }
     let types = try labels(names, call).repeatedRuns((0...names.count).map { $0 * table.rowCount })
     let values = try columns[0].emptyLike(capacity: order.count)

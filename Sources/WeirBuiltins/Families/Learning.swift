@@ -77,6 +77,7 @@ extension StandardCatalog {
       guard ["auto", "full", "randomized"].contains(try call.string(5, default: "auto")) else {
         throw call.invalid(5, "must be \"full\", \"randomized\" or \"auto\"")
       }
+      try DenseMatrix.checkRoom(samples.columns, samples.columns, copies: 3)
       let found = PrincipalComponents(samples, count: count, isNormalized: try call.bool(3, default: false))
       let result = try DictionaryObject.model()
       try result.set("components", try found.components.cell())
@@ -97,6 +98,7 @@ extension StandardCatalog {
       try SampleArguments.requireNumbers(call, 0, samples.values)
       let columns = PrincipalComponents.centred(
         samples, removesMean: try call.bool(2, default: true), isNormalized: try call.bool(3, default: false))
+      try DenseMatrix.checkRoom(columns.columns, columns.columns)
       return try columns.transposed.multiplied(by: columns).cell()
     },
     Builtin(
@@ -186,6 +188,7 @@ private enum MixtureArguments {
   }
 
   private static func covariances(_ call: borrowing Call, _ size: Int, _ count: Int) throws -> [DenseMatrix] {
+    try DenseMatrix.checkRoom(size * count, size)
     guard call.has(6), !call[6].isVoid else { return Array(repeating: .identity(size), count: count) }
     let given = try call.vector(6)
     guard given.count == count else { throw call.invalid(6, "must have \(count) elements") }

@@ -53,6 +53,8 @@ extension StandardCatalog {
       guard try call.bool(2, default: true) else {
         return .vector(try FixedVector.ofDoubles(SingularValues.values(of: matrix)))
       }
+      let side = max(matrix.rows, matrix.columns)
+      if isFull { try DenseMatrix.checkRoom(side, side, copies: 2) }
       let decomposition = SingularValues(matrix, reduced: !isFull)
       let result = try tuple([decomposition.left])
       result.push(.vector(try FixedVector.ofDoubles(decomposition.values)))
@@ -101,6 +103,7 @@ extension StandardCatalog {
     let result: AnyVector
     switch try call.string(1, default: "full") {
     case "full":
+      try DenseMatrix.checkRoom(matrix.rows, matrix.rows)
       result = try tuple([decomposition.orthogonal(columns: matrix.rows), decomposition.triangular(rows: matrix.rows)])
     case "economic":
       result = try tuple([decomposition.orthogonal(columns: size), decomposition.triangular(rows: size)])

@@ -53,6 +53,7 @@ extension StandardCatalog {
       let count = factors.count
       let limit = try call.double(2)
       guard limit > 0, limit.isFinite else { throw call.invalid(2, "must be positive") }
+      try DenseMatrix.checkRoom(count, count)
       let none = DenseMatrix(zeros: count, count)
       var program = try BudgetProgram(
         none, factors, anchor: anchor(call, 7, variables: count), budget: try budget(call, 8))
@@ -75,6 +76,7 @@ extension StandardCatalog {
   ]
 
   private static func quadraticPart(_ call: borrowing Call, _ index: Int, variables: Int) throws -> DenseMatrix {
+    try DenseMatrix.checkRoom(variables, variables)
     guard call.has(index), !call[index].isVoid else { return DenseMatrix(zeros: variables, variables) }
     let matrix = try DenseMatrix.withoutNulls(call[index], call.name)
     guard matrix.rows == variables, matrix.columns == variables else {
@@ -174,6 +176,7 @@ extension StandardCatalog {
     for row in try constraintRows(call, 5, variables: factors.count) {
       constraints.append(.interval(row: row.factors, lower: row.bound, upper: row.bound))
     }
+    try DenseMatrix.checkRoom(factors.count, factors.count)
     let outcome = try ConeProgram.minimum(DenseMatrix(zeros: factors.count, factors.count), factors, constraints)
     let (text, code): (String, Int) =
       switch outcome.status {
@@ -208,6 +211,7 @@ private struct BudgetProgram {
       guard anchor == nil, budget == nil else { throw KernelError.arguments("`x0` and `c` must be given together") }
       return
     }
+    try DenseMatrix.checkRoom(2 * count, 2 * count, copies: 3)
     self.quadratic = DenseMatrix(zeros: 2 * count, 2 * count)
     for row in 0..<count { for column in 0..<count { self.quadratic[row, column] = quadratic[row, column] } }
     self.linear += Array(repeating: 0, count: count)

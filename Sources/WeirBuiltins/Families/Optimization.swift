@@ -108,6 +108,7 @@ extension StandardCatalog {
       : []
     let factors = DenseMatrix(
       rows: input.factors.rows, columns: input.names.count, values: columns + input.factors.values)
+    try DenseMatrix.checkRoom(factors.columns, factors.columns, copies: 4)
     let transposed = factors.transposed
     let right = transposed.multiplied(by: DenseMatrix(rows: input.response.count, columns: 1, values: input.response))
       .values

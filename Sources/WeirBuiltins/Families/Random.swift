@@ -180,6 +180,7 @@ extension StandardCatalog {
     }
     let sampler = Sampler(.normal(mean: 0, deviation: 1))
     let count = try sampleCount(call, 2)
+    try DenseMatrix.checkRoom(means.count, count, copies: 2)
     var points = DenseMatrix(zeros: means.count, count)
     for index in points.values.indices {
       try Interruption.check(atRow: index)

@@ -25,6 +25,7 @@ extension StandardCatalog {
     guard weights.map({ $0.count == x.count }) ?? true else {
       throw call.invalid(5, "must have \(x.count) elements, one per point")
     }
+    try DenseMatrix.checkRoom(across.count - 1, down.count - 1)
     var cells = [Double](repeating: 0, count: (across.count - 1) * (down.count - 1))
     var total = 0.0
     for row in x.indices {

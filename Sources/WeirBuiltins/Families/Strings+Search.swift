@@ -153,6 +153,7 @@ private enum RegexArguments {
     var position = 0
     try matcher.forEachMatch(in: text, from: offset) { match in
       result += TextBytes(rebasing: text[position..<match.lowerBound])
+      try result.checkRoom(toAppend: replacement.count)
       try append(replacement, text, to: &result) { try matcher.group($0, of: match, in: text) }
       position = match.upperBound
       return true

@@ -273,6 +273,7 @@ extension HigherOrder {
     let (rowLabels, rowPlaces) = try labels(rowKey, session)
     let (columnLabels, columnPlaces) = try labels(columnKey, session)
     var found = VectorBuilder(capacity: groups.groupCount)
+    try BufferPool.checkRoom(rows: rowLabels.count, columns: columnLabels.count)
     var places = [Int](repeating: -1, count: rowLabels.count * columnLabels.count)
     let rows = groups.rows ?? []
     try forEachGroup(function, source, groups, session) { group, result in

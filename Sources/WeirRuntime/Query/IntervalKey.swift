@@ -32,6 +32,7 @@ struct IntervalKey {
     let placed = try spans.place(moments)
     rows = placed.rows
     windows = try spans.labels(placed.windows)
+    try BufferPool.checkRoom(rowNumbers: spans.all.count)
     labels = try spans.labels(Array(spans.all))
     filling = try IntervalKey.filling(call)
   }
@@ -92,6 +93,8 @@ struct IntervalKey {
   }
 
   private func frame(_ result: QueryResult, _ windowColumn: Int, _ others: [Int]) throws -> WindowFrame {
+    // A dictionary takes about 64 bytes for each entry.
+    try BufferPool.checkRoom(rows: labels.count, columns: 1, bytesEach: 64)
     let windowOf = Dictionary(
       (0..<labels.count).map { (labels.cell(at: $0).text, $0) }, uniquingKeysWith: { first, _ in first })
     let rowCount = result.rowCount
@@ -105,6 +108,8 @@ struct IntervalKey {
         : try others.map { SortKey(try result.columns[$0].gather(grouping.firstRows)) })
     var places = [Int](repeating: 0, count: grouping.groupCount)
     for (place, group) in order.enumerated() { places[group] = place }
+    // Each place has its row, its leader and the index of its label.
+    try BufferPool.checkRoom(rows: grouping.groupCount, columns: labels.count, bytesEach: 24)
     var frame = WindowFrame(labels: labels, windowCount: labels.count)
     frame.rows = [Int](repeating: -1, count: grouping.groupCount * labels.count)
     frame.leaders = order.flatMap { [Int](repeating: grouping.firstRows[$0], count: labels.count) }

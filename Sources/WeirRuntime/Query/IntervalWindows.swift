@@ -200,6 +200,7 @@ struct IntervalWindows {
     let values = try moments.cast(to: .long)
     let pointer = values.pointer(Int64.self)
     let overlap = length / grid.step
+    try BufferPool.checkRoom(rows: values.count, columns: min(Int(overlap), all.count), bytesEach: 16)
     var rows: [Int] = []
     var windows: [Int64] = []
     for row in 0..<values.count where !pointer[row].isNull {

@@ -133,6 +133,7 @@ final class PivotExecution {
   }
 
   private func matrix(_ values: Vector) throws -> MatrixObject {
+    try BufferPool.checkRoom(rows: rowCount, columns: columnLabels.count)
     var indices = [Int](repeating: -1, count: rowCount * columnLabels.count)
     for (group, place) in places.enumerated() { indices[place] = group }
     let matrix = try MatrixObject(values: try values.gather(indices), rows: rowCount, columns: columnLabels.count)

@@ -91,6 +91,7 @@ package enum MatrixAlignment {
   private static func spread(
     _ matrix: MatrixObject, _ rows: LabelUnion, _ columns: LabelUnion, _ side: KeyPath<LabelUnion, [Int]>
   ) throws -> MatrixObject {
+    try BufferPool.checkRoom(rows: rows.count, columns: columns.count)
     var sources: [Int] = []
     sources.reserveCapacity(rows.count * columns.count)
     for column in columns[keyPath: side] {

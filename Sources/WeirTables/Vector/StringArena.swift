@@ -130,6 +130,8 @@ package final class StringArena: @unchecked Sendable {
     while chunk < StringArena.chunkCount, StringArena.size(of: chunk) < count { chunk += 1 }
     guard chunk < StringArena.chunkCount else { throw StringArena.full(count) }
     try BufferPool.checkAddressSpace(bytes: StringArena.size(of: chunk))
+    // Chunks double, so most of a new one may stay untouched. Only a part of it counts against the limit of memory.
+    try BufferPool.checkRoom(bytes: max(count, StringArena.size(of: chunk) / 8))
     open(chunk)
   }
 
