@@ -49,6 +49,8 @@ struct Lexer {
         break
       }
     }
+    sql?.endStatement()
+    for index in sql?.timeSeriesMinuses ?? [] { tokens[index].flags.insert(.timeSeriesMinus) }
     append(.endOfText, from: bytes.count)
   }
 

@@ -23,6 +23,12 @@ struct SQLTracker {
   /// The bracket depth at which the current SQL statement began.
   private var statementDepth = 0
   private var hasTable = false
+  /// Whether a later source of the current statement is a table of a time-series database.
+  private var joinsTimeSeries = false
+  /// The indices of the minus tokens of the current statement.
+  private var minuses: [Int] = []
+  /// The indices of the minus tokens of all time-series statements that have ended.
+  private(set) var timeSeriesMinuses: [Int] = []
 
   init(_ names: TimeSeriesNames) { self.names = names }
 
@@ -35,16 +41,17 @@ struct SQLTracker {
       let quotes = token.kind == .closedWord ? 1 : 0
       return String(decoding: bytes[Int(token.start) + quotes..<Int(token.end) - quotes], as: UTF8.self)
     }
-    if kind != nil, let previous, ends(at: token, after: previous, text) { (kind, isTimeSeries) = (nil, false) }
+    if kind != nil, let previous, ends(at: token, after: previous, text) { endStatement() }
     switch token.kind {
     case .leftParenthesis, .leftBracket, .leftBrace: bracketDepth += 1
     case .rightParenthesis, .rightBracket, .rightBrace: bracketDepth -= 1
+    case .subtract: if kind != nil { minuses.append(tokens.count - 1) }
     case .assign:
       guard let previous, previous.kind == .identifier else { return }
       let before = tokens.dropLast(2).last
       // `start = 1` on a line of its own is an assignment, though its word could continue a statement.
       if previous.hasNewlineBefore, bracketDepth <= statementDepth, before.map(Self.needsOperand) != true {
-        (kind, isTimeSeries) = (nil, false)
+        endStatement()
       }
       if kind == nil, before?.kind != .comma, before?.kind != .leftParenthesis { variables.insert(text(previous)) }
     case .identifier, .closedWord, .doubleQuoted:
@@ -57,6 +64,19 @@ struct SQLTracker {
       }
     default: return
     }
+  }
+
+  mutating func endStatement() {
+    if isTimeSeries || joinsTimeSeries { timeSeriesMinuses += minuses }
+    minuses.removeAll(keepingCapacity: true)
+    kind = nil
+    isTimeSeries = false
+    joinsTimeSeries = false
+  }
+
+  private mutating func noteLaterSource(_ name: String, isQualifier: Bool) {
+    guard !variables.contains(name), !names.isVariable(name) else { return }
+    if isQualifier ? isDatabase(name) : names.isDatabaseInUse { joinsTimeSeries = true }
   }
 
   private mutating func begin(at token: Token, after previous: Token?) {
@@ -78,6 +98,7 @@ struct SQLTracker {
 
   /// The first table of a statement decides its dialect.
   private mutating func noteWord(_ token: Token, _ name: String, after keyword: Keyword, isQualifier: Bool) {
+    if hasTable, !isTimeSeries, keyword == .join || keyword == .from { noteLaterSource(name, isQualifier: isQualifier) }
     guard kind != .storedDefinition, !hasTable, token.keyword != .if, token.keyword != .select else { return }
     switch keyword {
     case .database, .exists, .from, .into, .table: hasTable = keyword != .exists || kind == .definition

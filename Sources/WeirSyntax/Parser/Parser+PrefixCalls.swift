@@ -9,13 +9,19 @@ extension Parser {
     if endsLine(token) { return false }
     if isPrint(base), isAt(.less) || startsOperatorCall(0) { return true }
     switch token.kind {
-    case .subtract: return startsOperand(0) && isKnownPrefix(base)
+    case .subtract: return startsOperand(0) && isKnownPrefix(base) && !subtracts(token, from: base)
     case .identifier: return isPrefixCallWord(base)
     case .leftBrace: return isPrefixCallBrace(base)
     case .less: return isKnownPrefix(base) && isTemplateValue(base)
     case .leftBracket: return token.hasBlankBefore && startsOperand(0)
     default: return startsOperand(0) && !isBareAlias()
     }
+  }
+
+  /// Blanks mean nothing in a time-series statement: `size -1` subtracts. `now -1h` does so everywhere.
+  private func subtracts(_ minus: Token, from base: Expression) -> Bool {
+    guard case .name(let name) = base.kind else { return false }
+    return minus.flags.contains(.timeSeriesMinus) || ["now", "today"].contains(name.text.lowercased())
   }
 
   /// `print` gives nothing that an operator could take: it prints the whole expression behind it.

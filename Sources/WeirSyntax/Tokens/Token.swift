@@ -21,6 +21,8 @@ package struct Token: Sendable {
     package static let timeSeries = Flags(rawValue: 8)
     /// An identifier that is a file path without quotes.
     package static let path = Flags(rawValue: 16)
+    /// A minus in a statement on time-series tables, also before the table that shows the dialect.
+    package static let timeSeriesMinus = Flags(rawValue: 32)
   }
 
   package var hasNewlineBefore: Bool { flags.contains(.newlineBefore) }
