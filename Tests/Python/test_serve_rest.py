@@ -133,6 +133,25 @@ def test_lines_make_and_widen_tables(server):
     assert server.rows("select v, _tag_null from m.bare") == [[1, None]]
 
 
+def test_points_of_one_time_are_merged(server):
+    def write(*lines: str) -> None:
+        assert server.request(WRITE + "&precision=s", "\n".join(lines)).status == 204
+
+    query = "select load1, n_cpus, uptime, note from m.system order by _ts, host"
+    server.start()
+    write("system,host=a load1=0.5,n_cpus=2i 60", "system,host=a uptime=7200i 60", 'system,host=a note="2:00" 60')
+    assert server.rows(query) == [[0.5, 2, 7200, "2:00"]]
+    server.rows("create stream s fill_history 1 into o as select _wstart, sum(load1) l from system interval(1h)", "/m")
+    write("system,host=a n_cpus=4i 60", "system,host=b uptime=1i 60", 'system,host=a note="",n_cpus=8i 60')
+    server.rows("flush database m")
+    write("system,host=a load1=3 61", "system,host=b load1=1 60", "system,host=a uptime=7300i 60")
+    expected = [[0.5, 8, 7300, ""], [1, None, 1, None], [3, None, None, None]]
+    assert server.rows(query) == expected
+    assert server.rows("select l from m.o") == [[4.5]]
+    server.stop(9)
+    assert server.start().rows(query) == expected
+
+
 def test_an_invalid_line_writes_nothing(server):
     assert server.start().request(WRITE, "old v=1 1").status == 204
     for line in [

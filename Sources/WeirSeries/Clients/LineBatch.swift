@@ -46,6 +46,8 @@ final class LineField {
   private let nullBits: Int64
   /// The length of the longest string, in the unit of the type.
   @exclusivity(unchecked) var length = 1
+  /// Whether some point lacks the field.
+  private(set) var isSparse = false
 
   init(_ name: String, key: [UInt8], _ kind: DataType.Kind, line: Int) throws {
     (self.name, self.key, self.kind, self.line) = (name, key, kind, line)
@@ -61,6 +63,7 @@ final class LineField {
   func pad(to count: Int) throws {
     let missing = count - values.count
     guard missing > 0 else { return }
+    isSparse = true
     guard let numbers else { return try values.append(contentsOf: try Vector.nulls(.string, count: missing)) }
     try numbers.extend(missing).initializeMemory(as: Int64.self, repeating: nullBits, count: missing)
   }

@@ -23,7 +23,7 @@ extension LineBatch {
         try site.commit(effects)
         guard !plans.isEmpty else { return }
         let database = try site.databaseInUse(name)
-        try site.store(try plans.map { try $0.part(in: database) })
+        try site.store(try plans.flatMap { try $0.parts(in: database) })
       }
     }
   }
@@ -119,7 +119,7 @@ private struct LinePlan {
   }
 
   /// - Precondition: the schema changes are committed.
-  func part(in database: SeriesDatabase) throws -> InsertPart {
+  func parts(in database: SeriesDatabase) throws -> [InsertPart] {
     guard let family = database.superTable(measurement.name) else { throw database.noTable(measurement.name) }
     let (precision, count) = (database.precision, measurement.times.count)
     let ticks = try FixedVector(.long, count: count)
@@ -133,8 +133,10 @@ private struct LinePlan {
       let values = tags.map { tag in series.tags.first { $0.name == tag.name }.map { Scalar.text($0.value) } ?? .null }
       return InsertPart.NewChild(name: series.tableName, tags: values)
     }
-    return InsertPart(
+    let part = InsertPart(
       NewRows(columns: [try precision.stored(ticks)] + values), of: family, newChildren: children,
       tables: measurement.owners.map { ordinals[Int($0)] })
+    let lacksFields = measurement.fields.count < values.count || measurement.fields.contains(where: \.isSparse)
+    return lacksFields ? try part.mergingPoints() : [part]
   }
 }
