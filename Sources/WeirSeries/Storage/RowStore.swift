@@ -301,7 +301,8 @@ final class RowStore {
   func successor(of row: Int) -> Int? { self.row(of: isFamily ? Int(owners[row]) : 0, at: key(of: row)) }
 
   func haveEqualValues(_ first: Int, _ second: Int) -> Bool {
-    columns.allSatisfy { KeyHash.equals($0, first, $0, second) }
+    // An empty string has the bytes of a null.
+    columns.allSatisfy { KeyHash.equals($0, first, $0, second) && $0.isNull(at: first) == $0.isNull(at: second) }
   }
 
   /// Adds the rows of a table to a selection, in the order of their keys.
