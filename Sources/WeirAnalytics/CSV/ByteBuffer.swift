@@ -37,6 +37,10 @@ package struct ByteBuffer {
     guard bytes.contains(where: { $0 == FieldScanner.quote || $0 == 10 || $0 == 13 || $0 == delimiter }) else {
       return append(bytes)
     }
+    appendQuoted(bytes)
+  }
+
+  mutating func appendQuoted(_ bytes: UnsafeBufferPointer<UInt8>) {
     append("\"")
     for part in bytes.split(separator: FieldScanner.quote, omittingEmptySubsequences: false).enumerated() {
       if part.offset > 0 { append("\"\"") }

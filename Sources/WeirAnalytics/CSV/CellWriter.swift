@@ -5,7 +5,9 @@ import WeirTables
 /// It holds no strong references: reference counting would slow down the threads that write a table.
 /// - Precondition: the column stays alive and unchanged while the writer is used.
 struct CellWriter {
-  private enum Form: UInt8 { case bool, int16, int32, int64, double, narrowMoment, wideMoment, symbol, string, other }
+  private enum Form: UInt8 {
+    case bool, int16, int32, int64, double, narrowMoment, wideMoment, symbol, string, exactString, other
+  }
 
   private let form: Form
   private let type: ElementType
@@ -17,9 +19,11 @@ struct CellWriter {
   private var symbolTexts: ByteBuffer?
   private var symbolStarts: UnsafeMutablePointer<Int>?
 
-  /// - Parameter delimiter: its first byte.
-  init(_ column: Vector, delimiter: UInt8) {
-    form = CellWriter.form(column)
+  /// - Parameters:
+  ///   - delimiter: its first byte.
+  ///   - keepsStringsExact: also quotes the strings that `ValueRecords` would read as other values.
+  init(_ column: Vector, delimiter: UInt8, keepsStringsExact: Bool) {
+    form = keepsStringsExact && column.storage == .string ? .exactString : CellWriter.form(column)
     type = column.type
     raw = column.raw
     self.column = .passUnretained(column)
@@ -72,6 +76,7 @@ struct CellWriter {
     case .wideMoment: appendMoment(raw.assumingMemoryBound(to: Int64.self)[row], to: &text)
     case .symbol: appendSymbol(Int(raw.assumingMemoryBound(to: Int32.self)[row]), row, to: &text)
     case .string: strings?._withUnsafeGuaranteedRef { append($0.bytes(at: row), to: &text) }
+    case .exactString: strings?._withUnsafeGuaranteedRef { appendExact($0, row, to: &text) }
     case .other: appendRare(row, to: &text)
     }
   }
@@ -100,6 +105,13 @@ struct CellWriter {
     text.append(
       UnsafeBufferPointer(
         start: symbolTexts.base + symbolStarts[code], count: symbolStarts[code + 1] - symbolStarts[code]))
+  }
+
+  private func appendExact(_ strings: StringVector, _ row: Int, to text: inout ByteBuffer) {
+    if strings.isNull(at: row) { return }
+    let own = strings.bytes(at: row)
+    guard ValueRecords.needsQuotes(own) else { return append(own, to: &text) }
+    ForeignBytes.withBytes(of: own) { text.appendQuoted($0) }
   }
 
   private func appendRare(_ row: Int, to text: inout ByteBuffer) {

@@ -5,11 +5,16 @@ import WeirTables
 /// quotes where a text would be cut in two.
 package struct RecordWriter {
   private let delimiter: [UInt8]
+  private let keepsStringsExact: Bool
 
   /// Rows that one thread writes at a time.
   private static let blockRows = 1 << 13
 
-  package init(_ format: TextFormat) { delimiter = format.delimiter }
+  /// - Parameter keepsStringsExact: also quotes the strings that `ValueRecords` would read as other values.
+  package init(_ format: TextFormat, keepsStringsExact: Bool = false) {
+    delimiter = format.delimiter
+    self.keepsStringsExact = keepsStringsExact
+  }
 
   /// Hands the records of all rows to `sink`, in order and in pieces.
   /// - Parameter columns: of one length.
@@ -19,7 +24,7 @@ package struct RecordWriter {
     throws
   {
     let rows = columns.first?.count ?? 0
-    let writers = columns.map { CellWriter($0, delimiter: delimiter[0]) }
+    let writers = columns.map { CellWriter($0, delimiter: delimiter[0], keepsStringsExact: keepsStringsExact) }
     let blocks = min(threads.parallelism, (rows + RecordWriter.blockRows - 1) / RecordWriter.blockRows)
     let texts = UnsafeMutableBufferPointer<ByteBuffer>.allocate(capacity: blocks)
     for index in 0..<blocks { texts.initializeElement(at: index, to: ByteBuffer()) }

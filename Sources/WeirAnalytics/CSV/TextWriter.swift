@@ -7,9 +7,14 @@ package struct TextWriter {
   private let threads: any Threads
   private let escapesFormulas: Bool
 
-  /// - Parameter escapesFormulas: puts `'` before strings that a spreadsheet would run as formulas.
-  package init(_ format: TextFormat, escapesFormulas: Bool = false, threads: any Threads = SerialThreads()) {
-    records = RecordWriter(format)
+  /// - Parameters:
+  ///   - escapesFormulas: puts `'` before strings that a spreadsheet would run as formulas.
+  ///   - keepsStringsExact: also quotes the strings that `ValueRecords` would read as other values.
+  package init(
+    _ format: TextFormat, escapesFormulas: Bool = false, keepsStringsExact: Bool = false,
+    threads: any Threads = SerialThreads()
+  ) {
+    records = RecordWriter(format, keepsStringsExact: keepsStringsExact)
     self.threads = threads
     self.escapesFormulas = escapesFormulas
   }

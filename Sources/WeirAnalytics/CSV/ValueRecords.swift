@@ -4,7 +4,8 @@ import WeirTables
 /// The records of a CSV file as strings, for readers that convert the cells themselves.
 ///
 /// Decoding, delimiter, titles and double quotes are those of `TextLoader`. A cell may also stand in single quotes,
-/// where a backslash escapes a quote or a backslash. Blanks around cells are dropped, and so are empty records.
+/// where a backslash escapes a quote or a backslash; a single quote that no other closes is an apostrophe.
+/// Blanks around cells are dropped, and so are empty records.
 package struct ValueRecords {
   package struct Record {
     package let line: Int
@@ -59,6 +60,13 @@ package struct ValueRecords {
     return cell.withUTF8 { $0.count <= 4 && (CellKind.isNullMark($0) || [.empty, .missing].contains(CellKind($0))) }
   }
 
+  /// Whether a string without quotes would be read as null, or would lose blanks or single quotes.
+  static func needsQuotes(_ text: TextBytes) -> Bool {
+    guard let first = text.first, let last = text.last else { return true }
+    return first == singleQuote || first <= 32 || last <= 32
+      || (text.count == 4 && text.lazy.map { $0 | 0x20 }.elementsEqual("null".utf8))
+  }
+
   private mutating func noteAmbiguousPoint(_ path: String) {
     for record in records {
       for case var cell? in record.cells where cell.withUTF8(ColumnSample.mayHoldThousands) {
@@ -87,18 +95,22 @@ package struct ValueRecords {
   /// Reads a cell and moves `position` to the delimiter or line break after it.
   private static func cell(at position: inout UnsafePointer<UInt8>, _ scanner: FieldScanner) throws -> String? {
     while position.pointee == 32, !scanner.isDelimiter(position) { position += 1 }
-    if position.pointee == singleQuote { return try singleQuoted(at: &position, scanner) }
+    if position.pointee == singleQuote, let text = singleQuoted(at: &position, scanner) { return text }
     guard let field = scanner.field(at: position) else { throw KernelError.value("a quoted cell is never closed") }
     let isQuoted = field.start != position
     position = field.end
     if isQuoted { return field.text }
+    if field.trimmed.count > 1, field.trimmed.first == singleQuote, field.trimmed.last == singleQuote {
+      throw KernelError.value("a single quote stands alone, or beside a value: write \\' within a text")
+    }
     let text = ForeignBytes.text(field.trimmed)
     return text.isEmpty || text.utf8.count == 4 && text.lowercased() == "null" ? nil : text
   }
 
-  private static func singleQuoted(at position: inout UnsafePointer<UInt8>, _ scanner: FieldScanner) throws -> String {
+  /// - Returns: nil, with `start` unchanged, unless a closing quote ends the cell.
+  private static func singleQuoted(at start: inout UnsafePointer<UInt8>, _ scanner: FieldScanner) -> String? {
     var text: [UInt8] = []
-    position += 1
+    var position = start + 1
     while position.pointee != 10, position.pointee != singleQuote || position[1] == singleQuote {
       let isEscape = position.pointee == UInt8(ascii: "\\") && "'\"\\".utf8.contains(position[1])
       if isEscape || position.pointee == singleQuote { position += 1 }
@@ -106,9 +118,9 @@ package struct ValueRecords {
       position += 1
     }
     guard position.pointee == singleQuote, let rest = scanner.field(at: position + 1), rest.trimmed.isEmpty else {
-      throw KernelError.value("a single quote stands alone, or beside a value: write \\' within a text")
+      return nil
     }
-    position = rest.end
+    start = rest.end
     return ForeignBytes.text(text)
   }
 }

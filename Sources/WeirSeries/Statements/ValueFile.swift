@@ -26,12 +26,14 @@ struct ValueFile {
   /// Converts the rows. A header that names columns of the target gives their order.
   /// - Parameter convert: gets values as a statement would have them, and changes nothing.
   /// - Throws: the error of `convert`, with the line of the first row that causes it.
-  func read<Value>(
-    into target: InsertStatement.Target, _ convert: ([[Expression?]], InsertStatement.Target) throws -> Value
-  ) throws -> Value {
+  func read(
+    into target: InsertStatement.Target, _ convert: ([[Expression?]], InsertStatement.Target) throws -> [InsertPart]
+  ) throws -> [InsertPart] {
     // Errors of the statement itself belong to no line.
-    _ = try convert([], target)
-    let target = ordered(target) { (try? convert([], $0)) != nil }
+    let columns = try convert([], target).first?.columns ?? []
+    let names =
+      target.columns.isEmpty ? columns.map { Identifier($0.name, span: span, isQuoted: true) } : target.columns
+    let target = try ordered(target, names) { (try? convert([], $0)) != nil }
     let rows = try contents.records.map { record -> [Expression?] in
       try Interruption.check()
       return record.cells.map { cell in
@@ -59,19 +61,41 @@ struct ValueFile {
     return Expression(.constant(.null), span: cell.span)
   }
 
-  /// The target with the columns of the header, when these are its own.
+  /// The target with its columns in the order of the header.
+  /// - Parameter columns: the columns that the statement fills, in their order.
+  /// - Throws: `.value` for a header that moves some columns and leaves it open where the others are.
   private func ordered(
-    _ target: InsertStatement.Target, isValid: (InsertStatement.Target) -> Bool
-  ) -> InsertStatement.Target {
+    _ target: InsertStatement.Target, _ columns: [Identifier], isValid: (InsertStatement.Target) -> Bool
+  ) throws -> InsertStatement.Target {
     guard let header = contents.header else { return target }
     var named = target
     named.columns = header.cells.map { Identifier($0 ?? "", span: span) }
     let names = { (target: InsertStatement.Target) in target.columns.map { $0.text.lowercased() }.sorted() }
     if target.columns.isEmpty || names(target) == names(named), isValid(named) { return named }
-    session.site.notifyOnce([
-      "'\(path)', line \(header.line) is skipped as a header; its names are not those of the columns, so cells are "
-        + "taken in their order"
-    ])
-    return target
+    let place = "'\(path)', line \(header.line)"
+    let known = named.columns.map { name in
+      columns.firstIndex(where: { $0.text == name.text })
+        ?? columns.firstIndex(where: { $0.text.lowercased() == name.text.lowercased() })
+    }
+    guard let moved = known.indices.first(where: { known[$0] != nil && known[$0] != $0 }) else {
+      session.site.notifyOnce([
+        "\(place) is skipped as a header; its names are not those of the columns, so cells are taken in their order"
+      ])
+      return target
+    }
+    // A cell with an unknown name fills the column at its own position, unless another cell names that column.
+    let indices = known.enumerated().map { $1 ?? $0 }
+    guard indices.sorted() == Array(columns.indices) else {
+      throw ScriptError(
+        .value, "\(place): the header has `\(named.columns[moved].text)` at another position than the table, "
+          + "and its other names do not fit the columns", at: span,
+        hint: "rename them in the header, or list the columns in the order of the file")
+    }
+    session.site.notifyOnce(
+      known.indices.filter { known[$0] == nil }.map {
+        "\(place): `\(named.columns[$0].text)` is no column, and is taken for `\(columns[$0].text)`"
+      })
+    named.columns = indices.map { columns[$0] }
+    return named
   }
 }

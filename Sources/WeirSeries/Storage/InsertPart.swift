@@ -41,6 +41,13 @@ struct InsertPart {
     }
   }
 
+  var columns: [SeriesColumn] {
+    switch target {
+    case .table(let table): table.columns
+    case .family(let family): family.columns
+    }
+  }
+
   var store: RowStore {
     switch target {
     case .table(let table): table.store
@@ -51,11 +58,6 @@ struct InsertPart {
   /// - Throws: `.value` where the second column belongs to the key, and a row has no value there.
   func requireKeys() throws {
     guard store.hasSecondKey, rows.columns[1].hasNull else { return }
-    let columns =
-      switch target {
-      case .table(let table): table.columns
-      case .family(let family): family.columns
-      }
     throw KernelError.value("a row needs a value for `\(columns[1].name)`, which belongs to the key")
   }
 
