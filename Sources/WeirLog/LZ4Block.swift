@@ -79,6 +79,7 @@ package enum LZ4Block {
   package static func decompress(_ block: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer) -> Int? {
     var (reader, written) = (BlockReader(block: block), 0)
     while !reader.isAtEnd {
+      reader.copyShortSequences(into: target, written: &written)
       guard let plain = reader.plainRun(), plain.count <= target.count - written else { return nil }
       UnsafeMutableRawBufferPointer(rebasing: target[written...]).copyMemory(from: plain)
       written += plain.count
@@ -86,9 +87,18 @@ package enum LZ4Block {
       guard let match = reader.match(), match.distance > 0, match.distance <= written,
         match.length <= target.count - written
       else { return nil }
-      // Byte by byte: the copy may overlap what it copies.
-      for offset in written..<written + match.length { target[offset] = target[offset - match.distance] }
+      // The copy may overlap what it copies, so it takes no more bytes at a time than the distance.
+      var offset = written
       written += match.length
+      while match.distance >= 8, offset < written, offset &+ 8 <= target.count {
+        let word = target.loadUnaligned(fromByteOffset: offset &- match.distance, as: UInt64.self)
+        target.storeBytes(of: word, toByteOffset: offset, as: UInt64.self)
+        offset &+= 8
+      }
+      while offset < written {
+        target[offset] = target[offset &- match.distance]
+        offset &+= 1
+      }
     }
     return written
   }
@@ -166,6 +176,27 @@ package enum LZ4Block {
         if next < 255 { return length }
       }
       return nil
+    }
+
+    /// Decodes sequences whose lengths fit into their token, with copies of a fixed size. It leaves the last bytes of
+    /// the block and of the target, and every fault, to the caller.
+    @inline(__always)
+    mutating func copyShortSequences(into target: UnsafeMutableRawBufferPointer, written: inout Int) {
+      guard let source = block.baseAddress, let start = target.baseAddress else { return }
+      while offset &+ 18 <= block.count, written &+ 40 <= target.count {
+        let token = Int(source.load(fromByteOffset: offset, as: UInt8.self))
+        let (plain, length) = (token &>> 4, token & 15)
+        let distance = Int(
+          UInt16(littleEndian: source.loadUnaligned(fromByteOffset: offset &+ 1 &+ plain, as: UInt16.self)))
+        guard plain < 15, length < 15, distance >= 8, distance <= written &+ plain else { return }
+        (start + written).copyMemory(from: source + (offset &+ 1), byteCount: 16)
+        let match = start + (written &+ plain)
+        match.copyMemory(from: match - distance, byteCount: 8)
+        (match + 8).copyMemory(from: match + 8 - distance, byteCount: 8)
+        (match + 16).copyMemory(from: match + 16 - distance, byteCount: 2)
+        offset &+= 3 &+ plain
+        written &+= plain &+ length &+ matchMin
+      }
     }
 
     mutating func plainRun() -> UnsafeRawBufferPointer? {

@@ -125,18 +125,31 @@ enum ColumnBlock {
     }
   }
 
-  /// Appends some strings of a block.
-  static func decodeStrings(_ decoder: inout ByteDecoder, count: Int, rows: Range<Int>, to target: StringVector) throws
-  {
+  /// Copies some strings of a block into an arena, and writes their references.
+  static func decodeStrings(
+    _ decoder: inout ByteDecoder, count: Int, rows: Range<Int>, to arena: StringArena,
+    references: UnsafeMutablePointer<UInt64>
+  ) throws {
     let place = decoder.next
     try bytes(&decoder, Kind(rawValue: try decoder.number()), at: place).withUnsafeBytes { bytes in
       var strings = ByteDecoder(bytes, at: place)
-      let lengths = try strings.run(count * 4)
-      for row in 0..<rows.upperBound {
-        let length = Int(lengths.loadUnaligned(fromByteOffset: row * 4, as: UInt32.self))
-        let string = try strings.run(max(0, length - 1)).assumingMemoryBound(to: UInt8.self)
-        guard row >= rows.lowerBound else { continue }
-        if length == 1 { try target.appendEmptyText() } else { try target.appendBytes(string) }
+      let sizes = try strings.run(count * 4)
+      /// One more than the length of a string; 0 for null.
+      func size(_ row: Int) -> Int { Int(sizes.loadUnaligned(fromByteOffset: row &* 4, as: UInt32.self)) }
+      func length(_ rows: Range<Int>) -> Int { rows.reduce(0) { $0 &+ max(0, size($1) &- 1) } }
+      _ = try strings.run(length(0..<rows.lowerBound))
+      // All strings are copied at once, unless that is more than the arena takes at a time.
+      let step = length(rows) <= StringReference.lengthMax ? max(1, rows.count) : 1
+      for first in stride(from: rows.lowerBound, to: rows.upperBound, by: step) {
+        var offset = try arena.add(try strings.run(length(first..<first + step)).assumingMemoryBound(to: UInt8.self))
+          .offset
+        for row in first..<first + step {
+          let length = size(row) &- 1
+          references[row &- rows.lowerBound] =
+            length > 0
+            ? StringReference(offset: offset, length: length).bits : length == 0 ? StringReference.emptyText.bits : 0
+          offset &+= max(0, length)
+        }
       }
     }
   }

@@ -200,15 +200,16 @@ package final class SegmentFile: Sendable {
     let count = ranges.reduce(0) { $0 + $1.count }
     let storage = column.type.storage
     if storage == .string {
-      let strings = try StringVector(column.type, count: 0)
-      try strings.reserve(count)
+      let (references, arena) = (try FixedVector(.long, count: count), StringArena())
+      var target = references.pointer(UInt64.self)
       try forEachBlock(of: column, ranges) { block, count, wanted in
         for rows in wanted {
           var own = block
-          try ColumnBlock.decodeStrings(&own, count: count, rows: rows, to: strings)
+          try ColumnBlock.decodeStrings(&own, count: count, rows: rows, to: arena, references: target)
+          target += rows.count
         }
       }
-      return strings
+      return StringVector(column.type, references: references, arena: arena)
     }
     let decoded = ColumnBlock.decodedStorage(of: storage)
     let type = decoded == storage ? column.type : decoded == .int64 ? .long : .double

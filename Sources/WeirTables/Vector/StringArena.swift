@@ -7,7 +7,7 @@ package struct StringReference: Sendable {
   package let bits: UInt64
 
   /// A text without letters that is not null.
-  static let emptyText = StringReference(offset: 1, length: 0)
+  package static var emptyText: StringReference { StringReference(offset: 1, length: 0) }
 
   package static let lengthMax = (1 << 28) - 1
   package static let offsetMax = (1 << 36) - 1
