@@ -115,9 +115,9 @@ package enum Conditional {
     case .int8: try run(flags, first, second, result, Int8.null)
     case .int16: try run(flags, first, second, result, Int16.null)
     case .int32: try run(flags, first, second, result, Int32.null)
-    case .int64: try run(flags, first, second, result, Int64.null)
+    case .int64: try blend(flags, first, second, result, UInt64(bitPattern: Int64.null))
     case .float: try run(flags, first, second, result, Float.null)
-    case .double: try run(flags, first, second, result, Double.null)
+    case .double: try blend(flags, first, second, result, Double.null.bitPattern)
     default: try run(flags, first, second, result, first.type.nullWide)
     }
     return result
@@ -137,6 +137,25 @@ package enum Conditional {
         let flag = flags[row]
         target[row] = flag == 1 ? sources.0[row &* steps.0] : flag == 0 ? sources.1[row &* steps.1] : null
         row &+= 1
+      }
+    }
+  }
+
+  /// `run` for elements of 64 bits, by masks: a branch on the data is mispredicted too often.
+  private static func blend(
+    _ flags: UnsafeMutablePointer<Int8>, _ chosen: FlatOperand, _ otherwise: FlatOperand, _ result: FixedVector,
+    _ null: UInt64
+  ) throws {
+    let sources = (chosen.vector.pointer(UInt64.self), otherwise.vector.pointer(UInt64.self))
+    let steps = (chosen.isScalar ? 0 : 1, otherwise.isScalar ? 0 : 1)
+    let target = result.pointer(UInt64.self)
+    try Interruption.inChunks(result.count) { start, end in
+      for row in start..<end {
+        // A flag is 0, 1 or null, which has only the sign bit.
+        let flag = Int64(flags[row])
+        let (isTrue, isNull) = (UInt64(bitPattern: 0 &- (flag & 1)), UInt64(bitPattern: flag >> 63))
+        let value = (sources.0[row &* steps.0] & isTrue) | (sources.1[row &* steps.1] & ~isTrue)
+        target[row] = (value & ~isNull) | (null & isNull)
       }
     }
   }

@@ -112,6 +112,23 @@ enum LiteralOperators {
   ) throws -> Vector {
     let result = try FixedVector(.bool, count: count)
     let target = result.pointer(Int8.self)
+    if let first = left.vector as? StringVector, let second = right.vector as? StringVector {
+      let (references, arenas) = (
+        (first.pointer(UInt64.self), second.pointer(UInt64.self)), (first.arena, second.arena)
+      )
+      let steps = (left.isScalar ? 0 : 1, right.isScalar ? 0 : 1)
+      let isEquality = operation == .equal || operation == .notEqual
+      try Interruption.inChunks(count) { start, end in
+        for row in start..<end {
+          let one = StringReference(bits: references.0[row &* steps.0])
+          let other = StringReference(bits: references.1[row &* steps.1])
+          // Strings of different lengths are unequal without a look at their bytes.
+          let sign = isEquality && one.length != other.length ? 1 : order(arenas.0.bytes(one), arenas.1.bytes(other))
+          target[row] = operation.holds(sign) ? 1 : 0
+        }
+      }
+      return withExtendedLifetime((first, second)) { result }
+    }
     let texts = (TextReader(left), TextReader(right))
     var row = 0
     while row < count {

@@ -86,7 +86,14 @@ extension Vector {
   /// - Precondition: there is at least one.
   package static func concatenated(_ parts: [Vector]) throws -> Vector {
     guard parts.count > 1 else { return parts[0] }
-    let all = try parts[0].emptyLike(capacity: parts.reduce(0) { $0 + $1.count })
+    let count = parts.reduce(0) { $0 + $1.count }
+    let all: Vector
+    if let first = parts[0] as? StringVector, parts.allSatisfy({ ($0 as? StringVector)?.arena === first.arena }) {
+      // Only the references are copied.
+      all = StringVector(first.type, references: try FixedVector(.long, count: 0, capacity: count), arena: first.arena)
+    } else {
+      all = try parts[0].emptyLike(capacity: count)
+    }
     for part in parts { try all.append(contentsOf: part) }
     return all
   }

@@ -116,7 +116,9 @@ package final class StringVector: Vector, @unchecked Sendable {
     let source = try other.converted(to: .string, scale: 0)
     let longer = StringVector(type, references: references.sharingHeader(), arena: arena)
     try longer.reserve(source.count)
-    if let strings = source as? StringVector {
+    if let strings = source as? StringVector, strings.arena === arena {
+      try longer.references.append(contentsOf: strings.references)
+    } else if let strings = source as? StringVector {
       for row in 0..<source.count {
         let bytes = strings.bytes(at: row)
         if bytes.isEmpty, !strings.isNull(at: row) {

@@ -162,6 +162,7 @@ extension Vector {
 
   /// Whether an element is null.
   package final var hasNull: Bool {
+    if storage == .int64 { return UnsafeBufferPointer(start: pointer(Int64.self), count: count).contains(.null) }
     var index = 0
     while index < count {
       if isNull(at: index) { return true }
