@@ -1,82 +1,116 @@
+import WeirHost
 import WeirTables
 
 /// A pattern of the operator `like`: `%` matches any text, `?` one character, and others match themselves.
 package struct WildcardPattern: Sendable {
-  /// The parts between the wildcards. The first one has to match at the start, the last one at the end.
-  private let parts: [[UInt8]]
+  /// The bytes of the pattern, with `any` and `one` for its wildcards.
+  private let tokens: [Int16]
+  /// The index of the first token after the last wildcard.
+  private let tailStart: Int
   private let ignoresCase: Bool
-  /// The whole pattern when it has a `?`: characters have one to four bytes, so the parts have no fixed length.
-  private let singles: [UInt8]?
-  private let single: UInt8
 
-  /// - Parameter single: the wildcard for one character; `_` in standard SQL.
-  package init(_ pattern: String, ignoresCase: Bool, single: UInt8 = UInt8(ascii: "?")) {
-    (self.ignoresCase, self.single) = (ignoresCase, single)
-    let bytes = ignoresCase ? pattern.utf8.map(WildcardPattern.lowered) : Array(pattern.utf8)
-    singles = bytes.contains(single) ? bytes : nil
-    parts = bytes.split(separator: UInt8(ascii: "%"), omittingEmptySubsequences: false).map(Array.init)
-  }
+  private static var any: Int16 { -1 }
+  private static var one: Int16 { -2 }
 
-  package func matches(_ text: TextBytes) -> Bool {
-    if let singles { return matches(singles, text) }
-    guard let first = parts.first, let last = parts.last, isPart(first, text, at: 0) else { return false }
-    if parts.count == 1 { return text.count == first.count }
-    var position = first.count
-    for part in parts.dropFirst().dropLast() {
-      guard let found = find(part, text, from: position) else { return false }
-      position = found + part.count
-    }
-    return text.count - last.count >= position && isPart(last, text, at: text.count - last.count)
-  }
-
-  /// Goes on behind the last `%`, a character later each time, until the rest matches.
-  private func matches(_ pattern: [UInt8], _ text: TextBytes) -> Bool {
-    var (place, position) = (0, 0)
-    var retry: (place: Int, position: Int)?
-    while position < text.count {
-      if place < pattern.count, pattern[place] == UInt8(ascii: "%") {
-        place += 1
-        retry = (place, position)
-      } else if place < pattern.count, pattern[place] == single {
-        place += 1
-        position = WildcardPattern.next(text, position)
-      } else if place < pattern.count, isPart([pattern[place]], text, at: position) {
-        place += 1
-        position += 1
-      } else if let last = retry {
-        position = WildcardPattern.next(text, last.position)
-        place = last.place
-        retry = (place, position)
+  /// - Parameters:
+  ///   - ignoresCase: whether ASCII letters match in both cases.
+  ///   - single: the wildcard for one character; `_` in standard SQL.
+  ///   - escape: makes the byte after it match itself.
+  package init(_ pattern: String, ignoresCase: Bool, single: UInt8 = UInt8(ascii: "?"), escape: UInt8? = nil) {
+    var tokens: [Int16] = []
+    var isEscaped = false
+    for byte in pattern.utf8 {
+      let literal = Int16(ignoresCase ? Self.lowered(byte) : byte)
+      if isEscaped {
+        tokens.append(literal)
+        isEscaped = false
+      } else if byte == escape {
+        isEscaped = true
       } else {
-        return false
+        tokens.append(byte == UInt8(ascii: "%") ? Self.any : byte == single ? Self.one : literal)
       }
     }
-    return pattern[place...].allSatisfy { $0 == UInt8(ascii: "%") }
+    self.tokens = tokens
+    self.ignoresCase = ignoresCase
+    tailStart = tokens.lastIndex { $0 < 0 }.map { $0 + 1 } ?? 0
   }
 
-  /// Where the character behind the one at `position` begins.
+  package func matches(_ text: TextBytes) -> Bool { tokens.withUnsafeBufferPointer { matches($0, text) } }
+
+  /// BOOL: whether each string matches; null for null.
+  package func matches(each strings: StringVector) throws -> Vector {
+    let result = try FixedVector(.bool, count: strings.count)
+    let (references, arena, flags) = (strings.pointer(UInt64.self), strings.arena, result.pointer(Int8.self))
+    try tokens.withUnsafeBufferPointer { tokens in
+      for row in 0..<strings.count {
+        let reference = StringReference(bits: references[row])
+        if row & 1023 == 0 || reference.length > 256 { try Interruption.check() }
+        flags[row] = reference.bits == 0 ? .null : matches(tokens, arena.bytes(reference)) ? 1 : 0
+      }
+    }
+    return withExtendedLifetime(strings) { result }
+  }
+
+  /// Goes back to the last `%` only, so the time is at most the product of both lengths.
+  @inline(__always)
+  private func matches(_ tokens: UnsafeBufferPointer<Int16>, _ text: TextBytes) -> Bool {
+    var (index, position) = (0, 0)
+    // The token after the last `%`, and the offset at which it was tried.
+    var (retryIndex, retryPosition) = (-1, 0)
+    while position < text.count {
+      let wanted = index < tokens.count ? tokens[index] : .max
+      if wanted == Int16(ignoresCase ? Self.lowered(text[position]) : text[position]) {
+        index &+= 1
+        position &+= 1
+      } else if wanted == Self.one {
+        index &+= 1
+        position = Self.next(text, position)
+      } else if wanted == Self.any, index &+ 1 == tailStart {
+        (index, retryIndex) = (tailStart, -1)
+        position = max(position, text.count &- (tokens.count &- tailStart))
+      } else {
+        if wanted == Self.any {
+          retryIndex = index &+ 1
+        } else if retryIndex >= 0 {
+          position = Self.next(text, retryPosition)
+        } else {
+          return false
+        }
+        index = retryIndex
+        if tokens[index] >= 0 { position = skip(text, from: position, to: UInt8(truncatingIfNeeded: tokens[index])) }
+        retryPosition = position
+      }
+    }
+    while index < tokens.count, tokens[index] == Self.any { index &+= 1 }
+    return index == tokens.count
+  }
+
+  /// The first offset from `start` on with a byte of the pattern, or the end. It tests eight bytes at a time.
+  @inline(__always)
+  private func skip(_ text: TextBytes, from start: Int, to byte: UInt8) -> Int {
+    let caseBit: UInt8 = ignoresCase && byte &- 97 < 26 ? 32 : 0
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    var position = start
+    while text.count >= 8, position < text.count {
+      // The last word overlaps the one before it.
+      let offset = min(position, text.count &- 8)
+      let word = UInt64(
+        littleEndian: UnsafeRawBufferPointer(text).loadUnaligned(fromByteOffset: offset, as: UInt64.self))
+      let seen = (1 &<< UInt64(truncatingIfNeeded: (position &- offset) &* 8)) &- 1 as UInt64
+      let differences = ((word | ones &* UInt64(caseBit)) ^ (ones &* UInt64(byte))) | seen
+      let zeros = (differences &- ones) & ~differences & (ones &<< 7)
+      if zeros != 0 { return offset &+ zeros.trailingZeroBitCount / 8 }
+      position = offset &+ 8
+    }
+    while position < text.count, text[position] | caseBit != byte { position &+= 1 }
+    return position
+  }
+
+  /// The offset of the character after the one at `position`.
   private static func next(_ text: TextBytes, _ position: Int) -> Int {
     var next = position + 1
     while next < text.count, text[next] & 0xC0 == 0x80 { next += 1 }
     return next
-  }
-
-  private func find(_ part: [UInt8], _ text: TextBytes, from start: Int) -> Int? {
-    var position = start
-    while position + part.count <= text.count {
-      if isPart(part, text, at: position) { return position }
-      position += 1
-    }
-    return nil
-  }
-
-  private func isPart(_ part: [UInt8], _ text: TextBytes, at position: Int) -> Bool {
-    guard position + part.count <= text.count else { return false }
-    for index in part.indices {
-      let byte = text[position + index]
-      guard (ignoresCase ? WildcardPattern.lowered(byte) : byte) == part[index] else { return false }
-    }
-    return true
   }
 
   private static func lowered(_ byte: UInt8) -> UInt8 { byte &- 65 < 26 ? byte | 32 : byte }

@@ -66,10 +66,12 @@ package final class RegexMatcher: @unchecked Sendable {
   /// Whether the pattern matches anywhere in `text`.
   package func occurs(in text: String) throws -> Bool {
     var text = text
-    return try text.withUTF8 { bytes in
-      guard let automata else { return try backtracker.firstMatch(in: bytes, from: 0) != nil }
-      return try automata.forward.matchEnd(in: bytes, from: 0, .earliest) != nil
-    }
+    return try text.withUTF8 { try occurs(inBytes: $0) }
+  }
+
+  package func occurs(inBytes bytes: TextBytes) throws -> Bool {
+    guard let automata else { return try backtracker.firstMatch(in: bytes, from: 0) != nil }
+    return try automata.forward.matchEnd(in: bytes, from: 0, .earliest) != nil
   }
 
   /// The first match that begins at or after the byte offset `start`.
