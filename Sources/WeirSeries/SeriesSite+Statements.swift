@@ -70,7 +70,8 @@ extension SeriesSite: TimeSeriesStatements {
       return context
     }
     let run = QueryRun(context: context)
-    return (try context.caller?.whileLearning { try run.run(query) } ?? run.run(query), context.clock)
+    let result = try context.caller?.whileLearning { try run.run(query) } ?? run.run(query)
+    return (result, SeriesClock(precision: result.precision, zone: context.clock.zone))
   }
 
   /// `select sleep(0.5)`: other sessions go on meanwhile.
@@ -148,7 +149,7 @@ extension SeriesSite: TimeSeriesStatements {
     return table
   }
 
-  /// The precision of the first table of a query; that of the database in use for one without tables.
+  /// The precision in which a query reads ordinary tables: that of its first time-series table.
   private func precision(of query: SelectStatement, in session: SessionContext) -> TimePrecision {
     query.source.flatMap { precision(of: $0, in: session.timeSeriesDatabase, OpenViews()) } ?? .milliseconds
   }

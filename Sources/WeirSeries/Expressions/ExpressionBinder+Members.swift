@@ -51,7 +51,9 @@ extension ExpressionBinder {
 
   /// Many known values are looked up, those of each type at once; everything else is compared one by one.
   func isMember(_ value: VectorExpression, of members: [VectorExpression]) throws -> VectorExpression {
-    guard members.count > 8 else { return joined(try members.map { try comparison(.equal, value, $0) }, by: .or) }
+    guard members.count > 8, value.type != .jsonMember else {
+      return joined(try members.map { try comparison(.equal, value, $0) }, by: .or)
+    }
     var lookups: [DataType: Set<Scalar>] = [:]
     var tests: [VectorExpression] = []
     var hasNull = false
@@ -66,11 +68,10 @@ extension ExpressionBinder {
     }
     let isFloat = comparesAsFloat(value)
     func rounded(_ number: Scalar) -> Scalar { number.number.map { .real(Double(Float($0))) } ?? number }
-    tests += lookups.map { type, known in
-      let known = isFloat ? Set(known.map(rounded)) : known
-      return .scalars([compared(value, as: type)], .bool) {
-        $0[0].isNull ? .null : .integer(known.contains(isFloat ? rounded($0[0]) : $0[0]) ? 1 : 0)
-      }
+    tests += try lookups.map { type, known in
+      let own = compared(value, as: type)
+      guard isFloat, type.form == .real else { return try own.isMember(of: known) }
+      return try own.roundedToFloat.isMember(of: Set(known.map(rounded)))
     }
     if hasNull { tests.append(.constant(.null, .bool)) }
     return joined(tests, by: .or)

@@ -8,6 +8,7 @@ extension ExpressionBinder {
   func comparison(
     _ operation: BinaryOperator, _ left: VectorExpression, _ right: VectorExpression
   ) throws -> VectorExpression {
+    if left.type == .jsonMember || right.type == .jsonMember { return .jsonComparison(operation, left, right) }
     if let result = try sessionComparison(operation, left, right) { return result }
     let forms = [left.isNull ? right.type.form : left.type.form, right.isNull ? left.type.form : right.type.form]
     if forms == [.text, .text] {
@@ -16,7 +17,8 @@ extension ExpressionBinder {
       let operands = [left, right].map { operand in
         type.map { SeriesFunctions.cast(operand, to: DataType($0.kind, length: DataType.lengthMax), clock) } ?? operand
       }
-      return texts(operation, operands[0], operands[1])
+      return .condition(
+        operation.kernel, operands[0].converted(to: .text, clock), operands[1].converted(to: .text, clock))
     }
     if forms.contains(where: \.isDecimal), forms.allSatisfy({ $0.isDecimal || $0 == .integer || $0 == .boolean }) {
       return decimals(operation, left, right)
@@ -27,15 +29,10 @@ extension ExpressionBinder {
       type == .timestamp
       ? (try moment(left), try moment(right))
       : (compared(left, as: type), compared(right, as: type))
-    let isConstant = left.isConstant && right.isConstant
-    let isFloat = comparesAsFloat(left) || comparesAsFloat(right)
-    return VectorExpression(.bool, isConstant: isConstant) { batch in
-      let (lefts, rights) = (try first.values(batch), try second.values(batch))
-      guard type == .double else { return try Self.compare(operation, lefts, rights) { (number: Int64) in number } }
-      return isFloat
-        ? try Self.compare(operation, lefts, rights) { (number: Double) in Float(number) }
-        : try Self.compare(operation, lefts, rights) { (number: Double) in number }
+    guard type == .double, comparesAsFloat(left) || comparesAsFloat(right) else {
+      return .condition(operation.kernel, first, second)
     }
+    return .condition(operation.kernel, first.roundedToFloat, second.roundedToFloat)
   }
 
   /// Whether numbers are rounded to FLOAT before they are compared with an operand, so that `current = 10.3` finds the
@@ -87,30 +84,6 @@ extension ExpressionBinder {
     return operand.converted(to: .timestamp, clock)
   }
 
-  @inline(__always)
-  private static func compare<Element: VectorElement, Key: Comparable>(
-    _ operation: BinaryOperator, _ left: Vector, _ right: Vector, by key: (Element) -> Key
-  ) throws -> Vector {
-    let result = try FixedVector(.long, count: left.count)
-    let output = result.pointer(Int64.self)
-    let (lefts, rights) = (left.pointer(Element.self), right.pointer(Element.self))
-    @inline(__always) func fill(_ holds: (Key, Key) -> Bool) {
-      for row in 0..<left.count {
-        let (first, second) = (lefts[row], rights[row])
-        output[row] = first.isNull || second.isNull ? .null : holds(key(first), key(second)) ? 1 : 0
-      }
-    }
-    switch operation {
-    case .less: fill { $0 < $1 }
-    case .lessOrEqual: fill { $0 <= $1 }
-    case .greater: fill { $0 > $1 }
-    case .greaterOrEqual: fill { $0 >= $1 }
-    case .notEqual: fill { $0 != $1 }
-    default: fill { $0 == $1 }
-    }
-    return result
-  }
-
   /// Decimals and integers, with all their digits.
   private func decimals(
     _ operation: BinaryOperator, _ left: VectorExpression, _ right: VectorExpression
@@ -119,67 +92,25 @@ extension ExpressionBinder {
       guard let first = DecimalArithmetic.operand(values[0]), let second = DecimalArithmetic.operand(values[1]) else {
         return .null
       }
-      let holds =
-        switch operation {
-        case .less: first < second
-        case .lessOrEqual: !(second < first)
-        case .greater: second < first
-        case .greaterOrEqual: !(first < second)
-        case .notEqual: first < second || second < first
-        default: !(first < second) && !(second < first)
-        }
-      return .integer(holds ? 1 : 0)
+      return .integer(operation.holds(first, second) ? 1 : 0)
     }
   }
 
-  private func texts(
-    _ operation: BinaryOperator, _ left: VectorExpression, _ right: VectorExpression
-  ) -> VectorExpression {
-    .scalars([left, right], .bool) { values in
-      guard case .text(let one) = values[0], case .text(let other) = values[1] else { return .null }
-      let (first, second) = (ByteKey(one), ByteKey(other))
-      let holds =
-        switch operation {
-        case .less: first < second
-        case .lessOrEqual: first <= second
-        case .greater: first > second
-        case .greaterOrEqual: first >= second
-        case .notEqual: first != second
-        default: first == second
-        }
-      return .integer(holds ? 1 : 0)
-    }
-  }
-
-  /// `and`, `or` of truth values, where null is neither true nor false.
-  func logical(_ operation: BinaryOperator, _ left: VectorExpression, _ right: VectorExpression) -> VectorExpression {
-    VectorExpression(.bool, isConstant: left.isConstant && right.isConstant) { batch in
-      try Self.logical(operation, try left.values(batch), try right.values(batch))
-    }
-  }
-
-  private static func logical(_ operation: BinaryOperator, _ left: Vector, _ right: Vector) throws -> Vector {
-    let decisive: Int64 = operation == .and ? 0 : 1
-    let result = try FixedVector(.long, count: left.count)
-    let output = result.pointer(Int64.self)
-    let (first, second) = (left.pointer(Int64.self), right.pointer(Int64.self))
-    for row in 0..<left.count {
-      if first[row] == decisive || second[row] == decisive {
-        output[row] = decisive
-      } else {
-        output[row] = first[row].isNull || second[row].isNull ? .null : 1 - decisive
-      }
-    }
-    return result
-  }
-
-  /// Conditions with `and` or `or` between them, of which there may be very many.
+  /// Conditions with `and` or `or` between them, of which there may be very many. Null is neither true nor false.
   func joined(_ conditions: [VectorExpression], by operation: BinaryOperator) -> VectorExpression {
-    guard let first = conditions.first else { return .constant(.integer(operation == .and ? 1 : 0), .bool) }
-    return VectorExpression(.bool, isConstant: conditions.allSatisfy(\.isConstant)) { batch in
-      try conditions.dropFirst().reduce(try first.values(batch)) { holds, condition in
+    let decisive: Int8 = operation == .and ? 0 : 1
+    guard let first = conditions.first else { return .constant(.integer(Int64(1 - decisive)), .bool) }
+    return .condition(of: conditions) { batch in
+      try conditions.dropFirst().reduce(try first.flags(batch)) { holds, condition in
         try Interruption.check()
-        return try Self.logical(operation, holds, try condition.values(batch))
+        let (other, result) = (try condition.flags(batch), try FixedVector(.bool, count: batch.count))
+        let (lefts, rights, target) = (holds.pointer(Int8.self), other.pointer(Int8.self), result.pointer(Int8.self))
+        for row in 0..<batch.count {
+          let (left, right) = (lefts[row], rights[row])
+          // Null is the least flag.
+          target[row] = left == decisive || right == decisive ? decisive : min(left, right)
+        }
+        return withExtendedLifetime((holds, other)) { result }
       }
     }
   }
@@ -203,33 +134,42 @@ extension ExpressionBinder {
     }
     if let decimals = DecimalArithmetic(operation, left.type, right.type) { return decimals.expression(left, right) }
     let (first, second) = (left.converted(to: .double, clock), right.converted(to: .double, clock))
-    let isConstant = left.isConstant && right.isConstant
-    if operation == .modulo || operation == .divide || operation == .ratio {
-      return VectorExpression(.double, isConstant: isConstant) { batch in
-        try Self.quotients(try first.values(batch), try second.values(batch), isRest: operation == .modulo)
-      }
+    guard operation == .modulo else { return .arithmetic(operation.kernel, first, second) }
+    return .reals([first, second]) { $0.real(0).truncatingRemainder(dividingBy: $0.real(1)) }
+  }
+}
+
+extension VectorExpression {
+  /// DOUBLE values with the digits of a FLOAT.
+  var roundedToFloat: VectorExpression {
+    if let number = known?.number { return .constant(.real(Double(Float(number))), .double) }
+    return mapped(to: .double) { values in
+      try values.transformed(to: .double) { (value: Double) -> Double in value.isNull ? .null : Double(Float(value)) }
     }
-    let kernel: BinaryOperation = operation == .add ? .add : operation == .subtract ? .subtract : .multiply
-    return VectorExpression(.double, isConstant: isConstant) { batch in
-      let result = try OperatorKernel.apply(
-        kernel, .vector(try first.values(batch)), .vector(try second.values(batch)))
-      return try (result.vector ?? Vector.nulls(.double, count: batch.count)).cast(to: .double)
+  }
+}
+
+extension BinaryOperator {
+  /// The kernel of a comparison, or of `+ - * /`.
+  fileprivate var kernel: BinaryOperation {
+    switch self {
+    case .less: .less
+    case .lessOrEqual: .lessOrEqual
+    case .greater: .greater
+    case .greaterOrEqual: .greaterOrEqual
+    case .equal: .equal
+    case .notEqual: .notEqual
+    case .add: .add
+    case .subtract: .subtract
+    case .multiply: .multiply
+    default: .ratio
     }
   }
 
-  /// Null where the divisor is 0.
-  private static func quotients(_ left: Vector, _ right: Vector, isRest: Bool) throws -> Vector {
-    let result = try FixedVector(.double, count: left.count)
-    let output = result.pointer(Double.self)
-    let (lefts, rights) = (left.pointer(Double.self), right.pointer(Double.self))
-    for row in 0..<left.count {
-      let (first, second) = (lefts[row], rights[row])
-      if first.isNull || second.isNull || second == 0 {
-        output[row] = .null
-      } else {
-        output[row] = isRest ? first.truncatingRemainder(dividingBy: second) : first / second
-      }
-    }
-    return result
+  /// Whether a comparison holds for two values.
+  func holds<Value: Comparable>(_ left: Value, _ right: Value) -> Bool {
+    if left < right { return self == .less || self == .lessOrEqual || self == .notEqual }
+    if right < left { return self == .greater || self == .greaterOrEqual || self == .notEqual }
+    return self == .equal || self == .lessOrEqual || self == .greaterOrEqual
   }
 }

@@ -46,7 +46,10 @@ struct ExpressionBinder {
   /// Whether a number that is compared with a FLOAT is rounded to a FLOAT first.
   var comparesFloatsAsStored = true
 
-  func bind(_ expression: Expression) throws -> VectorExpression {
+  func bind(_ expression: Expression) throws -> VectorExpression { try bindKeepingKind(expression).plain }
+
+  /// Binds an expression that is compared, grouped or sorted: a member of a JSON tag keeps its kind.
+  func bindKeepingKind(_ expression: Expression) throws -> VectorExpression {
     do { return try bound(expression) } catch { throw ScriptError(error, at: expression.span) }
   }
 
@@ -65,20 +68,20 @@ struct ExpressionBinder {
       return try bindBinary(operation, left, right)
     case .comparisons(let first, let links): return try bindChain(first, links)
     case .between(let value, let low, let high):
-      return try bindBetween(bind(value), bind(low), bind(high))
-    case .isNull(let operand, let isNegated): return isNullTest(try bind(operand), isNegated: isNegated)
+      return try bindBetween(bindKeepingKind(value), bind(low), bind(high))
+    case .isNull(let operand, let isNegated): return try bindKeepingKind(operand).nullTest(isNegated: isNegated)
     case .infix(let left, let function, let right) where expression.isOwnOperation:
       return try bindInfix(left, function.seriesName?.text.lowercased() ?? "", right)
     case .caseWhen(let cases): return try bindCase(cases)
     case .cast(let operand, let type): return try cast(bind(operand), to: DataType(type))
     case .lambda(let function):
-      guard let (column, member) = function.jsonMember else { break }
-      return .jsonMember(member, of: try bindName(column, of: nil))
+      guard let (table, column, member) = function.jsonMember else { break }
+      return .jsonMember(member, of: try bindName(column, of: table))
     case .call(let function, let arguments):
       guard let name = function.seriesName?.text.lowercased(), expression.isOwnOperation || caller == nil else { break }
       return try bindCall(name, arguments.operands)
     case .tuple(let elements) where elements.count == 1:
-      if let element = elements[0] { return try bind(element) }
+      if let element = elements[0] { return try bindKeepingKind(element) }
     default: break
     }
     return try bindScript(expression)
@@ -165,7 +168,11 @@ struct ExpressionBinder {
 
   private func bindUnary(_ operation: UnaryOperator, _ operand: VectorExpression) throws -> VectorExpression {
     switch operation {
-    case .not: return .integers([condition(operand)], .bool) { 1 - $0[0] }
+    case .not:
+      let holds = condition(operand)
+      return .condition(of: [holds]) { batch in
+        try holds.flags(batch).transformed(to: .bool) { (flag: Int8) -> Int8 in flag.isNull ? flag : flag ^ 1 }
+      }
     case .negate:
       if operand.type.form == .integer { return .integers([operand], operand.type) { 0 &- $0[0] } }
       if operand.type.isDecimal {
@@ -181,11 +188,12 @@ struct ExpressionBinder {
     _ operation: BinaryOperator, _ left: Expression, _ right: Expression
   ) throws -> VectorExpression {
     if let quantified = try quantified(operation, left, right) { return quantified }
+    if [.less, .lessOrEqual, .equal, .greater, .greaterOrEqual, .notEqual].contains(operation) {
+      return try comparison(operation, bindKeepingKind(left), bindKeepingKind(right))
+    }
     let (first, second) = (try bind(left), try bind(right))
     switch operation {
-    case .and, .or, .orSign: return logical(operation, condition(first), condition(second))
-    case .less, .lessOrEqual, .equal, .greater, .greaterOrEqual, .notEqual:
-      return try comparison(operation, first, second)
+    case .and, .or, .orSign: return joined([condition(first), condition(second)], by: operation)
     case .add, .subtract, .multiply, .divide, .ratio, .modulo:
       // `1656668180503+1s` and `'2022-07-01'+1s` are moments, as `now+1s` is.
       let isMoment = right.isDuration && (first.type.form == .integer || first.type.form == .text)
@@ -209,31 +217,15 @@ struct ExpressionBinder {
   }
 
   private func bindChain(_ first: Expression, _ links: [ComparisonLink]) throws -> VectorExpression {
-    var left = try bind(first)
-    var result: VectorExpression?
-    for link in links {
-      let right = try bind(link.operand)
-      let holds = try comparison(link.comparison, left, right)
-      result = result.map { logical(.and, $0, holds) } ?? holds
-      left = right
-    }
-    return result ?? left
+    let operands = try ([first] + links.map(\.operand)).map(bindKeepingKind)
+    return joined(
+      try links.indices.map { try comparison(links[$0].comparison, operands[$0], operands[$0 + 1]) }, by: .and)
   }
 
   private func bindBetween(
     _ value: VectorExpression, _ low: VectorExpression, _ high: VectorExpression
   ) throws -> VectorExpression {
-    logical(.and, try comparison(.greaterOrEqual, value, low), try comparison(.lessOrEqual, value, high))
-  }
-
-  private func isNullTest(_ operand: VectorExpression, isNegated: Bool) -> VectorExpression {
-    VectorExpression(.bool, isConstant: operand.isConstant) { batch in
-      let source = try operand.values(batch)
-      let result = try FixedVector(.long, count: batch.count)
-      let output = result.pointer(Int64.self)
-      for row in 0..<batch.count { output[row] = source.isNull(at: row) != isNegated ? 1 : 0 }
-      return result
-    }
+    joined([try comparison(.greaterOrEqual, value, low), try comparison(.lessOrEqual, value, high)], by: .and)
   }
 
   // MARK: Words between operands
@@ -243,21 +235,13 @@ struct ExpressionBinder {
     case "in":
       let listed = right.listed
       if listed.count == 1, listed[0].isQuery { return try isMember(bind(left), ofQuery: listed[0]) }
-      return try isMember(try bind(left), of: try listed.flatMap { try members($0) })
-    case "like":
-      guard case .text(let pattern) = try bind(right).scalar(now: 0) else {
-        throw KernelError.type("`like` takes a text as pattern")
-      }
-      let matcher = SeriesPattern(pattern)
-      return .scalars([try bind(left).converted(to: .text, clock)], .bool) { values in
-        guard case .text(let text) = values[0] else { return .null }
-        return .integer(matcher.matches(text) ? 1 : 0)
-      }
-    case "match", "nmatch", "regexp":
+      return try isMember(try bindKeepingKind(left), of: try listed.flatMap { try members($0) })
+    case "like", "match", "nmatch", "regexp":
       guard case .text(let pattern) = try bind(right).scalar(now: 0) else {
         throw KernelError.type("`\(function)` takes a text as pattern")
       }
-      return try .matches(try bind(left).converted(to: .text, clock), pattern, isNegated: function == "nmatch")
+      let texts = try bindKeepingKind(left).onlyStrings.converted(to: .text, clock)
+      return try function == "like" ? .like(texts, pattern) : .matches(texts, pattern, isNegated: function == "nmatch")
     case "contains":
       guard case .text(let member) = try bind(right).scalar(now: 0) else {
         throw KernelError.type("`contains` takes the name of a member as text")
@@ -278,10 +262,7 @@ struct ExpressionBinder {
         cases.otherwise.map { try bind($0) } ?? .constant(.null, .bigint)
       ]
     let type = SeriesFunctions.commonType(results)
-    return .scalars(conditions + results.map { $0.converted(to: type, clock) }, type) { values in
-      let choice = (0..<conditions.count).first { values[$0] == .integer(1) } ?? conditions.count
-      return values[conditions.count + choice]
-    }
+    return .choice(conditions, results.map { $0.converted(to: type, clock) })
   }
 
   // MARK: Calls
@@ -315,7 +296,7 @@ struct ExpressionBinder {
     }
     return VectorExpression(.double) { batch in
       var numbers = random()
-      return try Vector.of((0..<batch.count).map { _ in .real(numbers.nextUnit()) }, .real)
+      return try FixedVector.ofDoubles((0..<batch.count).map { _ in numbers.nextUnit() })
     }
   }
 

@@ -38,22 +38,6 @@ enum Scalar: Sendable, Hashable {
     }
   }
 
-  /// A value of the script language; its times count their own units.
-  init(cell: borrowing Cell) {
-    let type = cell.elementType
-    if cell.isNull || !cell.isScalar {
-      self = .null
-    } else if type.isFloating {
-      self = .real(cell.rawDouble)
-    } else if type.isDecimal {
-      self = .decimal(DecimalValue(units: cell.unscaledDecimal, scale: cell.scale))
-    } else if type.isIntegerLike || type.isTemporal {
-      self = .integer(cell.rawInteger)
-    } else {
-      self = .text(cell.text)
-    }
-  }
-
   /// As a number: a text counts as the number it begins with, 0 without one.
   var number: Double? {
     switch self {
@@ -120,8 +104,7 @@ extension Vector {
   static func repeating(_ scalar: Scalar, _ form: ValueForm, count: Int) throws -> Vector {
     let one = try form.stored.empty(capacity: 1)
     try one.append(scalar: scalar)
-    if count != 1, one is FixedVector { return try Vector.repeating(one.cell(at: 0), count: count) }
-    return count == 1 ? one : try one.gather([Int](repeating: 0, count: count))
+    return count == 1 ? one : try one.repeatedRuns([0, count])
   }
 
   /// A vector of values in the form in which they are computed with.

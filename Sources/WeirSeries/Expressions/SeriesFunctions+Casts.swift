@@ -14,16 +14,15 @@ extension SeriesFunctions {
     }
     switch type.form {
     case .integer:
-      guard case .integer(let bytes, let isSigned) = type.kind, bytes < 8 else { return converted }
+      guard case .integer(let bytes, let isSigned) = type.kind, bytes < 8, operand.type.form != .boolean else {
+        return converted
+      }
       return .integers([converted], type) { truncated($0[0], bytes, isSigned) }
     case .text:
-      let source = operand.type.form == .time ? .integers([operand], .bigint) { $0[0] } : operand
-      let texts = operand.type.form == .boolean ? truthText(operand) : source.converted(to: type, clock)
+      let texts: VectorExpression =
+        operand.type.form == .boolean ? .texts([operand]) { $1 += ($0[0] == 0 ? "false" : "true").utf8 } : converted
       guard type.length < DataType.lengthMax else { return texts }
-      return .scalars([texts], type) { values in
-        guard case .text(let text) = values[0] else { return .null }
-        return .text(type.cut(text))
-      }
+      return .texts([texts], type) { $1 += type.cut($0.text(0)) }
     case .time where operand.type.form == .text:
       return .scalars([operand], type) { values in
         guard case .text(let text) = values[0] else { return .null }
@@ -59,27 +58,19 @@ extension SeriesFunctions {
     default: Int64(UInt32(truncatingIfNeeded: value))
     }
   }
-
-  private static func truthText(_ operand: VectorExpression) -> VectorExpression {
-    .scalars([operand], .text) { values in
-      guard case .integer(let value) = values[0] else { return .null }
-      return .text(value == 0 ? "false" : "true")
-    }
-  }
 }
 
 extension DataType {
   /// As much of a text as the type holds: bytes of a VARCHAR, letters of an NCHAR.
   func cut(_ text: String) -> String {
-    if kind == .nchar { return String(String.UnicodeScalarView(text.unicodeScalars.prefix(length))) }
-    guard text.utf8.count > length else { return text }
-    var bytes = 0
-    return String(
-      String.UnicodeScalarView(
-        text.unicodeScalars.prefix { letter in
-          bytes += String(letter).utf8.count
-          return bytes <= length
-        }))
+    var text = text
+    return text.withUTF8 { String(decoding: cut($0), as: UTF8.self) }
+  }
+
+  fileprivate func cut(_ text: TextBytes) -> TextBytes {
+    var end = kind == .nchar ? text.offset(afterLetters: length) : min(length, text.count)
+    while end > 0, end < text.count, text[end] & 0xC0 == 0x80 { end -= 1 }
+    return text.bytes(0..<end)
   }
 
   /// Whether an integer is in the range of the type.

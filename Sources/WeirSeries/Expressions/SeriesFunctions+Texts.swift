@@ -1,50 +1,113 @@
 import WeirAnalytics
 import WeirTables
 
-extension SeriesFunctions {
-  /// From a position that counts from 1, or from the end when it is negative.
-  static func substring(_ arguments: [VectorExpression], _ clock: SeriesClock) -> VectorExpression {
-    let numbers = arguments.dropFirst().map { $0.converted(to: .bigint, clock) }
-    return .scalars([arguments[0].converted(to: .text, clock)] + numbers, .text) { values in
-      guard case .text(let text) = values[0], case .integer(let position) = values[1] else { return .null }
-      let letters = Array(text.unicodeScalars)
-      var length = letters.count
-      if values.count == 3 {
-        guard case .integer(let given) = values[2] else { return .null }
-        length = max(0, min(Int(clamping: given), letters.count))
+// Functions that read and write the bytes of strings.
+extension ValueFunction {
+  static let texts: [String: ValueFunction] = [
+    "lower": ValueFunction(1...1, taking: [.text]) { $0[0].cased(isUpper: false) },
+    "upper": ValueFunction(1...1, taking: [.text]) { $0[0].cased(isUpper: true) },
+    "ltrim": trim(1...1, trailing: false), "rtrim": trim(1...1, leading: false), "trim": trim(1...3),
+    "char_length": number(1...1) { $0.text(0).letterCount }, "ascii": number(1...1) { Int($0.text(0).first ?? 0) },
+    "length": ValueFunction(1...1, taking: [.text]) { operands in
+      // An NCHAR has four bytes for each letter.
+      let isWide = operands[0].type.kind == .nchar
+      return .integers(operands, .bigint) { Int64(isWide ? $0.text(0).letterCount * 4 : $0.text(0).count) }
+    },
+    "strcmp": number(2...2) { row in
+      row.text(0).elementsEqual(row.text(1)) ? 0 : row.text(0).lexicographicallyPrecedes(row.text(1)) ? -1 : 1
+    },
+    "position": number(2...2) { row in
+      row.text(0).isEmpty
+        ? 1 : row.text(1).offset(of: row.text(0)).map { row.text(1).bytes(0..<$0).letterCount + 1 } ?? 0
+    },
+    "concat": bytes(2...8, [.text]) { row, result in
+      for index in 0..<row.count { result += row.text(index) }
+    },
+    "concat_ws": bytes(3...9, [.text]) { row, result in
+      for index in 1..<row.count {
+        if index > 1 { result += row.text(0) }
+        result += row.text(index)
       }
-      let start = position < 0 ? max(0, letters.count + Int(clamping: position)) : Int(clamping: position) - 1
-      guard start >= 0, start < letters.count else { return .text("") }
-      return .text(String(String.UnicodeScalarView(letters[start..<min(letters.count, start + length)])))
-    }
+    },
+    "substr": substring, "substring": substring, "substring_index": substringIndex,
+    "repeat": bytes(2...2, [.text, .bigint]) { row, result in
+      let (text, count) = (row.text(0), Int(min(max(0, row[1]), Int64(DataType.lengthMax) + 1)))
+      guard text.count * count <= DataType.lengthMax else {
+        throw KernelError.range("`repeat` gives texts of up to \(DataType.lengthMax) letters")
+      }
+      for _ in 0..<(text.isEmpty ? 0 : count) { result += text }
+    },
+    "replace": bytes(3...3, [.text]) { row, result in
+      let (text, old) = (row.text(0), row.text(1))
+      var start = 0
+      while !old.isEmpty, let found = text.offset(of: old, from: start) {
+        try BufferPool.checkRoom(bytes: 2 * result.count)
+        result += text.bytes(start..<found)
+        result += row.text(2)
+        start = found + old.count
+      }
+      result += text.bytes(start..<text.count)
+    },
+  ]
+
+  private static func bytes(
+    _ counts: ClosedRange<Int>, _ takes: [DataType],
+    _ body: @escaping @Sendable (RowArguments, inout [UInt8]) throws -> Void
+  ) -> ValueFunction {
+    ValueFunction(counts, taking: takes) { .texts($0, .text, body) }
   }
 
-  /// `substring_index`, `replace` and `repeat`.
-  static func textFunction(
-    _ name: String, _ arguments: [VectorExpression], _ clock: SeriesClock
-  ) -> VectorExpression {
-    let isText = [true, name != "repeat", name == "replace"]
-    let operands = zip(arguments, isText).map { $0.converted(to: $1 ? .text : .bigint, clock) }
-    return .scalars(operands, .text) { values in
-      guard let text = values[0].letters, !values.contains(.null) else { return .null }
-      switch name {
-      case "repeat":
-        let count = max(0, values[1].tick)
-        guard Int64(text.utf8.count) * min(count, Int64(DataType.lengthMax) + 1) <= DataType.lengthMax else {
-          throw KernelError.range("`repeat` gives texts of up to \(DataType.lengthMax) letters")
+  private static func number(
+    _ counts: ClosedRange<Int>, _ body: @escaping @Sendable (RowArguments) -> Int
+  ) -> ValueFunction {
+    ValueFunction(counts, taking: [.text]) { .integers($0, .bigint) { Int64(body($0)) } }
+  }
+
+  /// From a position that counts from 1, or from the end when it is negative.
+  private static let substring = bytes(2...3, [.text, .bigint]) { row, result in
+    let (text, position) = (row.text(0), Int(row[1]))
+    guard position != 0 else { return }
+    let start = text.offset(afterLetters: position < 0 ? text.letterCount + position : position - 1)
+    result += text.bytes(start..<text.offset(afterLetters: row.count == 3 ? Int(row[2]) : .max, from: start))
+  }
+
+  /// The part before some delimiters, or after some delimiters from the end when their number is negative.
+  private static let substringIndex = bytes(3...3, [.text, .text, .bigint]) { row, result in
+    let (text, delimiter) = (row.text(0), row.text(1))
+    guard !delimiter.isEmpty, row[2] != 0 else { return }
+    let step = row[2] > 0 ? 1 : -1
+    var (offset, rest) = (step > 0 ? 0 : text.count - delimiter.count, row[2].magnitude)
+    while text.indices.contains(offset) {
+      let isFound = text.has(delimiter, at: offset)
+      if isFound { rest -= 1 }
+      if rest == 0 { return result += text.bytes(step > 0 ? 0..<offset : offset + delimiter.count..<text.count) }
+      offset += isFound ? step * delimiter.count : step
+    }
+    result += text
+  }
+
+  /// `trim(text, [removed, [side]])`
+  private static func trim(_ counts: ClosedRange<Int>, leading: Bool = true, trailing: Bool = true) -> ValueFunction {
+    ValueFunction(counts, taking: [.text]) { operands in
+      let sides = VectorExpression.scalars(Array(operands.dropFirst(2)), .bigint) { values in
+        guard let side = values.first else { return .integer((leading ? 1 : 0) + (trailing ? 2 : 0)) }
+        guard let word = side.letters?.lowercased() else { return .null }
+        guard let index = ["leading", "trailing", "both"].firstIndex(of: word) else {
+          throw KernelError.value("`trim` takes both, leading or trailing")
         }
-        return .text(text.isEmpty ? "" : String(repeating: text, count: Int(count)))
-      case "replace":
-        let (old, new) = (values[1].letters ?? "", values[2].letters ?? "")
-        return .text(old.isEmpty ? text : text.parts(between: old).joined(separator: new))
-      default:
-        let delimiter = values[1].letters ?? ""
-        let count = Int(clamping: values[2].tick)
-        guard !delimiter.isEmpty else { return .text("") }
-        guard count < 0 else { return .text(text.parts(between: delimiter).prefix(count).joined(separator: delimiter)) }
-        // Delimiters are looked for from the end.
-        let parts = text.turnedRound.parts(between: delimiter.turnedRound).prefix(Int(clamping: count.magnitude))
-        return .text(parts.joined(separator: delimiter.turnedRound).turnedRound)
+        return .integer(Int64(index + 1))
+      }
+      let removed = operands.count > 1 ? operands[1] : .constant(.text(" "), .text)
+      return .texts([operands[0], removed, sides], leading && trailing ? .text : operands[0].type) { row, result in
+        let (text, removed) = (row.text(0), row.text(1))
+        var (start, end) = (0, text.count)
+        while row[2] & 1 != 0, !removed.isEmpty, text.has(removed, at: start) { start += removed.count }
+        while row[2] & 2 != 0, !removed.isEmpty, end - removed.count >= start,
+          text.has(removed, at: end - removed.count)
+        {
+          end -= removed.count
+        }
+        result += text.bytes(start..<end)
       }
     }
   }
@@ -93,23 +156,18 @@ extension Scalar {
 }
 
 extension String {
-  /// The letters from the last to the first.
-  fileprivate var turnedRound: String { String(String.UnicodeScalarView(unicodeScalars.reversed())) }
-
   /// The parts of a text that a separator, which is not empty, stands between.
   func parts(between separator: String) -> [String] {
-    let (letters, wanted) = (Array(utf8), Array(separator.utf8))
-    var parts: [String] = []
-    var (start, index) = (0, 0)
-    while index + wanted.count <= letters.count {
-      if letters[index..<index + wanted.count].elementsEqual(wanted) {
-        parts.append(String(decoding: letters[start..<index], as: UTF8.self))
-        index += wanted.count
-        start = index
-      } else {
-        index += 1
+    var (text, separator) = (self, separator)
+    return text.withUTF8 { text in
+      separator.withUTF8 { separator in
+        var (parts, start) = ([TextBytes](), 0)
+        while let found = text.offset(of: separator, from: start) {
+          parts.append(text.bytes(start..<found))
+          start = found + separator.count
+        }
+        return (parts + [text.bytes(start..<text.count)]).map { String(decoding: $0, as: UTF8.self) }
       }
     }
-    return parts + [String(decoding: letters[start...], as: UTF8.self)]
   }
 }

@@ -4,7 +4,7 @@ import WeirTables
 /// The functions of this dialect that give a value for each row.
 enum SeriesFunctions {
   static func knows(_ name: String) -> Bool {
-    reals[name] != nil || likeArgument[name] != nil || texts[name] != nil || others[name] != nil
+    reals[name] != nil || likeArgument[name] != nil || others[name] != nil
       || ValueFunction.all[name] != nil
   }
 
@@ -25,23 +25,13 @@ enum SeriesFunctions {
     "round": .rounding(.toNearestOrAwayFromZero), "truncate": .rounding(.towardZero),
   ]
 
-  private static let texts: [String: @Sendable (String) -> Scalar] = [
-    "lower": { .text($0.lowercased()) }, "upper": { .text($0.uppercased()) },
-    "ltrim": { .text(String($0.drop { $0 == " " })) },
-    "rtrim": { .text(String($0.reversed().drop { $0 == " " }.reversed())) },
-    "char_length": { .integer(Int64($0.unicodeScalars.count)) }, "length": { .integer(Int64($0.utf8.count)) },
-    "ascii": { .integer(Int64($0.utf8.first ?? 0)) },
-  ]
-
   /// How many arguments the other functions take.
   private static let others: [String: ClosedRange<Int>] = [
     "log": 1...2, "pow": 2...2, "mod": 2...2, "pi": 0...0, "greatest": 2...Int.max - 1,
     "least": 2...Int.max - 1, "ifnull": 2...2, "nvl": 2...2, "nullif": 2...2, "nvl2": 3...3, "if": 3...3,
-    "isnull": 1...1, "isnotnull": 1...1, "coalesce": 1...Int.max - 1, "concat": 2...8, "concat_ws": 3...9,
-    "char": 1...Int.max - 1, "regexp_extract": 2...3, "week": 1...2, "weekofyear": 1...1, "date": 1...1,
-    "quarter": 1...1,
-    "crc32": 1...1, "bit_count": 1...1,
-    "substr": 2...3, "substring": 2...3, "substring_index": 3...3, "replace": 3...3, "repeat": 2...2, "now": 0...0,
+    "isnull": 1...1, "isnotnull": 1...1, "coalesce": 1...Int.max - 1, "char": 1...Int.max - 1,
+    "regexp_extract": 2...3, "week": 1...2, "weekofyear": 1...1, "date": 1...1, "quarter": 1...1,
+    "crc32": 1...1, "bit_count": 1...1, "now": 0...0,
     "today": 0...0, "timezone": 0...0, "to_iso8601": 1...2, "to_unixtimestamp": 1...2, "timediff": 2...3,
     "timetruncate": 2...3, "weekday": 1...1, "dayofweek": 1...1, "to_char": 2...2, "to_timestamp": 2...2,
   ]
@@ -92,20 +82,6 @@ enum SeriesFunctions {
       try require(name == "truncate" ? 2...2 : 1...(name == "round" ? 2 : 1))
       return applied(function, arguments, clock)
     }
-    if let function = texts[name] {
-      try require(1...1)
-      let type: DataType =
-        name.hasSuffix("length") || name == "ascii"
-        ? .bigint : arguments[0].type.form == .text ? arguments[0].type : .text
-      // An NCHAR has four bytes for each letter.
-      if name == "length", arguments[0].type.kind == .nchar {
-        return .scalars(arguments, type) { $0[0].letters.map { .integer(Int64($0.unicodeScalars.count * 4)) } ?? .null }
-      }
-      return .scalars([arguments[0].converted(to: .text, clock)], type) { values in
-        guard case .text(let text) = values[0] else { return .null }
-        return function(text)
-      }
-    }
     if let function = ValueFunction.all[name] {
       try require(function.counts)
       return function.applied(to: arguments, clock)
@@ -123,9 +99,6 @@ enum SeriesFunctions {
     case "greatest", "least": return extreme(arguments, clock, isLeast: name == "least")
     case "ifnull", "nvl", "coalesce", "nullif", "nvl2", "if", "isnull", "isnotnull":
       return choice(name, arguments, clock)
-    case "concat", "concat_ws": return concat(arguments.map { $0.converted(to: .text, clock) }, name == "concat_ws")
-    case "substr", "substring": return substring(arguments, clock)
-    case "substring_index", "replace", "repeat": return textFunction(name, arguments, clock)
     case "char": return letters(arguments, clock)
     case "crc32": return checksum(arguments[0])
     case "bit_count": return try bitCount(arguments[0])
@@ -139,18 +112,19 @@ enum SeriesFunctions {
     _ function: LikeArgument, _ arguments: [VectorExpression], _ clock: SeriesClock
   ) -> VectorExpression {
     let type = arguments[0].type.isNumeric ? arguments[0].type : .double
-    if type.form == .real, arguments.count == 1 {
-      return .real(arguments[0].converted(to: type, clock), type) { result(function, $0, 0) }
-    }
+    let value = arguments[0].converted(to: type, clock)
     let digits = arguments.count == 2 ? arguments[1].converted(to: .bigint, clock) : .constant(.integer(0), .bigint)
-    return .scalars([arguments[0].converted(to: type, clock), digits], type) { values in
-      guard case .integer(let digits) = values[1] else { return .null }
-      switch values[0] {
-      case .decimal(let number): return .decimal(result(function, number, Int(clamping: digits)))
-      case .integer(let number): return .integer(result(function, number, digits))
-      case .real(let number): return .real(result(function, number, digits))
-      default: return .null
+    switch type.form {
+    case .real where arguments.count == 1:
+      if case .magnitude = function { return .real(value, type) { $0.magnitude } }
+      return .real(value, type) { result(function, $0, 0) }
+    case .real: return .reals([value, digits], type) { result(function, $0.real(0), $0[1]) }
+    case .decimal:
+      return .scalars([value, digits], type) { values in
+        guard case .decimal(let number) = values[0], case .integer(let digits) = values[1] else { return .null }
+        return .decimal(result(function, number, Int(clamping: digits)))
       }
+    default: return .integers([value, digits], type) { result(function, $0[0], $0[1]) }
     }
   }
 
@@ -185,16 +159,10 @@ enum SeriesFunctions {
   }
 
   private static func twoReals(_ name: String, _ arguments: [VectorExpression]) -> VectorExpression {
-    .scalars(arguments, .double) { values in
-      let numbers = values.compactMap(\.number)
-      guard numbers.count == values.count else { return .null }
-      let result =
-        switch name {
-        case "log": numbers.count == 1 ? log(numbers[0]) : log(numbers[0]) / log(numbers[1])
-        case "pow": pow(numbers[0], numbers[1])
-        default: numbers[0].truncatingRemainder(dividingBy: numbers[1])
-        }
-      return result.isFinite ? .real(result) : .null
+    switch name {
+    case "log": .reals(arguments) { $0.count == 1 ? log($0.real(0)) : log($0.real(0)) / log($0.real(1)) }
+    case "pow": .reals(arguments) { pow($0.real(0), $0.real(1)) }
+    default: .reals(arguments) { $0.real(0).truncatingRemainder(dividingBy: $0.real(1)) }
     }
   }
 
@@ -207,16 +175,6 @@ enum SeriesFunctions {
       return values.dropFirst().reduce(values[0]) { best, value in
         ScalarOrder.precedes(value, best) == isLeast && value != best ? value : best
       }
-    }
-  }
-
-  // MARK: Texts
-
-  private static func concat(_ arguments: [VectorExpression], _ hasSeparator: Bool) -> VectorExpression {
-    .scalars(arguments, .text) { values in
-      let texts = values.compactMap(\.letters)
-      guard texts.count == values.count else { return .null }
-      return .text(hasSeparator ? texts.dropFirst().joined(separator: texts[0]) : texts.joined())
     }
   }
 }

@@ -6,22 +6,33 @@ struct ValueFunction: Sendable {
   let counts: ClosedRange<Int>
   /// The types of the arguments; the last one is that of all further arguments.
   let takes: [DataType]
-  let gives: DataType
-  let body: @Sendable ([Scalar]) throws -> Scalar
+  /// Makes the call of the converted arguments.
+  private let call: @Sendable ([VectorExpression]) -> VectorExpression
 
   init(
+    _ counts: ClosedRange<Int>, taking takes: [DataType],
+    call: @escaping @Sendable ([VectorExpression]) -> VectorExpression
+  ) {
+    (self.counts, self.takes, self.call) = (counts, takes, call)
+  }
+
+  fileprivate init(
     _ counts: ClosedRange<Int>, _ takes: [DataType], gives: DataType = .text,
     _ body: @escaping @Sendable ([Scalar]) throws -> Scalar
   ) {
-    (self.counts, self.takes, self.gives, self.body) = (counts, takes, gives, body)
+    self.init(counts, taking: takes) { .scalars($0, gives) { $0.contains(.null) ? .null : try body($0) } }
   }
 
+  /// A string keeps its own type, which may be NCHAR.
   func applied(to arguments: [VectorExpression], _ clock: SeriesClock) -> VectorExpression {
-    let operands = arguments.enumerated().map { $1.converted(to: takes[min($0, takes.count - 1)], clock) }
-    return .scalars(operands, gives) { values in values.contains(.null) ? .null : try body(values) }
+    call(
+      arguments.enumerated().map { index, argument in
+        let type = takes[min(index, takes.count - 1)]
+        return type == .text && argument.type.form == .text ? argument : argument.converted(to: type, clock)
+      })
   }
 
-  static let all = [members, digests, documents, masks, shapes].reduce(into: [:]) { all, some in
+  static let all = [texts, members, digests, documents, masks, shapes].reduce(into: [:]) { all, some in
     all.merge(some) { first, _ in first }
   }
 
@@ -30,35 +41,12 @@ struct ValueFunction: Sendable {
   private static let members: [String: ValueFunction] = [
     "find_in_set": inSet { wanted in { $0.hasSameBytes(as: wanted) } },
     "like_in_set": inSet { wanted in
-      let pattern = SeriesPattern(wanted)
-      return { pattern.matches($0) }
+      let pattern = WildcardPattern(like: wanted)
+      return { pattern.matches(lowering: $0) }
     },
     "regexp_in_set": inSet { wanted in
       try RegexMatcher.validate(wanted)
       return { text in try RegexMatcher.with(wanted) { try $0.occurs(in: text) } }
-    },
-    "strcmp": ValueFunction(2...2, [.text], gives: .bigint) { values in
-      let (first, second) = (ByteKey(values.letters(0)), ByteKey(values.letters(1)))
-      return .integer(first == second ? 0 : first < second ? -1 : 1)
-    },
-    "position": ValueFunction(2...2, [.text], gives: .bigint) { values in
-      let (wanted, text) = (Array(values.letters(0).unicodeScalars), Array(values.letters(1).unicodeScalars))
-      guard !wanted.isEmpty else { return .integer(1) }
-      guard text.count >= wanted.count else { return .integer(0) }
-      let place = (0...text.count - wanted.count).first { text[$0..<$0 + wanted.count].elementsEqual(wanted) }
-      return .integer(Int64(place.map { $0 + 1 } ?? 0))
-    },
-    "trim": ValueFunction(1...3, [.text]) { values in
-      let removed = values.count > 1 ? values.letters(1) : " "
-      let side = values.count > 2 ? values.letters(2).lowercased() : "both"
-      guard ["both", "leading", "trailing"].contains(side) else {
-        throw KernelError.value("`trim` takes both, leading or trailing")
-      }
-      var text = values.letters(0)[...]
-      guard !removed.isEmpty else { return .text(String(text)) }
-      if side != "trailing" { while text.hasPrefix(removed) { text = text.dropFirst(removed.count) } }
-      if side != "leading" { while text.hasSuffix(removed) { text = text.dropLast(removed.count) } }
-      return .text(String(text))
     },
   ]
 

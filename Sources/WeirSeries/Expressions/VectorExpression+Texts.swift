@@ -1,56 +1,75 @@
 import WeirAnalytics
-import WeirSyntax
 import WeirTables
 
 extension VectorExpression {
-  /// `x match '^a.*'`: whether a regular expression matches anywhere in a text.
-  static func matches(_ operand: VectorExpression, _ pattern: String, isNegated: Bool) throws -> VectorExpression {
-    try RegexMatcher.validate(pattern)
-    return VectorExpression(.bool, isConstant: operand.isConstant) { batch in
-      let texts = try operand.values(batch)
-      let matcher = try RegexMatcher.take(pattern)
-      defer { matcher.giveBack() }
-      return try Vector.of(
-        try (0..<batch.count).map { row -> Scalar in
-          guard case .text(let text) = Scalar(texts, at: row) else { return .null }
-          return .integer(try matcher.occurs(in: text) != isNegated ? 1 : 0)
-        }, .boolean)
+  /// `x like 'a%'`
+  static func like(_ operand: VectorExpression, _ pattern: String) -> VectorExpression {
+    // The matcher ignores the case of ASCII letters only.
+    let hasOtherCases = pattern.unicodeScalars.contains { !$0.isASCII && $0.properties.isCased }
+    let (texts, matcher) = (hasOtherCases ? operand.cased(isUpper: false) : operand, WildcardPattern(like: pattern))
+    return .condition(of: [operand]) { batch in
+      guard let strings = try texts.values(batch) as? StringVector else { preconditionFailure("texts are strings") }
+      return try matcher.matches(each: strings)
     }
   }
 
-  // MARK: JSON
-
-  /// `k->'b'`: a member of a JSON tag as text; null where there is none.
-  static func jsonMember(_ name: String, of operand: VectorExpression) -> VectorExpression {
-    .scalars([operand], .text) { values in
-      switch try member(name, of: values[0]) {
-      case nil, .null: .null
-      case .string(let text): .text(text)
-      case .number(let digits): .text(digits)
-      case .bool(let value): .text(value ? "true" : "false")
-      case .array, .object: throw KernelError.unsupported("`\(name)` is a list or object: only plain members are read")
+  /// `x match '^a.*'`: whether a regular expression matches anywhere in a text.
+  static func matches(_ operand: VectorExpression, _ pattern: String, isNegated: Bool) throws -> VectorExpression {
+    try RegexMatcher.validate(pattern)
+    return .condition(of: [operand]) { batch in
+      try RegexMatcher.with(pattern) { matcher in
+        try RowArguments.map([operand], batch, to: .bool) { row -> Int8 in
+          try matcher.occurs(inBytes: row.text(0)) != isNegated ? 1 : 0
+        }
       }
     }
   }
 
-  /// `k contains 'b'`
-  static func hasJSONMember(_ name: String, _ operand: VectorExpression) -> VectorExpression {
-    .scalars([operand], .bool) { values in
-      values[0].isNull ? .null : .integer(try member(name, of: values[0]) == nil ? 0 : 1)
+  /// `upper(x)`, `lower(x)`
+  func cased(isUpper: Bool) -> VectorExpression {
+    .texts([self], type) { row, result in
+      let text = row.text(0)
+      guard text.allSatisfy({ $0 < 0x80 }) else {
+        let letters = String(decoding: text, as: UTF8.self)
+        return result += (isUpper ? letters.uppercased() : letters.lowercased()).utf8
+      }
+      for byte in text { result.append(byte &- (isUpper ? 97 : 65) < 26 ? byte ^ 32 : byte) }
     }
-  }
-
-  private static func member(_ name: String, of value: Scalar) throws -> JSONValue? {
-    guard case .text(let text) = value, !text.isEmpty else { return nil }
-    return try JSONParser.document(text).member(name)
   }
 }
 
-extension FunctionDefinition {
-  /// `k->'b'`, which the parser reads as a function of `k`.
-  var jsonMember: (column: Identifier, member: String)? {
-    guard parameters.count == 1, case .expression(let body) = body, case .constant(.string(let literal)) = body.kind
-    else { return nil }
-    return (parameters[0].name, literal.text)
+extension WildcardPattern {
+  /// A pattern of this dialect: `_` stands for one character, a backslash escapes, and case does not count.
+  init(like pattern: String) {
+    self.init(pattern.lowercased(), ignoresCase: true, single: UInt8(ascii: "_"), escape: UInt8(ascii: "\\"))
   }
+
+  func matches(lowering text: String) -> Bool {
+    var text = text.lowercased()
+    return text.withUTF8 { matches($0) }
+  }
+}
+
+extension TextBytes {
+  /// The number of code points.
+  var letterCount: Int { reduce(0) { $0 &+ ($1 & 0xC0 == 0x80 ? 0 : 1) } }
+
+  /// The offset after some code points from `start` on, or the end.
+  func offset(afterLetters letters: Int, from start: Int = 0) -> Int {
+    var (offset, rest) = (start, letters)
+    while offset < count, rest > 0 || self[offset] & 0xC0 == 0x80 {
+      if self[offset] & 0xC0 != 0x80 { rest -= 1 }
+      offset += 1
+    }
+    return offset
+  }
+
+  func has(_ part: TextBytes, at offset: Int) -> Bool {
+    offset >= 0 && offset + part.count <= count && part.indices.allSatisfy { self[offset + $0] == part[$0] }
+  }
+
+  /// The first offset of a part from `start` on.
+  func offset(of part: TextBytes, from start: Int = 0) -> Int? { (start..<count).first { has(part, at: $0) } }
+
+  func bytes(_ range: Range<Int>) -> TextBytes { TextBytes(rebasing: self[range]) }
 }

@@ -29,6 +29,8 @@ struct VectorExpression {
   var isNull: Bool { known == .null }
   /// Gives a vector of as many elements as the batch has rows.
   let values: (RowBatch) throws -> Vector
+  /// Gives the values of a condition as BOOL, where it is computed in that form.
+  private var ownFlags: ((RowBatch) throws -> Vector)?
 
   init(_ type: DataType, isConstant: Bool = false, _ values: @escaping (RowBatch) throws -> Vector) {
     self.type = type
@@ -50,74 +52,57 @@ struct VectorExpression {
     return expression
   }
 
+  /// A condition whose function gives a vector of BOOL.
+  static func condition(
+    of operands: [VectorExpression], _ flags: @escaping (RowBatch) throws -> Vector
+  ) -> VectorExpression {
+    var expression = VectorExpression(.bool, isConstant: operands.allSatisfy(\.isConstant)) {
+      try flags($0).cast(to: .long)
+    }
+    expression.ownFlags = flags
+    return expression
+  }
+
+  /// A function of the whole vector.
+  func mapped(to type: DataType, _ body: @escaping (Vector) throws -> Vector) -> VectorExpression {
+    VectorExpression(type, isConstant: isConstant) { [values] in try body(try values($0)) }
+  }
+
   /// The value of a constant expression.
   func scalar(now: Int64) throws -> Scalar { Scalar(try values(RowBatch([], count: 1, now: now)), at: 0) }
-}
 
-// MARK: Conversions
+  /// The values, of which a known one stands for all rows.
+  func compact(_ batch: RowBatch) throws -> Vector {
+    try values(known == nil ? batch : RowBatch([], count: min(1, batch.count), now: batch.now))
+  }
 
-extension VectorExpression {
+  /// The values of a condition as BOOL.
+  func flags(_ batch: RowBatch) throws -> Vector {
+    try ownFlags?(batch)
+      ?? values(batch).transformed(to: .bool) { (value: Int64) -> Int8 in value.isNull ? .null : value == 0 ? 0 : 1 }
+  }
+
+  /// The rows for which a condition holds.
+  func trueRows(in batch: RowBatch) throws -> [Int] { try flags(batch).trueRows }
+
   /// The same values in another form: texts as the numbers they begin with, or as times.
   func converted(to type: DataType, _ clock: SeriesClock) -> VectorExpression {
     let (from, to) = (self.type.form, type.form)
     if isNull { return .constant(.null, type) }
     if let converted = convertedFromSession(to: type, clock) { return converted }
-    if from == to || (from.stored.element == .long && to.stored.element == .long && to != .boolean) {
-      return VectorExpression(type, isConstant: isConstant, values)
-    }
-    if from.stored.element == .long, to == .real {
-      return VectorExpression(type, isConstant: isConstant) { try values($0).cast(to: .double) }
-    }
-    return VectorExpression(type, isConstant: isConstant) { batch in
-      if isConstant {
-        return try Vector.repeating(try scalar(now: batch.now).converted(to: to, clock), to, count: batch.count)
+    if let known { return .constant(known.converted(to: to, clock), type) }
+    switch (from.stored.element, to) {
+    case (_, from), (.long, .integer), (.long, .time): return VectorExpression(type, isConstant: isConstant, values)
+    case (.long, .real): return mapped(to: type) { try $0.cast(to: .double) }
+    case (.long, .boolean): return .condition(of: [self], flags)
+    case (.double, .boolean): return .condition(.notEqual, self, .constant(.real(0), .double))
+    case (.double, .integer), (.double, .time):
+      return mapped(to: type) { values in
+        try values.transformed(to: .long) { (value: Double) -> Int64 in
+          value.isMissing ? .null : TextNumber.whole(value)
+        }
       }
-      let source = try values(batch)
-      return try Vector.of((0..<batch.count).map { Scalar(source, at: $0).converted(to: to, clock) }, to)
-    }
-  }
-}
-
-// MARK: Row by row
-
-extension VectorExpression {
-  /// A function of one number. What has no result is null.
-  static func real(
-    _ operand: VectorExpression, _ type: DataType = .double, _ body: @escaping (Double) -> Double
-  ) -> VectorExpression {
-    VectorExpression(type, isConstant: operand.isConstant) { batch in
-      let source = try operand.values(batch)
-      let result = try FixedVector(.double, count: batch.count)
-      let (input, output) = (source.pointer(Double.self), result.pointer(Double.self))
-      for row in 0..<batch.count { output[row] = input[row].isNull ? .null : body(input[row]).orNull }
-      return result
-    }
-  }
-
-  /// A function of integers, of which null is no argument.
-  static func integers(
-    _ operands: [VectorExpression], _ type: DataType, _ body: @escaping ([Int64]) -> Int64
-  ) -> VectorExpression {
-    VectorExpression(type, isConstant: operands.allSatisfy(\.isConstant)) { batch in
-      let sources = try operands.map { try $0.values(batch) }
-      let result = try FixedVector(.long, count: batch.count)
-      let output = result.pointer(Int64.self)
-      for row in 0..<batch.count {
-        let arguments = sources.map { $0.pointer(Int64.self)[row] }
-        output[row] = arguments.contains { $0.isNull } ? .null : body(arguments)
-      }
-      return result
-    }
-  }
-
-  /// A function of any values; gives null where it returns `.null`.
-  static func scalars(
-    _ operands: [VectorExpression], _ type: DataType, _ body: @escaping ([Scalar]) throws -> Scalar
-  ) -> VectorExpression {
-    let form = type.form
-    return VectorExpression(type, isConstant: operands.allSatisfy(\.isConstant)) { batch in
-      let sources = try operands.map { try $0.values(batch) }
-      return try Vector.of(try (0..<batch.count).map { row in try body(sources.map { Scalar($0, at: row) }) }, form)
+    default: return .scalars([self], type) { $0[0].converted(to: to, clock) }
     }
   }
 }

@@ -29,6 +29,15 @@ struct AggregateStates {
   /// Whether a state reads an input. That of `count(*)` is a constant that none reads.
   var readInputs: Bool { states.count > 1 || !shownInputs.isEmpty }
 
+  /// Whether the rows of a partition have to be in the order of their time.
+  var needOrder: Bool {
+    !query.program.rule.isWhole || !query.calls.isEmpty
+      || states.dropFirst().contains { if case .row = $0 { true } else { false } }
+      || query.program.aggregates.contains {
+        if case .whole(let function) = $0.function { function.needsOrder } else { false }
+      }
+  }
+
   private func states(of aggregate: PartitionProgram.Aggregate) -> [State] {
     let (input, form) = (aggregate.input, query.program.inputs[aggregate.input])
     func row(_ choice: PartialWindows.RowChoice) -> [State] { [.row(choice, inputs: [input] + shownInputs)] }
@@ -46,8 +55,7 @@ struct AggregateStates {
     case .least, .greatest:
       let isLeast = aggregate.kind == .least
       return shownInputs.isEmpty ? [.extreme(input: input, isLeast: isLeast)] : row(isLeast ? .least : .greatest)
-    case .deviation, .sampleDeviation, .variance, .sampleVariance:
-      return [.realSum(input: input), .squareSum(input: input)]
+    case .deviation, .sampleDeviation, .variance, .sampleVariance: return [.moments(input: input)]
     }
   }
 
@@ -81,29 +89,46 @@ struct AggregateStates {
     case .countRows: return windows.rowCounts
     case .count, .least, .greatest, .first, .last, .lastRow:
       return states[0][states[0].count == 1 ? 0 : PartialWindows.stampColumnCount]
-    default:
-      let (input, pool) = (query.program.inputs[aggregate.input], TextPool())
-      let words = (0..<windows.count).map { row in
-        form.word(accumulator(aggregate.kind, input, states, at: row).result(aggregate.kind, input, pool), pool)
+    case .spread: return try computed([states[0][0].doubles(), states[1][0].doubles()]) { $0.real(1) - $0.real(0) }
+    case .sum, .average: return try sums(aggregate, states[0], form)
+    case .deviation, .sampleDeviation, .variance, .sampleVariance:
+      let (moments, kind) = (RangeMoments(columns: states[0]), aggregate.kind)
+      return try computed([moments.counts, moments.squares]) { row in
+        let count = row[0] - (kind == .sampleDeviation || kind == .sampleVariance ? 1 : 0)
+        let variance = count > 0 ? row.real(1) / Double(count) : .nan
+        return kind == .variance || kind == .sampleVariance ? variance : variance.squareRoot()
       }
-      return try form.vector(words, pool)
     }
   }
 
-  /// The state that a stream would have, so that both round alike.
-  private func accumulator(
-    _ kind: AggregateKind, _ input: ValueForm, _ states: [[Vector]], at row: Int
-  ) -> AggregateAccumulator {
-    if kind == .spread {
-      let ends = states.compactMap { Scalar($0[0], at: row).number }
-      return .range(low: ends.first ?? 0, high: ends.last ?? 0, count: Int64(ends.count))
+  /// Sums or averages, rounded as `AggregateAccumulator` does it for streams.
+  private func sums(_ aggregate: PartitionProgram.Aggregate, _ columns: [Vector], _ form: ValueForm) throws -> Vector {
+    let (input, isSum) = (query.program.inputs[aggregate.input], aggregate.kind == .sum)
+    if input.isDecimal {
+      let pool = TextPool()
+      let results = (0..<columns[0].count).map { row in
+        AggregateAccumulator.decimals(sum: PartialWindows.units(columns, at: row), count: columns[2].integer(at: row))
+          .result(aggregate.kind, input, pool)
+      }
+      return try Vector.of(results, form)
     }
-    func real(_ sums: [Vector]) -> RealSum { RealSum(high: sums[0].real(at: row), low: sums[1].real(at: row)) }
-    let (sums, count) = (states[0], states[0][2].integer(at: row))
-    if states.count > 1 { return .moments(real(sums), squares: real(states[1]), count: count) }
-    if input == .real { return .reals(real(sums), count: count) }
-    if input.isDecimal { return .decimals(sum: PartialWindows.units(sums, at: row), count: count) }
-    return .integers(sum: Int128(sums[0].integer(at: row)) << 32 + Int128(sums[1].integer(at: row)), count: count)
+    if input == .real {
+      return try computed(columns) { $0[2] == 0 ? .nan : ($0.real(0) + $0.real(1)) / (isSum ? 1 : Double($0[2])) }
+    }
+    if isSum { return try computed(columns, .long) { $0[2] == 0 ? Int64.null : $0[0] &<< 32 &+ $0[1] } }
+    return try computed(columns) { (Double($0[0]) * 0x1p32 + Double($0[1])) / Double($0[2]) }
+  }
+
+  /// A number for each row of some states; null where it is not finite.
+  private func computed(_ columns: [Vector], _ body: (RowArguments) -> Double) throws -> Vector {
+    try computed(columns, .double) { body($0).orNull }
+  }
+
+  private func computed<Element: VectorElement>(
+    _ columns: [Vector], _ type: ElementType, _ body: (RowArguments) -> Element
+  ) throws -> Vector {
+    let operands = columns.indices.map { VectorExpression.column($0, columns[$0].type == .double ? .double : .bigint) }
+    return try RowArguments.map(operands, RowBatch(columns, count: columns[0].count, now: 0), to: type, body)
   }
 
   /// An input of the row that an aggregate has picked, else of the first row; nil for `top` and `bottom`.
@@ -130,5 +155,4 @@ extension WindowValue {
 
 extension Vector {
   func integer(at row: Int) -> Int64 { pointer(Int64.self)[row] }
-  fileprivate func real(at row: Int) -> Double { pointer(Double.self)[row] }
 }

@@ -43,10 +43,8 @@ struct ExternalWindows {
     _ source: SeriesSource, _ context: QueryContext, run: (SelectStatement) throws -> SeriesResult
   ) throws {
     self.includesEnd = includesEnd
-    (original, self.context, self.name) = (statement, context, name.seriesText)
+    (original, self.name) = (statement, name.seriesText)
     isFilled = statement.fill.map { $0.mode != .none } ?? false
-    binding = try QueryBinding(statement, source, context)
-    rows = try binding.filteredRows(Set(source.columns.indices))
     guard windows.partition.isEmpty || windows.partition.count == statement.partition.count else {
       throw ScriptError(
         .value, "windows by partition need a query with the same number of expressions in `partition by`", at: name.span
@@ -56,7 +54,12 @@ struct ExternalWindows {
     query.items += windows.partition.map {
       SelectItem(expression: $0.expression, aliases: [Identifier("", span: .none)])
     }
-    self.windows = try run(query)
+    var found = try run(query)
+    self.context = try context.counting(in: max(found.precision, source.precision))
+    try found.convertTimes(to: self.context.clock.precision)
+    self.windows = found
+    binding = try QueryBinding(statement, source.counting(in: found.precision), self.context)
+    rows = try binding.filteredRows(Set(source.columns.indices))
     guard self.windows.columns.count > 1, self.windows.columns[..<2].allSatisfy({ $0.type.form == .time }) else {
       throw ScriptError(
         .type, "the first two columns of windows are timestamps: their start and their end", at: name.span)
@@ -155,7 +158,8 @@ struct ExternalWindows {
     if isFilled { try fill(&values, query.items, numbers, shown) }
     return SeriesResult(
       columns: query.items.map { SeriesColumn(name: $0.name, type: $0.expression.type) }, values: values,
-      count: numbers.count, partitions: shown, hiddenCount: query.items.count - statement.items.count)
+      count: numbers.count, partitions: shown, hiddenCount: query.items.count - statement.items.count,
+      precision: windows.precision)
   }
 
   /// The rows of the windows one by one, for functions that look at the rows before within a window.
@@ -165,6 +169,7 @@ struct ExternalWindows {
     statement.partition.insert(SelectItem(expression: Expression(.quotedColumn(ExternalWindows.numberColumn))), at: 0)
     var result = try ProjectionQuery(QueryBinding(statement, joined(), context)).run()
     result.partitions = result.partitions.map { partitions[$0] }
+    result.precision = windows.precision
     return result
   }
 

@@ -9,9 +9,13 @@ final class ItemScope: ExpressionScope {
   private(set) var sequences: [SequenceCall] = []
   /// Calls of the script language, which see the rows before any are left out.
   private(set) var scripts: [EarlyCall] = []
+  /// Whether an item names an expression of `partition by`.
+  private(set) var readsKeys = false
   private var isInScript = false
+  /// The number of the source's columns. In a batch the values of `sequences` follow them.
+  private let width: Int
 
-  init(_ binding: QueryBinding) { (binder, keys) = (binding.binder, binding.keys) }
+  init(_ binding: QueryBinding) { (binder, keys, width) = (binding.binder, binding.keys, binding.source.columns.count) }
 
   func whole(_ expression: Expression) throws -> VectorExpression? {
     if let early = try early(expression) { return early }
@@ -22,6 +26,7 @@ final class ItemScope: ExpressionScope {
       guard members.count == 1, let key = keys.first(where: { $0.text == members[0].canonicalText }) else {
         throw KernelError.value("`_group_key` takes an expression of `partition by`")
       }
+      readsKeys = true
       return key.expression
     }
     guard SequenceFunction.names.contains(name) else { return nil }
@@ -31,7 +36,10 @@ final class ItemScope: ExpressionScope {
       throw KernelError.unsupported(
         "`\(other.function.rawValue)` chooses rows, and does not go with a function that has a value for each")
     }
-    return VectorExpression(call.type) { try call.lastValues ?? call.type.form.stored.nulls(count: $0.count) }
+    let index = width + sequences.count - 1
+    return VectorExpression(call.type) {
+      try index < $0.columns.count ? $0.columns[index] : call.type.form.stored.nulls(count: $0.count)
+    }
   }
 
   /// A call of the script language with columns that no function of this dialect has chosen rows of; nil for others.
@@ -53,7 +61,10 @@ final class ItemScope: ExpressionScope {
   var columnNames: [String] { binder.scope.columnNames }
 
   func column(_ name: Identifier, of table: String?) throws -> VectorExpression? {
-    if table == nil, let key = keys.first(where: { $0.alias == name.seriesText }) { return key.expression }
+    if table == nil, let key = keys.first(where: { $0.alias == name.seriesText }) {
+      readsKeys = true
+      return key.expression
+    }
     return try binder.scope.column(name, of: table)
   }
 }

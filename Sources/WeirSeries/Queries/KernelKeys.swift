@@ -6,9 +6,9 @@ import WeirTables
 extension Vector {
   /// A LONG vector that is null where this one is, and 0 elsewhere; nil where the kernels need no such key.
   private func nullKey() throws -> Vector? {
-    guard let strings = self as? StringVector,
-      (0..<count).contains(where: { strings.bytes(at: $0).isEmpty && !strings.isNull(at: $0) })
-    else { return nil }
+    guard storage == .string else { return nil }
+    let references = UnsafeBufferPointer(start: pointer(UInt64.self), count: count)
+    guard references.contains(StringReference.emptyText.bits) else { return nil }
     return try nullFlags()
   }
 

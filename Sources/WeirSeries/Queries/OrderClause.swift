@@ -37,7 +37,10 @@ struct OrderClause {
       guard let key = key(target, item, result.columns, hiddenCount: result.hiddenCount) else {
         throw ScriptError(.value, "there is no such column to order by", at: item.expression.span)
       }
-      return try result.values[key.place].sortKeys(isDescending: key.isDescending, nullsFirst: key.nullsFirst)
+      let values = result.values[key.place]
+      let keys =
+        result.columns[key.place].type == .jsonMember ? try VectorExpression.sortKeys(ofMembers: values) : [values]
+      return try keys.flatMap { try $0.sortKeys(isDescending: key.isDescending, nullsFirst: key.nullsFirst) }
     }
   }
 

@@ -9,7 +9,9 @@ struct PartialWindows {
     /// Columns: the count.
     case count(input: Int)
     /// Columns: high and low part, count. See `RangeReduction`.
-    case integerSum(input: Int), realSum(input: Int), squareSum(input: Int)
+    case integerSum(input: Int), realSum(input: Int)
+    /// Columns: those of `RangeMoments`.
+    case moments(input: Int)
     /// Columns: the upper and the lower 64 bits of the units, count.
     case decimalSum(input: Int)
     /// Columns: the extreme value.
@@ -44,6 +46,13 @@ struct PartialWindows {
     /// Nil where the time alone is the key.
     let seconds: Vector?
     let inputs: [Vector]
+    /// Whether each range is in the order of time. It need not be where only its first row is chosen.
+    var isOrdered = true
+
+    /// The earliest row of each range; -1 for an empty one.
+    func firstRows(_ ranges: [Range<Int>]) -> [Int] {
+      isOrdered ? ranges.map { $0.first ?? -1 } : RangeReduction.extremeRows(times, isLeast: true, ranges)
+    }
   }
 
   /// - Parameters:
@@ -54,8 +63,7 @@ struct PartialWindows {
     case .count(let input): return [try RangeReduction.counts(rows.inputs[input], ranges)]
     case .integerSum(let input): return try RangeReduction.integerSums(rows.inputs[input], ranges).columns
     case .realSum(let input): return try RangeReduction.exactSums(try rows.inputs[input].doubles(), ranges).columns
-    case .squareSum(let input):
-      return try RangeReduction.exactSums(try rows.inputs[input].doubles(), ofSquares: true, ranges).columns
+    case .moments(let input): return try RangeMoments.of(try rows.inputs[input].doubles(), ranges).columns
     case .decimalSum(let input):
       let values = rows.inputs[input]
       return try decimalSums(ranges) { DecimalElements.unscaled(values, $0) ?? 0 } + [
@@ -66,7 +74,7 @@ struct PartialWindows {
     case .row(let choice, let inputs):
       let chosen =
         switch choice {
-        case .first: ranges.map { $0.first ?? -1 }
+        case .first: rows.firstRows(ranges)
         case .last: ranges.map { $0.last ?? -1 }
         case .firstValue, .lastValue:
           RangeReduction.valueRows(rows.inputs[inputs[0]], isLast: choice == .lastValue, ranges)
@@ -156,7 +164,8 @@ struct PartialWindows {
       let (highs, carries) = (high.pointer(Int64.self), low.high.pointer(Int64.self))
       for row in ranges.indices { highs[row] &+= carries[row] }
       return withExtendedLifetime(low) { [high, low.low] } + [try RangeReduction.totals(columns[2], ranges)]
-    case .realSum, .squareSum:
+    case .moments: return try RangeMoments(columns: columns).merged(ranges).columns
+    case .realSum:
       let sums = try RangeReduction.exactSums(columns[0], rests: columns[1], ranges)
       return [sums.high, sums.low, try RangeReduction.totals(columns[2], ranges)]
     case .decimalSum:

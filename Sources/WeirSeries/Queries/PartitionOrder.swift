@@ -4,7 +4,7 @@ import WeirTables
 /// Rows partition by partition, and within each by their time. Rows that tie keep their order.
 struct PartitionOrder {
   /// Nil where the rows are in this order already.
-  let rows: [Int]?
+  private(set) var rows: [Int]?
   /// The positions of each partition in that order. Partitions are in the order of their first rows.
   let partitions: [Range<Int>]
   /// The first row of each partition, before the rows are ordered.
@@ -14,19 +14,49 @@ struct PartitionOrder {
   ///   - keys: without any, all rows are one partition.
   ///   - times: nil to keep the order within partitions.
   init(keys: [Vector], times: Vector?, count: Int, _ threads: any Threads = SerialThreads()) throws {
-    guard !keys.isEmpty, count > 0 else {
-      (partitions, firstRows) = count > 0 ? ([0..<count], [0]) : ([], [])
-      rows = try times.flatMap { try PartitionOrder.sorting(by: [$0], threads) }
-      return
-    }
-    let grouping = try RowGrouping.make(seriesKeys: keys, threads: threads)
-    let (grouped, offsets) = try grouping.sortedRows()
-    (partitions, firstRows) = (zip(offsets, offsets.dropFirst()).map { $0..<$1 }, grouping.firstRows)
-    if let times, !PartitionOrder.ascend(try times.gather(grouped, threads), in: partitions) {
-      rows = try SortKernel.order(keys: [SortKey(grouping.ids), SortKey(times)], threads: threads)
+    var (order, offsets): ([Int]?, [Int]) = (nil, count > 0 ? [0, count] : [0])
+    if keys.isEmpty || count == 0 {
+      firstRows = offsets.dropLast()
+    } else if let starts = Self.runStarts(keys, count: count) {
+      let grouping = try RowGrouping.make(seriesKeys: keys.map { try $0.gather(starts.dropLast()) }, threads: threads)
+      let (runs, borders) = try grouping.sortedRows()
+      let ends = runs.reduce(into: [0]) { $0.append($0[$0.count - 1] + starts[$1 + 1] - starts[$1]) }
+      (offsets, firstRows) = (borders.map { ends[$0] }, grouping.firstRows.map { starts[$0] })
+      if !runs.elementsEqual(runs.indices) {
+        order = runs.reduce(into: []) { $0 += starts[$1]..<starts[$1 + 1] } as [Int]
+      }
     } else {
-      rows = grouped.indices.allSatisfy { grouped[$0] == $0 } ? nil : grouped
+      let grouping = try RowGrouping.make(seriesKeys: keys, threads: threads)
+      let grouped = try grouping.sortedRows()
+      (offsets, firstRows) = (grouped.offsets, grouping.firstRows)
+      if !grouped.rows.elementsEqual(0..<count) { order = grouped.rows }
     }
+    (rows, partitions) = (order, zip(offsets, offsets.dropFirst()).map { $0..<$1 })
+    guard let times = try times.map(arranged), !Self.ascend(times, in: partitions) else { return }
+    let ids = try FixedVector(words: partitions.indices.map { Word($0) }).repeatedRuns(offsets)
+    let sorted = try SortKernel.order(
+      keys: (offsets.count > 2 ? [SortKey(ids)] : []) + [SortKey(times)], threads: threads)
+    rows = order.map { order in sorted.map { order[$0] } } ?? sorted
+  }
+
+  /// The first row of each run in which the keys have the same bits, and then `count`; nil where runs are short.
+  private static func runStarts(_ keys: [Vector], count: Int) -> [Int]? {
+    guard keys.allSatisfy({ $0.storage.width == 8 }) else { return nil }
+    var starts = [0]
+    let columns = keys.map { $0.pointer(Word.self) }
+    while starts[starts.count - 1] < count {
+      let first = starts[starts.count - 1]
+      guard starts.count <= 64 + first / 4 else { return nil }
+      // A bound on the run keeps a key that seldom changes from being read again and again.
+      var end = min(count, first + (keys.count > 1 ? 256 : count))
+      for words in columns {
+        var row = first + 1
+        while row < end, words[row] == words[first] { row &+= 1 }
+        end = row
+      }
+      starts.append(end)
+    }
+    return withExtendedLifetime(keys) { starts }
   }
 
   /// A column in this order.
@@ -49,5 +79,12 @@ struct PartitionOrder {
       return before < own || (allowsTies && before == own)
     }
     return isSorted ? nil : try SortKernel.order(keys: keys.map { SortKey($0) }, threads: threads)
+  }
+}
+
+extension [Int] {
+  /// The indices of those of these ascending rows that lie in a range.
+  func positions(of rows: Range<Int>) -> Range<Int> {
+    firstIndex(sortedBy: { $0 < rows.lowerBound })..<firstIndex(sortedBy: { $0 < rows.upperBound })
   }
 }

@@ -24,14 +24,14 @@ struct ProjectionQuery {
           expressions.append(expression)
         }
       } else {
-        let expression = try binder.bind(item.expression)
+        let expression = try binder.bindKeepingKind(item.expression)
         columns.append(SeriesColumn(name: binding.context.name(of: item), type: expression.type))
         expressions.append(expression)
       }
     }
     let hidden = OrderClause(binding.statement, binding.context).expressions
     for expression in hidden {
-      let bound = try binder.bind(expression)
+      let bound = try binder.bindKeepingKind(expression)
       columns.append(SeriesColumn(name: "", type: bound.type))
       expressions.append(bound)
     }
@@ -40,25 +40,22 @@ struct ProjectionQuery {
 
   /// - Parameter rowsMax: the query shows no row after so many in its order; nil where it may show any.
   func run(rowsMax: Int? = nil) throws -> SeriesResult {
-    let isPlain = sequences.isEmpty && binding.keys.isEmpty
-    let count = isPlain && !binding.statement.isDistinct ? rowsMax : nil
+    guard sequences.isEmpty, binding.keys.isEmpty else {
+      let found = try binding.mapPartitions(scope.readsKeys ? binding.used : binding.rowColumns) { rows, known, _ in
+        try pieces(rows, keys: [known.numbers(of: rows)])
+      }
+      if let found { return try result(found.flatMap { $0 }) }
+      let rows = try binding.filteredRows(binding.used)
+      return try result(pieces(rows, keys: binding.keys.map { try $0.expression.values(batch(rows)) }))
+    }
     let order = OrderClause(binding.statement, binding.context)
-    let first = count.map { count in
-      QueryBinding.FirstRows(count: count, order: columnOrder(order)) { try firstRows(count, of: $0, order) }
+    let first = (binding.statement.isDistinct ? nil : rowsMax).map { count in
+      QueryBinding.FirstRows(
+        count: count, order: columnOrder(order),
+        choose: binding.statement.order.isEmpty ? nil : { try firstRows(count, of: $0, order) })
     }
     let rows = try binding.filteredRows(binding.used, first: first)
-    if isPlain { return try result(rows, partition: 0) }
-    let parts = try self.parts(rows)
-    guard !sequences.isEmpty || parts.count > 1 else { return try result(rows, partition: 0) }
-    var all = SeriesResult(
-      columns: columns, values: try columns.map { try $0.type.form.stored.empty(capacity: rows.count) }, count: 0,
-      partitions: [], hiddenCount: hiddenCount)
-    for (partition, part) in parts.enumerated() {
-      var own = rows
-      try own.keep(part)
-      try all.append(result(own, partition: partition))
-    }
-    return all
+    return try result([piece(rows, [0..<rows.count])])
   }
 
   private func columnOrder(_ order: OrderClause) -> TableScan.ColumnOrder? {
@@ -69,48 +66,72 @@ struct ProjectionQuery {
 
   /// The rows of a batch that are among its first in the order of the query, ascending.
   private func firstRows(_ count: Int, of batch: RowBatch, _ order: OrderClause) throws -> [Int] {
-    guard count < batch.count, !binding.statement.order.isEmpty else { return Array(0..<min(count, batch.count)) }
+    guard count < batch.count else { return Array(0..<batch.count) }
     let result = SeriesResult(
       columns: columns, values: try expressions.map { try $0.values(batch) }, count: batch.count, partitions: [],
       hiddenCount: hiddenCount)
     return try SortKernel.firstRows(count, keys: try order.keys(result)).sorted()
   }
 
-  private func result(_ rows: SeriesSource.Rows, partition: Int) throws -> SeriesResult {
-    var batch = RowBatch(rows.columns, count: rows.count, now: binding.context.now)
-    if !sequences.isEmpty {
-      let chosen = try SequenceCall.run(sequences, batch, times: try times(rows))
-      for call in scope.scripts { try call.run(batch, chosen) }
-      var kept = rows
-      try kept.keep(chosen)
-      (batch.columns, batch.count) = (kept.columns, kept.count)
-    }
+  /// The values of the items for some partitions, and the number of rows in each.
+  private typealias Piece = (values: [Vector], counts: [Int])
+
+  private func result(_ pieces: [Piece]) throws -> SeriesResult {
+    let (statement, counts) = (binding.statement, pieces.flatMap(\.counts))
+    let isLimited = !binding.keys.isEmpty && (statement.limit != nil || statement.partitionLimit != nil)
     return SeriesResult(
-      columns: columns, values: try expressions.map { try $0.values(batch) }, count: batch.count,
-      partitions: [Int](repeating: partition, count: batch.count), hiddenCount: hiddenCount)
+      columns: columns,
+      values: try columns.indices.map { index in try Vector.concatenated(pieces.map { $0.values[index] }) },
+      count: counts.reduce(0, +),
+      partitions: isLimited ? counts.indices.flatMap { repeatElement($0, count: counts[$0]) } : [],
+      hiddenCount: hiddenCount)
+  }
+
+  /// The partitions of some rows. Where a function looks at several rows, they lie in the order of their time, or the
+  /// other way round if a subquery gives them so.
+  private func pieces(_ rows: SeriesSource.Rows, keys: [Vector]) throws -> [Piece] {
+    let ticks = sequences.isEmpty || binding.source.isDescending ? nil : try times(rows)
+    let order = try PartitionOrder(keys: keys, times: ticks, count: rows.count)
+    var (rows, ranges) = (rows, order.partitions)
+    if let arranged = order.rows { try rows.keep(arranged) }
+    if ticks != nil, binding.source.hasSecondKey, sequences.contains(where: \.function.readsOneRowAtATime) {
+      let ticks = try times(rows)
+      let kept = ranges.flatMap { range in
+        range.filter { row in
+          row == range.lowerBound || ticks.integer(at: row) != ticks.integer(at: row - 1)
+            || rows.tables[row] != rows.tables[row - 1]
+        }
+      }
+      ranges = ranges.map(kept.positions)
+      try rows.keep(kept)
+    }
+    if binding.isRowWise || ranges.count < 2 { return [try piece(rows, ranges)] }
+    // A function of the script language sees one partition at a time.
+    return try ranges.map { range in
+      var own = rows
+      try own.keep(Array(range))
+      return try piece(own, [0..<range.count])
+    }
+  }
+
+  private func piece(_ rows: SeriesSource.Rows, _ ranges: [Range<Int>]) throws -> Piece {
+    var (batch, counts) = (batch(rows), ranges.map(\.count))
+    if !sequences.isEmpty {
+      let chosen = try SequenceCall.run(sequences, batch, times: try times(rows), ranges)
+      for call in scope.scripts { try call.run(batch, chosen.rows) }
+      batch.columns = try batch.columns.map { $0.count == rows.count ? try $0.gather(chosen.rows) : $0 } + chosen.values
+      (batch.count, counts) = (chosen.rows.count, chosen.counts)
+    }
+    return (try expressions.map { try $0.values(batch) }, counts)
+  }
+
+  private func batch(_ rows: SeriesSource.Rows) -> RowBatch {
+    RowBatch(rows.columns, count: rows.count, now: binding.context.now)
   }
 
   private func times(_ rows: SeriesSource.Rows) throws -> Vector {
     guard let time = binding.source.timeColumn else { throw KernelError.value("the rows have no timestamps") }
     return rows.columns[time]
-  }
-
-  /// The rows of each partition. Where a function looks at several of them, they lie in the order of their time, or the
-  /// other way round if a subquery gives them so.
-  private func parts(_ rows: SeriesSource.Rows) throws -> [[Int]] {
-    let batch = RowBatch(rows.columns, count: rows.count, now: binding.context.now)
-    let ticks = sequences.isEmpty || binding.source.isDescending ? nil : try times(rows)
-    let keys = try binding.keys.map { try $0.expression.values(batch) }
-    let order = try PartitionOrder(keys: keys, times: ticks, count: rows.count)
-    let parts = order.partitions.map { range in order.rows.map { Array($0[range]) } ?? Array(range) }
-    guard let ticks, binding.source.hasSecondKey, sequences.contains(where: \.function.readsOneRowAtATime) else {
-      return parts
-    }
-    return parts.map { sorted in
-      zip([-1] + sorted, sorted).filter { before, row in
-        before < 0 || ticks.integer(at: row) != ticks.integer(at: before) || rows.tables[row] != rows.tables[before]
-      }.map(\.1)
-    }
   }
 }
 

@@ -5,8 +5,8 @@ import WeirTables
 
 // Reading the rows that the conditions of a query leave.
 extension QueryBinding {
-  /// The columns that the items and `rowFilter` read.
-  var rowColumns: Set<Int> { rows.named.union(rowFilterColumns) }
+  /// The columns that the items read.
+  var rowColumns: Set<Int> { rows.named }
 
   private var expressions: [Expression] {
     statement.conditions + statement.computedExpressions
@@ -18,16 +18,6 @@ extension QueryBinding {
   /// - Precondition: the items have been bound.
   var isRowWise: Bool {
     context.caller?.hasCalls != true && !expressions.contains { $0.calledFunctions.contains("rand") }
-  }
-
-  /// Whether the expressions are operators and aggregates alone, which share no state.
-  private var isThreadSafe: Bool {
-    func isPattern(_ part: Expression) -> Bool {
-      if case .infix(_, let word, _) = part.kind { word.seriesName?.text.lowercased() != "in" } else { false }
-    }
-    return expressions.allSatisfy {
-      $0.calledFunctions.isSubset(of: AggregateFunction.names) && !$0.contains(isPattern)
-    }
   }
 
   /// The ordinals of the tables for which `tableFilter` holds.
@@ -54,9 +44,10 @@ extension QueryBinding {
   /// Below so many rows a second thread is not worth its start.
   private static let sharedRowsMin = 1 << 16
 
-  /// The threads that may compute the expressions.
+  /// The threads that may compute the expressions. Functions of this dialect share no state.
   func threads(forRows count: Int) -> any Threads {
-    count >= Self.sharedRowsMin && isThreadSafe ? context.site.site.host.threads : SerialThreads()
+    count >= Self.sharedRowsMin && isRowWise && expressions.allSatisfy(\.isOwn)
+      ? context.site.site.host.threads : SerialThreads()
   }
 
   /// Reads the rows of some tables that the conditions leave.
@@ -70,15 +61,40 @@ extension QueryBinding {
       scan.keepFirstRows(first.count, by: order)
       parts = scan
     }
-    return SourceReader(parts, of: source, used, filter: rowFilter, now: context.now)
+    return SourceReader(parts, of: source, used, filter: rowFilter.map { ($0, rowFilterColumns) }, now: context.now)
+  }
+
+  /// About so many rows are in memory for each thread, unless one partition has more.
+  private static let chunkRows = 1 << 17
+
+  /// Computes a value for the rows of a few whole partitions at a time.
+  /// - Returns: at least one value; nil unless partitions consist of whole tables.
+  func mapPartitions<Value>(
+    _ used: Set<Int>, _ compute: (SeriesSource.Rows, TablePartitions, any Threads) throws -> Value
+  ) throws -> [Value]? {
+    let tables = isRowWise ? try self.tables() : []
+    guard isRowWise, let known = try tablePartitions(tables) else { return nil }
+    let rowCount = try reader([], tables: tables).parts.rowCount
+    let chunkCount = max(1, min(known.count, rowCount / Self.chunkRows))
+    var chunks = [[Int]](repeating: [], count: chunkCount)
+    for table in tables { chunks[Int(known.numbers[table]) * chunkCount / known.count].append(table) }
+    let threads = threads(forRows: rowCount)
+    let inner: any Threads = chunkCount > 2 ? SerialThreads() : threads
+    var values: [Value] = []
+    try threads.mapInWaves(chunkCount) { chunk in
+      try compute(try reader(used, tables: chunks[chunk], isInWorker: true).rows(threads: inner), known, inner)
+    } take: {
+      values += $0
+    }
+    return values
   }
 
   /// The rows that a query with a limit shows.
   struct FirstRows {
     let count: Int
     let order: TableScan.ColumnOrder?
-    /// Gives the rows of a batch that can be among them, ascending.
-    let choose: (RowBatch) throws -> [Int]
+    /// Gives the rows of a batch that can be among them, ascending; nil for a query without `order by`.
+    let choose: ((RowBatch) throws -> [Int])?
   }
 
   /// The rows that the conditions leave.
@@ -86,7 +102,7 @@ extension QueryBinding {
   func filteredRows(_ used: Set<Int>, first: FirstRows? = nil) throws -> SeriesSource.Rows {
     if isRowWise {
       let reader = try reader(used, tables: try tables(), first: first)
-      return try reader.rows(threads: threads(forRows: reader.parts.rowCount), choose: first?.choose)
+      return try reader.rows(threads: threads(forRows: reader.parts.rowCount), first: first)
     }
     var rows = try source.read(used, bounds.range)
     guard let filter else { return rows }
@@ -102,6 +118,14 @@ struct TablePartitions {
   let numbers: [Word]
   let count: Int
   fileprivate let keyValues: [Vector]
+
+  /// The number of each row's partition.
+  func numbers(of rows: SeriesSource.Rows) throws -> Vector {
+    let result = try FixedVector(.long, count: rows.count)
+    let target = result.pointer(Word.self)
+    for (row, table) in rows.tables.enumerated() { target[row] = numbers[Int(table)] }
+    return result
+  }
 
   /// The keys of the partitions with some numbers.
   func keys(of numbers: Vector) throws -> [Vector] {

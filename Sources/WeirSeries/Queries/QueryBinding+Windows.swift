@@ -136,7 +136,7 @@ extension QueryBinding {
     let binder = context.binder(scope)
     func bind(_ expression: Expression, _ name: String) throws -> WindowItem {
       (scope.readsRows, scope.readsTag) = (false, false)
-      var bound = try binder.bind(expression)
+      var bound = try binder.bindKeepingKind(expression)
       if context.caller?.isLasting == true { bound = bound.storable(context.clock) }
       return WindowItem(name: name, expression: bound, isFilled: scope.readsRows, readsTag: scope.readsTag)
     }

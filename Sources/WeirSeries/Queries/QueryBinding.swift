@@ -67,7 +67,8 @@ struct QueryBinding {
   }
 
   private static func key(_ item: SelectItem, _ binder: ExpressionBinder) throws -> WindowScope.Key {
-    let expression = try binder.bind(item.expression)
+    // Streams store their keys as plain values.
+    let expression = try (binder.caller?.isLasting == true ? binder.bind : binder.bindKeepingKind)(item.expression)
     return WindowScope.Key(
       text: item.expression.canonicalText, alias: item.aliases.first?.seriesText, expression: expression,
       column: item.expression.seriesName?.seriesText)

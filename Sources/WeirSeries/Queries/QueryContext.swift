@@ -7,9 +7,10 @@ struct QueryContext {
   let site: SeriesSite
   var owner: QueryOwner
   let variables: CapturedVariables
-  let clock: SeriesClock
+  private(set) var clock: SeriesClock
+  private let nowNanoseconds: Int64
   /// The instant of the statement, in ticks.
-  let now: Int64
+  var now: Int64 { clock.precision.ticks(ofNanoseconds: nowNanoseconds) }
   /// Whether the query finds the events of a stream, for which one row can be a window.
   var findsEvents = false
   /// The event that lets the query of a stream run.
@@ -35,12 +36,25 @@ struct QueryContext {
     _ site: SeriesSite, _ owner: QueryOwner, _ variables: CapturedVariables, _ clock: SeriesClock, now: Int64
   ) {
     (self.site, self.owner, self.variables, self.clock) = (site, owner, variables, clock)
-    self.now = clock.precision.ticks(ofNanoseconds: now)
+    nowNanoseconds = now
+  }
+
+  /// The context of a query whose sources have a precision. The query of a stream counts no coarser than its trigger.
+  func counting(in precision: TimePrecision) throws -> QueryContext {
+    let precision = moment == nil ? precision : max(precision, clock.precision)
+    guard precision != clock.precision else { return self }
+    var own = self
+    own.clock = SeriesClock(precision: precision, zone: clock.zone)
+    for (name, value) in moment?.values ?? [:] where value.type.form == .time {
+      let ticks = try precision.ticks(value.values(RowBatch([], count: 1, now: now)), of: clock.precision)
+      own.moment?.values[name] = .constant(Scalar(ticks, at: 0), value.type)
+    }
+    return own
   }
 
   /// The context of a view's query.
   func inside(_ view: SeriesView) -> QueryContext {
-    var own = QueryContext(site, view.owner, view.variables, clock, now: now * clock.precision.nanosecondsPerTick)
+    var own = QueryContext(site, view.owner, view.variables, clock, now: nowNanoseconds)
     (own.sources, own.openViews, own.takesShapes) = (sources, openViews ?? OpenViews(), takesShapes)
     return own
   }

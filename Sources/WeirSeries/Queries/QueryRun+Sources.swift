@@ -16,7 +16,7 @@ extension QueryRun {
       }
       do { return try named(name, alias) } catch { throw ScriptError(error, at: written.span) }
     case .join(let kind, let left, let right, let on, let names):
-      let (left, right) = (try source(left, statement), try source(right, statement))
+      let (left, right, context) = try sides(left, right, statement)
       if !names.isEmpty || written.isNatural {
         let names = written.isNatural ? try left.namesShared(with: right, at: written.span) : names
         return try SeriesJoin(kind, left, right, using: names, context).source(where: conditions)
@@ -29,10 +29,19 @@ extension QueryRun {
       return try SeriesJoin(kind, left, right, on: on.map { [$0] } ?? [], written.reach, context)
         .source(where: conditions)
     case .product(let left, let right):
-      return try SeriesJoin(
-        .inner, source(left, statement), source(right, statement), on: statement.conditions, isWhere: true, nil, context
-      ).source(where: conditions)
+      let (left, right, context) = try sides(left, right, statement)
+      return try SeriesJoin(.inner, left, right, on: statement.conditions, isWhere: true, nil, context)
+        .source(where: conditions)
     }
+  }
+
+  /// The sources of a join and its context, all in the finer precision.
+  private func sides(
+    _ left: TableSource, _ right: TableSource, _ statement: SelectStatement
+  ) throws -> (SeriesSource, SeriesSource, QueryContext) {
+    let (left, right) = (try source(left, statement), try source(right, statement))
+    let own = try context.counting(in: max(left.precision, right.precision))
+    return (try left.counting(in: own.clock.precision), try right.counting(in: own.clock.precision), own)
   }
 
   private func named(_ name: QualifiedName, _ alias: String?) throws -> SeriesSource {
@@ -58,7 +67,7 @@ extension QueryRun {
   func derived(_ query: SelectStatement, _ alias: String?) throws -> SeriesSource {
     let result = try run(query)
     let columns = result.columns.map { SeriesSource.Column(name: $0.name, table: alias, type: $0.type) }
-    var source = SeriesSource(columns, result.values, count: result.count, context.clock.precision)
+    var source = SeriesSource(columns, result.values, count: result.count, result.precision)
     if query.order.first?.isDescending == true, let time = source.timeColumn {
       let times = result.values[time]
       let ticks = times.pointer(Int64.self)

@@ -10,12 +10,15 @@ struct QueryRun {
   func run(_ statement: SelectStatement) throws -> SeriesResult {
     var result = try single(statement)
     for operation in statement.setOperations {
-      let other = try run(operation.query)
+      var other = try run(operation.query)
+      try other.convertTimes(to: max(result.precision, other.precision))
+      try result.convertTimes(to: other.precision)
+      try result.dropKinds()
+      try other.dropKinds()
       let columns = try stacked(result, other, for: operation.kind)
       let count = result.count
       if operation.kind == .union {
         result.values = columns
-        result.partitions += other.partitions
         result.count += other.count
       }
       if let rows = try operation.rows(of: columns, first: count, SerialThreads()) { try result.keep(rows) }
@@ -31,6 +34,7 @@ struct QueryRun {
     guard first.columns.count == second.columns.count else {
       throw KernelError.shape("the queries of a union have the same number of columns")
     }
+    let context = try context.counting(in: first.precision)
     return try first.columns.indices.map { index in
       let sides = [first, second].map { result in
         let values = result.values[index]
@@ -47,17 +51,27 @@ struct QueryRun {
     }
   }
 
+  /// A query without set operations. It counts time in the finest precision among its sources.
   private func single(_ statement: SelectStatement) throws -> SeriesResult {
     try QueryClauses.check(statement)
-    guard let written = statement.source else { return try constants(statement) }
-    var source = try self.source(written, statement, where: statement.conditions)
+    let source = try statement.source.map { try self.source($0, statement, where: statement.conditions) }
+    let own = QueryRun(context: try context.counting(in: source?.precision ?? context.clock.precision))
+    let precision = own.context.clock.precision
+    var result = try source.map { try own.rows(statement, of: $0.counting(in: precision)) } ?? constants(statement)
+    result.precision = max(result.precision, precision)
+    result.partitions = []
+    return result
+  }
+
+  private func rows(_ statement: SelectStatement, of source: SeriesSource) throws -> SeriesResult {
+    var source = source
     var statement = try source.naming(source.expandingPicks(of: source.countingRows(of: statement)))
       .withSurroundedRange
     if source.columns.last?.name == SeriesJoin.driverColumn,
       try statement.computedExpressions.contains(where: context.namesAggregate)
     {
       let driver = SelectItem(expression: Expression(.quotedColumn(SeriesJoin.driverColumn)))
-      statement.grouping.insert(GroupingClause(kind: .group, keys: [driver], span: written.span), at: 0)
+      statement.grouping.insert(GroupingClause(kind: .group, keys: [driver], span: statement.span), at: 0)
     }
     if case .external(let windows, let name) = statement.window {
       var result = try ExternalWindows(statement, windows, name: name, source, context, run: run).result()
@@ -163,14 +177,8 @@ struct QueryRun {
   }
 
   private func applyHaving(_ result: inout SeriesResult, at index: Int) throws {
-    let condition = result.values[index]
-    let kept = (0..<result.count).filter { row in
-      switch Scalar(condition, at: row) {
-      case .null, .integer(0): false
-      default: true
-      }
-    }
-    try result.keep(kept)
+    let condition = context.constants.condition(VectorExpression.column(index, result.columns[index].type).plain)
+    try result.keep(try condition.trueRows(in: RowBatch(result.values, count: result.count, now: context.now)))
     result.values.remove(at: index)
     result.columns.remove(at: index)
     result.hiddenCount -= 1

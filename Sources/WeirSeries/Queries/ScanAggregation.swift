@@ -75,16 +75,16 @@ struct ScanAggregation {
       keys = [try FixedVector(words: batch.runs.map { known.numbers[$0.table] })]
       table = { range, _ in Word(batch.runs[range].table) }
     } else {
-      let sorted = try SortedRows(batch.rows, query, keepsTablesApart: batch.isOrdered, now: now)
+      let sorted = try SortedRows(batch.rows, states, keepsTablesApart: batch.isOrdered, now: now)
       // Rows with equal times are ordered by their part.
-      table = { _, row in (batch.isOrdered ? 0 : Word(part) << 32) + sorted.tables[row] }
+      table = { _, row in (batch.isOrdered ? 0 : Word(part) << 32) + sorted.table(at: row) }
       (rows, ranges) = (sorted.values, sorted.partitions)
       keys = query.keys.isEmpty ? [try FixedVector(words: sorted.partitions.map { _ in 0 })] : sorted.keys
     }
     let slices = try WindowRanges(query.program, rows, partitions: ranges)
     guard !slices.rows.isEmpty else { return nil }
     let owners = slices.spread { $0 }
-    let tables = zip(owners, slices.rows).map { table($0, $1.lowerBound) }
+    let tables = zip(owners, rows.firstRows(slices.rows)).map(table)
     var partial = try states.partial(rows, slices.rows, tables: tables, starts: slices.starts)
     partial.keys = try keys.map { try $0.gather(owners) }
     return partial

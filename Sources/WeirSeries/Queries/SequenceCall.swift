@@ -1,17 +1,14 @@
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
 
 /// A call of a function that looks at several rows of a partition.
-final class SequenceCall {
+struct SequenceCall {
   let function: SequenceFunction
   let type: DataType
   private let input: VectorExpression
   private let parameters: [Scalar]
-  /// A value for each row of the partition that was looked at last.
-  private var results: [Scalar] = []
-  /// A value for each row that was chosen.
-  private(set) var lastValues: Vector?
 
   /// - Throws: `.arguments`, `.type` and `.range` for arguments that the function does not take.
   init(_ name: String, _ arguments: [Expression], _ binder: ExpressionBinder) throws {
@@ -19,7 +16,8 @@ final class SequenceCall {
       throw KernelError.arguments("`\(name)` does not take \(arguments.count) argument(s)")
     }
     self.function = function
-    input = try binder.bind(arguments[0])
+    let input = try binder.bind(arguments[0])
+    self.input = input
     guard function.accepts(input.type) else {
       throw KernelError.type("`\(name)` needs numbers, got \(input.type.name)")
     }
@@ -51,168 +49,83 @@ final class SequenceCall {
     }
   }
 
+  private static let comparisons: [String: BinaryOperation] = [
+    "LT": .less, "LE": .lessOrEqual, "GT": .greater, "GE": .greaterOrEqual, "NE": .notEqual, "EQ": .equal,
+  ]
+
   private static func checkComparison(_ parameters: [Scalar]) throws {
-    guard let word = parameters[0].letters?.uppercased(), ["LT", "LE", "GT", "GE", "NE", "EQ"].contains(word) else {
+    guard let word = parameters[0].letters?.uppercased(), comparisons[word] != nil else {
       throw KernelError.value("a comparison is 'LT', 'LE', 'GT', 'GE', 'NE' or 'EQ'")
     }
     guard parameters[1].number != nil else { throw KernelError.type("a state is compared with a number") }
   }
 
-  /// Computes the values of all calls for a partition.
-  /// - Parameter times: of the rows, in their order.
-  /// - Returns: the rows that the result has.
-  static func run(_ calls: [SequenceCall], _ batch: RowBatch, times: Vector) throws -> [Int] {
-    let chosen = try calls.map { try $0.run(batch, times: times) }
-    if calls.count == 1 || !calls[0].function.isRowwise { return try sideBySide(calls, chosen) }
-    let rows = Set(chosen.joined()).sorted()
-    for (call, own) in zip(calls, chosen) { try call.take(rows, own) }
-    return rows
-  }
-
-  /// The first value of each call stands beside the first values of the others, wherever their rows are.
-  private static func sideBySide(_ calls: [SequenceCall], _ chosen: [[Int]]) throws -> [Int] {
-    let rows = chosen.max { $0.count < $1.count } ?? []
-    for (call, own) in zip(calls, chosen) {
-      let values = own.map { call.results[$0] } + [Scalar](repeating: .null, count: rows.count - own.count)
-      call.lastValues = try Vector.of(values, call.type.form)
-    }
-    return rows
-  }
-
-  /// - Parameter own: the rows for which this call has a value.
-  private func take(_ rows: [Int], _ own: [Int]) throws {
-    let isOwn = rows.count == own.count ? nil : Set(own)
-    lastValues = try Vector.of(rows.map { isOwn?.contains($0) ?? true ? results[$0] : .null }, type.form)
-  }
-
-  private func run(_ batch: RowBatch, times: Vector) throws -> [Int] {
-    let source = try input.values(batch)
-    let values = (0..<batch.count).map { Scalar(source, at: $0) }
-    let ticks = times.pointer(Int64.self)
-    let present = values.indices.filter { !values[$0].isNull }
-    results = values
-    switch function {
-    case .diff: return differences(values)
-    case .csum:
-      sums(present, values)
-      return present
-    case .mavg: return averages(present, values)
-    case .derivative: return derivatives(present, values, ticks)
-    case .statecount, .stateduration: return states(values, ticks)
-    case .lag, .lead:
-      let distance = count(0, or: 1) * (function == .lag ? -1 : 1)
-      let missing = parameters.count > 1 ? parameters[1] : .null
-      results = values.indices.map { values.indices.contains($0 + distance) ? values[$0 + distance] : missing }
-      return Array(values.indices)
-    case .fillForward:
-      var last = Scalar.null
-      for (row, value) in values.enumerated() {
-        if !value.isNull { last = value }
-        results[row] = last
+  /// Computes the values of all calls.
+  /// - Parameter ranges: the partitions, each in the order of `times`.
+  /// - Returns: the rows that the result has, the values of each call for them, and their number in each partition.
+  static func run(
+    _ calls: [SequenceCall], _ batch: RowBatch, times: Vector, _ ranges: [Range<Int>]
+  ) throws -> (rows: [Int], values: [Vector], counts: [Int]) {
+    let sources = try calls.map { try $0.input.values(batch) }
+    guard calls[0].function.isRowwise else {
+      // The first value of each call stands beside the first values of the others, wherever their rows are.
+      var (rows, own, counts) = ([Int](), calls.map { _ in [Int]() }, [Int]())
+      for range in ranges {
+        try Interruption.check()
+        let chosen = try zip(calls, sources).map { try $0.chosenRows($1, times, range) }
+        let longest = chosen.max { $0.count < $1.count } ?? []
+        for index in own.indices {
+          own[index] += chosen[index] + repeatElement(-1, count: longest.count - chosen[index].count)
+        }
+        rows += longest
+        counts.append(longest.count)
       }
-      return Array(values.indices)
+      return (rows, try zip(sources, own).map { try $0.gather($1) }, counts)
+    }
+    let scan = try SequenceScan(times: times, ranges)
+    let values = try zip(calls, sources).map { try $0.values($1, scan) }
+    let rows = scan.shownRows
+    return (rows, try values.map { try $0.gather(rows) }, ranges.map { rows.positions(of: $0).count })
+  }
+
+  private func values(_ source: Vector, _ scan: SequenceScan) throws -> Vector {
+    switch function {
+    case .diff:
+      return try scan.differences(source, dropsNegative: count(0, or: 0) & 1 == 1, showsNull: count(0, or: 0) < 2)
+    case .csum: return try scan.sums(source)
+    case .mavg: return try scan.averages(source.doubles(), length: count(0, or: 1))
+    case .derivative: return try scan.derivatives(source, unit: parameters[0].tick, dropsNegative: count(1, or: 0) == 1)
+    case .statecount, .stateduration:
+      let comparison = Self.comparisons[parameters[0].letters?.uppercased() ?? ""] ?? .equal
+      let limit = VectorExpression.constant(.real(parameters[1].number ?? 0), .double)
+      let flags = try VectorExpression.condition(comparison, .column(0, .double), limit)
+        .flags(RowBatch([source.doubles()], count: source.count, now: 0))
+      return try scan.streaks(flags, unit: function == .statecount ? nil : Int64(count(2, or: 1)))
+    case .lag, .lead:
+      let missing = try Vector.of([parameters.count > 1 ? parameters[1] : .null], type.form)
+      return try scan.shifted(source, by: count(0, or: 1) * (function == .lag ? -1 : 1), else: missing)
+    default: return try scan.filledForward(source)
+    }
+  }
+
+  private func chosenRows(_ source: Vector, _ times: Vector, _ range: Range<Int>) throws -> [Int] {
+    switch function {
     case .tail:
       // The latest row comes first.
-      let latest = try SortKernel.order(keys: [SortKey(times)]).reversed()
-      return Array(latest.dropFirst(count(1, or: 0)).prefix(count(0, or: 1)))
+      let latest = try SortKernel.order(keys: [SortKey(times.slice(range.lowerBound, range.count))]).reversed()
+      return latest.dropFirst(count(1, or: 0)).prefix(count(0, or: 1)).map { range.lowerBound + $0 }
     case .unique:
-      return try RowGrouping.make(seriesKeys: [source]).firstRows.filter { !values[$0].isNull }
-    case .sample:
+      return try RowGrouping.make(seriesKeys: [source.slice(range.lowerBound, range.count)]).firstRows
+        .map { range.lowerBound + $0 }.filter { !source.isNull(at: $0) }
+    default:
       // Evenly spread, so that the answer is the same each time.
+      let present = range.filter { !source.isNull(at: $0) }
       let wanted = min(count(0, or: 1), present.count)
-      return (0..<wanted).map { present[$0 * present.count / max(wanted, 1)] }
+      return (0..<wanted).map { present[$0 * present.count / wanted] }
     }
   }
 
   private func count(_ index: Int, or standard: Int) -> Int {
     index < parameters.count ? Int(clamping: parameters[index].tick) : standard
-  }
-
-  // MARK: Values along the rows
-
-  private func difference(_ value: Scalar, _ before: Scalar) -> Scalar {
-    switch (value, before) {
-    case (.integer(let new), .integer(let old)): .integer(new &- old)
-    case (.decimal, .decimal(let old)): sum(value, .decimal(old.negated))
-    default: .real((value.number ?? 0) - (before.number ?? 0))
-    }
-  }
-
-  private func sum(_ value: Scalar, _ other: Scalar) -> Scalar {
-    switch (value, other) {
-    case (.integer(let first), .integer(let second)): .integer(first &+ second)
-    case (.decimal(let first), .decimal(let second)):
-      .decimal(DecimalValue(units: DecimalValue.sum(first.units, second.units), scale: first.scale))
-    default: .real((value.number ?? 0) + (other.number ?? 0))
-    }
-  }
-
-  /// Bit 0 of the option takes negative results as null, bit 1 leaves null results out. The first row has none.
-  private func differences(_ values: [Scalar]) -> [Int] {
-    let option = count(0, or: 0)
-    var (kept, last): ([Int], Scalar) = ([], .null)
-    for (row, value) in values.enumerated() {
-      results[row] = value.isNull || last.isNull ? .null : difference(value, last)
-      if option & 1 == 1, let number = results[row].number, number < 0 { results[row] = .null }
-      if row > 0, option & 2 == 0 || !results[row].isNull { kept.append(row) }
-      if !value.isNull { last = value }
-    }
-    return kept
-  }
-
-  private func sums(_ rows: [Int], _ values: [Scalar]) {
-    var total = Scalar.null
-    for row in rows {
-      total = total.isNull ? values[row] : sum(total, values[row])
-      results[row] = total
-    }
-  }
-
-  private func averages(_ rows: [Int], _ values: [Scalar]) -> [Int] {
-    let length = count(0, or: 1)
-    guard rows.count >= length else { return [] }
-    for end in length - 1..<rows.count {
-      let window = rows[end + 1 - length...end]
-      results[rows[end]] = .real(window.reduce(0) { $0 + (values[$1].number ?? 0) } / Double(length))
-    }
-    return Array(rows[(length - 1)...])
-  }
-
-  private func derivatives(_ rows: [Int], _ values: [Scalar], _ ticks: UnsafePointer<Int64>) -> [Int] {
-    let unit = Double(parameters[0].tick)
-    var kept: [Int] = []
-    for (before, row) in zip(rows, rows.dropFirst()) where ticks[row] != ticks[before] {
-      let difference = difference(values[row], values[before]).number ?? 0
-      if count(1, or: 0) == 1, difference < 0 { continue }
-      results[row] = .real(difference / (Double(ticks[row] &- ticks[before]) / unit))
-      kept.append(row)
-    }
-    return kept
-  }
-
-  /// For how many rows in a row, or for how long, a condition has held; -1 where it does not.
-  private func states(_ values: [Scalar], _ ticks: UnsafePointer<Int64>) -> [Int] {
-    let (word, limit) = (parameters[0].letters?.uppercased() ?? "", parameters[1].number ?? 0)
-    let unit = parameters.count > 2 ? parameters[2].tick : 1
-    var (run, start) = (Int64(0), Int64(0))
-    for (row, value) in values.enumerated() {
-      guard let number = value.number else {
-        results[row] = .null
-        continue
-      }
-      let holds =
-        switch word {
-        case "LT": number < limit
-        case "LE": number <= limit
-        case "GT": number > limit
-        case "GE": number >= limit
-        case "NE": number != limit
-        default: number == limit
-        }
-      if holds, run == 0 { start = ticks[row] }
-      run = holds ? run + 1 : 0
-      results[row] = .integer(!holds ? -1 : function == .statecount ? run : (ticks[row] &- start) / unit)
-    }
-    return Array(values.indices)
   }
 }

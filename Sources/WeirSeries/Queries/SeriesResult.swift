@@ -5,24 +5,40 @@ struct SeriesResult {
   var columns: [SeriesColumn]
   var values: [Vector]
   var count: Int
-  /// For each row the number of its partition.
+  /// For each row the number of its partition; may be empty where no limit counts partitions.
   var partitions: [Int]
   /// Columns behind the others that only order the rows.
   var hiddenCount = 0
   /// All items are aggregates over all rows, or constants.
   var isSingle = false
+  /// The precision of its times, which `QueryRun` sets.
+  var precision = TimePrecision.milliseconds
 
   mutating func keep(_ rows: [Int]) throws {
     values = try values.map { try $0.gather(rows) }
-    partitions = rows.map { partitions[$0] }
+    if !partitions.isEmpty { partitions = rows.map { partitions[$0] } }
     count = rows.count
   }
 
-  /// Adds rows of the same columns. The vectors must belong to this result alone.
-  mutating func append(_ more: SeriesResult) throws {
-    for (own, rows) in zip(values, more.values) { try own.append(contentsOf: rows) }
-    partitions += more.partitions
-    count += more.count
+  /// Gives the times in another precision.
+  mutating func convertTimes(to wanted: TimePrecision) throws {
+    for index in columns.indices where columns[index].type.form == .time {
+      values[index] = try wanted.ticks(values[index], of: precision)
+    }
+    precision = wanted
+  }
+
+  /// Turns the members of JSON tags into their texts.
+  mutating func dropKinds() throws { try convert(where: { $0 == .jsonMember }, \.plain) }
+
+  private mutating func convert(
+    where isWanted: (DataType) -> Bool, _ body: (VectorExpression) -> VectorExpression
+  ) throws {
+    for index in columns.indices where isWanted(columns[index].type) {
+      let column = body(.column(index, columns[index].type))
+      values[index] = try column.values(RowBatch(values, count: count, now: 0))
+      columns[index].type = column.type
+    }
   }
 
   mutating func dropHidden() {
@@ -31,15 +47,11 @@ struct SeriesResult {
     hiddenCount = 0
   }
 
-  /// The same rows with columns that tables can have.
+  /// The same rows with columns that tables can have, in the precision of a clock.
   func storable(_ clock: SeriesClock) throws -> SeriesResult {
     var result = self
-    for index in columns.indices where columns[index].type.sessionElement != nil {
-      let own = values[index]
-      let column = VectorExpression(columns[index].type) { _ in own }.storable(clock)
-      result.columns[index].type = column.type
-      result.values[index] = try column.values(RowBatch([], count: count, now: 0))
-    }
+    try result.convertTimes(to: clock.precision)
+    try result.convert(where: { $0.sessionElement != nil || $0 == .jsonMember }) { $0.storable(clock) }
     return result
   }
 
@@ -55,10 +67,12 @@ struct SeriesResult {
       }
       return name
     }
-    let stored = try zip(columns, values).map { try clock.shown($1, $0.type) }
+    var result = self
+    try result.dropKinds()
+    let stored = try zip(result.columns, result.values).map { try clock.shown($1, $0.type) }
     var snapshot = try TableSnapshot(names: names, columns: stored)
     snapshot.isTimeSeries = true
-    DeclaredColumns.record(self, clock.precision, shownAs: snapshot)
+    DeclaredColumns.record(result, clock.precision, shownAs: snapshot)
     return Table(snapshot)
   }
 }

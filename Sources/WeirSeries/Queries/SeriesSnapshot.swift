@@ -16,10 +16,12 @@ struct SeriesSnapshot {
   let store: StoreSnapshot
   let columns: [Column]
   /// The names of the tables, then their tags, by ordinal.
-  let childColumns: [Vector]
+  var childColumns: [Vector]
   /// The tables whose rows it has, ascending.
   let tables: [Int]
   let precision: TimePrecision
+  /// The precision in which a query reads the times; no coarser than that of the database.
+  var readPrecision: TimePrecision
   /// Rows before this stored time have expired.
   let firstTime: Int64
   /// See `SeriesDatabase.showsExpiredRows`.
@@ -33,6 +35,7 @@ struct SeriesSnapshot {
     guard let rows = source.store, let database = source.database else { preconditionFailure("only tables are stored") }
     self.tables = tables ?? source.ordinals
     (store, columns, precision) = (rows.snapshot(of: self.tables), source.findColumns(), source.precision)
+    readPrecision = precision
     if case .table(let table) = source.kind, table.family == nil {
       childColumns = [try StringVector([table.name])]
     } else {

@@ -19,9 +19,10 @@ struct SeriesSource {
     case rows((_ used: Set<Int>) throws -> any RowSource)
   }
 
-  let kind: Kind
+  private(set) var kind: Kind
   var columns: [Column]
-  let precision: TimePrecision
+  /// The precision in which its times are read.
+  private(set) var precision: TimePrecision
   /// Whether the rows come from an ordinary table of the session.
   var isOfSession = false
   /// Whether a subquery gives the latest row first.
@@ -98,7 +99,9 @@ struct SeriesSource {
       return type.hasDate && values.type != .month && values.type != .date ? .timestamp : type
     }
     self.init(zip(table.names, types).map { Column(name: $0, table: name, type: $1) }, clock.precision) { _ in
-      SessionRows(parts: parts, types: types, clock: clock)
+      ConvertedRows(parts: parts) { index, values in
+        try clock.received(types[index] == .timestamp ? values.cast(to: clock.precision.storage) : values, types[index])
+      }
     }
     isOfSession = true
   }
@@ -109,6 +112,28 @@ struct SeriesSource {
     columns.map { Column(name: $0.name, table: table, type: $0.type) }
       + tags.map { Column(name: $0.name, table: table, type: $0.type, isListed: listsTags) }
       + [Column(name: tableName, table: table, type: .text, isListed: false)]
+  }
+
+  /// The same rows with their times in another precision.
+  /// - Precondition: a table has its snapshot, and its precision is no finer.
+  func counting(in wanted: TimePrecision) throws -> SeriesSource {
+    guard wanted != precision else { return self }
+    var source = self
+    source.precision = wanted
+    if case .rows(let rows) = kind {
+      let (isTime, own) = (columns.map { $0.type.form == .time }, precision)
+      source.kind = .rows { used in
+        ConvertedRows(parts: try rows(used)) { index, values in
+          isTime[index] ? try wanted.ticks(values, of: own) : values
+        }
+      }
+    }
+    for (column, origin) in zip(columns, snapshot?.columns ?? []) where column.type.form == .time {
+      guard case .tag(let place) = origin, let tags = snapshot?.childColumns[place] else { continue }
+      source.snapshot?.childColumns[place] = try wanted.ticks(tags, of: precision)
+    }
+    source.snapshot?.readPrecision = wanted
+    return source
   }
 
   /// Rows that were read.
@@ -142,20 +167,16 @@ struct SeriesSource {
   }
 }
 
-/// An ordinary table, whose columns are converted when they are read.
-private struct SessionRows: RowSource {
+/// A source whose columns are converted when they are read.
+private struct ConvertedRows: RowSource {
   let parts: any RowSource
-  let types: [DataType]
-  let clock: SeriesClock
+  let convert: @Sendable (_ column: Int, Vector) throws -> Vector
 
   var count: Int { parts.count }
   func rowCount(of part: Int) -> Int { parts.rowCount(of: part) }
 
   func open(_ part: Int) throws -> any PartitionRows {
     let rows = try parts.open(part)
-    return ComputedRows(rowCount: rows.rowCount) { index in
-      let (values, type) = (try rows.column(index), types[index])
-      return try clock.received(type == .timestamp ? values.cast(to: clock.precision.storage) : values, type)
-    }
+    return ComputedRows(rowCount: rows.rowCount) { try convert($0, rows.column($0)) }
   }
 }

@@ -11,43 +11,28 @@ struct SortedAggregation {
   private var query: WindowedQuery { states.query }
   private var now: Int64 { binding.context.now }
 
-  /// About so many rows are sorted together, unless one partition has more.
-  private static let chunkRows = 1 << 17
-
   func run() throws -> WindowTable {
-    let tables = binding.isRowWise ? try binding.tables() : []
-    guard binding.isRowWise, let known = try binding.tablePartitions(tables) else {
-      let rows = try binding.filteredRows(binding.used)
-      return try windows(of: try SortedRows(rows, query, now: now, threads: binding.threads(forRows: rows.count)))
-    }
-    let rowCount = try binding.reader([], tables: tables).parts.rowCount
-    let chunkCount = max(1, min(known.count, rowCount / Self.chunkRows))
-    var chunks = [[Int]](repeating: [], count: chunkCount)
-    for table in tables { chunks[Int(known.numbers[table]) * chunkCount / known.count].append(table) }
-    let threads = binding.threads(forRows: rowCount)
-    let inner: any Threads = chunkCount > 2 ? SerialThreads() : threads
-    var found: [WindowTable] = []
-    try threads.mapInWaves(chunkCount) { chunk in
-      let rows = try binding.reader(binding.rowColumns, tables: chunks[chunk], isInWorker: true).rows(threads: inner)
-      var table = try windows(of: try SortedRows(rows, query, known: known, now: now, threads: inner))
+    let found = try binding.mapPartitions(binding.rowColumns) { rows, known, threads in
+      var table = try windows(of: try SortedRows(rows, states, known: known, now: now, threads: threads))
       table.keys = try known.keys(of: table.keys[0])
       return table
-    } take: {
-      found += $0
     }
-    return try WindowTable.joined(found)
+    if let found { return try WindowTable.joined(found) }
+    let rows = try binding.filteredRows(binding.used)
+    return try windows(of: try SortedRows(rows, states, now: now, threads: binding.threads(forRows: rows.count)))
   }
 
   /// The windows where the conditions leave no row.
   func withoutRows() throws -> WindowTable {
     let columns = try binding.source.columns.map { try $0.type.form.stored.empty() }
-    return try windows(of: try SortedRows(SeriesSource.Rows(columns: columns, tables: []), query, now: now))
+    return try windows(of: try SortedRows(SeriesSource.Rows(columns: columns, tables: []), states, now: now))
   }
 
   private func windows(of sorted: SortedRows) throws -> WindowTable {
     let rows = sorted.values
     // A count over no rows is one row.
-    let isCountOfNothing = sorted.tables.isEmpty && query.program.rule.isWhole && query.keys.isEmpty && query.countsRows
+    let isCountOfNothing =
+      sorted.partitions.isEmpty && query.program.rule.isWhole && query.keys.isEmpty && query.countsRows
     let partitions = isCountOfNothing ? [0..<0] : sorted.partitions
     var windows = try WindowRanges(query.program, rows, partitions: partitions)
     var partial = try states.partial(rows, windows.rows, tables: windows.rows.map { _ in 0 }, starts: windows.starts)
@@ -60,8 +45,8 @@ struct SortedAggregation {
     if query.program.rule.isInterval, query.program.minimum != nil, query.fill == nil {
       partial = try partial.gathered(windows.keepShown(query.program), SerialThreads())
     }
-    let firsts = partitions.map { $0.first ?? -1 }
-    let tables = try FixedVector(words: firsts.map { $0 < 0 ? 0 : sorted.tables[$0] })
+    let firsts = rows.firstRows(partitions)
+    let tables = try FixedVector(words: firsts.map { $0 < 0 ? 0 : sorted.table(at: $0) })
     var table = WindowTable(
       keys: sorted.keys, firstRows: [try rows.times.gather(firsts), tables], offsets: windows.offsets,
       starts: windows.starts, ends: windows.ends, values: [])
@@ -97,18 +82,19 @@ struct SortedAggregation {
   private func results(
     of function: WholeFunction, _ input: Int, _ sorted: SortedRows, _ windows: WindowRanges
   ) throws -> [Scalar] {
-    let (allTimes, allValues, tables) = (sorted.values.times, sorted.values.inputs[input], sorted.tables)
+    var (times, values) = (sorted.values.times, sorted.values.inputs[input])
     let skipsRepeats = function.readsOneRowAtATime && sorted.values.seconds != nil
-    let counted = sorted.partitions.flatMap { partition in
-      partition.filter { row in
-        let repeats = skipsRepeats && row > partition.lowerBound && tables[row] == tables[row - 1]
-        return !allValues.isNull(at: row) && !(repeats && allTimes.integer(at: row) == allTimes.integer(at: row - 1))
+    var counted: [Int]?
+    if skipsRepeats || values.hasMissing {
+      let kept = sorted.partitions.flatMap { partition in
+        partition.filter { row in
+          let repeats = skipsRepeats && row > partition.lowerBound && sorted.table(at: row) == sorted.table(at: row - 1)
+          return !values.isNull(at: row) && !(repeats && times.integer(at: row) == times.integer(at: row - 1))
+        }
       }
+      (counted, times, values) = (kept, try times.gather(kept), try values.gather(kept))
     }
-    let (times, values) = (try allTimes.gather(counted), try allValues.gather(counted))
-    func positions(_ rows: Range<Int>) -> Range<Int> {
-      counted.firstIndex(sortedBy: { $0 < rows.lowerBound })..<counted.firstIndex(sortedBy: { $0 < rows.upperBound })
-    }
+    func positions(_ rows: Range<Int>) -> Range<Int> { counted?.positions(of: rows) ?? rows }
     func point(_ row: Int) -> WholeFunction.Point {
       WholeFunction.Point(time: times.integer(at: row), value: Scalar(values, at: row).number ?? 0)
     }

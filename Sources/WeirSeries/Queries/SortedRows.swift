@@ -1,39 +1,45 @@
+import CKernels
 import WeirHost
 import WeirTables
 
 /// The inputs of a query's aggregates, partition by partition in the order of time.
 struct SortedRows {
   let values: PartialWindows.Rows
-  /// Orders rows with one time: the ordinal of each row's table, or without tables the number of the row.
-  let tables: [Word]
   let partitions: [Range<Int>]
   /// One row for each partition.
   let keys: [Vector]
+  /// The table of each row before it was ordered; nil for a source without tables.
+  private let tables: [Word]?
+  private let order: [Int]?
 
   /// - Parameters:
   ///   - known: the partitions where they follow from the tables; `keys` then has their numbers.
   ///   - keepsTablesApart: gives each table partitions of its own, so that its rows stay in their order.
   init(
-    _ rows: SeriesSource.Rows, _ query: WindowedQuery, known: TablePartitions? = nil, keepsTablesApart: Bool = false,
+    _ rows: SeriesSource.Rows, _ states: AggregateStates, known: TablePartitions? = nil, keepsTablesApart: Bool = false,
     now: Int64, threads: any Threads = SerialThreads()
   ) throws {
+    let query = states.query
     var rows = rows
     try query.keepRowsOfWindows(&rows, now: now)
     let (batch, times) = (RowBatch(rows.columns, count: rows.count, now: now), try query.times(of: rows))
-    let keys: [Vector] =
-      try known.map { known in [try FixedVector(words: rows.tables.map { known.numbers[Int($0)] })] }
-      ?? query.keys.map { try $0.expression.values(batch) }
+    let keys = try known.map { [try $0.numbers(of: rows)] } ?? query.keys.map { try $0.expression.values(batch) }
     let order =
       try keepsTablesApart
       ? PartitionOrder(keys: keys + [FixedVector(words: rows.tables)], times: nil, count: rows.count, threads)
-      : PartitionOrder(keys: keys, times: times, count: rows.count, threads)
+      : PartitionOrder(keys: keys, times: states.needOrder ? times : nil, count: rows.count, threads)
     let own = try query.values(of: rows.columns, times: times, inputCount: rows.count, now: now)
     values = PartialWindows.Rows(
       times: try order.arranged(times), seconds: try own.seconds.map(order.arranged),
-      inputs: try own.inputs.map(order.arranged))
-    let ties = query.source.store == nil ? (0..<rows.count).map { Word($0) } : rows.tables
-    tables = order.rows?.map { ties[$0] } ?? ties
+      inputs: try own.inputs.map(order.arranged), isOrdered: keepsTablesApart || states.needOrder)
+    (tables, self.order) = (query.source.store == nil ? nil : rows.tables, order.rows)
     (partitions, self.keys) = (order.partitions, try keys.map { try $0.gather(order.firstRows) })
+  }
+
+  /// Orders rows with one time: the ordinal of a row's table, or without tables the number of the row.
+  func table(at row: Int) -> Word {
+    let original = order?[row] ?? row
+    return tables?[original] ?? Word(original)
   }
 }
 
@@ -52,11 +58,9 @@ extension WindowedQuery {
   fileprivate func keepRowsOfWindows(_ rows: inout SeriesSource.Rows, now: Int64) throws {
     if source.store == nil, !program.rule.isWhole {
       let column = rows.columns[encoder.timeColumn]
-      let kept = (0..<rows.count).filter { !column.integer(at: $0).isNull }
-      guard kept.allSatisfy({ column.integer(at: $0).magnitude <= source.precision.ticksMax }) else {
-        throw KernelError.timeOutOfRange
-      }
-      if kept.count < rows.count { try rows.keep(kept) }
+      let (range, limit) = (weir_range_of_integers(column.pointer(Int64.self), rows.count), source.precision.ticksMax)
+      guard range.least >= -limit, range.greatest <= limit else { throw KernelError.timeOutOfRange }
+      if range.missing > 0 { try rows.keep((0..<rows.count).filter { !column.isNull(at: $0) }) }
     }
     guard case .state(let rule) = program.rule, !rule.countsNullRows else { return }
     let states = try encoder.inputs[rule.input].values(RowBatch(rows.columns, count: rows.count, now: now))

@@ -15,10 +15,8 @@ struct SourceReader {
     var count: Int { runs.last?.rows.upperBound ?? 0 }
 
     var rows: SeriesSource.Rows {
-      let tables = [Word].build(count) { tables in
-        for run in runs { for row in run.rows { tables[row] = Word(run.table) } }
-      }
-      return SeriesSource.Rows(columns: columns, tables: tables)
+      SeriesSource.Rows(
+        columns: columns, tables: runs.reduce(into: []) { $0 += repeatElement(Word($1.table), count: $1.rows.count) })
     }
 
     /// - Parameter rows: ascending.
@@ -35,17 +33,17 @@ struct SourceReader {
     }
   }
 
+  /// A condition on single rows, and the columns that it reads.
+  typealias Filter = (condition: VectorExpression, columns: Set<Int>)
+
   let parts: any RowSource
   private let source: SeriesSource
   /// Indices of the source's columns, with those of the key.
   private let used: Set<Int>
-  private let filter: VectorExpression?
+  private let filter: Filter?
   private let now: Int64
 
-  /// - Parameter filter: a condition on single rows.
-  init(
-    _ parts: any RowSource, of source: SeriesSource, _ used: Set<Int>, filter: VectorExpression? = nil, now: Int64 = 0
-  ) {
+  init(_ parts: any RowSource, of source: SeriesSource, _ used: Set<Int>, filter: Filter? = nil, now: Int64 = 0) {
     (self.parts, self.source, self.filter, self.now) = (parts, source, filter, now)
     self.used = used.union(source.orderingColumns)
   }
@@ -55,55 +53,88 @@ struct SourceReader {
     var batch = Batch(
       columns: [Vector](repeating: try Vector.empty(.long), count: source.columns.count),
       runs: rows.runs ?? [RowRun(table: 0, rows: 0..<rows.rowCount)], isOrdered: rows.runs != nil)
-    for index in used { batch.columns[index] = try rows.column(index) }
-    if let filter { try batch.keep(try filter.trueRows(in: RowBatch(batch.columns, count: batch.count, now: now))) }
+    let tested = filter?.columns ?? []
+    for index in tested { batch.columns[index] = try rows.column(index) }
+    let kept = try filter?.condition.trueRows(in: RowBatch(batch.columns, count: batch.count, now: now))
+    for index in tested where !used.contains(index) { batch.columns[index] = try empty(index) }
+    for index in used where !tested.contains(index) {
+      batch.columns[index] = try kept?.isEmpty == true ? empty(index) : rows.column(index)
+    }
+    if let kept { try batch.keep(kept) }
     return batch
   }
 
-  /// All rows that the conditions leave. Those of tables come table by table, in the order of their keys.
-  /// - Parameter choose: the rows of a batch that can be among those that the query shows, ascending.
-  func rows(
-    threads: any Threads = SerialThreads(), choose: ((RowBatch) throws -> [Int])? = nil
-  ) throws -> SeriesSource.Rows {
-    var all: SeriesSource.Rows?
-    let capacity = filter == nil && choose == nil ? parts.rowCount : 0
-    try threads.mapInWaves(parts.count) { part in
-      var batch = try batch(part)
-      if let choose { try batch.keep(try choose(RowBatch(batch.columns, count: batch.count, now: now))) }
-      return batch.rows
-    } take: { batches in
-      if parts.count == 1 { return all = batches[0] }
-      for batch in batches {
-        if all == nil { all = try emptyRows { try batch.columns[$0].emptyLike(capacity: capacity) } }
-        for index in used { try all?.columns[index].append(contentsOf: batch.columns[index]) }
-        try BufferPool.checkRoom(elements: batch.count)
-        all?.tables += batch.tables
+  /// The rows that the conditions leave. Those of tables come table by table, in the order of their keys.
+  /// - Parameter first: lets rows be left out that the query does not show.
+  func rows(threads: any Threads = SerialThreads(), first: QueryBinding.FirstRows? = nil) throws -> SeriesSource.Rows {
+    var batches: [Batch] = []
+    if let first, first.choose == nil {
+      batches = try firstBatches(first.count, threads)
+    } else {
+      try threads.mapInWaves(parts.count) { part in
+        var batch = try batch(part)
+        if let choose = first?.choose {
+          try batch.keep(try choose(RowBatch(batch.columns, count: batch.count, now: now)))
+        }
+        return batch
+      } take: {
+        batches += $0.filter { $0.count > 0 }
       }
     }
-    guard var rows = all else { return try emptyRows { try source.columns[$0].type.form.stored.empty() } }
-    if (parts as? TableScan)?.store.isOrdered == false { try order(&rows, threads) }
+    let count = batches.reduce(0) { $0 + $1.count }
+    try BufferPool.checkRoom(elements: count)
+    var rows = SeriesSource.Rows(
+      columns: try source.columns.indices.map { index in
+        guard used.contains(index) else { return try Vector.empty(.long) }
+        return try batches.isEmpty ? empty(index) : Vector.concatenated(batches.map { $0.columns[index] })
+      }, tables: [])
+    rows.tables.reserveCapacity(count)
+    for run in batches.lazy.flatMap(\.runs) { rows.tables += repeatElement(Word(run.table), count: run.rows.count) }
+    guard (parts as? TableScan)?.store.isOrdered == false else { return rows }
+    // The segments of a table mostly follow each other in time, so that the second sort has nothing to do.
+    for keys in [[], source.orderingColumns] {
+      let columns = [try FixedVector(words: rows.tables)] + keys.map { rows.columns[$0] }
+      if let order = try PartitionOrder.sorting(by: columns, threads) { try rows.keep(order) }
+    }
     return rows
   }
 
-  private func emptyRows(_ column: (Int) throws -> Vector) throws -> SeriesSource.Rows {
-    SeriesSource.Rows(
-      columns: try source.columns.indices.map { try used.contains($0) ? column($0) : Vector.empty(.long) }, tables: [])
-  }
+  private func empty(_ column: Int) throws -> Vector { try source.columns[column].type.form.stored.empty() }
 
-  private func order(_ rows: inout SeriesSource.Rows, _ threads: any Threads) throws {
-    let keys = [try FixedVector(words: rows.tables)] + source.orderingColumns.map { rows.columns[$0] }
-    if let order = try PartitionOrder.sorting(by: keys, threads) { try rows.keep(order) }
-  }
-}
-
-extension VectorExpression {
-  /// The rows for which a condition holds.
-  func trueRows(in batch: RowBatch) throws -> [Int] {
-    let mask = try values(batch)
-    let holds = mask.pointer(Int64.self)
-    var rows: [Int] = []
-    for row in 0..<batch.count where holds[row] == 1 { rows.append(row) }
-    return withExtendedLifetime(mask) { rows }
+  /// Reads the first rows of each segment and of the head, which are in the order of tables and times.
+  private func firstBatches(_ count: Int, _ threads: any Threads) throws -> [Batch] {
+    let origins = (parts as? TableScan)?.store.parts.map(\.origin) ?? [Int](repeating: 0, count: parts.count)
+    var (batches, next) = ([Batch](), 0)
+    // The table and the time that `count` rows do not exceed.
+    var bound = (Int.max, Int64.max)
+    while next < parts.count {
+      let end = origins.firstIndex(sortedBy: { $0 <= origins[next] })
+      let head = next > 0 ? try parts.open(next) : nil
+      var missing = count
+      if let head, let table = head.runs?.first?.table, (table, try head.column(0).integer(at: 0)) > bound {
+        missing = 0
+      }
+      var size = 1
+      while missing > 0, next < end {
+        try threads.mapInWaves(min(size, end - next)) {
+          try batch(next + $0)
+        } take: { wave in
+          for var batch in wave where missing > 0 && batch.count > 0 {
+            try batch.keep(Array(0..<min(missing, batch.count)))
+            missing -= batch.count
+            batches.append(batch)
+          }
+        }
+        (next, size) = (next + size, min(size * 2, 64))
+        guard missing == 0, end < parts.count, let last = batches.last, let table = last.runs.last?.table else {
+          continue
+        }
+        let key = (table, last.columns[0].integer(at: last.count - 1))
+        if key < bound { bound = key }
+      }
+      next = end
+    }
+    return batches
   }
 }
 

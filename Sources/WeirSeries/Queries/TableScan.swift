@@ -23,10 +23,13 @@ struct TableScan: RowSource, @unchecked Sendable {
     threads: any Threads = SerialThreads()
   ) throws {
     self.snapshot = snapshot
-    let (precision, first) = (snapshot.precision, ticks.lowerBound)
+    let precision = snapshot.precision
+    let factor = snapshot.readPrecision.ticksPerSecond / precision.ticksPerSecond
+    let first = ticks.lowerBound == .min ? .min : TemporalConversion.floorDivide(ticks.lowerBound - 1, factor) + 1
+    let last = ticks.upperBound == .max ? .max : TemporalConversion.floorDivide(ticks.upperBound, factor)
     let low = first == .min ? .min : precision.stored(min(first, precision.ticksMax))
     // After a tick there may be finer units.
-    let high = ticks.upperBound >= precision.ticksMax ? .max : precision.stored(ticks.upperBound + 1) - 1
+    let high = last >= precision.ticksMax ? .max : precision.stored(last + 1) - 1
     let wanted = low <= high && first <= precision.ticksMax ? tables ?? snapshot.tables : []
     let times = StoreScan.Times(
       low...max(low, high), expiredBefore: snapshot.firstTime, showsHead: snapshot.showsExpiredRows)
@@ -56,10 +59,13 @@ struct TableScan: RowSource, @unchecked Sendable {
 
   private func column(_ index: Int, of part: StoreScan.Part) throws -> Vector {
     switch snapshot.columns[index] {
-    case .stored(let place, let column): try column.values(of: try store.column(place, of: part), snapshot.precision)
+    case .stored(let place, let column):
+      let values = try column.values(of: try store.column(place, of: part), snapshot.precision)
+      return column.type.form == .time ? try snapshot.readPrecision.ticks(values, of: snapshot.precision) : values
     case .tag(let place):
-      try snapshot.childColumns[place].gather(part.pieces.flatMap { repeatElement($0.table, count: $0.rows.count) })
-    case .missing(let form): try Vector.repeating(.null, form, count: part.rowCount)
+      let offsets = part.pieces.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1.rows.count) }
+      return try snapshot.childColumns[place].gather(part.pieces.map(\.table)).repeatedRuns(offsets)
+    case .missing(let form): return try Vector.repeating(.null, form, count: part.rowCount)
     }
   }
 }

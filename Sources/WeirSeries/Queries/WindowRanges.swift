@@ -76,8 +76,8 @@ struct WindowRanges {
       program.inputs[input].words(of: sorted.inputs[input].slice(partition.lowerBound, partition.count), program.pool)
     }
     var (line, row) = (PartitionLine(program), [Word](repeating: 0, count: RowStamp.wordCount + program.inputs.count))
-    for number in partition {
-      try Interruption.check(atRow: number)
+    for number in decidingRows(words, program.rule, partition) {
+      try Interruption.check(atRow: line.rows.count)
       // The copy number of the stamp finds the row again.
       (row[0], row[3]) = (sorted.times.integer(at: number), Word(number))
       for index in inputs.indices {
@@ -86,10 +86,31 @@ struct WindowRanges {
       var effect = PartitionLine.Effect(isIgnored: true)
       line.add(row, program, &effect)
     }
-    for window in line.windows where program.shows(window.span) {
-      add(Int(window.first.copy)..<Int(window.last.copy) + 1, window.start, window.end)
+    for var window in line.windows {
+      let range = Int(window.first.copy)..<Int(window.last.copy) + 1
+      window.rowCount = range.count
+      guard program.shows(window.span) else { continue }
+      add(range, window.start, window.end)
       if case .state(let rule) = program.rule { states.append(rule.keys(of: window.state, program)) }
     }
+  }
+
+  /// The rows that decide about windows. A row with the inputs of both its neighbours does not, unless events count
+  /// streaks, or it starts and ends one.
+  private func decidingRows(_ inputs: [[Word]], _ rule: WindowRule, _ partition: Range<Int>) -> [Int] {
+    if case .event(let rule) = rule, rule.hasStreaks { return Array(partition) }
+    let (firsts, seconds, isEvent) = (inputs[0], inputs[inputs.count - 1], !rule.isState)
+    var (rows, start) = ([Int](), 0)
+    while start < firsts.count {
+      var end = start + 1
+      if !isEvent || firsts[start] != 1 || seconds[start] != 1 {
+        while end < firsts.count, firsts[end] == firsts[start], seconds[end] == seconds[start] { end &+= 1 }
+      }
+      rows.append(partition.lowerBound + start)
+      if end - start > 1 { rows.append(partition.lowerBound + end - 1) }
+      start = end
+    }
+    return rows
   }
 
   /// The intervals that overlap, as ranges of their slices.

@@ -258,7 +258,8 @@ final class WindowScope: ExpressionScope {
     }
     let input = try input(written ?? word)
     return value(
-      fixedTags.contains(name.seriesText) ? .tag(input: input) : .column(input: input, pickedBy: picking), column.type)
+      fixedTags.contains(name.seriesText) ? .tag(input: input) : .column(input: input, pickedBy: picking),
+      inputs[input].expression.type)
   }
 
   /// An item by its alias, which means no other item within.

@@ -2,7 +2,7 @@ import WeirHost
 import WeirTables
 
 /// The tick of every timestamp in a database.
-enum TimePrecision: String, Sendable {
+enum TimePrecision: String, Sendable, Comparable {
   case milliseconds = "ms"
   case microseconds = "us"
   case nanoseconds = "ns"
@@ -14,6 +14,9 @@ enum TimePrecision: String, Sendable {
     case .nanoseconds: 1_000_000_000
     }
   }
+
+  /// A finer precision is the greater one.
+  static func < (left: TimePrecision, right: TimePrecision) -> Bool { left.ticksPerSecond < right.ticksPerSecond }
 
   var nanosecondsPerTick: Int64 { 1_000_000_000 / ticksPerSecond }
   var ticksPerDay: Int64 { 86_400 * ticksPerSecond }
@@ -36,6 +39,22 @@ enum TimePrecision: String, Sendable {
 
   func ticks(ofNanoseconds nanoseconds: Int64) -> Int64 {
     TemporalConversion.floorDivide(nanoseconds, nanosecondsPerTick)
+  }
+
+  /// Ticks of another precision in this one. Finer digits are cut off.
+  /// - Throws: `.range` for a time that this precision cannot hold.
+  func ticks(_ values: Vector, of other: TimePrecision) throws -> Vector {
+    guard other != self else { return values }
+    let factor = max(self, other).ticksPerSecond / min(self, other).ticksPerSecond
+    var fits = true
+    let result = try values.transformed(to: .long) { (tick: Int64) -> Int64 in
+      if tick.isNull { return tick }
+      if other > self { return TemporalConversion.floorDivide(tick, factor) }
+      if tick.magnitude > ticksMax / factor { fits = false }
+      return tick &* factor
+    }
+    guard fits else { throw KernelError.range("a timestamp is out of the range of the precision '\(rawValue)'") }
+    return result
   }
 
   /// A stored column as ticks, in a vector of LONG.

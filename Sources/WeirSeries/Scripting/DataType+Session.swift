@@ -48,7 +48,7 @@ extension SeriesClock {
 extension VectorExpression {
   /// The same values in a type that columns of tables have.
   func storable(_ clock: SeriesClock) -> VectorExpression {
-    guard type.sessionElement != nil else { return self }
+    guard type.sessionElement != nil else { return plain }
     return converted(to: type.hasDate ? .timestamp : .text, clock)
   }
 

@@ -108,7 +108,7 @@ private final class ScriptParts {
 
   private func operand(_ value: VectorExpression, at span: SourceSpan) -> Expression {
     names.append("value\(operands.count + 1)")
-    operands.append(value)
+    operands.append(value.plain)
     return Expression(.name(Name(names[names.count - 1])), span: span)
   }
 
@@ -125,7 +125,7 @@ private final class ScriptParts {
       return Expression(.embedded(EmbeddedValue(.string(literal.text))), span: part.span)
     case .lambda(let function):
       // `k->'b'` is a member of `k`.
-      if let (column, _) = function.jsonMember, try binder.scope.column(column, of: nil) != nil {
+      if let (table, column, _) = function.jsonMember, try binder.scope.column(column, of: table) != nil {
         return operand(try binder.bind(part), at: part.span)
       }
       return try closure(function, at: part.span)

@@ -139,7 +139,7 @@ private final class OuterColumns {
     if !texts.contains(text) {
       guard let column = try scope.column(name, of: table.text) else { return nil }
       texts.append(text)
-      columns.append(column)
+      columns.append(column.plain)
     }
     let index = texts.firstIndex(of: text) ?? 0
     return Expression(.name(Name(variable(index))), span: part.span)

@@ -66,7 +66,7 @@ struct BulkInsert {
     let new = try newRows(own, kept.map { names[$0] }, family.columns, family.database.precision)
     let clock = SeriesClock(precision: family.database.precision, zone: zone)
     var tables = try family.ordinals(of: rows.columns[place])
-    var children: [InsertPart.NewChild] = []
+    var firstRows: [Int] = []
     var numbers: [String: Int32] = [:]
     for row in tables.indices where tables[row] < 0 {
       let name = rows.columns[place].text(at: row)
@@ -78,13 +78,18 @@ struct BulkInsert {
         throw KernelError(.name, "`\(name)` is no child of \(family.name)")
       }
       try family.database.requireNew(name)
-      let values = family.tags.map { tag -> Scalar in
-        let given = tags.first { lowered[$0] == tag.name }
-        return given.map { Scalar(cell: rows.columns[$0].cell(at: row)).converted(to: tag.type.form, clock) } ?? .null
-      }
-      children.append(InsertPart.NewChild(name: name, tags: values))
-      tables[row] = -Int32(children.count)
+      firstRows.append(row)
+      tables[row] = -Int32(firstRows.count)
       numbers[name] = tables[row]
+    }
+    let values = try family.tags.map { tag -> Vector in
+      guard let given = tags.first(where: { lowered[$0] == tag.name }) else {
+        return try tag.type.form.stored.nulls(count: firstRows.count)
+      }
+      return try tag.values(of: tag.fitting(rows.columns[given].gather(firstRows), clock), clock.precision)
+    }
+    let children = firstRows.enumerated().map { child, row in
+      InsertPart.NewChild(name: rows.columns[place].text(at: row), tags: values.map { Scalar($0, at: child) })
     }
     return InsertPart(new, of: family, newChildren: children, tables: tables)
   }

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirSyntax
 import WeirTables
 
@@ -8,13 +9,27 @@ extension SeriesColumn {
   ///   texts.
   func fitting(_ values: Vector, _ clock: SeriesClock) throws -> Vector {
     let storage = type.storage(clock.precision)
+    if type.kind == .json { for row in 0..<values.count { try requirePlainMembers(values.text(at: row)) } }
     switch type.form {
     case .time: return try times(values, clock)
     case .text: return try type.hasNormalForm ? type.normalized(values.cast(to: .string)) : texts(values)
     case .integer: return try integers(values.type.isLiteral ? parsed(values) : values, storage.element)
-    case .boolean: return try converted(values, to: storage.element)
+    case .boolean: return try converted(values.type.isLiteral ? truths(values) : values, to: storage.element)
     case .real: return try reals(values.type.isLiteral ? parsed(values) : values, storage.element)
     case .decimal(let scale): return try decimals(values, scale, clock)
+    }
+  }
+
+  /// - Throws: `.value` for a JSON object with a list or an object among its values.
+  func requirePlainMembers(_ text: String) throws {
+    // `normalized` reports a text that is no JSON object.
+    guard case .object(let members)? = try? JSONParser.document(text) else { return }
+    for member in members {
+      switch member.value {
+      case .array, .object:
+        throw KernelError.value("`\(member.name)` in `\(name)` is a list or object: a JSON tag has plain values")
+      default: continue
+      }
     }
   }
 
@@ -31,6 +46,19 @@ extension SeriesColumn {
       }, type.form)
   }
 
+  /// `true` and `false` as 1 and 0.
+  private func truths(_ texts: Vector) throws -> Vector {
+    try Vector.of(
+      try (0..<texts.count).map { row -> Scalar in
+        if texts.isNull(at: row) { return .null }
+        let text = texts.text(at: row)
+        guard let truth = ["true": 1, "false": 0][text.lowercased()] ?? TextNumber.exact(text) else {
+          throw mismatch(text)
+        }
+        return .integer(truth == 0 ? 0 : 1)
+      }, .boolean)
+  }
+
   private func reals(_ values: Vector, _ storage: ElementType) throws -> Vector {
     let result = try converted(values, to: storage)
     guard storage == .float, values.type == .double else { return result }
@@ -41,8 +69,16 @@ extension SeriesColumn {
 
   private func decimals(_ values: Vector, _ scale: Int, _ clock: SeriesClock) throws -> Vector {
     let result = try type.storage(clock.precision).empty(capacity: values.count)
+    let numbers: Vector =
+      if values.type.isFloating {
+        try values.doubles()
+      } else if values.type.isDecimal {
+        try values.cast(to: .decimal128, scale: values.scale)
+      } else {
+        values.type.isIntegerLike || values.type.isTemporal ? try values.longs() : values
+      }
     for row in 0..<values.count {
-      let value = Scalar(cell: values.cell(at: row))
+      let value = Scalar(numbers, at: row)
       if case .text(let text) = value, DecimalValue(text, scale: scale) == nil { throw mismatch(text) }
       try result.append(scalar: type.normalized(value.converted(to: type.form, clock)))
     }
@@ -111,9 +147,9 @@ extension SeriesColumn {
   }
 
   private func texts(_ values: Vector) throws -> Vector {
-    let texts = try values.converted(to: .string, scale: 0)
-    guard type.length < DataType.lengthMax else { return texts }
-    for row in 0..<texts.count where !type.holds(texts.text(at: row)) {
+    let texts = try values.cast(to: .string)
+    guard type.length < DataType.lengthMax, let strings = texts as? StringVector else { return texts }
+    for row in 0..<texts.count where strings.bytes(at: row).count > type.length && !type.holds(texts.text(at: row)) {
       throw KernelError.value("a text is longer than `\(name)` can hold: \(type.declaration)")
     }
     return texts

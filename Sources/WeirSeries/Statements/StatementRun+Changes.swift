@@ -137,7 +137,12 @@ extension StatementRun {
 
   private func tagChanges(_ change: AlterTableStatement.Change, of family: SuperTable) throws -> [SchemaChange] {
     switch change {
-    case .addTag(let definition): return try added([definition], to: family, isTag: true)
+    case .addTag(let definition):
+      let changes = try added([definition], to: family, isTag: true)
+      guard isFormat2 || !(family.tags + changes.map(\.column)).contains(where: { $0.type.kind == .json }) else {
+        throw KernelError.value("a JSON tag is the only tag of its super table")
+      }
+      return changes
     case .dropTag(let name):
       let place = try self.place(name, in: family.tags)
       guard family.tags.count > 1 else { throw KernelError.value("a super table has tags") }

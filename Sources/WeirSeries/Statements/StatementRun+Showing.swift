@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -192,8 +193,8 @@ extension StatementRun {
     if let pattern = show.pattern,
       case .text(let text) = try context(.milliseconds).constants.bind(pattern).scalar(now: 0)
     {
-      let matcher = SeriesPattern(text)
-      names = names.filter(matcher.matches)
+      let matcher = WildcardPattern(like: text)
+      names = names.filter(matcher.matches(lowering:))
     }
     return .table(try Table(names: [column], columns: [try StringVector(names)]))
   }

@@ -41,7 +41,8 @@ extension StatementRun {
     do { result = try QueryRun(context: context).rows(of: view, alias: nil) } catch {
       result = try QueryRun(context: self.context(precision)).rows(of: view, alias: nil)
     }
-    return SeriesSource(result.columns, try result.columns.map { try $0.type.form.stored.empty() }, count: 0, precision)
+    return SeriesSource(
+      result.columns, try result.columns.map { try $0.type.form.stored.empty() }, count: 0, result.precision)
   }
 
   /// Binds a view without running its query.

@@ -45,6 +45,7 @@ struct ValueReader {
       guard case .text(let letters) = text, column.type.hasNormalForm || column.type.holds(letters) else {
         throw KernelError.value("the text is longer than `\(column.name)` can hold: \(column.type.declaration)")
       }
+      if column.type.kind == .json, !context.owner.isFormat2 { try column.requirePlainMembers(letters) }
       return text
     case .boolean:
       if case .text(let text) = value {

@@ -97,17 +97,16 @@ struct EventBuilder {
       return try plan(nil, [])
     }
     try QueryClauses.check(statement)
-    let query = EventQuery(statement, run.streamContext(precision(of: statement) ?? source.precision))
+    let query = EventQuery(statement, run.streamContext(max(precision(of: statement), source.precision)))
     let columns = try run.bindings.columns ?? columns(of: query, try plan(query, []), statement)
     run.bindings.columns = columns
     return try plan(query, columns)
   }
 
-  private func precision(of query: SelectStatement) -> TimePrecision? {
-    guard case .table(let expression) = query.source?.kind else { return nil }
-    if case .select(let inner) = expression.kind { return precision(of: inner) }
-    guard let name = expression.tableName, !name.last.text.hasPrefix("%%") else { return nil }
-    return try? site.database(of: name, in: run.session).precision
+  /// The finest precision among the databases that a query names.
+  private func precision(of query: SelectStatement) -> TimePrecision {
+    let names = query.sourceNames.filter { !$0.last.text.hasPrefix("%%") }
+    return names.compactMap { try? site.database(of: $0, in: run.session).precision }.max() ?? .milliseconds
   }
 
   private func keys(_ source: SeriesSource, _ context: QueryContext) throws -> [WindowScope.Key] {
@@ -196,7 +195,7 @@ struct EventBuilder {
 
   private func builder(_ plan: EventPlan, _ name: String, _ database: SeriesDatabase) -> TargetBuilder {
     TargetBuilder(
-      create, name, database, output: plan.columns, keys: plan.keys, run.streamContext(plan.clock.precision))
+      create, name, database, output: plan.columns, keys: plan.keys, run.streamContext(plan.resultClock.precision))
   }
 
   private func target(_ plan: EventPlan) throws -> StreamTarget {

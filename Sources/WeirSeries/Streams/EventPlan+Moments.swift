@@ -2,6 +2,9 @@ import WeirSyntax
 import WeirTables
 
 extension EventPlan {
+  /// The clock of the rows that the query gives.
+  var resultClock: SeriesClock { query?.clock ?? clock }
+
   /// What the query knows of an event.
   /// - Parameter now: nanoseconds since 1970.
   func moment(_ occasion: StreamOccasion, _ group: EventStreamCore.Group, now: Int64) -> StreamMoment {
@@ -71,13 +74,14 @@ extension EventPlan {
       guard let found = given.count == columns.count ? given[index] : given.first(where: { $0.0.name == column.name })
       else { throw KernelError(.name, "the query does not give the column `\(column.name)` any more") }
       let values = found.1
-      return try VectorExpression(found.0.type) { _ in values }.converted(to: column.type, clock).values(
+      return try VectorExpression(found.0.type) { _ in values }.converted(to: column.type, resultClock).values(
         RowBatch([], count: result.count, now: 0))
     }
   }
 
   /// Whether a condition holds for a row of a result.
   func holds(_ condition: Expression, for result: SeriesResult, now: Int64) throws -> Bool {
+    let clock = resultClock
     let source = SeriesSource(
       result.columns.map { SeriesSource.Column(name: $0.name, table: nil, type: $0.type) }, result.values,
       count: result.count, clock.precision)

@@ -284,7 +284,7 @@ final class EventStreamCore: StreamCore {
       StreamMessages.Message(
         time: now, event: occasion.event, table: plan.tableName(group.key),
         start: occasion.start - plan.windowShift, end: occasion.end - plan.windowShift,
-        result: result?.json(plan.clock) ?? ""))
+        result: result?.json(plan.resultClock) ?? ""))
   }
 
   func output(now: Int64) throws -> [StreamOutput] {

@@ -28,7 +28,8 @@ struct EventQuery {
   private let statement: SelectStatement
   private let variables: CapturedVariables
   private let owner: QueryOwner
-  private let clock: SeriesClock
+  /// The clock of its results: the finest among its tables and its trigger.
+  let clock: SeriesClock
   private unowned let site: SeriesSite
   private let caller: ScriptCaller?
 

@@ -158,6 +158,33 @@ enum AggregateAccumulator: BitwiseCopyable {
     }
   }
 
+  /// Whether the values are so large and close that their squares have lost the digits of the variance.
+  var hasCancelled: Bool {
+    guard case .moments(let sum, _, let count) = self, count > 1 else { return false }
+    return (sum.value ?? 0).magnitude > Double(count) * 0x1p26 && dependsOnOrder
+  }
+
+  /// The state of some rows in their order. Where a variance cancels, it is that of the distances from the first value.
+  /// - Parameter forEachRow: gives the words and the number of each row.
+  static func computed(
+    _ aggregate: PartitionProgram.Aggregate, _ program: PartitionProgram,
+    forEachRow: ((UnsafePointer<Word>, Int) -> Void) -> Void
+  ) -> AggregateAccumulator {
+    let (kind, form, index) = (aggregate.kind, program.inputs[aggregate.input], RowStamp.wordCount + aggregate.input)
+    var state = AggregateAccumulator(kind, of: form)
+    forEachRow { row, number in state.add(row[index], of: row, number: number, kind, form, program.pool) }
+    guard state.hasCancelled else { return state }
+    state = AggregateAccumulator(kind, of: form)
+    var origin: Double?
+    forEachRow { row, _ in
+      guard row[index] != form.nullWord else { return }
+      let value = form.number(row[index], program.pool)
+      origin = origin ?? value
+      state.add(Word(bitPattern: (value - (origin ?? 0)).bitPattern), of: row, kind, .real, program.pool)
+    }
+    return state
+  }
+
   /// - Parameter form: of the input.
   func result(_ function: AggregateKind, _ form: ValueForm, _ pool: TextPool) -> Scalar {
     switch self {

@@ -158,7 +158,7 @@ private struct SliceMerger {
     if slices.contains(where: { book.slices[$0].pointee.hasFloors }) { return computed(slices, for: row.end) }
     let state = book.rule.isTumbling ? state(ofSlice: slices[slices.startIndex]) : merged(slices, in: row.partition)
     let isOrdered = slices.count == 1 && !book.slices[slices[slices.startIndex]].pointee.isDisordered
-    return isOrdered || !state.dependsOnOrder ? state : computed(slices, for: .max)
+    return state.hasCancelled || (!isOrdered && state.dependsOnOrder) ? computed(slices, for: .max) : state
   }
 
   private func state(ofSlice index: Int) -> AggregateAccumulator {
@@ -191,13 +191,9 @@ private struct SliceMerger {
 
   /// Adds all rows in their order.
   private func computed(_ slices: ArraySlice<Int>, for end: Int64) -> AggregateAccumulator {
-    let form = book.program.inputs[wanted.input]
-    var state = AggregateAccumulator(wanted.kind, of: form)
-    for number in book.orderedRows(of: slices, for: end) {
-      let row = book.rows[number]
-      state.add(
-        row[RowStamp.wordCount + wanted.input], of: row, number: number, wanted.kind, form, book.program.pool)
+    let numbers = book.orderedRows(of: slices, for: end)
+    return .computed(wanted, book.program) { add in
+      for number in numbers { add(book.rows[number], number) }
     }
-    return state
   }
 }

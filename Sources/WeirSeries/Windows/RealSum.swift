@@ -12,9 +12,6 @@ struct RealSum: BitwiseCopyable {
 
   init() {}
 
-  /// A sum that `RangeReduction` has computed.
-  init(high: Double, low: Double) { (self.high, self.low) = (high, low) }
-
   @inline(__always)
   mutating func add(_ value: Double) {
     add(value, rest: 0)

@@ -131,11 +131,8 @@ final class SequenceBook: WindowBook {
       return try function.result(rows.filter { $0.word != form.nullWord }, form, program.pool)
     }
     var state = window.states[index]
-    if window.isDisordered, state.dependsOnOrder {
-      state = AggregateAccumulator(aggregate.kind, of: form)
-      line.forEachRow(of: window, program) { row in
-        state.add(row[RowStamp.wordCount + aggregate.input], of: row, aggregate.kind, form, program.pool)
-      }
+    if state.hasCancelled || (window.isDisordered && state.dependsOnOrder) {
+      state = .computed(aggregate, program) { add in line.forEachRow(of: window, program) { add($0, -1) } }
     }
     return state.result(aggregate.kind, form, program.pool)
   }

@@ -81,6 +81,9 @@ struct WholeFunction: Hashable {
   /// Whether only one row of a table counts at each moment: that with the smallest second column of the key.
   var readsOneRowAtATime: Bool { kind == .twa || kind == .irate }
 
+  /// Whether the order of the rows shows in the result.
+  var needsOrder: Bool { ![.percentile, .apercentile, .median, .hyperloglog, .histogram].contains(kind) }
+
   /// Whether it gives a row for each of several values.
   var choosesRows: Bool { kind == .top || kind == .bottom }
 

@@ -28,21 +28,26 @@ extension Parser {
     return false
   }
 
-  /// `tag->'name'` in a query, outside of calls: operators behind it apply to the member.
+  /// `tag->'name'` or `t.tag->'name'` in a query, outside of calls: operators behind it apply to the member.
   func isJSONMember() -> Bool {
     guard mode.isQuery, !mode.isArgument else { return false }
-    return peek(2).kind == .singleQuoted || peek(2).kind == .doubleQuoted
+    let arrow = peek(1).kind == .dot && isName(peek(2)) ? 3 : 1
+    return peek(arrow).kind == .arrow
+      && (peek(arrow + 1).kind == .singleQuoted || peek(arrow + 1).kind == .doubleQuoted)
   }
 
-  /// A function of `tag` that gives the text: queries on time-series tables take it as a member.
+  /// A function of `tag` or `t.tag` that gives the text: queries on time-series tables take it as a member.
   ///
   /// grammar: jsonMember
   mutating func parseJSONMember() throws(SyntaxError) -> Expression {
     let token = advance()
+    var column = text(token)
+    if take(.dot) { column += "." + text(advance()) }
+    let parameter = Parameter(name: Identifier(column, span: span(from: token.start)))
     advance()
     let name = current
     let member = Expression(.constant(try parseConstant()), span: span(name))
-    return lambda([Parameter(name: Identifier(text(token), span: span(token)))], .expression(member), from: token.start)
+    return lambda([parameter], .expression(member), from: token.start)
   }
 
   /// `{x, y -> e}`, `{def(x): e}`, `{defg(x) -> e}`.

@@ -129,7 +129,8 @@ extension Parser {
     case .from, .where, .then, .when: if mode.isQuery, isClauseWord() { throw expected("an expression") }
     default: break
     }
-    if peek(1).kind == .arrow { return isJSONMember() ? try parseJSONMember() : try parseArrowLambda() }
+    if isJSONMember() { return try parseJSONMember() }
+    if peek(1).kind == .arrow { return try parseArrowLambda() }
     if peek(1).kind == .ellipsis { return try parseColumnRange() }
     if let moment = try parseWrittenMoment() { return moment }
     return try parseNamePrimary()

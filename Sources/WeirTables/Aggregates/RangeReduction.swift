@@ -22,7 +22,11 @@ package enum RangeReduction {
     let result = try FixedVector(.long, count: ranges.count)
     let target = result.pointer(Int64.self)
     withMissing(values) { isMissing in
-      for (index, range) in ranges.enumerated() { target[index] = Int64(range.count { !isMissing($0) }) }
+      for (index, range) in ranges.enumerated() {
+        var count: Int64 = 0
+        for row in range { count &+= isMissing(row) ? 0 : 1 }
+        target[index] = count
+      }
     }
     return result
   }
@@ -71,13 +75,11 @@ package enum RangeReduction {
     return withExtendedLifetime(values) { sums }
   }
 
-  /// Sums of a DOUBLE column, or of its squares, with twice the digits of a double: each is `high + low`.
+  /// Sums of a DOUBLE column with twice the digits of a double: each is `high + low`.
   ///
   /// The order of the rows does not show in the rounded sum, unless the values differ by many orders of magnitude.
   /// - Parameter rests: the low parts, where `values` are the high parts of such sums.
-  package static func exactSums(
-    _ values: Vector, rests: Vector? = nil, ofSquares: Bool = false, _ ranges: [Range<Int>]
-  ) throws -> Sums {
+  package static func exactSums(_ values: Vector, rests: Vector? = nil, _ ranges: [Range<Int>]) throws -> Sums {
     let sums = try Sums(.double, count: ranges.count)
     let (source, restValues) = (values.pointer(Double.self), rests.map { $0.pointer(Double.self) })
     let (highs, lows, counts) = (
@@ -85,12 +87,10 @@ package enum RangeReduction {
     )
     for (index, range) in ranges.enumerated() {
       var (sum, count, row) = (TwoSum(), 0, range.lowerBound)
-      if restValues == nil, !ofSquares, range.count >= longRangeRows { (sum, count, row) = addInLanes(source, range) }
+      if restValues == nil, range.count >= longRangeRows { (sum, count, row) = addInLanes(source, range) }
       for row in row..<range.upperBound where restValues != nil || !source[row].isMissing {
-        let value = source[row]
-        let addend = ofSquares ? value * value : value
-        sum.add(addend)
-        sum.low += ofSquares ? (-addend).addingProduct(value, value) : restValues?[row] ?? 0
+        sum.add(source[row])
+        sum.low += restValues?[row] ?? 0
         count += 1
       }
       var total = TwoSum(high: sum.high)

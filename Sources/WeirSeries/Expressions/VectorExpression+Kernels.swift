@@ -1,0 +1,149 @@
+import CKernels
+import WeirHost
+import WeirTables
+
+// Operations that the kernels of the engine compute. Those take null for the least value, so the rule of this dialect
+// is applied as a mask.
+extension VectorExpression {
+  /// Arithmetic of two DOUBLE operands.
+  static func arithmetic(
+    _ operation: BinaryOperation, _ left: VectorExpression, _ right: VectorExpression
+  ) -> VectorExpression {
+    VectorExpression(.double, isConstant: left.isConstant && right.isConstant) {
+      try applying(operation, left, right, $0).result
+    }
+  }
+
+  /// A comparison of two operands of one form.
+  static func condition(
+    _ operation: BinaryOperation, _ left: VectorExpression, _ right: VectorExpression
+  ) -> VectorExpression {
+    .condition(of: [left, right]) { batch in
+      let (result, operands) = try applying(operation, left, right, batch)
+      return result.masked(by: operands)
+    }
+  }
+
+  private static func applying(
+    _ operation: BinaryOperation, _ left: VectorExpression, _ right: VectorExpression, _ batch: RowBatch
+  ) throws -> (result: Vector, operands: [Vector]) {
+    let (first, second) = (try right.known == nil ? left.compact(batch) : left.values(batch), try right.compact(batch))
+    let result = try OperatorKernel.apply(operation, first.operand(in: batch), second.operand(in: batch))
+    return (result.elements, [first, second])
+  }
+
+  /// `x is null`, `x is not null`
+  func nullTest(isNegated: Bool) -> VectorExpression {
+    .condition(of: [self]) { batch in
+      try Vector.zeros(.bool, count: batch.count).masked(by: [compact(batch)])
+        .transformed(to: .bool) { (flag: Int8) -> Int8 in flag.isNull != isNegated ? 1 : 0 }
+    }
+  }
+
+  /// `x in (…)` for known values of its form, none of them null.
+  func isMember(of known: Set<Scalar>) throws -> VectorExpression {
+    let keys = try Vector.of(known, type.form)
+    let lookup = VectorExpression.scalars([self], .bool) {
+      $0[0].isNull ? .null : .integer(known.contains($0[0]) ? 1 : 0)
+    }
+    return .condition(of: [self]) { batch in
+      // The kernel makes an index of the keys in each call.
+      guard keys.count < batch.count else { return try lookup.flags(batch) }
+      let own = try values(batch)
+      return try InOperator.contains(.vector(own), in: .vector(keys)).elements.masked(by: [own])
+    }
+  }
+
+  /// The result of the first condition that holds, else the last result.
+  /// - Parameter results: of one type, and one more than there are conditions.
+  static func choice(_ conditions: [VectorExpression], _ results: [VectorExpression]) -> VectorExpression {
+    func chosen(_ values: [Vector], _ batch: RowBatch) throws -> Vector {
+      try zip(conditions, values).reversed().reduce(values[conditions.count]) { otherwise, branch in
+        let holds = try branch.0.flags(batch).transformed(to: .bool) { (flag: Int8) -> Int8 in flag & 1 }
+        return try Conditional.select(.vector(holds), branch.1.operand(in: batch), otherwise.operand(in: batch))
+          .elements
+      }
+    }
+    guard !conditions.isEmpty else { return results[0] }
+    return VectorExpression(results[0].type, isConstant: (conditions + results).allSatisfy(\.isConstant)) { batch in
+      let values = try results.map { try $0.compact(batch) }
+      guard values[0].storage == .string else { return try chosen(values, batch) }
+      // Strings are chosen by their rows, so that each is copied once.
+      var end = 0
+      let rows = try values.map { own in
+        defer { end += own.count }
+        return try FixedVector(words: (end..<end + own.count).map { Word($0) })
+      }
+      return try Vector.concatenated(values).gather(try chosen(rows, batch).words.map { Int($0) })
+    }
+  }
+
+  /// An expression that names its operands several times, though each is computed once.
+  static func sharing(
+    _ operands: [VectorExpression], _ make: ([VectorExpression]) -> VectorExpression
+  ) -> VectorExpression {
+    let inner = make(operands.enumerated().map { $1.known == nil ? .column($0, $1.type) : $1 })
+    return VectorExpression(inner.type, isConstant: operands.allSatisfy(\.isConstant)) { batch in
+      try inner.values(RowBatch(try operands.map { try $0.compact(batch) }, count: batch.count, now: batch.now))
+    }
+  }
+}
+
+extension Cell {
+  /// The result of a kernel that got a vector.
+  fileprivate var elements: Vector {
+    guard let vector else { preconditionFailure("a kernel gives a vector for a vector") }
+    return vector
+  }
+}
+
+extension Vector {
+  /// The result of `compact` as an operand of a kernel.
+  fileprivate func operand(in batch: RowBatch) -> Cell { count == batch.count ? .vector(self) : cell(at: 0) }
+
+  /// `hasNull`, by a vector kernel where there is one.
+  var hasMissing: Bool {
+    switch storage {
+    case .int64: weir_range_of_integers(pointer(Int64.self), count).missing > 0
+    case .double: weir_range_of_doubles(pointer(Double.self), count).missing > 0
+    case .string: UnsafeBufferPointer(start: pointer(UInt64.self), count: count).contains(0)
+    default: hasNull
+    }
+  }
+
+  /// The rows of a BOOL vector that are true.
+  var trueRows: [Int] {
+    let (flags, rowCount) = (pointer(Int8.self), count)
+    defer { withExtendedLifetime(self) {} }
+    return [Int](unsafeUninitializedCapacity: rowCount) { rows, total in
+      var found = 0
+      for row in 0..<rowCount {
+        rows[found] = row
+        found &+= Int(flags[row] & 1)
+      }
+      total = found
+    }
+  }
+
+  /// Makes these new flags null where an operand is. An operand with one element stands for all rows.
+  fileprivate func masked(by operands: [Vector]) -> Vector {
+    let flags = pointer(Int8.self)
+    for operand in operands where operand.hasMissing {
+      for row in 0..<count where operand.isNull(at: min(row, operand.count - 1)) { flags[row] = .null }
+    }
+    return self
+  }
+
+  /// Applies a function to each element of a fixed width.
+  @inline(__always)
+  func transformed<Input: BitwiseCopyable, Output: BitwiseCopyable>(
+    to type: ElementType, _ body: (Input) -> Output
+  ) throws -> Vector {
+    let result = try FixedVector(type, count: count)
+    let (source, target) = (raw.assumingMemoryBound(to: Input.self), result.raw.assumingMemoryBound(to: Output.self))
+    try Interruption.inChunks(count) { start, end in
+      for row in start..<end { target[row] = body(source[row]) }
+    }
+    return withExtendedLifetime(self) { result }
+  }
+}
