@@ -200,16 +200,18 @@ extension RecordLog {
   /// - Parameters:
   ///   - identity: what it was made with.
   ///   - position: where reading begins; nil for the first record. There is a record behind it.
+  ///   - mark: the length that the log had at least.
   ///   - record: called with each record in turn.
   /// - Throws: `.io` for a log that is missing or damaged, naming it and the place; what `record` throws.
   package static func open(
-    _ path: String, on disk: any Disk, identity: UInt64, from position: LogPosition? = nil,
+    _ path: String, on disk: any Disk, identity: UInt64, from position: LogPosition? = nil, mark: LogEndMark? = nil,
     _ record: (UnsafeRawBufferPointer, FilePlace) throws -> Void
   ) throws -> RecordLog {
     let file = try onDisk { try disk.open(path, .existing) }
     let contents = try onDisk { try disk.map(path) }
     return try withExtendedLifetime(contents) {
       let (reader, before) = try read(contents.bytes, path, identity, from: position, record)
+      try mark?.require(end: reader.place)
       let end = LogEnd(contents.bytes, reader.chain, reader.end)
       try onDisk { if reader.hasRest { try cut(file, end) } else { try file.sync() } }
       return RecordLog(
