@@ -117,7 +117,8 @@ final class StreamFiles: @unchecked Sendable {
   func dropOldFiles() throws { try monitor.withLock { try dropOldEntries() } }
 
   private func dropOldEntries() throws {
-    try log.dropFiles(endedBefore: host.clock.wallNanoseconds() - options.retentionNanoseconds)
+    let now = Expiry.removalTime(at: host.clock.wallNanoseconds())
+    try log.dropFiles(endedBefore: now - options.retentionNanoseconds)
   }
 
   /// Lets another process, or another table, have the files.
