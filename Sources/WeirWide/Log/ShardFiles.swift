@@ -5,7 +5,7 @@ import WeirLog
 ///
 /// `<time>.log` has the records after that time, and the time is that of the last record in the file before it.
 /// `<time>.rows` is a snapshot of the rows after the record of that time. Both are `SharedLog`s whose first record is
-/// the version mark.
+/// the version mark. A `LogEndMark` beside the directory has the end of the log at its last sync.
 struct ShardFiles: Sendable {
   enum Kind: String {
     case log, rows
@@ -24,6 +24,8 @@ struct ShardFiles: Sendable {
 
   func path(_ kind: Kind, _ time: Int64) -> String { FilePath.join(directory, "\(time).\(kind.rawValue)") }
 
+  var markPath: String { directory + ".end" }
+
   static func times(of kind: Kind, in names: [String]) -> [Int64] {
     names.compactMap { name in
       Int64(name.prefix { $0 != "." }).flatMap { $0 >= 0 && name == "\($0).\(kind.rawValue)" ? $0 : nil }
@@ -33,16 +35,20 @@ struct ShardFiles: Sendable {
   /// Lists the files, and reads the last log file to find its last record.
   /// - Throws: `HostError` when the disk fails, `.io` for missing or damaged files.
   mutating func refresh() throws {
+    // The mark is read first, because another process may move it meanwhile.
+    let mark = try LogEndMark.read(markPath, on: disk)
     let names = try disk.exists(directory) ? try disk.list(directory) : []
     logTimes = Self.times(of: .log, in: names)
     snapshotTime = Self.times(of: .rows, in: names).last ?? 0
     lastTime = logTimes.last ?? 0
+    if let mark, mark.fileNumber > logTimes.last ?? -1 { throw mark.missingFile(path(.log, mark.fileNumber)) }
     if logTimes.isEmpty, snapshotTime == 0 { return }
     guard logTimes.contains(snapshotTime) else {
       throw KernelError(.io, "the file '\(path(.log, snapshotTime))' is missing, or a snapshot that replaces it")
     }
     let file = try open(.log, lastTime)
     while let bytes = try file.next() { lastTime = try WriteRecord(bytes).time }
+    if mark?.fileNumber == logTimes.last { try mark?.require(end: file.place) }
   }
 
   /// Opens a file for reading, after its version mark.

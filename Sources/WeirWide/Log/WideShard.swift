@@ -14,6 +14,8 @@ final class WideShard {
   private var log: SharedLog?
   /// A failed sync, which may have lost records: no more writes are accepted.
   private var failure: (any Error)?
+  /// The end mark that this process has written last.
+  private var mark: LogEndMark?
   private var cells = SortedCells()
   /// The last record that `cells` contains; nil until the snapshot is loaded.
   private var applied: ChangePosition?
@@ -63,11 +65,12 @@ final class WideShard {
   private func openLog() throws -> SharedLog {
     if let failure { throw failure }
     guard let time = try files().logTimes.last else { return try startFile() }
-    let opened = try syncing {
-      // An earlier process may have ended between naming the file and syncing the name.
-      try known.disk.syncDirectory(known.directory)
-      return try SharedLog.open(known.path(.log, time), on: known.disk, identity: UInt64(time)) { _, _ in }
-    }
+    // An earlier process may have ended between naming the file and syncing the name.
+    try onDisk { try known.disk.syncDirectory(known.directory) }
+    // Only the failure of this sync is final. After another error the next write tries again.
+    let file = try onDisk { try known.disk.open(known.path(.log, time), .existing) }
+    try syncing { try file.sync() }
+    let opened = try SharedLog.open(known.path(.log, time), on: known.disk, identity: UInt64(time)) { _, _ in }
     log = opened
     return opened
   }
@@ -98,9 +101,19 @@ final class WideShard {
 
   /// Makes all records durable, also those that an earlier process or a failed write has left unsynced.
   func sync() throws {
-    if let log { return try syncing { try log.sync() } }
+    if let log {
+      try syncing { try log.sync() }
+      return markEnd(of: log)
+    }
     guard !known.logTimes.isEmpty, let time = try files().logTimes.last else { return }
     try syncing { try known.disk.sync([known.path(.log, time)]) }
+  }
+
+  private func markEnd(of log: SharedLog) {
+    let end = LogEndMark(known.markPath, fileNumber: known.logTimes.last ?? 0, byteCount: log.byteCount)
+    guard end != mark else { return }
+    end.write(on: known.disk)
+    mark = end
   }
 
   /// Syncs and closes the log file. The next write opens it again.

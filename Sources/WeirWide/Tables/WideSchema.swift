@@ -58,7 +58,13 @@ struct WideManifest {
   let schema: WideSchema
   var changelog: ChangelogSettings
 
-  static func path(in directory: String) -> String { FilePath.join(directory, "table") }
+  private static let name = "table"
+
+  static func path(in directory: String) -> String { FilePath.join(directory, name) }
+
+  static func files(in directory: String, on disk: any Disk) -> ManifestDirectory {
+    ManifestDirectory(directory, manifestName: name, on: disk)
+  }
 
   func write(in directory: String, on disk: any Disk) throws {
     var encoder = ByteEncoder()
@@ -81,9 +87,13 @@ struct WideManifest {
   }
 
   /// Nil when there is no table in the directory.
-  /// - Throws: `.io` for a damaged file, or one of a newer format.
+  /// - Throws: `.io` for a file that is damaged, of a newer format, or missing beside the logs of a table.
   static func read(in directory: String, on disk: any Disk) throws -> WideManifest? {
-    guard try disk.exists(path(in: directory)) else { return nil }
+    guard try disk.exists(path(in: directory)) else {
+      let files = files(in: directory, on: disk)
+      if try files.hasLostManifest(isData: { $0.hasPrefix("shard_") }) { throw files.lostManifestError }
+      return nil
+    }
     return try ManifestFile.read(path(in: directory), kind: "weirwid1", on: disk) { decoder in
       let (instance, name, keys) = (try decoder.text(), try decoder.text(), 0..<(try decoder.number(UInt8.self)))
       let names = try keys.map { _ in try decoder.text() }

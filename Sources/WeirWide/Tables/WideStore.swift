@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirLog
 import WeirStorage
 
 /// The wide tables of one home directory, in `wide/<instance>/<table>`. Sites with the same home share one store.
@@ -58,9 +59,13 @@ final class WideStore: @unchecked Sendable {
       if let table = try table(schema.name, in: schema.instance, fileBytes: fileBytes) { return (table, false) }
       let directory = directory(schema.instance, schema.name)
       // A drop that was cut short may have left files.
-      try home.disk.removeTree(directory)
+      try WideManifest.files(in: directory, on: home.disk).remove()
       try home.disk.makeDurableDirectories(directory)
-      try manifest.write(in: directory, on: home.disk)
+      do { try manifest.write(in: directory, on: home.disk) } catch {
+        // The file may have got its name all the same.
+        let isAbsent = (try? home.disk.exists(WideManifest.path(in: directory))) == false
+        throw isAbsent ? error : KernelError.unknownOutcome(of: error)
+      }
       let table = WideTable(manifest, in: directory, of: home, fileBytes: fileBytes)
       tables[directory] = table
       return (table, true)

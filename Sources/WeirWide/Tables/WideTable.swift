@@ -1,4 +1,5 @@
 import WeirHost
+import WeirLog
 import WeirRuntime
 import WeirStorage
 import WeirTables
@@ -90,7 +91,9 @@ final class WideTable: @unchecked Sendable {
       defer { unsynced.insert(index) }
       return (unsynced.isEmpty, changelog.hours > 0)
     }
-    if needsSync { try WideSite.of(session).syncSoon(self) }
+    do { if needsSync { try WideSite.of(session).syncSoon(self) } } catch {
+      throw KernelError.unknownOutcome(of: error)
+    }
     return isLogged ? index : nil
   }
 
@@ -111,7 +114,12 @@ final class WideTable: @unchecked Sendable {
 
   private func dropExpiredFiles(of shards: [WideShard], _ session: SessionContext) throws {
     guard readerCount == 0 else { return }
-    for shard in shards { try shard.dropFiles(before: changelog.cutoff(at: session.host.clock.wallMicroseconds())) }
+    for shard in shards { try shard.dropFiles(before: changelog.cutoff(at: Self.removalTime(session))) }
+  }
+
+  /// The time by which records are removed for good, in microseconds since 1970 UTC.
+  private static func removalTime(_ session: SessionContext) -> Int64 {
+    Expiry.removalTime(at: session.host.clock.wallNanoseconds()).flooredDivision(by: 1000)
   }
 
   /// Removes the log files that have expired, if a snapshot has their records.
@@ -148,11 +156,11 @@ final class WideTable: @unchecked Sendable {
       guard readerCount == 0 else {
         throw KernelError.value("the wide table `\(publishedName)` cannot be dropped while its change log is read")
       }
-      try home.disk.remove(WideManifest.path(in: directory))
+      let files = WideManifest.files(in: directory, on: home.disk)
+      try files.markDropped()
       isDropped = true
       for shard in shards { shard.discard() }
-      try home.disk.syncDirectory(directory)
-      try home.disk.removeTree(directory)
+      do { try files.remove() } catch { throw KernelError.unknownOutcome(of: error) }
     }
   }
 
@@ -171,7 +179,8 @@ final class WideTable: @unchecked Sendable {
       if changelog.hours == 0 {
         next.startTime = max(now, try shards.reduce(changelog.startTime) { max($0, try $1.files().lastTime) } + 1)
       }
-      (next.hours, next.keptFrom) = (hours, changelog.hours == 0 ? next.startTime : changelog.cutoff(at: now))
+      next.hours = hours
+      next.keptFrom = changelog.hours == 0 ? next.startTime : changelog.cutoff(at: Self.removalTime(session))
       try WideManifest(schema: schema, changelog: next).write(in: directory, on: home.disk)
       changelog = next
       try tidying(in: session) {
