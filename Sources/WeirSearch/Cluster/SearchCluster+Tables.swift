@@ -73,7 +73,7 @@ extension SearchCluster {
           + "not end in _summary_")
     }
     // Some file systems ignore case, where two such tables would share a folder.
-    guard try !host.disk.exists("\(store.directory(ofTable: name))/\(SearchTopic.manifestName)") else {
+    guard try !store.isInUse(store.directory(ofTable: name)) else {
       throw SearchFailure("the table \(name.cited) exists already")
     }
   }

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirLog
 
 /// The folders of a cluster on the disk, locked for this process. Used by one command at a time.
 package final class SearchStore {
@@ -41,10 +42,23 @@ package final class SearchStore {
 
   private func names(in directory: String) throws -> [String] {
     guard try disk.exists(directory) else { return [] }
-    return try disk.list(directory).filter {
-      try disk.status(of: "\(directory)/\($0)")?.kind == .directory
-        && disk.exists("\(directory)/\($0)/\(SearchTopic.manifestName)")
-    }
+    return try disk.list(directory).filter { try isInUse("\(directory)/\($0)") }
+  }
+
+  /// Whether a folder has a table or a topic. One that has lost its manifest counts, so that opening it reports the
+  /// loss and nothing overwrites its rows.
+  func isInUse(_ directory: String) throws -> Bool {
+    guard try disk.status(of: directory)?.kind == .directory else { return false }
+    return try disk.exists("\(directory)/\(SearchTopic.manifestName)")
+      || files(in: directory).hasLostManifest { name in
+        // A crash while a topic is made leaves logs without records.
+        name == SearchTable.documentsName
+          || name.hasSuffix(".log") && (try? RecordLog.hasRecords("\(directory)/\(name)", on: disk)) != false
+      }
+  }
+
+  private func files(in directory: String) -> ManifestDirectory {
+    ManifestDirectory(directory, manifestName: SearchTopic.manifestName, on: disk)
   }
 
   /// Opens a topic; nil when there is none.
@@ -88,11 +102,5 @@ package final class SearchStore {
     try disk.removeTree(topicsDirectory)
   }
 
-  /// The manifest goes first, so that a crash leaves no table or topic that lacks files.
-  private func remove(_ directory: String) throws {
-    guard try disk.exists(directory) else { return }
-    try disk.removeTree("\(directory)/\(SearchTopic.manifestName)")
-    try disk.syncDirectory(directory)
-    try disk.removeTree(directory)
-  }
+  private func remove(_ directory: String) throws { try files(in: directory).remove() }
 }

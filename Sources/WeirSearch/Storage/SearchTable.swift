@@ -13,6 +13,9 @@ final class SearchTable: Sendable {
   private let builder = Mutex<(any RunningThread)?>(nil)
   private let isClosed = Atomic(false)
 
+  /// The folder with the documents of a full table.
+  static let documentsName = "full"
+
   /// A build gives the shards so many documents at a time.
   private static let batchDocuments = 1 << 15
 
@@ -29,7 +32,7 @@ final class SearchTable: Sendable {
 
   var manifest: SearchTableManifest { state.withLock { $0 } }
   var isLoaded: Bool { state.withLock { $0.buildState == .finished } }
-  private var documentsDirectory: String { directory + "/full" }
+  private var documentsDirectory: String { "\(directory)/\(Self.documentsName)" }
 
   /// Fills the shards from the logs, or starts the build that has not ended yet.
   func load(_ paths: SearchPaths, buildsInBackground: Bool) throws {

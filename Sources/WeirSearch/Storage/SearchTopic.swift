@@ -1,7 +1,7 @@
 import WeirHost
 import WeirLog
 
-/// A log on disk for each partition. A folder without a manifest is the rest of a crash, and counts as missing.
+/// A log on disk for each partition, and its `LogEndMark`.
 ///
 /// The documents that a full table was built from are kept in the same form.
 final class SearchTopic: @unchecked Sendable {
@@ -15,6 +15,8 @@ final class SearchTopic: @unchecked Sendable {
   private let disk: any Disk
   private var logs: [RecordLog] = []
   private var counts: [Int]
+  /// The end marks that this process has found or written, by partition.
+  private var marks: [Int: LogEndMark] = [:]
 
   private static let mark: FormatMark = "weirtpc1"
   static let manifestName = "manifest"
@@ -25,10 +27,11 @@ final class SearchTopic: @unchecked Sendable {
   }
 
   private func path(_ partition: Int) -> String { "\(directory)/partition-\(partition).log" }
+  private func markPath(_ partition: Int) -> String { "\(directory)/partition-\(partition).end" }
 
   static func create(_ directory: String, keyName: String, partitions: Int, on disk: any Disk) throws -> SearchTopic {
     let topic = SearchTopic(directory, keyName: keyName, partitions: partitions, on: disk)
-    try disk.removeTree(directory)
+    try ManifestDirectory(directory, manifestName: manifestName, on: disk).remove()
     try disk.makeDurableDirectories(directory)
     topic.logs = try (0..<partitions).map { try RecordLog.create(topic.path($0), on: disk, identity: UInt64($0)) }
     var encoder = ByteEncoder()
@@ -44,7 +47,9 @@ final class SearchTopic: @unchecked Sendable {
       return SearchTopic(directory, keyName: try decoder.text(), partitions: partitions, on: disk)
     }
     topic.logs = try (0..<topic.partitionCount).map { partition in
-      try RecordLog.open(topic.path(partition), on: disk, identity: UInt64(partition)) {
+      let mark = try onDisk { try LogEndMark.read(topic.markPath(partition), on: disk) }
+      topic.marks[partition] = mark
+      return try RecordLog.open(topic.path(partition), on: disk, identity: UInt64(partition), mark: mark) {
         topic.counts[partition] += try SearchBatch.messageCount(of: $0, at: $1)
       }
     }
@@ -76,7 +81,17 @@ final class SearchTopic: @unchecked Sendable {
     }
   }
 
-  func sync() throws { try lock.withLock { for log in logs { try log.sync() } } }
+  func sync() throws {
+    try lock.withLock {
+      for (partition, log) in logs.enumerated() {
+        try log.sync()
+        let end = LogEndMark(markPath(partition), byteCount: log.byteCount)
+        guard !log.isBroken, end != marks[partition] else { continue }
+        end.write(on: disk)
+        marks[partition] = end
+      }
+    }
+  }
 
   /// Calls `body` with the records of a partition, after its first `skipped` messages.
   /// - Precondition: nothing is appended meanwhile.
