@@ -108,7 +108,7 @@ extension StatementRun {
       guard let name = show.names.first, let database = site.database(name.last.seriesText) else { break }
       return try declared(
         database.name,
-        "CREATE DATABASE `\(database.name)` PRECISION '\(database.precision.rawValue)'"
+        "CREATE DATABASE `\(database.name)`\(database.retention.options) PRECISION '\(database.precision.rawValue)'"
           + (database.syncDelay.map { " WAL_LEVEL 2 WAL_FSYNC_PERIOD \($0 / 1_000_000)" } ?? ""))
     case ["alive"], ["cluster", "alive"]:
       return .table(try Table(names: ["status"], columns: [try ValueForm.integer.vector([1], TextPool())]))

@@ -28,6 +28,12 @@ struct Retention: Equatable {
     }
   }
 
+  /// The options of `create database` that give this retention, each after a blank; empty for the default.
+  var options: String {
+    guard self != Retention() else { return "" }
+    return " DURATION \(Self.text(spanMilliseconds))" + (keepMilliseconds.map { " KEEP \(Self.text($0))" } ?? "")
+  }
+
   /// A length in the largest unit that divides it, such as `10d`.
   static func text(_ milliseconds: Int64) -> String {
     let units = [(dayMilliseconds, "d"), (3_600_000, "h"), (60_000, "m"), (1000, "s")]
