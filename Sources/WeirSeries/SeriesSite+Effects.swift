@@ -5,22 +5,37 @@ import WeirTables
 extension SeriesSite {
   /// Writes effects to the journal as one record, and applies them.
   /// - Precondition: the statement has checked them.
-  /// - Throws: `.io`, with nothing changed; `.memory`, after which the journal has the effects that were applied.
+  /// - Throws: `.io`, `.memory`. Nothing has changed then, unless the error says that the outcome is unknown.
   func commit(_ effects: [SeriesEffect]) throws {
     guard !effects.isEmpty else { return }
-    let record = try self.record(effects)
-    try SeriesSite.whole {
-      try apply(effects) { count, failed in
-        let applied = effects[..<count] + childrenCreated(by: failed)
-        journal?.amend(record, to: JournalRecord.effects(Array(applied), now: now).encoded())
-      }
+    let record: Int
+    do { record = try self.record(effects) } catch let error as KernelError where error.isDiskFull {
+      guard effects.allSatisfy(\.isDrop), segments.releaseReserve() else { throw error }
+      record = try self.record(effects)
     }
+    var isUndone = false
+    do {
+      try SeriesSite.whole {
+        try apply(effects) { count, _ in
+          let applied = count == 0 ? nil : JournalRecord.effects(Array(effects[..<count]), now: now).encoded()
+          isUndone = journal?.amend(record, to: applied) != false && count == 0
+        }
+      }
+    } catch { throw isUndone ? error : Self.unknownOutcome(of: error) }
+  }
+
+  /// The error of a statement whose effects may stay. A lack of memory keeps its kind.
+  static func unknownOutcome(of error: any Error) -> KernelError {
+    let cause = ScriptError(error, at: .none)
+    let unknown = KernelError.unknownOutcome(of: KernelError(.io, cause.text))
+    return cause.kind == .memory ? .memory(unknown.text) : unknown
   }
 
   /// - Parameter failed: is given the number of effects that have taken place and the one that has failed, before the
-  ///   error is thrown.
+  ///   error is thrown. Inserts that follow each other take place together, or not at all.
   func apply(_ effects: [SeriesEffect], failed: (Int, SeriesEffect) -> Void = { _, _ in }) throws {
     var (changes, count, present): ([SeriesChange], Int, Int) = ([], 0, 0)
+    var grown: [GrownFamily] = []
     do {
       // Both steps add or renumber rows of heads, and `changes` holds row numbers.
       for index in effects.indices {
@@ -31,15 +46,34 @@ extension SeriesSite {
       }
       for index in effects.indices {
         present = index
+        if case .insert(let rows) = effects[index], !rows.newChildren.isEmpty,
+          case .family(let family) = found(rows.path)
+        {
+          grown.append(GrownFamily(family: family, memberCount: family.members.count, effectIndex: index))
+        }
         try apply(effects[index], &changes)
         count += 1
       }
     } catch {
+      if case .insert = effects[present] {
+        while count > 0, case .insert = effects[count - 1], let change = changes.popLast() {
+          change.store.undo(change)
+          count -= 1
+        }
+        for one in grown.reversed() where one.effectIndex >= count { one.family.removeMembers(from: one.memberCount) }
+      }
       failed(count, effects[present])
       try announce(changes)
       throw error
     }
     if !changes.isEmpty { try announce(changes) }
+  }
+
+  /// A super table to which an insert adds children, and the number of its members before.
+  private struct GrownFamily {
+    let family: SuperTable
+    let memberCount: Int
+    let effectIndex: Int
   }
 
   /// The store whose rows an effect changes; nil for other effects, and where there is no such table.
@@ -62,12 +96,6 @@ extension SeriesSite {
     }
   }
 
-  /// The children that an insert has created before it failed.
-  private func childrenCreated(by effect: SeriesEffect) -> [SeriesEffect] {
-    guard case .insert(let rows) = effect, let database = database(rows.path.database) else { return [] }
-    return [.createChildren(rows.path, rows.newChildren.filter { database.hasTable($0.name) })]
-  }
-
   private func apply(_ effect: SeriesEffect, _ changes: inout [SeriesChange]) throws {
     switch effect {
     case .dropTable, .alter, .setView: schemaVersion += 1
@@ -81,11 +109,18 @@ extension SeriesSite {
       let database = try databaseInUse(name)
       if retention != database.retention { (database.retention, database.showsExpiredRows) = (retention, false) }
       findNextExpiry()
-    case .dropDatabase(let name): if let database = database(name) { remove(database) }
+    case .dropDatabase(let name):
+      guard let database = database(name) else { return }
+      let stores = database.stores
+      remove(database)
+      noteDrop(of: stores)
     case .createTable(let path, let columns, let tags, let hasSecondKey):
       try createTable(path, columns, tags, hasSecondKey: hasSecondKey)
     case .createChildren(let path, let children): try create(children, of: path)
-    case .dropTable(let path): try drop(try existing(path))
+    case .dropTable(let path):
+      let found = try existing(path)
+      try drop(found)
+      if let store = found.ownStore { noteDrop(of: [store]) }
     case .alter(let path, let change): try alter(try existing(path), change)
     case .setTags(let path, let values): try setTags(of: path, to: values)
     case .insert(let rows):
@@ -97,7 +132,7 @@ extension SeriesSite {
       guard let store = try existing(path).ownStore, lastTimes.count == store.lines.count else {
         throw KernelError.shape("segments do not belong to \(path)")
       }
-      store.add(summaries.map(segments.restore))
+      store.add(summaries.compactMap(segments.restore))
       for (table, time) in lastTimes.enumerated() where time != .min { store.setSealedTime(time, of: table) }
       findNextExpiry()
     case .delete(let path, let ranges):
@@ -143,9 +178,11 @@ extension SeriesSite {
   }
 
   private func create(_ children: [InsertPart.NewChild], of path: SeriesPath) throws {
+    // Journals of earlier releases have such a record after a failed insert, also for a normal table.
+    guard !children.isEmpty else { return }
     guard case .family(let family) = try existing(path) else { throw KernelError(.name, "STable not exist: \(path)") }
     for child in children where family.database.table(child.name)?.family !== family {
-      family.database.add(try family.addChild(child.name, tags: child.tags, created: now))
+      family.database.add(family.addChild(child.name, tags: child.tags, created: now))
     }
   }
 

@@ -48,8 +48,12 @@ package final class SeriesSite: @unchecked Sendable {
   var isRepeating = false
   /// With `--read-only`: how far the journal of the other process has been read.
   var reading = SeriesJournal.Reading()
-  /// Why the journal cannot be used.
-  var failure: (any Error)?
+  /// Whether replay has refused a database: see `SeriesSite+Damage`.
+  var hasRefusedDatabases = false
+  /// The refused databases for which the journal has been replayed a second time.
+  var retriedDatabases: Set<String> = []
+  /// Whether the user has been told that flushing fails. A flush that succeeds resets it.
+  var hasReportedFlushFailure = false
   /// The time zone of the stored statement being bound; nil otherwise.
   var recordedZone: TimeZone?
   /// The version of the rules by which the present statement is read.

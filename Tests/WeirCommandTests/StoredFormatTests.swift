@@ -36,6 +36,24 @@ import WeirHost
     #expect(sums.contains("[100000,100009,100000]"), "\(sums)")
   }
 
+  @Test(arguments: ["", "--read-only"]) func aJournalWithTheRecordOfAFailedInsertOpensWhole(options: String) throws {
+    let sandbox = try Sandbox()
+    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/failed-insert/home.tar.gz';"
+    #expect(
+      try sandbox.weir("exec v from d.t; exec v from k.t", options: options, after: unpack) == "[1,5,7]\n[42,43]\n")
+  }
+
+  @Test func endMarksAndDroppedSegmentsAreRead() throws {
+    let sandbox = try Sandbox()
+    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/marks/home.tar.gz';"
+    let (series, wide) = ("exec sum(v) from d.t", "size(loadWideTable(`inst, `t))")
+    #expect(try sandbox.weir("\(series); \(wide)", after: unpack) == "5050\n100\n")
+    for (script, log) in [(series, "series/journal1.log"), (wide, "wide/inst/t/shard_00000001/0.log")] {
+      let errors = try sandbox.weir(script, after: "truncate -s -512 home/\(log);")
+      #expect(errors.contains("\(log)' is damaged"), "\(errors)")
+    }
+  }
+
   @Test(arguments: [
     ("dfs/hash/database.manifest", "weirdb01"), ("dfs/hash/1.manifest", "weirtbl1"),
     ("dfs/hash/Key1/1.table/c0.0", "weircol1"), ("files/mvcc/a.tbl", "weirtbl1"), ("files/mvcc/a.sym", "weirlog1"),

@@ -28,6 +28,8 @@ final class SeriesJournal {
   private var isOutdated = false
   /// Counts the records that this process has added.
   private(set) var recordCount = 0
+  /// The end mark as this process has found or written it.
+  private var mark: LogEndMark?
   /// The size of the file below which a failed renewal is not tried again.
   private var retryBytes = 0
 
@@ -55,9 +57,31 @@ final class SeriesJournal {
 
   private static let draftName = "journal.new"
 
+  private static let markName = "length"
+
   /// The newest file in a directory; nil when there is none.
+  /// - Throws: `.io` when other files show that there was one.
   private static func newest(_ directory: String, _ disk: any Disk) throws -> Int? {
-    try onDisk { try disk.exists(directory) ? try disk.list(directory) : [] }.compactMap(number).max()
+    let names = try onDisk { try disk.exists(directory) ? try disk.list(directory) : [] }
+    if let newest = names.compactMap(number).max() { return newest }
+    guard names.contains(where: { $0 == markName || SegmentDirectory.number($0) != nil }) else { return nil }
+    let lost = try readMark(directory, disk).map { "journal\($0.fileNumber).log" } ?? "journal*.log"
+    throw KernelError(
+      .io,
+      "the file '\(FilePath.join(directory, lost))' is missing, but other files of time-series databases are there: "
+        + "restore it from a copy, or remove the directory '\(directory)'")
+  }
+
+  private static func readMark(_ directory: String, _ disk: any Disk) throws -> LogEndMark? {
+    try onDisk { try LogEndMark.read(FilePath.join(directory, markName), on: disk) }
+  }
+
+  /// - Parameter end: the end of the last record in the file `number`.
+  /// - Throws: `.io` when the journal was longer at the last orderly end.
+  private static func require(_ mark: LogEndMark?, end: FilePlace, of number: Int, in directory: String) throws {
+    guard let mark, mark.fileNumber >= number else { return }
+    guard mark.fileNumber == number else { throw mark.missingFile(path(directory, Int(mark.fileNumber))) }
+    try mark.require(end: end)
   }
 
   /// Whether a directory has databases.
@@ -98,15 +122,22 @@ final class SeriesJournal {
     guard let number = try newest(directory, disk) else { return try create(in: directory, on: disk) }
     var reading = try Reading(directory, number, disk)
     let path = path(directory, number)
+    let mark = try readMark(directory, disk)
     var imageBytes: Int?
-    let log = try SharedLog.open(
-      path, on: disk, identity: identity, version: reading.version,
-      afterReading: { end in if imageBytes == nil { throw cutImage(at: end) } }
-    ) { bytes, place in
+    func check(_ end: FilePlace) throws {
+      if imageBytes == nil { throw cutImage(at: end) }
+      try require(mark, end: end, of: number, in: directory)
+    }
+    let log = try SharedLog.open(path, on: disk, identity: identity, version: reading.version, afterReading: check) {
+      bytes, place in
       try reading.take(bytes, at: place, replay)
       imageBytes = reading.imageBytes
     }
     let journal = SeriesJournal(directory, disk, log, number: number, imageBytes: imageBytes ?? 0)
+    journal.mark = mark
+    // The last process may have ended between naming the file and syncing the name.
+    journal.isNameDurable = false
+    try journal.sync()
     try onDisk { try journal.removeOthers() }
     return journal
   }
@@ -146,6 +177,8 @@ final class SeriesJournal {
 
   /// Reads the records that a journal has got since, without changing it.
   static func look(in directory: String, on disk: any Disk, _ reading: inout Reading, _ replay: Replay) throws {
+    // The mark is read first, because the writer may move it meanwhile.
+    let mark = reading.hasBegun ? nil : try readMark(directory, disk)
     guard let number = try reading.number ?? newest(directory, disk) else { return }
     if reading.number == nil { reading = try Reading(directory, number, disk) }
     let path = path(directory, number)
@@ -154,7 +187,9 @@ final class SeriesJournal {
       try reading.take(bytes, at: place, replay)
     }
     reading.position = position
-    if reading.imageBytes == nil { throw cutImage(at: FilePlace(path, position?.byteOffset ?? 0)) }
+    let end = FilePlace(path, position?.byteOffset ?? 0)
+    if reading.imageBytes == nil { throw cutImage(at: end) }
+    try require(mark, end: end, of: number, in: directory)
   }
 
   private func removeOthers() throws(HostError) {
@@ -167,7 +202,13 @@ final class SeriesJournal {
   // MARK: Records
 
   /// False for a file of format 2, an outdated one, and one whose state on the disk is unknown. `renew` replaces it.
-  var isWritable: Bool { log.version == SeriesJournal.version && !log.isBroken && !isOutdated }
+  var isWritable: Bool { log.version == SeriesJournal.version && !needsRepair }
+
+  /// Whether the file may differ from the databases, because a write or a statement has failed.
+  var needsRepair: Bool { log.isBroken || isOutdated }
+
+  /// Whether the file has exactly the effects that were applied, and no other file is about to replace it.
+  var isComplete: Bool { isWritable && queued.isEmpty && !isRenewing }
 
   /// Adds a record, which outlives the process.
   /// - Throws: `.io`; then nothing was added.
@@ -202,14 +243,20 @@ final class SeriesJournal {
   }
 
   /// Replaces a record whose effects could not all be applied. If others have followed it, the file is outdated.
-  func amend(_ number: Int, to record: [UInt8]) {
-    guard number > 0 else { return }
-    guard number == recordCount else { return isOutdated = true }
+  /// - Parameter record: nil when no effect was applied.
+  /// - Returns: false when the file may still have the old record.
+  func amend(_ number: Int, to record: [UInt8]?) -> Bool {
+    guard number > 0 else { return true }
+    guard number == recordCount else {
+      isOutdated = true
+      return false
+    }
     do { try log.removeLast() } catch {
       // The log is broken now, so the next write replaces it by an image.
     }
     _ = later?.popLast()
-    appendOrQueue(record)
+    if let record { appendOrQueue(record) }
+    return !log.isBroken
   }
 
   /// Returns when all records have reached the disk.
@@ -218,6 +265,15 @@ final class SeriesJournal {
     guard !isNameDurable else { return }
     try onDisk { try disk.syncDirectory(directory) }
     isNameDurable = true
+  }
+
+  /// Syncs the file and records its length, so that the next process notices a file that was cut.
+  func markEnd() throws {
+    try sync()
+    let end = LogEndMark(FilePath.join(directory, Self.markName), fileNumber: Int64(number), byteCount: log.byteCount)
+    guard end != mark else { return }
+    end.write(on: disk)
+    mark = end
   }
 
   /// Whether a new image is due.

@@ -16,9 +16,24 @@ extension SeriesSite {
         let database = failed.flatMap(databaseName(of:)).flatMap(database)
       else { throw error }
       database.failure = error
+      hasRefusedDatabases = true
       for stream in streams { holdIfUnreadable(stream) }
       try applyToReadable(Array(readable[applied...]))
     }
+  }
+
+  /// Has the journal replayed again when all segments of a refused database can be opened. That happens once for each
+  /// database, because a segment that opens may still be damaged.
+  func retryRefusedDatabases() {
+    // Subscriptions and running statements refer to the present tables.
+    guard depth <= 1, !isRepeating, !lock.hasClaims, network.feeds.isEmpty, journal?.isComplete != false else { return }
+    let readable = listedDatabases.filter { database in
+      database.failure != nil && !retriedDatabases.contains(database.name)
+        && database.stores.flatMap(\.segments).allSatisfy { (try? $0.segment.index()) != nil }
+    }
+    guard !readable.isEmpty else { return }
+    retriedDatabases.formUnion(readable.map(\.name))
+    forgetJournal()
   }
 
   /// The database whose rows or tables an effect reads or changes.

@@ -1,4 +1,6 @@
 import WeirHost
+import WeirLog
+import WeirRuntime
 import WeirTables
 
 // A flush turns heads into segments, merges small segments and drops expired ones. With a home directory a new image
@@ -26,13 +28,24 @@ extension SeriesSite {
   /// claimed, it leaves that to the statement whose claim ends last.
   func flushIfDue(hasFullHead: Bool = false) throws {
     guard !isRepeating, journal?.isRenewing != true else { return }
-    guard isFlushDue || hasFullHead || journal?.isLong == true || now >= nextExpiry else { return }
+    guard isFlushDue || hasFullHead || journal?.isLong == true || hasExpiredSegment else { return }
     guard !lock.hasClaims else { return isFlushDue = true }
     do { try flush(.routine) } catch {
       // The statement has succeeded, and its rows are in the journal and the heads. A later one tries again.
       journal?.abandonRenewal()
-      (isFlushDue, nextExpiry) = (false, now + Self.retryNanoseconds)
+      (isFlushDue, nextExpiry) = (false, Expiry.removalTime(at: now) + Self.retryNanoseconds)
+      reportFlushFailure(error)
     }
+  }
+
+  private var hasExpiredSegment: Bool { now >= nextExpiry && Expiry.removalTime(at: now) >= nextExpiry }
+
+  /// Gives one notice for a run of flushes that fail.
+  func reportFlushFailure(_ error: any Error) {
+    guard !hasReportedFlushFailure else { return }
+    hasReportedFlushFailure = true
+    let reason = ScriptError(error, at: .none).text
+    tell("time-series rows cannot be flushed, so they take more memory and a longer journal: \(reason)")
   }
 
   private static let retryNanoseconds: Int64 = 60_000_000_000
@@ -42,7 +55,7 @@ extension SeriesSite {
     if isRepeating { return }
     let journal = try journalForWriting()
     try flushHeads(kind)
-    guard let journal else { return }
+    guard let journal else { return hasReportedFlushFailure = false }
     // The running renewal has an older snapshot, so the new segments wait for the next image.
     guard !journal.isRenewing else { return try journal.sync() }
     if case .routine = kind { try renew(journal) } else { try rewrite(journal) }
@@ -76,7 +89,7 @@ extension SeriesSite {
       case .whole(let named): (named === database, false)
       case .compacting(let named): (named === database, named === database)
       }
-    let (span, firstTime) = (database.segmentSpan, database.firstTime(now: now))
+    let (span, firstTime) = (database.segmentSpan, database.firstTime(now: Expiry.removalTime(at: now)))
     defer { if isWhole { database.showsExpiredRows = false } }
     // A small head is cheaper in the image than in a file of its own.
     let sealedBytesMin = isWhole ? 1 : max(1, try headBytesMax() / 64)
@@ -109,13 +122,34 @@ extension SeriesSite {
     }
   }
 
+  /// Notes that the segments of some stores can go once their drop is on the disk.
+  func noteDrop(of stores: [RowStore]) {
+    // A stream outlives its source, and replay rebuilds its state from those rows.
+    for store in stores where !network.streams.contains(where: { $0.source.store === store }) {
+      segments.noteDropped(store.segments.map(\.segment.summary.number))
+      store.segments = []
+    }
+  }
+
+  /// Removes the segments of dropped tables. That needs no new image, for which a full disk has no room.
+  func removeDroppedSegments() {
+    guard let journal, !isRepeating, segments.hasDropped, journal.isComplete else { return }
+    do {
+      try journal.sync()
+      try segments.removeDropped()
+    } catch {
+      // The files go with the next image.
+    }
+  }
+
   /// Gives back the room of tables that a statement has dropped.
   func releaseDroppedSegments() {
+    removeDroppedSegments()
     guard let journal, !isRepeating, !journal.isRenewing, !lock.hasClaims, !segments.inImage.isEmpty,
       !segments.inImage.isSubset(of: segmentNumbers)
     else { return }
     do { try renew(journal) } catch {
-      // The drop is in the journal. The files go with the next image.
+      // The drop is in the journal. The remaining files go with the next image.
       journal.abandonRenewal()
     }
   }

@@ -117,15 +117,16 @@ extension SeriesSite {
   }
 
   /// Makes a record as durable as the databases want it.
+  /// - Throws: `.io`, with an unknown outcome: the effects have been applied.
   func finishRecord(_ databases: [SeriesDatabase]) throws {
-    guard let journal, !isRepeating else { return }
-    if let delay = databases.compactMap(\.syncDelay).min() {
+    guard let journal, !isRepeating, let delay = databases.compactMap(\.syncDelay).min() else { return }
+    do {
       if delay == 0 {
         try journal.sync()
       } else {
         try syncing.sync(within: delay) { [weak self] in self?.syncJournal() }
       }
-    }
+    } catch { throw Self.unknownOutcome(of: error) }
   }
 
   // MARK: Images
@@ -174,11 +175,13 @@ extension SeriesSite {
       } catch {
         // The old file has everything, and a later statement tries again.
         journal.abandonRenewal()
+        reportFlushFailure(error)
       }
     }
   }
 
   private func didRenew(_ journal: SeriesJournal, naming numbers: Set<Int>) {
+    hasReportedFlushFailure = false
     // Until its name is on the disk, a power failure brings the old image back.
     segments.inImage = journal.isNameDurable ? numbers : segments.inImage.union(numbers)
     segments.removeUnused(besides: segmentNumbers)
@@ -206,7 +209,11 @@ extension SeriesSite {
 
   func closeJournal() -> [ScriptError] {
     syncing.stop()
-    do { try journal?.sync() } catch { return [ScriptError(error, at: .none)] }
+    guard let journal else { return [] }
+    do {
+      if journal.needsRepair { try rewrite(journal) }
+      try journal.markEnd()
+    } catch { return [ScriptError(error, at: .none)] }
     return []
   }
 }

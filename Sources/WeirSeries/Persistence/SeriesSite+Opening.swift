@@ -10,9 +10,9 @@ extension SeriesSite {
   /// Reads the journal of the home directory, once. With `--read-only`, and while another site of this process writes
   /// it, it reads the records that are new.
   /// - Throws: `.io` for a damaged journal, and when another process has the directory; `.memory`. The file is
-  ///   unchanged then.
+  ///   unchanged then, and the next call tries again.
   func openJournal() throws {
-    if let failure { throw failure }
+    if hasRefusedDatabases { retryRefusedDatabases() }
     guard journal == nil, let home else { return }
     if home.isReadOnly { return try followJournal(home) }
     guard !isRead, try SeriesJournal.exists(in: directory(home), on: home.disk) else { return }
@@ -30,15 +30,15 @@ extension SeriesSite {
         self.journal = journal
       }
     } catch {
-      removeAll()
-      failure = Self.refusal(error, of: directory(home))
-      throw failure ?? error
+      forgetJournal()
+      throw Self.refusal(error, of: directory(home))
     }
     if attempts?.holdsStreams == true, !streams.isEmpty { tell("streams are held: \(RecoveryAttempts.holdReason)") }
     releaseStreams()
     awaitsFirstOutput = network.isOwing || network.nextWake != .max
     if !awaitsFirstOutput { attempts?.end(.output) }
     segments.removeUnused(besides: [])
+    removeDroppedSegments()
     findNextExpiry()
     guard let journal, !journal.isWritable else { return }
     do {
@@ -76,8 +76,17 @@ extension SeriesSite {
     }
   }
 
+  /// Lets all databases go, so that the next statement opens the journal anew.
+  func forgetJournal() {
+    forgetReading()
+    journal = nil
+    attempts = nil
+    isRead = false
+  }
+
   private func forgetReading() {
     removeAll()
+    hasRefusedDatabases = false
     (reading, format2, locallyWritten) = (SeriesJournal.Reading(), Format2Replay(), [])
   }
 
@@ -95,6 +104,7 @@ extension SeriesSite {
     if attempts == nil {
       attempts = try onDisk { try RecoveryAttempts(in: directory(home), on: home.disk, isReadOnly: !isRead) }
     }
+    if !reading.hasBegun { try segments.findRemoved() }
     isRepeating = true
     defer {
       (isRepeating, network.isReplaying) = (false, false)

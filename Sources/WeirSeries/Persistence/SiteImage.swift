@@ -168,7 +168,9 @@ struct SiteImage {
     case .segments:
       let store = try store(&decoder)
       for (table, time) in zip(store.lines.indices, try decoder.words()) { store.setSealedTime(time, of: table) }
-      store.segments = try (0..<decoder.count()).map { _ in try SegmentView(saved: &decoder, in: site.segments) }
+      store.segments = try (0..<decoder.count()).compactMap { _ in
+        try SegmentView(saved: &decoder, in: site.segments)
+      }
     case .stream:
       let definition = try StreamDefinition(saved: &decoder)
       _ = try site.restoreStream(definition.stream, number: definition.number, try definition.bindings()) { stream in

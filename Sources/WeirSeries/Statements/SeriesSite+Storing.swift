@@ -84,7 +84,7 @@ extension SeriesSite {
       try record?.bytes.withUnsafeBytes { try journal.append($0) }
     }
     guard isAdded else { return false }
-    try network.announceRow(of: store, now: now)
+    do { try network.announceRow(of: store, now: now) } catch { throw Self.unknownOutcome(of: error) }
     if database.syncDelay != nil { try finishRecord([database]) }
     if journal?.isLong ?? (store.count % 4096 == 0) || now >= nextExpiry {
       try flushIfDue(hasFullHead: hasFullHead(store))

@@ -64,10 +64,10 @@ struct InsertPart {
   /// - Parameter now: nanoseconds since 1970.
   func write(now: Int64) throws -> SeriesChange {
     guard let family, !newChildren.isEmpty else { return try store.write(rows, to: tables) }
-    let made = try newChildren.map { child -> Int32 in
+    let made = newChildren.map { child -> Int32 in
       // An earlier part of the statement may have made it.
       if let known = family.database.table(child.name) { return Int32(known.ordinal) }
-      let table = try family.addChild(child.name, tags: child.tags, created: now)
+      let table = family.addChild(child.name, tags: child.tags, created: now)
       family.database.add(table)
       return Int32(table.ordinal)
     }

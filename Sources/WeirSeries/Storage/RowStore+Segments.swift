@@ -58,7 +58,14 @@ extension RowStore {
   func thaw(_ times: TimeRanges) throws { try take(times, keepsRows: true) }
 
   /// Removes the rows of segments in some ranges of time. No stream learns of them.
-  func erase(_ times: TimeRanges) throws { try take(times, keepsRows: false) }
+  /// - Throws: `.io`, `.memory`; the store is unchanged then.
+  func erase(_ times: TimeRanges) throws {
+    let before = segments
+    do { try take(times, keepsRows: false) } catch {
+      segments = before
+      throw error
+    }
+  }
 
   private func take(_ times: TimeRanges, keepsRows: Bool) throws {
     let wanted = times.sorted { $0.key < $1.key }
@@ -81,9 +88,10 @@ extension RowStore {
       segments[place].markDead(pieces.map(\.rows))
     }
     segments.removeAll { $0.liveCount == 0 }
-    for (table, ranges) in wanted where ranges.contains(where: { $0.contains(lines[table].sealedTime) }) {
-      setSealedTime(try lastSealedTime(of: table), of: table)
-    }
+    let shortened = wanted.filter { table, ranges in ranges.contains { $0.contains(lines[table].sealedTime) } }
+    // All times are read before the first is set, because reading can fail.
+    let lastTimes = try shortened.map { try lastSealedTime(of: $0.key) }
+    for (table, time) in zip(shortened.map(\.key), lastTimes) { setSealedTime(time, of: table) }
   }
 
   private func addToHead(_ pieces: [StoreScan.Piece], of view: SegmentView) throws {

@@ -49,6 +49,7 @@ final class RowStore {
   }
 
   func addLine() { lines.append(Line()) }
+  func removeLines(from count: Int) { lines.removeSubrange(count...) }
 
   // MARK: Columns
 
@@ -98,6 +99,26 @@ final class RowStore {
       next += 1
     }
     return SeriesChange(store: self, inserted: first..<count, replaced: replaced)
+  }
+
+  /// Takes the last `write` back. It allocates no column, so it cannot fail.
+  /// - Precondition: streams have not been told of its rows.
+  func undo(_ change: SeriesChange) {
+    let first = change.inserted.lowerBound
+    precondition(change.inserted.upperBound == count && announcedCount <= first, "only the last write can be undone")
+    let replaced = Set(change.replaced)
+    let live = Dictionary(grouping: change.inserted.filter { !replaced.contains($0) }) { isFamily ? owners[$0] : 0 }
+    for (table, rows) in live { _ = remove(rows, of: Int(table)) }
+    let revived = change.replaced.filter { $0 < first }
+    for row in revived { _ = insert(row) }
+    for table in live.keys { setSealedTime(lines[Int(table)].sealedTime, of: Int(table)) }
+    deadCount -= change.inserted.count + revived.count
+    count = first
+    if isFamily {
+      owners.removeSubrange(first...)
+      previous.removeSubrange(first...)
+    }
+    takeBack()
   }
 
   var hasRoom: Bool { count < RowStore.rowsMax }

@@ -28,6 +28,14 @@ enum SeriesEffect {
   case dropTopic(String)
   /// The clock has reached the wake time of some streams.
   case wake
+
+  /// Whether the effect drops a table or a database.
+  var isDrop: Bool {
+    switch self {
+    case .dropDatabase, .dropTable: true
+    default: false
+    }
+  }
 }
 
 /// The full name of a table, super table or view.

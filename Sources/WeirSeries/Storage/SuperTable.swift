@@ -28,18 +28,28 @@ final class SuperTable {
   /// In the order of their creation.
   var children: [SeriesTable] { members.compactMap { $0 } }
 
-  func addChild(_ name: String, tags: [Scalar], created: Int64) throws -> SeriesTable {
+  func addChild(_ name: String, tags: [Scalar], created: Int64) -> SeriesTable {
     let child = SeriesTable(name, of: self, ordinal: members.count, tags: tags, created: created)
     members.append(child)
     store.addLine()
-    if let known = tagColumns {
-      // Others hold the columns as they were.
-      let longer = known.map { $0.sharingHeader() }
-      for (column, value) in zip(longer, [.text(name)] + tags) { try column.append(scalar: value) }
-      tagColumns = longer
-      if let names = longer[0] as? StringVector { index?.add(names) }
+    // Others hold the columns as they were.
+    tagColumns = tagColumns?.map { $0.sharingHeader() }
+    do {
+      for (column, value) in zip(tagColumns ?? [], [.text(name)] + tags) { try column.append(scalar: value) }
+    } catch {
+      // The next reader builds the columns anew, and reports the lack of memory.
+      tagColumns = nil
     }
+    if let names = tagColumns?[0] as? StringVector { index?.add(names) } else { index = nil }
     return child
+  }
+
+  /// Removes the children that a failed insert has added, so that the next ones get their ordinals.
+  /// - Precondition: they have no rows.
+  func removeMembers(from count: Int) {
+    for case let child? in members[count...] { database.remove(child) }
+    members.removeSubrange(count...)
+    store.removeLines(from: count)
   }
 
   /// Makes room for children that are restored in any order.

@@ -235,7 +235,7 @@ final class StreamTarget {
         case .null: .null
         }
       }
-      table = try family.addChild(name, tags: values, created: now)
+      table = family.addChild(name, tags: values, created: now)
       family.database.add(table)
     }
     children[part.partition] = table
