@@ -41,6 +41,7 @@ package enum BufferPool {
   /// Allocates at least `bytes` bytes, and gives the true capacity of the block.
   /// - Parameter grows: whether more is going to be needed: then an idle block that is larger is as good.
   package static func allocate(_ bytes: Int, grows: Bool = false) throws -> (UnsafeMutableRawPointer, Int) {
+    if AllocationFault.refusesNext() { throw outOfMemory(bytes) }
     guard bytes >= pooledBytesMin else {
       let capacity = max(bytes, 16)
       guard let base = malloc(capacity) ?? withoutIdle({ malloc(capacity) }) else { throw outOfMemory(bytes) }
@@ -252,7 +253,7 @@ package enum BufferPool {
 
   private static func checkRoom(_ count: Int, bytesEach: Int) throws {
     let (bytes, overflow) = count.multipliedReportingOverflow(by: bytesEach)
-    guard !overflow, bytes <= allocationBytesMax, fitsInMemory(bytes) else {
+    guard !overflow, bytes <= allocationBytesMax, !AllocationFault.refusesNext(), fitsInMemory(bytes) else {
       throw outOfMemory(overflow ? .max : bytes)
     }
   }
