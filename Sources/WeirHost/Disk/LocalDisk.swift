@@ -7,7 +7,15 @@ package final class LocalDisk: Disk {
   package func open(_ path: String, _ mode: OpenMode) throws(HostError) -> any OpenFile {
     let path = LocalDisk.expanded(path)
     let flags = mode.makesFiles && isPipe(path) ? O_WRONLY : mode.flags
-    return try LocalFile(path, flags: flags, isPrivate: mode == .ownerOnly)
+    guard flags & O_CREAT != 0 else { return try LocalFile(path, flags: flags) }
+    func keep(_ snapshot: DiskSnapshot) {
+      snapshot.keepEntry(path, pins: false)
+      guard mode == .truncate, let old = try? LocalFile(path, flags: O_RDONLY) else { return }
+      snapshot.keepBytes(0..<Int.max, of: old)
+    }
+    return try DiskSnapshot.changing(keep: keep) { () throws(HostError) in
+      try LocalFile(path, flags: flags, isPrivate: mode == .ownerOnly)
+    }
   }
 
   package func openShared(_ path: String) throws(HostError) -> any OpenFile {
@@ -51,8 +59,13 @@ package final class LocalDisk: Disk {
   package func list(_ directory: String) throws(HostError) -> [String] {
     guard let stream = opendir(LocalDisk.native(directory)) else { throw .last("list", directory) }
     defer { closedir(stream) }
+    return LocalDisk.names { readdir(stream) }
+  }
+
+  /// The names of the entries of a directory, as `list` gives them.
+  static func names(_ nextEntry: () -> UnsafeMutablePointer<dirent>?) -> [String] {
     var names: [String] = []
-    while let entry = readdir(stream) {
+    while let entry = nextEntry() {
       let name = withUnsafePointer(to: &entry.pointee.d_name) { tuple in
         SystemName.text(UnsafeRawPointer(tuple).assumingMemoryBound(to: CChar.self))
       }
@@ -69,21 +82,29 @@ package final class LocalDisk: Disk {
   }
 
   package func rename(_ path: String, to target: String) throws(HostError) {
-    guard CLibrary.rename(LocalDisk.native(path), LocalDisk.native(target)) == 0 else {
-      throw .last("rename", path)
-    }
+    try changeEntries("rename", [path, target]) { CLibrary.rename(LocalDisk.native(path), LocalDisk.native(target)) }
   }
 
   package func remove(_ path: String) throws(HostError) {
-    guard unlink(LocalDisk.native(path)) == 0 else { throw .last("remove", path) }
+    try changeEntries("remove", [path]) { unlink(LocalDisk.native(path)) }
   }
 
   package func removeDirectory(_ path: String) throws(HostError) {
-    guard rmdir(LocalDisk.native(path)) == 0 else { throw .last("remove directory", path) }
+    try changeEntries("remove directory", [path]) { rmdir(LocalDisk.native(path)) }
   }
 
   package func makeDirectory(_ path: String) throws(HostError) {
-    guard mkdir(LocalDisk.native(path), 0o777) == 0 else { throw .last("make directory", path) }
+    try changeEntries("make directory", [path]) { mkdir(LocalDisk.native(path), 0o777) }
+  }
+
+  /// - Parameter call: a system call that returns 0 for success.
+  private func changeEntries(_ operation: String, _ paths: [String], _ call: () -> Int32) throws(HostError) {
+    func keep(_ snapshot: DiskSnapshot) {
+      for path in paths { snapshot.keepEntry(LocalDisk.expanded(path), pins: true) }
+    }
+    try DiskSnapshot.changing(keep: keep) { () throws(HostError) in
+      guard call() == 0 else { throw .last(operation, paths[0]) }
+    }
   }
 
   package func syncDirectory(_ path: String) throws(HostError) {
@@ -128,7 +149,7 @@ extension OpenMode {
 }
 
 extension FileStatus {
-  fileprivate init(_ status: stat) {
+  init(_ status: stat) {
     let kind: Kind =
       switch status.st_mode & S_IFMT {
       case S_IFREG: .file

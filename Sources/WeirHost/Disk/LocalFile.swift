@@ -22,6 +22,13 @@ final class LocalFile: OpenFile {
     }
   }
 
+  /// Takes over the descriptor of a regular file or a directory.
+  init(_ path: String, taking descriptor: Int32) {
+    self.path = path
+    self.descriptor = descriptor
+    isStream = false
+  }
+
   /// Opens a file under a descriptor above 2: in a program whose standard output is closed, printed text would
   /// otherwise be written into the file.
   /// - Returns: -1, with `errno` set, after a failure.
@@ -81,6 +88,12 @@ final class LocalFile: OpenFile {
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(HostError) {
     if isStream { return try writeNext(bytes) }
     _ = LocalFile.survivesLargeFiles
+    try DiskSnapshot.changing(keep: { $0.keepBytes(offset..<offset + bytes.count, of: self) }) {
+      () throws(HostError) in try writeAll(bytes, at: offset)
+    }
+  }
+
+  private func writeAll(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(HostError) {
     var done = 0
     while done < bytes.count {
       let count = pwrite(descriptor, bytes.baseAddress! + done, bytes.count - done, off_t(offset + done))
@@ -121,7 +134,9 @@ final class LocalFile: OpenFile {
   func size() throws(HostError) -> Int { isStream ? 0 : Int(try status().st_size) }
 
   func truncate(to size: Int) throws(HostError) {
-    guard ftruncate(descriptor, off_t(size)) == 0 else { throw .last("truncate", path) }
+    try DiskSnapshot.changing(keep: { $0.keepBytes(max(0, size)..<Int.max, of: self) }) { () throws(HostError) in
+      guard ftruncate(descriptor, off_t(size)) == 0 else { throw .last("truncate", path) }
+    }
   }
 
   func sync() throws(HostError) {
@@ -150,7 +165,7 @@ final class LocalFile: OpenFile {
     return MappedFile(mapping: region, count: count)
   }
 
-  private func status() throws(HostError) -> stat {
+  func status() throws(HostError) -> stat {
     var status = stat()
     guard fstat(descriptor, &status) == 0 else { throw .last("read the status of", path) }
     return status

@@ -31,13 +31,21 @@ final class LocalSharedFile: OpenFile, @unchecked Sendable {
     if offset < windowStart || offset + bytes.count > windowStart + window.count {
       try moveWindow(to: offset, byteCount: bytes.count)
     }
+    guard DiskSnapshot.isOpen else { return store(source, count: bytes.count, at: offset) }
+    try DiskSnapshot.changing(keep: { $0.keepBytes(offset..<offset + bytes.count, of: file) }) {
+      store(source, count: bytes.count, at: offset)
+    }
+  }
+
+  @inline(__always)
+  private func store(_ source: UnsafeRawPointer, count: Int, at offset: Int) {
     guard let start = window.baseAddress else { return }
     let target = start + (offset - windowStart)
-    if bytes.count == MemoryLayout<UInt64>.size {
+    if count == MemoryLayout<UInt64>.size {
       // One instruction, so that a killed process has written all of it or nothing.
       target.storeBytes(of: source.loadUnaligned(as: UInt64.self), as: UInt64.self)
     } else {
-      target.copyMemory(from: source, byteCount: bytes.count)
+      target.copyMemory(from: source, byteCount: count)
     }
   }
 
