@@ -9,7 +9,7 @@ extension LanguageCatalog {
     runScriptOnNode runSimUntil setDiskFault setLinkFault setNodeClock startNemesis stepSim stopNemesis submitOnNode
     transferStreamingLeader unclogNode useSimCluster
 
-    generateTextFromTable getRequiredAPIVersion isNodeInitialized
+    backupHome generateTextFromTable getRequiredAPIVersion isNodeInitialized
 
     flushStreaming lateRows seriesTable setStreamingMode streamNotices verifyStream
 

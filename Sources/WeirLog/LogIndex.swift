@@ -23,7 +23,13 @@ final class LogIndex {
   /// - Throws: `.io`
   init(_ path: String, on disk: any Disk) throws {
     file = try onDisk { try disk.open(path, .readWrite) }
-    let bytes = try onDisk { try disk.contents(of: path) }
+    marks = try LogIndex.marks(in: path, on: disk)
+  }
+
+  /// Reads the marks of a file without opening it for writing.
+  static func marks(in path: String, on disk: any Disk) throws -> [Mark] {
+    let bytes = try onDisk { try disk.copiedContents(of: path) }
+    var marks: [Mark] = []
     for start in stride(from: 0, through: bytes.count - LogIndex.markBytes, by: LogIndex.markBytes) {
       let mark = bytes.withUnsafeBytes { LogIndex.decode(UnsafeRawBufferPointer(rebasing: $0[start...])) }
       // Behind a crash anything may stand here.
@@ -31,6 +37,7 @@ final class LogIndex {
       else { break }
       marks.append(mark)
     }
+    return marks
   }
 
   private static func decode(_ bytes: UnsafeRawBufferPointer) -> Mark {

@@ -69,6 +69,19 @@ package final class SegmentedLog: @unchecked Sendable {
     try onDisk { try disk.list(directory) }.contains { SegmentFiles.number($0) != nil }
   }
 
+  /// Checks that no file is missing between the others, and that the last entry of the index is there.
+  /// - Throws: `.io` that names the file.
+  package static func requireFiles(in directory: String, on disk: any Disk) throws {
+    let files = SegmentFiles(directory, disk, 0)
+    let mark = try LogIndex.marks(in: FilePath.join(directory, "index.log"), on: disk).last
+    let numbers = try onDisk { try disk.list(directory) }.compactMap(SegmentFiles.number).sorted()
+    if let (before, _) = zip(numbers, numbers.dropFirst()).first(where: { $0 + 1 != $1 }) {
+      throw KernelError(.io, "the file '\(files.path(before + 1))' is missing")
+    }
+    guard let mark, try disk.status(of: files.path(mark.file))?.size ?? 0 <= mark.position.byteOffset else { return }
+    throw KernelError(.io, "the file '\(files.path(mark.file))' is missing or cut short: index.log lists more rows")
+  }
+
   private var files: SegmentFiles { SegmentFiles(directory, host.disk, identity) }
 
   /// The offset that the oldest entry begins with; `endOffset` when there is none.

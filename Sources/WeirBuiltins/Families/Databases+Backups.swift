@@ -20,6 +20,23 @@ extension StandardCatalog {
       example: example("backup(folder, \"dfs://weirExample\", true)", gives: "3")
     ) { call in .int(try BackupCall(call).run()) }.givingWay,
     Builtin(
+      "backupHome(dir)",
+      summary:
+        "Writes a consistent copy of the whole home while others go on writing; only new files if `dir` has an earlier copy. Gives the numbers of files and bytes.",
+      example: example("backupHome(\"/tmp/weirExampleHome\").copiedFiles > 0", gives: "true")
+    ) { call in
+      let session = call.session
+      try session.requireAdministrator("backupHome")
+      let name = try call.string(0)
+      // A backup removes files from its folder.
+      let target = try onDisk { try session.host.disk.allowedPath(name, for: .move) }
+      let report = try session.site.backUpHome(to: target)
+      let values = AnyVector(capacity: 4)
+      for number in [report.files, report.bytes, report.copiedFiles, report.copiedBytes] { values.push(.long(number)) }
+      let keys = try StringVector(["files", "bytes", "copiedFiles", "copiedBytes"])
+      return .dictionary(try DictionaryObject(keys: keys, values: values, isOrdered: true))
+    }.givingWay,
+    Builtin(
       "backupDB(backupDir, dbPath, [keyPath])", summary: "Copies the changed partitions of a whole database.",
       example: example(
         "backupDB(folder, \"dfs://weirExample\")\ngetBackupList(folder, \"dfs://weirExample\", `pt).rows",

@@ -42,6 +42,7 @@ package final class Site: Sendable {
     on host: Host, alias: String = "local8848", addresses: Set<String> = ["localhost:8848", "127.0.0.1:8848"],
     settings: SiteSettings = SiteSettings()
   ) {
+    Site.prepareHome(settings, on: host.disk)
     self.host = host
     remoteHost = settings.remote.guarding(host)
     logins = RemoteLogins(password: settings.remote.password, users)

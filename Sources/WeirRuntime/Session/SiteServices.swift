@@ -18,6 +18,10 @@ package protocol SiteService: AnyObject, Sendable {
   /// - Throws: `.interrupted`
   func settle() throws
 
+  /// Called before a backup: waits until the rows that were acknowledged so far are in their files.
+  /// - Throws: `.io`, `.interrupted`
+  func writeQueuedRows() throws
+
   /// Called at the end of a script: ends what runs beside it.
   /// - Parameter isWanted: what is under way is finished first.
   /// - Returns: errors that no script has asked for.
@@ -31,6 +35,7 @@ package protocol SiteService: AnyObject, Sendable {
 extension SiteService {
   package func willReplace(_ name: String) throws {}
   package func didRemove(_ name: String) {}
+  package func writeQueuedRows() throws {}
   package func close() -> [ScriptError] { [] }
 }
 
@@ -57,6 +62,7 @@ package struct SiteServices: ~Copyable, Sendable {
   func willReplace(_ name: String) throws { for service in all { try service.willReplace(name) } }
   func didRemove(_ name: String) { for service in all { service.didRemove(name) } }
   func settle() throws { for service in all { try service.settle() } }
+  func writeQueuedRows() throws { for service in all { try service.writeQueuedRows() } }
 
   package func finish(isWanted: Bool) -> [ScriptError] {
     let services = all

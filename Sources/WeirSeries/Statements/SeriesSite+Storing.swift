@@ -1,3 +1,4 @@
+import WeirStorage
 import WeirTables
 
 extension SeriesSite {
@@ -21,6 +22,7 @@ extension SeriesSite {
       }
       hasLoaded = try parts.count == 1 && isBulk(parts[0])
       try commit(try (hasLoaded ? load(parts[0]) : nil) ?? parts.map { .insert(JournalRows($0)) })
+      WrittenRows.series.add(rowCount)
       try finishRecord(parts.map { $0.database })
       hasFullHead = try parts.contains { try self.hasFullHead($0.store) }
     }
@@ -86,6 +88,7 @@ extension SeriesSite {
     guard isAdded else { return false }
     do { try network.announceRow(of: store, now: now) } catch { throw Self.unknownOutcome(of: error) }
     if database.syncDelay != nil { try finishRecord([database]) }
+    WrittenRows.series.add(1)
     if journal?.isLong ?? (store.count % 4096 == 0) || now >= nextExpiry {
       try flushIfDue(hasFullHead: hasFullHead(store))
     }

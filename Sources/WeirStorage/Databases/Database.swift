@@ -63,10 +63,15 @@ package final class Database: Sendable {
   /// was lost.
   static let droppedName = "database.dropped"
 
-  func manifestPath(of table: Int) -> String { FilePath.join(path, "\(table).manifest") }
+  func manifestPath(of table: Int) -> String { Database.manifestPath(of: table, in: path) }
+  static func manifestPath(of table: Int, in path: String) -> String { FilePath.join(path, "\(table).manifest") }
 
   func filePath(_ labels: [String], table: Int, column: Int, file: Int) -> String {
-    FilePath.join(FilePath.join(partitionPath(labels), Database.folder(of: table)), "c\(column).\(file)")
+    Database.filePath(labels, table: table, column: column, file: file, in: path)
+  }
+
+  static func filePath(_ labels: [String], table: Int, column: Int, file: Int, in path: String) -> String {
+    (labels + [folder(of: table), "c\(column).\(file)"]).reduce(path) { FilePath.join($0, $1) }
   }
 
   func partitionPath(_ labels: [String]) -> String { labels.reduce(path) { FilePath.join($0, $1) } }

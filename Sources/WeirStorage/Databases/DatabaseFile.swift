@@ -7,7 +7,7 @@ import WeirTables
 final class DatabaseFile: Sendable {
   let number: Int
   let identity: ColumnFile.Identity
-  private let path: String
+  let path: String
   private let disk: any Disk
   private let isKept: Atomic<Bool>
   private let loaded = LoadedColumn()

@@ -47,6 +47,17 @@ package final class DatabaseHome: Sendable {
     return directory
   }
 
+  /// Whether this process has taken the directory.
+  package var isLocked: Bool { state.withLock { $0.lock != nil } }
+
+  /// Keeps other processes from writing. A home that is only read is locked while the result lives.
+  /// - Throws: `.io` when another process has the directory.
+  func excludeOtherWriters() throws -> (any FileLock)? {
+    if isReadOnly { return try DatabaseHome.take(directory, disk) }
+    _ = try open()
+    return nil
+  }
+
   /// Whether there is anything: looking does not make the directory.
   func exists() throws -> Bool { try onDisk { try disk.exists(directory) } }
 
@@ -54,7 +65,9 @@ package final class DatabaseHome: Sendable {
     try onDisk {
       try disk.makeDurableDirectories(directory)
       switch try disk.lock(FilePath.join(directory, "lock")) {
-      case .taken(let lock): return lock
+      case .taken(let lock):
+        try BackupFolder(directory, on: disk).complete()
+        return lock
       case .refused(let holder):
         let process = holder.map { " \($0)" } ?? ""
         throw KernelError(

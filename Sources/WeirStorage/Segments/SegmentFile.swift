@@ -230,6 +230,12 @@ package final class SegmentFile: Sendable {
     return isWidened || type == column.type ? result : try result.cast(to: column.type)
   }
 
+  /// Verifies the checksum of every block.
+  /// - Throws: `.io` for a damaged block.
+  package func verify() throws {
+    for column in columns { try forEachBlock(of: column, [0..<rowCount]) { _, _, _ in try Interruption.check() } }
+  }
+
   /// Calls `body` with each block that has wanted rows, its row count, and those rows counted from its start.
   private func forEachBlock(
     of column: Column, _ ranges: [Range<Int>], _ body: (inout ByteDecoder, Int, ArraySlice<Range<Int>>) throws -> Void

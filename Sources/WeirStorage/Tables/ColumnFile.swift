@@ -87,6 +87,19 @@ package enum ColumnFile {
     }
   }
 
+  /// Verifies the checksums without decoding the column.
+  /// - Throws: as `read`.
+  static func verify(_ path: String, on disk: any Disk, identity: Identity?) throws {
+    let file = try onDisk { try disk.map(path) }
+    try withExtendedLifetime(file) { try Footer(file.bytes, path, identity).verify(file.bytes, path) }
+  }
+
+  /// Whether a file ends as a column does. One that a crash has cut short does not.
+  static func isComplete(_ path: String, on disk: any Disk) throws -> Bool {
+    let file = try onDisk { try disk.map(path) }
+    return try withExtendedLifetime(file) { try magic.matches(file.bytes.suffix(magic.bytes.count), in: path) }
+  }
+
   /// Reads the type and size of a column, not its elements.
   /// - Throws: as `read`.
   package static func layout(of path: String, on disk: any Disk) throws -> ColumnLayout {

@@ -171,6 +171,8 @@ final class PersistenceBoard: SiteService, @unchecked Sendable {
     for worker in workers { try worker.settle(until: Deadline(milliseconds: PersistenceBoard.patienceMilliseconds)) }
   }
 
+  func writeQueuedRows() throws { for worker in workers { try worker.writeQueuedRows() } }
+
   /// A statement waits no longer for the rows of earlier ones.
   private static let patienceMilliseconds = 1000
 

@@ -112,6 +112,17 @@ final class PersistenceWorker: @unchecked Sendable {
     try monitor.withLock { try wait(for: queue) { $0.blocks.isEmpty } }
   }
 
+  /// Waits until the rows that wait now are written, however many follow them.
+  /// - Throws: `.io` when the disk refuses them, `.interrupted`.
+  func writeQueuedRows() throws {
+    try monitor.withLock {
+      for (queue, end) in entries.map({ ($0.queue, $0.blocks.waiting.last?.offsets.upperBound ?? 0) })
+      where place(of: queue) != nil {
+        try wait(for: queue) { $0.blocks.waiting.first.map { $0.offsets.lowerBound >= end } ?? true }
+      }
+    }
+  }
+
   /// Waits until the rows of the calling session are written, or refused, or the time is over.
   func settle(until deadline: Deadline) throws {
     guard let owner = RowOrigin.current else { return }

@@ -78,6 +78,7 @@ final class StreamFiles: @unchecked Sendable {
         return (count, try encode(block.columns.map { $0.slice(first, count) }))
       }
       try log.append(entries, syncs: options.syncsWrites)
+      WrittenRows.persistedStreams.add(block.rowCount)
     }
   }
 

@@ -61,6 +61,9 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
   /// The address that `getStreamingStat` lists.
   var address: String { "\(client.address):\(client.port)" }
 
+  /// The rows that are not sent yet.
+  var lagRows: Int { monitor.withLock { max(0, endOffset - offset) } }
+
   package var columnNames: [String] { table.columnNames }
 
   /// A table with the columns and no rows.

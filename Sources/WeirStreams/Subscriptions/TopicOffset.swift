@@ -98,6 +98,13 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
       .filter { $0 == own || $0.hasPrefix(own + ",") }
   }
 
+  /// Checks a file if it is one of these. One that has never been written has no bytes but zeros.
+  static func verify(_ path: String, on disk: any Disk) throws {
+    guard path.hasSuffix(fileEnding), try read(path, disk) == nil else { return }
+    guard try disk.contents(of: path).contains(where: { $0 != 0 }) else { return }
+    throw FilePlace(path).damaged("the checksum of its offset differs")
+  }
+
   private static func read(_ path: String, _ disk: any Disk) throws -> (offset: Int, writeCount: UInt64)? {
     let bytes = try onDisk { try disk.contents(of: path) }
     try mark.matches(bytes, in: path)

@@ -88,6 +88,7 @@ final class WideTable: @unchecked Sendable {
       let shard = shards[index]
       if try shard.isFull(fileBytes: fileBytes) { try startFile(of: shard, in: session) }
       try shard.append(&record.bytes, earliest: max(record.now, changelog.startTime))
+      WrittenRows.wide.add(1)
       defer { unsynced.insert(index) }
       return (unsynced.isEmpty, changelog.hours > 0)
     }

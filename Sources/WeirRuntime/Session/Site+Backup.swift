@@ -1,0 +1,25 @@
+import WeirHost
+import WeirStorage
+
+extension Site {
+  /// Copies the home, with every row that was acknowledged before this call.
+  /// - Parameter check: called between two steps; its error stops the backup.
+  package func backUpHome(
+    to target: String, check: @escaping () throws -> Void = { try Interruption.check() }
+  ) throws -> HomeBackup.Report {
+    try services.writeQueuedRows()
+    let home = FilePath.join(settings.directory, "")
+    for case let folder? in Set([settings.persistenceDirectory, settings.offsetDirectory])
+    where !FilePath.normalized(folder).hasPrefix(home) && settings.directory != "." {
+      settings.notify("weir: '\(folder)' lies outside of the home, so the backup leaves it out")
+    }
+    return try HomeBackup.run(databases.home, to: target, check: check)
+  }
+
+  /// Lets a copy serve as the home. A failure is reported again by the first write.
+  static func prepareHome(_ settings: SiteSettings, on disk: any Disk) {
+    let folder = BackupFolder(settings.directory, on: disk)
+    guard (try? folder.exists()) == true else { return }
+    do { try folder.prepareForUse(isReadOnly: settings.isReadOnly) } catch { settings.notify("weir: \(error)") }
+  }
+}

@@ -1,0 +1,65 @@
+import WeirHost
+import WeirRuntime
+import WeirStorage
+
+// The parts of time-series databases that an operator asks for: opening, checksums, and the lag of streams.
+extension SeriesSite {
+  /// Reads the journal now, and not at the first statement.
+  /// - Throws: the error that every statement would get.
+  package func open() throws { try lock.withLock(on: .all) { try openJournal() } }
+
+  /// Reads the journal, and every block of the segments that it names.
+  /// - Precondition: the site only reads its home.
+  package func verifyFiles(_ check: HomeCheck) throws {
+    guard let home, try home.disk.exists(directory(home)) else { return }
+    var named: [Segment] = []
+    try check.attempt {
+      let hasSegments = try home.disk.list(directory(home)).contains { $0.hasSuffix(".segment") }
+      guard try !hasSegments || SeriesJournal.exists(in: directory(home), on: home.disk) else {
+        throw KernelError(.io, "the journal of the segments in '\(directory(home))' is missing")
+      }
+      try open()
+      named = lock.withLock { databases.flatMap(\.stores).flatMap(\.segments).map(\.segment) }
+      try lock.withLock { try requireReadableDatabases() }
+    }
+    for segment in named {
+      try check.attempt {
+        do { try segment.index().file.verify() } catch {
+          // A server may have merged the segment into another one since.
+          try open()
+          if lock.withLock({ segmentNumbers }).contains(segment.summary.number) { throw error }
+        }
+      }
+    }
+  }
+
+  package struct StreamLag: Sendable {
+    package let database: String
+    package let name: String
+    /// The rows of the source that the stream has not taken in.
+    package let rows: Int
+    /// False for a stream that is paused, held or lost.
+    package let isRunning: Bool
+  }
+
+  /// Waits for running writes, but lets no stream work.
+  package func streamLags() -> [StreamLag] {
+    lock.withLock(on: .all) {
+      let lost = lostStreams.map {
+        StreamLag(database: $0.database ?? $0.definition.database, name: $0.name, rows: 0, isRunning: false)
+      }
+      return streams.map {
+        StreamLag(database: $0.database, name: $0.name, rows: $0.lagRows, isRunning: !$0.isPaused && !$0.isHeld)
+      } + lost
+    }
+  }
+}
+
+extension SeriesStream {
+  fileprivate var lagRows: Int {
+    var rows = source.store.isNoted ? max(0, source.store.count - source.store.announcedCount) : 0
+    for entry in queue { rows += entry.input.inserted.count }
+    for step in backlog { if case .input(let input) = step.work { rows += input.inserted.count } }
+    return rows
+  }
+}
