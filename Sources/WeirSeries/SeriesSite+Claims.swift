@@ -37,6 +37,7 @@ extension SeriesSite {
       case .alterTable(let alter): [alter.table]
       case .describe(let name): [name]
       case .drop(let drop) where ![.database, .stream, .topic].contains(drop.kind): drop.names
+      case .show(let show) where show.words == ["queries"]: []
       case .use, .createDatabase, .setTimeZone: []
       default: nil
       }

@@ -17,6 +17,9 @@ package struct ConsoleJob: Sendable {
   /// On the monotonic clock.
   package let startNanoseconds: Int64
   fileprivate let cancellation: Cancellation
+
+  /// The id as `cancelConsoleJob` takes it.
+  package var idText: String { WideText.format(id, .uuid) }
 }
 
 /// The running requests of all clients of a site.
@@ -45,6 +48,8 @@ package final class ConsoleJobs: SiteService {
   package func list(for session: SessionContext) -> [ConsoleJob] {
     jobs.withLock { Array($0.values) }.filter { session.controlsClients(of: $0.user) }.sorted { $0.id.low < $1.id.low }
   }
+
+  package var runningCount: Int { jobs.withLock { $0.count } }
 
   /// Cancels a request if it still runs.
   /// - Throws: `.value` for a request of another user.

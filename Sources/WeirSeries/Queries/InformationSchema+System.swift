@@ -1,3 +1,4 @@
+import WeirRuntime
 import WeirSyntax
 import WeirTables
 
@@ -56,6 +57,25 @@ extension InformationSchema {
     }
   }
 
+  /// The running requests of clients. `kill query` takes a `kill_id`.
+  func queries() throws -> Content {
+    let columns = [
+      text("kill_id"), number("query_id"), number("conn_id"), text("app"), text("user"), text("end_point"),
+      time("create_time"), number("exec_usec"), text("sql"),
+    ]
+    let clock = site.site.host.clock
+    let jobs = try context.caller.map { ConsoleJobs.of(site.site).list(for: try $0.session) } ?? []
+    let rows = jobs.map { job -> [Scalar] in
+      let elapsed = clock.monotonicNanoseconds() - job.startNanoseconds
+      return [
+        .text(job.idText), .integer(Int64(truncatingIfNeeded: job.id.low)), .integer(Int64(job.client.id)),
+        .text("weir"), .text(job.user), .text("\(job.client.address):\(job.client.port)"),
+        moment(clock.wallNanoseconds() - elapsed), .integer(elapsed / 1000), .text(String(job.text.prefix(2048))),
+      ]
+    }
+    return (columns, rows)
+  }
+
   private var endpoint: Scalar { .text("localhost:6030") }
 
   /// Tables about things that Weir has none of.
@@ -65,7 +85,6 @@ extension InformationSchema {
     "ins_indexes": ["db_name", "table_name", "index_name", "column_name", "index_type", "index_extensions"],
     "ins_subscriptions": ["topic_name", "consumer_group", "vgroup_id", "consumer_id"],
     "ins_tsmas": ["tsma_name", "db_name", "table_name", "stream_name"],
-    "perf_queries": ["kill_id", "query_id", "conn_id", "app", "user", "sql"],
     "perf_apps": ["app_id", "ip", "pid", "name", "start_time"],
     "perf_consumers": ["consumer_id", "consumer_group", "client_id", "status", "topics"],
     "perf_trans": ["id", "create_time", "stage", "db", "last_error"],

@@ -42,6 +42,7 @@ struct InformationSchema {
     case "ins_streams": streams
     case "ins_views": views
     case "ins_topics": topics
+    case "perf_queries": try queries()
     default: try system(table)
     }
   }

@@ -37,6 +37,21 @@ extension Parser {
     return parseFileCall("saveText", [query], from: query.span.start)
   }
 
+  func startsKill() -> Bool {
+    isAt(.identifier) && peek(1).kind == .identifier && !endsLine(peek(1)) && !endsLine(peek(2))
+      && [.singleQuoted, .doubleQuoted].contains(peek(2).kind) && text(current).lowercased() == "kill"
+      && text(peek(1)).lowercased() == "query"
+  }
+
+  /// `kill query 'id'` is `cancelConsoleJob("id")`.
+  ///
+  /// grammar: kill
+  mutating func parseKill() -> Expression {
+    let start = advance().start
+    advance()
+    return parseFileCall("cancelConsoleJob", [], from: start)
+  }
+
   /// `set timezone 'Asia/Shanghai'`
   ///
   /// grammar: timeZone

@@ -23,6 +23,7 @@ extension Parser {
     case .identifier:
       if current.flags.contains(.lowerCase), let kind = try parseScriptStatement() { return kind }
       if current.keyword != .none, let kind = try parseTableStatement() { return kind }
+      if startsKill() { return .expression(parseKill()) }
       if let error = foreignAssignment() ?? foreignStatement() { throw error }
     default: break
     }
