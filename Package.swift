@@ -68,9 +68,10 @@ let package = Package(
         "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables",
         "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow",
       ]),
+    .target(name: "CTLS"),
     .target(
       name: "WeirServer",
-      dependencies: ["Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost"]
+      dependencies: ["Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS"]
         + ["NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"].map { .product(name: $0, package: "swift-nio") }),
     .target(
       name: "WeirEditor",
@@ -136,9 +137,12 @@ let package = Package(
 
 // One file that runs on any Linux of the same processor: see `.ci/release`. Only the linking of the command differs.
 if Context.environment["WEIR_STATIC"] != nil {
+  package.targets.append(.target(name: "CLinkedTLS", linkerSettings: ["ssl", "crypto"].map { .linkedLibrary($0) }))
   for target in package.targets {
     switch target.name {
-    case "WeirMain": target.linkerSettings = [.unsafeFlags(["-static-executable"])]
+    case "WeirMain":
+      target.linkerSettings = [.unsafeFlags(["-static-executable"])]
+      target.dependencies.append("CLinkedTLS")
     // A static library comes before those that it needs.
     case "CEditLine": target.linkerSettings = ["edit", "tinfo", "bsd", "md"].map { .linkedLibrary($0) }
     default: break

@@ -36,6 +36,7 @@ enum ModuleBorders {
   private static let systemImports: [String: Set<String>] = [
     "CLibrary": ["Glibc", "Musl", "Darwin"],
     "WeirHost": ["CLibrary", "CZlib"],
+    "WeirServer": ["CTLS"],
   ]
 
   static func allows(_ module: String, toImport imported: String) -> Bool {
