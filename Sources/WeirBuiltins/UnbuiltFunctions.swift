@@ -96,7 +96,7 @@ extension StandardCatalog {
       UnbuiltNames.Group(
         advice: "Ctrl-C stops a statement, `getRecentJobs` lists jobs and `cancelJob` stops them",
         names: """
-          closeSessions getCompletedQueries getQueryStatus getRunningQueries
+          closeSessions getCompletedQueries getQueryStatus
           """),
       UnbuiltNames.Group(
         advice: "run programs in the shell that starts `weir`, which can pass on their output: `weir FILE $(ls)`",

@@ -60,6 +60,11 @@ extension StandardCatalog {
       example: Example("size(getConsoleJobs())", gives: "0")
     ) { call in .table(try ServerReport(call.session).consoleJobs()) },
     Builtin(
+      "getRunningQueries()",
+      summary: "The requests of `getConsoleJobs` with their whole text. `cancelConsoleJob` stops one by its `rootID`.",
+      example: Example("size(getRunningQueries())", gives: "0")
+    ) { call in .table(try ServerReport(call.session).runningQueries()) }.givingWay,
+    Builtin(
       "getJobMessage(jobId)", summary: "What a job has printed, and when it began and ended, each line with its time.",
       example: Example(
         "def f() { print(\"hello\") }\nid = submitJob(\"example\", \"\", f)\ngo\ngetJobReturn(id, true)\ngetJobMessage(id) like \"%hello%\"",
@@ -96,10 +101,8 @@ extension StandardCatalog {
     if call.has(first), let user = call[first].stringValue, !user.isEmpty {
       account = ServerAccount(user: user, password: (call.has(first + 1) ? call[first + 1].stringValue : nil) ?? "")
     }
-    if let server = call.session.site.server(named: address) {
-      guard try !call.bool(first + 2, default: false), try !call.bool(4, default: false) else {
-        throw KernelError(.unsupported, "`enableSSL` is not offered", hint: "use an SSH tunnel or a proxy")
-      }
+    if var server = call.session.site.server(named: address) {
+      server.usesTLS = try call.bool(first + 2, default: false) || call.bool(4, default: false)
       return try ServerConnection(to: server, as: account, from: call.session)
     }
     if let port, !(1...65535 ~= port) { throw call.invalid(1, "must be from 1 to 65535") }

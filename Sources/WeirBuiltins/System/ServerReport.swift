@@ -112,6 +112,29 @@ struct ServerReport {
     return try Table(names: names, columns: columns)
   }
 
+  /// The running requests of clients, with the columns of `getRunningQueries`.
+  func runningQueries() throws -> Table {
+    let jobs = ConsoleJobs.of(session.site).list(for: session)
+    let toLocal = session.host.clock.localNanoseconds() - session.host.clock.monotonicNanoseconds()
+    var (names, columns) = ([String](), [Vector]())
+    func add(_ name: String, _ type: ElementType, _ value: (ConsoleJob) -> Cell) throws {
+      let column = try Vector.empty(type, capacity: jobs.count)
+      for job in jobs { try column.append(value(job)) }
+      names.append(name)
+      columns.append(column)
+    }
+    try add("userID", .string) { .string($0.user) }
+    try add("sessionID", .long) { .long($0.client.id) }
+    for name in ["jobID", "rootID"] { try add(name, .uuid) { .wide($0.id, .uuid) } }
+    try add("level", .int) { _ in .int(0) }
+    try add("startTime", .nanotimestamp) { .integer($0.startNanoseconds + toLocal, .nanotimestamp) }
+    try add("endTime", .nanotimestamp) { _ in .null(.nanotimestamp) }
+    try add("jobDesc", .string) { .string($0.text) }
+    try add("errorMsg", .string) { _ in .string("") }
+    try add("remoteIP", .ipAddress) { .wide(WideParser.parse($0.client.address, as: .ipAddress) ?? .null, .ipAddress) }
+    return try Table(names: names, columns: columns)
+  }
+
   private func bytes(_ value: consuming Cell?) throws -> Int {
     guard let value else { return 0 }
     return try MemorySize.bytes(value)

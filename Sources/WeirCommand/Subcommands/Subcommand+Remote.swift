@@ -16,6 +16,7 @@ private struct RemoteRequest {
   var operands: [String] = []
   var values: [String: String] = [:]
   var verifies = false
+  var usesTLS = false
   var wantsHelp = false
 
   static let help = """
@@ -25,7 +26,9 @@ private struct RemoteRequest {
     The script does change the server's data, also with --verify.
 
       --user NAME             log in as NAME (admin with --password-file; else no login)
-      --password-file FILE    the first line is the password; it travels in the clear
+      --password-file FILE    the first line is the password; without TLS it travels in the clear
+      --tls                   use TLS; the system must trust the certificate, and it must name HOST
+      --tls-ca FILE           use TLS, and trust only the certificates in FILE
       --verify                also run FILE here, in a temporary home, and compare each result
 
     Exit status: 1 for an error of the script or a difference, 3 for a failed login or connection.
@@ -38,8 +41,9 @@ private struct RemoteRequest {
       let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
       switch word {
       case "--verify": verifies = true
+      case "--tls": usesTLS = true
       case "--help", "-h": wantsHelp = true
-      case _ where ["--user", "--password-file"].contains(parts[0]):
+      case _ where ["--user", "--password-file", "--tls-ca"].contains(parts[0]):
         guard let value = parts.count == 2 ? parts[1] : rest.popFirst() else {
           throw UsageError(description: "'\(word)' needs a value")
         }
@@ -55,7 +59,7 @@ private struct RemoteRequest {
     var options = ServerOptions()
     options.passwordFile = values["--password-file"]
     let password = try options.readPassword(on: disk)
-    guard !values.isEmpty else { return nil }
+    guard values["--user"] != nil || password != nil else { return nil }
     return ServerAccount(user: values["--user"] ?? "admin", password: password ?? "")
   }
 }
@@ -68,10 +72,12 @@ extension CommandLineTool {
       return .success
     }
     guard request.operands.count == 2 else { throw UsageError(description: "'remote' takes HOST:PORT and one file") }
-    guard let address = ServerAddress(request.operands[0]) else {
+    guard var address = ServerAddress(request.operands[0]) else {
       throw UsageError(
         description: "'remote' takes HOST:PORT, with a port from 1 to 65535, not '\(request.operands[0])'")
     }
+    address.authorityFile = request.values["--tls-ca"]
+    address.usesTLS = request.usesTLS || address.authorityFile != nil
     let inRealTime = UsageError(description: "'remote' runs in real time, without --simulate and --cluster")
     guard !host.isSimulated, settings.clusterPath == nil else { throw inRealTime }
     let source: ScriptSource = request.operands[1] == "-" ? .standardInput : .file(request.operands[1])

@@ -2,6 +2,7 @@ import Synchronization
 import WeirHost
 import WeirSearch
 import WeirServer
+import WeirStorage
 
 extension Subcommand {
   static let search = [
@@ -29,6 +30,10 @@ extension CommandLineTool {
   static func allowSearchPorts() { SearchSite.allowPorts(QrsPort.open) }
 
   fileprivate func runSearchProgram(_ words: [String]) -> ExitCode {
+    do { try BackupFolder(site.directory, on: host.disk).prepareForUse(isReadOnly: site.isReadOnly) } catch {
+      streams.report("weir: \(error)")
+      return .inputOutput
+    }
     let report = HapeClient.run(words, home: site.directory, isReadOnly: site.isReadOnly, on: host)
     for line in report.output { streams.output.write(line + "\n") }
     for line in report.errors { streams.report(line) }

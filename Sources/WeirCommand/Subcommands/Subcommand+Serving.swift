@@ -1,6 +1,7 @@
 import Synchronization
 import WeirHost
 import WeirRuntime
+import WeirSeries
 import WeirServer
 import WeirTables
 
@@ -29,6 +30,9 @@ private struct ServeRequest {
       --port N|off             the port of DolphinDB's protocol (8848); 0 takes a free one
       --rest-port N|off        the port of TDengine's REST, WebSocket and line protocol (6041)
       --password-file FILE     require a login; the first line is the password of admin and root
+      --tls-cert FILE          take only TLS on both ports; FILE has the certificate and its chain, as PEM
+      --tls-key FILE           the private key of that certificate, as PEM without a passphrase
+      --log-requests           write a line of JSON for each request to standard error
       --allow-files DIR        let clients read and write files below DIR; may be repeated
       --allow-origin ORIGIN    accept requests from web pages of ORIGIN; may be repeated
       --time-limit SECONDS     stop a request after this time (no limit)
@@ -53,6 +57,9 @@ private struct ServeRequest {
         try take(word)
       }
     }
+    guard (options.certificateFile == nil) == (options.keyFile == nil) else {
+      throw UsageError(description: "'--tls-cert' and '--tls-key' need each other")
+    }
     guard settings.simulationSeed == nil, settings.simulationStart == nil, settings.clusterPath == nil else {
       throw UsageError(description: "'serve' runs one node in real time, without --simulate and --cluster")
     }
@@ -65,6 +72,7 @@ private struct ServeRequest {
   private mutating func take(_ word: String) throws(UsageError) {
     switch word {
     case "--read-only": settings.isReadOnly = true
+    case "--log-requests": options.logsRequests = true
     case "--help", "-h": wantsHelp = true
     case _ where word.hasPrefix("-"): throw UsageError(description: "unknown option '\(word)' for 'serve'")
     case _ where script != nil: throw UsageError(description: "'serve' takes one script, not also '\(word)'")
@@ -114,7 +122,10 @@ extension CommandLineTool {
       settings.moduleDirectories.isEmpty ? usualModuleDirectories(request.script) : settings.moduleDirectories
     site.remote.files = try options.fileRules(site, modules: modules, on: host.disk)
 
-    let resources = ServerResources(limits: options.limits, browsers: options.browsers, on: host)
+    let tls = try options.tlsContext(on: host.disk)
+    let log: @Sendable (String) -> Void = { [streams] in streams.errors.writeLine($0) }
+    let resources = ServerResources(
+      limits: options.limits, browsers: options.browsers, tls: tls, log: options.logsRequests ? log : nil, on: host)
     func listen(on port: Int?, _ option: String) throws -> ListeningPort? {
       do { return try port.map { try ListeningPort(address: options.address, port: $0, resources) } } catch {
         throw KernelError(.io, "\(error); choose another port with \(option)")
@@ -122,21 +133,37 @@ extension CommandLineTool {
     }
     let (native, rest) = (try listen(on: options.port, "--port"), try listen(on: options.restPort, "--rest-port"))
     if let native { site.remote.addresses = [native.endpoint, "localhost:\(native.port)", "127.0.0.1:\(native.port)"] }
-    if !options.isLoopback {
-      streams.report("weir: there is no TLS, so passwords and data travel in the clear; use an SSH tunnel or a proxy")
+    if !options.isLoopback, tls == nil {
+      streams.report("weir: there is no TLS, so passwords and data travel in the clear; give --tls-cert and --tls-key")
     }
     guard let engine = engine(of: request.script) as? SessionEngine else { return .usage }
     let server = WorkspaceServer(engine.session.site, resources, moduleDirectories: modules)
     let isEnding = EndRequest()
+    // The default home is opened at its first use, so that servers which store nothing can run side by side.
+    if request.settings.home ?? HomeDirectory.named != nil {
+      _ = try engine.session.site.databases.home.open()
+      try engine.session.asTask { try SeriesSite.of(engine.session).open() }
+    }
     return interrupts.whileCalling({
       isEnding.raise()
       engine.interrupt()
     }) {
       var status = unit.map { runFirst($0, on: engine) } ?? .success
       if status == .success, !isEnding.isRaised { status = open(server, native: native, rest: rest) }
-      while status == .success, !isEnding.isRaised { host.clock.sleep(nanoseconds: 20_000_000) }
+      if status == .success { takeBackupRequests(server, until: isEnding) }
       if isEnding.isRaised { status = .success }
       return close(server, engine, status)
+    }
+  }
+
+  private func takeBackupRequests(_ server: WorkspaceServer, until isEnding: EndRequest) {
+    var lastFailure = ""
+    while !isEnding.isRaised {
+      host.clock.sleep(nanoseconds: 20_000_000)
+      do { try server.takeBackupRequest() } catch {
+        if "\(error)" != lastFailure { streams.report("weir: \(error)") }
+        lastFailure = "\(error)"
+      }
     }
   }
 
@@ -160,7 +187,10 @@ extension CommandLineTool {
   /// Cancels requests and jobs, lets subscriptions take their queued rows, and closes the home.
   private func close(_ server: WorkspaceServer, _ engine: any Engine, _ status: ExitCode) -> ExitCode {
     let hasEnded = EndRequest()
-    defer { hasEnded.raise() }
+    defer {
+      streams.errors.flush()
+      hasEnded.raise()
+    }
     func after(_ milliseconds: Int, _ action: @escaping @Sendable () -> Void) {
       do {
         _ = try host.threads.start(name: "weir ending", stackBytes: 256 << 10) { [host] in

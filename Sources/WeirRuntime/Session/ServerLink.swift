@@ -5,6 +5,10 @@ import WeirTables
 package struct ServerAddress: Sendable, Equatable, CustomStringConvertible {
   package let host: String
   package let port: Int
+  /// Whether the connection uses TLS. The server's certificate must then be trusted, and name `host`.
+  package var usesTLS = false
+  /// A PEM file with the certificates to trust; nil for those of the system.
+  package var authorityFile: String?
 
   /// - Returns: nil for an empty host, or a port outside of 1 to 65535.
   package init?(host: String, port: Int) {

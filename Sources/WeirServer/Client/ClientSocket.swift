@@ -25,6 +25,7 @@ package final class ClientSocket: WireChannel {
 
   private init(to address: ServerAddress, until deadline: Deadline) throws {
     self.deadline = deadline
+    let tls = address.usesTLS ? try TLSContext(trusting: address.authorityFile, on: Host.system.disk) : nil
     BrokenPipe.ignoreForSockets()
     let loop = Self.loops.withLock { loops in
       let loop = loops[SystemProcess.id] ?? MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -43,7 +44,10 @@ package final class ClientSocket: WireChannel {
       }
       .connect(host: address.host, port: address.port)
     // A name may have several addresses; only the one that answers gets the handler.
-    connecting.flatMapThrowing { [queue] in try queue.attach(to: $0) }.whenFailure { [queue] in queue.fail($0) }
+    connecting.flatMapThrowing { [queue] channel in
+      if let tls { try channel.pipeline.syncOperations.addHandler(TLSHandler(client: tls, host: address.host)) }
+      try queue.attach(to: channel)
+    }.whenFailure { [queue] in queue.fail($0) }
     try wait(stalls: false) { $0.channel != nil }
   }
 

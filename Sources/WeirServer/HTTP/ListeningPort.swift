@@ -69,11 +69,15 @@ package final class ListeningPort: Sendable {
   }
 
   /// Begins to serve HTTP, with a responder for each connection.
-  /// - Parameter makeResponder: gets no slot for a connection that is refused.
+  /// - Parameters:
+  ///   - prepare: adds the handlers that come before those of HTTP.
+  ///   - makeResponder: gets no slot for a connection that is refused.
   package func serveHTTP(
+    after prepare: Acceptor? = nil,
     _ makeResponder: @escaping @Sendable (any Channel, ConnectionSlot?) -> any HTTPResponder
   ) throws {
     try serve { [resources] channel in
+      try prepare?(channel)
       let slot: ConnectionSlot
       do throws(ServerRefusal) { slot = try resources.admit(channel) } catch {
         var response = makeResponder(channel, nil).response(for: error)
@@ -89,7 +93,7 @@ package final class ListeningPort: Sendable {
 
   /// Begins to serve HTTP with one function, which runs on worker threads.
   package func serveHTTP(answering handler: @escaping @Sendable (HTTPRequest) -> HTTPResponse) throws {
-    try serveHTTP { _, _ in FunctionResponder(handler: handler) }
+    try serveHTTP(after: nil) { _, _ in FunctionResponder(handler: handler) }
   }
 
   private struct FunctionResponder: HTTPResponder {

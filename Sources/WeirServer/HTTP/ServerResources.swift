@@ -45,6 +45,8 @@ package struct ServerRefusal: Error, CustomStringConvertible {
 package final class ServerResources: Sendable {
   package let limits: ServerLimits
   package let browsers: BrowserPolicy
+  let tls: TLSContext?
+  let requests: RequestRecorder
   let loops: MultiThreadedEventLoopGroup
   private let workers: RequestThreads
   private let clock: any WeirHost.Clock
@@ -61,9 +63,15 @@ package final class ServerResources: Sendable {
     var awaitingLogin = 0
   }
 
+  /// - Parameters:
+  ///   - tls: nil for ports without encryption.
+  ///   - log: gets a line of JSON for each request.
   package init(
-    limits: ServerLimits = ServerLimits(), browsers: BrowserPolicy = BrowserPolicy(), on host: Host = .system
+    limits: ServerLimits = ServerLimits(), browsers: BrowserPolicy = BrowserPolicy(), tls: TLSContext? = nil,
+    log: (@Sendable (String) -> Void)? = nil, on host: Host = .system
   ) {
+    self.tls = tls
+    requests = RequestRecorder(clock: host.clock, log: log)
     (self.limits, self.browsers) = (limits, browsers)
     // The loops only move bytes.
     loops = MultiThreadedEventLoopGroup(numberOfThreads: min(4, max(1, host.threads.parallelism / 4)))
@@ -96,6 +104,8 @@ package final class ServerResources: Sendable {
     channel.closeFuture.whenComplete { [self] _ in state.withLock { $0.connections[ObjectIdentifier(channel)] = nil } }
     return ConnectionSlot(channel, self)
   }
+
+  var connectionCount: Int { state.withLock { $0.connections.count } }
 
   func endLoginWait() { state.withLock { $0.awaitingLogin -= 1 } }
 

@@ -36,10 +36,14 @@ final class NativeConversation {
     do {
       let request: WireRequest
       do { request = try WireRequest(from: reader, resolve: resolve) } catch {
-        try send(failure(error))
+        let answer = failure(error)
+        if !transport.isGone { record(nil, answer, since: port.server.requests.now) }
+        try send(answer)
         return false
       }
+      let start = port.server.requests.now
       let answer = answer(request)
+      record(request, answer, since: start)
       guard request.wantsAnswer else {
         if case .error(let text) = answer, !session.needsLogin {
           port.server.site.settings.notify("weir: an asynchronous request failed: \(ControlCharacters.escaped(text))")
@@ -56,6 +60,26 @@ final class NativeConversation {
       // The connection is closed or a message is incomplete, so the client cannot be told.
       return false
     }
+  }
+
+  /// - Parameter request: nil for one that cannot be read.
+  private func record(_ request: WireRequest?, _ answer: WireAnswer, since start: Int64) {
+    let (action, text): (String, String?) =
+      switch request?.command {
+      case nil: ("invalid", nil)
+      case .connect: ("connect", nil)
+      case .login: ("login", nil)
+      case .script(let text, _): ("script", text)
+      case .function(let name): ("function", name)
+      case .variables: ("upload", nil)
+      }
+    var record = RequestRecord(
+      transport: .dolphindb, action: action, peer: session.peer, user: session.context.user, text: text)
+    if case .error(let line) = answer {
+      let words = line.split(separator: " ", maxSplits: 2)
+      record.error = words.count > 1 && words[1] == "error:" ? String(words[0]) : "login"
+    }
+    port.server.requests.add(record, since: start)
   }
 
   private func send(_ answer: WireAnswer) throws { try answer.write(session: Int64(session.peer.id), to: writer) }

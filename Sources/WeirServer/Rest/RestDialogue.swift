@@ -24,6 +24,8 @@ final class RestDialogue: @unchecked Sendable {
     let start = clock.monotonicNanoseconds()
     let request = message.isText ? RestSocketRequest(text: message.bytes) : RestSocketRequest(binary: message.bytes)
     var timing: Int64 { clock.monotonicNanoseconds() - start }
+    var failure: RestFailure?
+    defer { record(request.command, failure, since: start) }
     switch request.command {
     case .free(let id):
       results[id] = nil
@@ -31,13 +33,32 @@ final class RestDialogue: @unchecked Sendable {
     case .fetch(let id):
       do { return (false, request.answer(result: id, block: try nextBlock(of: id), timing: timing)) } catch {
         results[id] = nil
-        return (false, request.answer(result: id, block: nil, session.failure(error), timing: timing))
+        failure = session.failure(error)
+        return (false, request.answer(result: id, block: nil, failure, timing: timing))
       }
     default:
       do { return (true, request.answer(members: try run(request.command), timing: timing)) } catch {
-        return (true, request.answer(session.failure(error), timing: timing))
+        failure = session.failure(error)
+        return (true, request.answer(failure, timing: timing))
       }
     }
+  }
+
+  private func record(_ command: RestSocketRequest.Command, _ failure: RestFailure?, since start: Int64) {
+    let (action, text): (String, String?) =
+      switch command {
+      case .version: ("version", nil)
+      case .connect: ("login", nil)
+      case .query(let text): ("sql", text)
+      case .fetch: ("fetch", nil)
+      case .free: ("free", nil)
+      case .insert: ("lines", nil)
+      case .invalid: ("invalid", nil)
+      }
+    let record = RequestRecord(
+      transport: .websocket, action: action, peer: session.remote.peer, user: session.remote.context.user, text: text,
+      error: failure?.codeText)
+    port.server.requests.add(record, since: start)
   }
 
   private func requireConnection() throws(RestFailure) {

@@ -1,6 +1,7 @@
 import Synchronization
 import WeirAnalytics
 import WeirHost
+import WeirRuntime
 import WeirSeries
 
 struct RestCredentials: Hashable {
@@ -14,6 +15,7 @@ struct RestCredentials: Hashable {
 /// The state that all connections of TDengine's port share.
 final class RestPort: Sendable {
   let server: WorkspaceServer
+  let jobs: ConsoleJobs
   private let tokens = Mutex<[String: RestCredentials]>([:])
   private let parsers = Mutex<[IdleParser]>([])
 
@@ -24,7 +26,10 @@ final class RestPort: Sendable {
     let parser: LineParser
   }
 
-  init(_ server: WorkspaceServer) { self.server = server }
+  init(_ server: WorkspaceServer) {
+    self.server = server
+    jobs = ConsoleJobs.of(server.site)
+  }
 
   /// The token of an account. It holds until the process ends or the password changes.
   func token(for credentials: RestCredentials) -> String {

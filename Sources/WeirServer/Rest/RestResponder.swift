@@ -9,7 +9,7 @@ final class RestResponder: HTTPResponder {
   private enum Route {
     case sql(database: String)
     case login(RestCredentials)
-    case lines, ping, socket
+    case lines, ping, socket, metrics
 
     init?(path: String) {
       let names = path.split(separator: "/").map { QueryString.decoded($0, plusIsBlank: false) }
@@ -19,14 +19,26 @@ final class RestResponder: HTTPResponder {
       case (["influxdb", "v1"], 3) where names[2] == "write": self = .lines
       case (["-", "ping"], 2): self = .ping
       case (["ws"], 1): self = .socket
+      case (["metrics"], 1): self = .metrics
       default: return nil
+      }
+    }
+
+    var name: String {
+      switch self {
+      case .sql: "sql"
+      case .login: "login"
+      case .lines: "lines"
+      case .ping: "ping"
+      case .socket: "upgrade"
+      case .metrics: "metrics"
       }
     }
 
     var methods: [String] {
       switch self {
       case .sql, .lines: ["POST"]
-      case .login, .socket: ["GET"]
+      case .login, .socket, .metrics: ["GET"]
       case .ping: ["GET", "HEAD"]
       }
     }
@@ -52,11 +64,15 @@ final class RestResponder: HTTPResponder {
       return .answer(answer)
     }
     switch route {
-    case .ping: return .answer(HTTPResponse())
+    case .ping:
+      record(route, status: 200)
+      return .answer(HTTPResponse())
     case .socket: return .upgrade(headers: [], RestSocket(port, client, channel))
     case .login: return .ignoreBody
-    case .sql, .lines:
+    case .metrics where !port.server.site.logins.areRequired: return .ignoreBody
+    case .sql, .lines, .metrics:
       guard let credentials = credentials(of: request, route) else {
+        record(route, status: 401, error: RestFailure.noCredentials.codeText)
         return .answer(response(route, .noCredentials, status: 401))
       }
       // A wrong password gets its delayed answer from `respond`.
@@ -76,9 +92,8 @@ final class RestResponder: HTTPResponder {
   }
 
   func respond(to request: HTTPRequest) -> HTTPResponse {
-    guard let client, let route = Route(path: request.path), let credentials = credentials(of: request, route) else {
-      return HTTPResponse(status: 404)
-    }
+    guard let client, let route = Route(path: request.path) else { return HTTPResponse(status: 404) }
+    let start = port.server.requests.now
     let session = RestSession(port, client)
     state.withLock { state in
       state.running = session
@@ -86,21 +101,40 @@ final class RestResponder: HTTPResponder {
     }
     defer { state.withLock { $0.running = nil } }
     var answer: HTTPResponse
+    var code: String?
     do {
-      try session.logIn(credentials)
+      // Only the metrics of a server without a password file pass `screen` without credentials.
+      if let credentials = credentials(of: request, route) { try session.logIn(credentials) }
       answer = try run(request, route, in: session)
     } catch let refusal as ServerRefusal {
+      code = "refused"
       answer = response(route, RestFailure(refusal.message), status: refusal.status)
     } catch {
       let failure = session.failure(error)
+      code = failure.codeText
       answer = response(route, failure, status: Self.status(of: error, failure, on: route))
     }
     answer.closes = session.remote.mustClose
+    var record = RequestRecord(
+      transport: .rest, action: route.name, peer: client.peer, user: session.remote.context.user, status: answer.status,
+      error: code)
+    if case .sql = route, port.server.requests.isLogging {
+      record.text = String(decoding: request.body.prefix(RedactedScript.bytesMax + 1), as: UTF8.self)
+    }
+    port.server.requests.add(record, since: start)
     return answer
+  }
+
+  /// Records a request that is answered without a session.
+  private func record(_ route: Route?, status: Int, error: String? = nil) {
+    let record = RequestRecord(
+      transport: .rest, action: route?.name ?? "invalid", peer: client?.peer, status: status, error: error)
+    port.server.requests.add(record, since: port.server.requests.now)
   }
 
   /// Agents drop points after 400, and send them again after 503.
   private static func status(of error: any Error, _ failure: RestFailure, on route: Route) -> Int {
+    if case .metrics = route { return failure.code == RestFailure.authentication.code ? 401 : 500 }
     guard case .lines = route else { return 200 }
     if failure.code == RestFailure.authentication.code { return 401 }
     return [.io, .memory, .interrupted].contains(ScriptError(error, at: .none).kind) ? 503 : 400
@@ -128,6 +162,9 @@ final class RestResponder: HTTPResponder {
       guard !request.body.isEmpty else { throw ServerRefusal(400, "the body has no lines") }
       _ = try session.write(lines: request.body, precision: parameters["precision"] ?? "", to: database)
       return HTTPResponse(status: 204)
+    case .metrics:
+      let page = try session.remote.perform { try MetricsPage(port.server, in: $0) }
+      return HTTPResponse(contentType: MetricsPage.contentType, body: Array(page.text.utf8))
     case .ping, .socket: return HTTPResponse()
     }
   }
@@ -154,7 +191,9 @@ final class RestResponder: HTTPResponder {
 
   func response(for refusal: ServerRefusal) -> HTTPResponse {
     // TDengine's clients know one status for a request that is too large.
-    response(nil, RestFailure(refusal.message), status: refusal.status == 431 ? 413 : refusal.status)
+    let status = refusal.status == 431 ? 413 : refusal.status
+    record(nil, status: status, error: "refused")
+    return response(nil, RestFailure(refusal.message), status: status)
   }
 
   func connectionDidClose() {

@@ -38,7 +38,7 @@ final class RestSession: Sendable {
         let declared = DeclaredColumns()
         defer { output.clear() }
         session.matchedRowCount = 0
-        try declared.recording { try session.run(text, name: "statement") }
+        try asJob(text, in: session) { try declared.recording { try session.run(text, name: "statement") } }
         guard let value = output.last else { return try encode(.update(session.matchedRowCount)) }
         return try encode(.rows(try Self.columns(of: value.cell, declared, in: session)))
       }
@@ -57,9 +57,14 @@ final class RestSession: Sendable {
         throw KernelError(missing: .database, "Database not specified")
       }
       let batch = try port.withParser { try $0.parse(lines, unit: unit, now: session.host.clock.wallNanoseconds()) }
-      try batch.write(to: database, in: session)
+      try asJob("line protocol into \(database)", in: session) { try batch.write(to: database, in: session) }
       return batch.pointCount
     }
+  }
+
+  /// Lets other sessions list and cancel the request.
+  private func asJob(_ text: String, in session: SessionContext, _ body: () throws -> Void) rethrows {
+    try port.jobs.run(text, in: session, priority: 4, parallelism: 2, body)
   }
 
   private static func columns(
@@ -111,6 +116,11 @@ final class RestSession: Sendable {
     let kind = code == RestFailure.syntax ? "syntax error: " : ""
     return RestFailure(code: code, kind + errors[0].description + (position ?? ""))
   }
+}
+
+extension RestFailure {
+  /// The code as TDengine writes it: `0x2600`.
+  var codeText: String { "0x" + String(0x10000 | code, radix: 16, uppercase: true).dropFirst() }
 }
 
 /// Keeps the value of the last statement.

@@ -10,6 +10,9 @@ package struct ServerOptions: Sendable {
   package var port: Int? = 8848
   package var restPort: Int? = 6041
   package var passwordFile: String?
+  package var certificateFile: String?
+  package var keyFile: String?
+  package var logsRequests = false
   package var allowedDirectories: [String] = []
   package var origins: Set<String> = []
   package var limits = ServerLimits()
@@ -17,7 +20,7 @@ package struct ServerOptions: Sendable {
   /// The options that `set` knows. Each takes a value.
   package static let names = [
     "--bind", "--port", "--rest-port", "--password-file", "--allow-files", "--allow-origin", "--time-limit",
-    "--max-request-bytes", "--max-connections",
+    "--max-request-bytes", "--max-connections", "--tls-cert", "--tls-key",
   ]
 
   package init() {}
@@ -41,6 +44,8 @@ package struct ServerOptions: Sendable {
     case "--port": port = try portNumber()
     case "--rest-port": restPort = try portNumber()
     case "--password-file": (passwordFile, limits.requiresLogin) = (value, true)
+    case "--tls-cert": certificateFile = value
+    case "--tls-key": keyFile = value
     case "--allow-files": allowedDirectories.append(value)
     case "--allow-origin": origins.insert(value)
     case "--time-limit":
@@ -76,6 +81,12 @@ package struct ServerOptions: Sendable {
     return password
   }
 
+  /// Nil without a certificate and a key.
+  package func tlsContext(on disk: any Disk) throws -> TLSContext? {
+    guard let certificateFile, let keyFile else { return nil }
+    return try TLSContext(certificateFile: certificateFile, keyFile: keyFile, on: disk)
+  }
+
   /// The files that remote sessions may use.
   /// - Throws: when a directory of `--allow-files` is missing.
   package func fileRules(_ site: SiteSettings, modules: [String], on disk: any Disk) throws -> FileRules {
@@ -93,7 +104,8 @@ package struct ServerOptions: Sendable {
       try rules.allow(.visibleFiles, below: working, on: disk)
     }
     for directory in modules { try rules.allow(.modules, below: directory, on: disk) }
-    for case let path? in [passwordFile, site.directory, site.persistenceDirectory, site.offsetDirectory] {
+    let secrets = [passwordFile, keyFile, certificateFile]
+    for case let path? in secrets + [site.directory, site.persistenceDirectory, site.offsetDirectory] {
       try rules.protect(path, on: disk)
     }
     return rules

@@ -1,3 +1,4 @@
+import NIOCore
 import Synchronization
 import Weir
 import WeirRuntime
@@ -9,6 +10,9 @@ package final class WorkspaceServer: Sendable {
   private let moduleDirectories: [String]
   /// The sessions that run a request.
   private let running = Mutex<[ObjectIdentifier: RemoteSession]>([:])
+  var requests: RequestRecorder { resources.requests }
+  let homeSize = HomeSize()
+  private let tlsFailures = Mutex<(count: Int, nextReport: Int64)>((0, .min))
 
   package init(_ site: Site, _ resources: ServerResources, moduleDirectories: [String]) {
     (self.site, self.resources, self.moduleDirectories) = (site, resources, moduleDirectories)
@@ -17,9 +21,32 @@ package final class WorkspaceServer: Sendable {
   /// Begins to accept connections.
   package func serve(native: ListeningPort?, rest: ListeningPort?) throws {
     let nativePort = NativePort(self)
-    try native?.serve { try nativePort.accept($0) }
+    try native?.serve { [self] channel in
+      try encrypt(channel)
+      try nativePort.accept(channel)
+    }
     let restPort = RestPort(self)
-    try rest?.serveHTTP { RestResponder(restPort, $0, $1) }
+    try rest?.serveHTTP(after: { [self] in try encrypt($0) }, { RestResponder(restPort, $0, $1) })
+  }
+
+  private func encrypt(_ channel: any Channel) throws {
+    guard let tls = resources.tls else { return }
+    let client = channel.remoteAddress?.ipAddress ?? "a client"
+    try channel.pipeline.syncOperations.addHandler(TLSHandler(server: tls) { [self] in noteTLSFailure($0, of: client) })
+  }
+
+  var tlsFailureCount: Int { tlsFailures.withLock { $0.count } }
+
+  /// Reports one failure a second at most, because anybody can cause them.
+  private func noteTLSFailure(_ reason: String, of client: String) {
+    let now = site.host.clock.monotonicNanoseconds()
+    let isDue = tlsFailures.withLock { failures in
+      failures.count += 1
+      guard now >= failures.nextReport else { return false }
+      failures.nextReport = now + 1_000_000_000
+      return true
+    }
+    if isDue { site.settings.notify("weir: TLS with \(client) has failed: \(reason)") }
   }
 
   /// A session of the user `guest`.

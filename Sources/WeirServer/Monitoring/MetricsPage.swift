@@ -1,0 +1,102 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirSeries
+import WeirStorage
+import WeirStreams
+import WeirTables
+
+/// The answer to `GET /metrics`, in the text format of Prometheus.
+struct MetricsPage {
+  private typealias Sample = (labels: KeyValuePairs<String, String>, value: String)
+
+  static let contentType = "text/plain; version=0.0.4; charset=utf-8"
+
+  private(set) var text = ""
+
+  init(_ server: WorkspaceServer, in session: SessionContext) throws {
+    addRequests(server)
+    add(
+      counter: "rows_written", "Rows inserted into stored tables.",
+      WrittenRows.all.map { (["kind": $0.kind], "\($0.count)") })
+    add(gauge: "memory_bytes", "The resident memory of the process.", SystemMemory.usedBytes)
+    if MemoryLimit.bytes < .max { add(gauge: "memory_limit_bytes", "The setting maxMemSize.", MemoryLimit.bytes) }
+    let (disk, home) = (server.site.host.disk, server.site.settings.directory)
+    add(gauge: "disk_used_bytes", "The size of the files in the home.", try server.homeSize.bytes(of: server.site))
+    if let free = disk.freeBytes(at: home) ?? disk.freeBytes(at: FilePath.parent(of: home)) {
+      add(gauge: "disk_free_bytes", "The free room on the file system of the home.", free)
+    }
+    addStreams(SeriesSite.of(session).streamLags())
+    addSubscriptions(try StreamHub.of(session).subscriptionLags())
+  }
+
+  private mutating func addRequests(_ server: WorkspaceServer) {
+    let totals = RequestRecord.Transport.allCases.map { ($0.rawValue, server.requests.totals(of: $0)) }
+    add(counter: "requests", "Answered requests.", totals.map { (["protocol": $0], "\($1.requests)") })
+    add(counter: "request_errors", "Requests that failed.", totals.map { (["protocol": $0], "\($1.errors)") })
+    add(
+      counter: "request_seconds", "The time that requests took.",
+      totals.map { (["protocol": $0], "\(Double($1.nanoseconds) / 1e9)") })
+    add(gauge: "requests_running", "The rows of getRunningQueries.", ConsoleJobs.of(server.site).runningCount)
+    add(gauge: "connections", "Open connections of both ports.", server.resources.connectionCount)
+    add(counter: "tls_errors", "Connections that failed in TLS.", [([:], "\(server.tlsFailureCount)")])
+  }
+
+  private mutating func addStreams(_ streams: [SeriesSite.StreamLag]) {
+    func samples(_ value: (SeriesSite.StreamLag) -> Int) -> [Sample] {
+      streams.map { (["database": $0.database, "stream": $0.name], "\(value($0))") }
+    }
+    add("stream_lag_rows", type: "gauge", "Rows that a stream has not taken in.", samples { $0.rows })
+    add("stream_running", type: "gauge", "0 for a paused, held or lost stream.", samples { $0.isRunning ? 1 : 0 })
+  }
+
+  private mutating func addSubscriptions(_ subscriptions: [StreamHub.SubscriptionLag]) {
+    func samples(_ value: (StreamHub.SubscriptionLag) -> Int) -> [Sample] {
+      subscriptions.map { (["table": $0.table, "action": $0.action, "client": $0.client], "\(value($0))") }
+    }
+    add("subscription_lag_rows", type: "gauge", "Rows that wait for a handler or a client.", samples { $0.rows })
+    add(counter: "subscription_failed_rows", "Rows on which a handler has failed.", samples { $0.failedRows })
+  }
+
+  // MARK: The format
+
+  private mutating func add(counter name: String, _ help: String, _ samples: [Sample]) {
+    add(name + "_total", type: "counter", help, samples)
+  }
+
+  private mutating func add(gauge name: String, _ help: String, _ value: Int) {
+    add(name, type: "gauge", help, [([:], "\(value)")])
+  }
+
+  private mutating func add(_ name: String, type: String, _ help: String, _ samples: [Sample]) {
+    text += "# HELP weir_\(name) \(help)\n# TYPE weir_\(name) \(type)\n"
+    for (labels, value) in samples {
+      let list = labels.map { "\($0.key)=\"\(Self.escaped($0.value))\"" }.joined(separator: ",")
+      text += "weir_\(name)\(list.isEmpty ? "" : "{\(list)}") \(value)\n"
+    }
+  }
+
+  private static func escaped(_ value: String) -> String {
+    value.unicodeScalars.map { $0 == "\n" ? "\\n" : $0 == "\\" || $0 == "\"" ? "\\\($0)" : String($0) }.joined()
+  }
+}
+
+/// The size of a home. A large one is measured less often, so that this takes at most a twentieth of the time.
+final class HomeSize: Sendable {
+  private let last = Mutex<(bytes: Int, validUntil: Int64)>((0, .min))
+
+  func bytes(of site: Site) throws -> Int {
+    let (clock, disk, home) = (site.host.clock, site.host.disk, site.settings.directory)
+    let (start, known) = (clock.monotonicNanoseconds(), last.withLock { $0 })
+    guard start >= known.validUntil else { return known.bytes }
+    guard try disk.exists(home) else { return 0 }
+    var total = 0
+    try PresentFiles(on: disk).walk(home) { _, file in
+      total += file?.size ?? 0
+      return true
+    }
+    let validUntil = start + 20 * (clock.monotonicNanoseconds() - start)
+    last.withLock { [total] in $0 = (total, validUntil) }
+    return total
+  }
+}

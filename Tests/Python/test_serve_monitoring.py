@@ -1,0 +1,161 @@
+"""The ready line, `/metrics`, `--log-requests`, and the list of running requests."""
+
+import json
+import subprocess
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+
+import dolphindb as ddb
+import pytest
+import websocket
+
+from conftest import BINARY, Server
+
+HOST = "127.0.0.1"
+
+
+def metrics(server: Server) -> dict[str, float]:
+    response = server.request("/metrics", method="GET")
+    assert response.status == 200 and response.getheader("Content-Type").startswith("text/plain; version=0.0.4")
+    lines = response.body.decode().splitlines()
+    declared = {line.split()[2] for line in lines if line.startswith("# TYPE ")}
+    samples = [line.rpartition(" ") for line in lines if not line.startswith("#")]
+    assert {name.partition("{")[0] for name, _, _ in samples} <= declared
+    return {name: float(value) for name, _, value in samples}
+
+
+def wait_for(probe: Callable[[], list[str]]) -> list[str]:
+    end = time.monotonic() + 20
+    while not (value := probe()):
+        assert time.monotonic() < end
+        time.sleep(0.02)
+    return value
+
+
+def test_no_ready_line_on_a_home_that_cannot_be_used(server: Server) -> None:
+    def second() -> subprocess.CompletedProcess[str]:
+        command = [BINARY, "serve", "--home", server.directory / "home", "--port", "0", "--rest-port", "0"]
+        return subprocess.run(command, capture_output=True, text=True, timeout=30)
+
+    server.start()
+    done = second()
+    assert (done.returncode, done.stdout) == (3, "") and f"another process {server.process.pid}" in done.stderr
+    server.rows("create database d")
+    assert server.stop() == 0
+    with (server.directory / "home/series/journal0.log").open("r+b") as journal:
+        journal.seek(45)
+        journal.write(b"damage")
+    done = second()
+    assert (done.returncode, done.stdout) == (3, "") and "journal0.log' is damaged" in done.stderr
+
+
+def test_metrics(server: Server) -> None:
+    server.start()
+    server.rows("create database d")
+    server.rows("create table d.t (ts timestamp, v int)")
+    server.rows("create stream s into o as select _wstart, count(*) n from t interval(1s)", "/d")
+    server.rows("pause stream s", "/d")
+    server.rows("insert into d.t values (1, 1) (2, 2) (3, 3)")
+    server.rows("insert into d.t values (4, 4)")
+    server.rows(
+        'database("dfs://x", VALUE, 1..2).createPartitionedTable(table(1 2 as a), `t, `a).append!(table(1 2 as a))'
+    )
+    server.rows(
+        "share streamTable(1:0, [`a], [INT]) as ticks\n"
+        "subscribeTable(tableName=`ticks, actionName=`slow, handler=size, batchSize=100, throttle=600)\n"
+        "insert into ticks values(1..7)"
+    )
+    assert server.sql("select nothing from d.t")["code"] != 0
+    found = metrics(server)
+    expected = {
+        'weir_requests_total{protocol="rest"}': 9,
+        'weir_request_errors_total{protocol="rest"}': 1,
+        'weir_rows_written_total{kind="series"}': 4,
+        'weir_rows_written_total{kind="dfs"}': 2,
+        'weir_stream_lag_rows{database="d",stream="s"}': 4,
+        'weir_stream_running{database="d",stream="s"}': 0,
+        'weir_subscription_lag_rows{table="ticks",action="slow",client=""}': 7,
+    }
+    assert {name: found.get(name) for name in expected} == expected
+    assert min(found[f"weir_{name}_bytes"] for name in ("memory", "disk_used", "disk_free")) > 1 << 20
+    server.rows("resume stream s", "/d")
+    server.rows("select * from d.o")
+    assert metrics(server)['weir_stream_lag_rows{database="d",stream="s"}'] == 0
+
+
+@pytest.mark.parametrize("password, status", [(None, 200), ("long secret", 401)])
+def test_metrics_need_a_login_only_with_a_password_file(server: Server, password: str | None, status: int) -> None:
+    server.start(password=password)
+    assert server.request("/metrics", headers={}, method="GET").status == status
+    assert server.request("/metrics", headers=server.authorization(password="wrong"), method="GET").status == 401
+    assert metrics(server)["weir_memory_bytes"] > 0
+
+
+def test_the_log_has_each_request_and_no_password(server: Server) -> None:
+    secret = "hunter22"
+    server.start("--log-requests", password=secret)
+    scripts = [
+        "select 1 + 1",
+        f'createUser("ann", "{secret}")',
+        f"create user bob pass '{secret}'",
+        f"p = `{secret}; q = `a`{secret}",
+        f"p = 'a\\'' + '{secret}'",
+        f"p = 'a\\' + '{secret}'",
+        f"1 // don't tell '{secret}'",
+        f'p = "{secret}',
+        f"login(`admin, {secret})",
+    ]
+    for script in scripts:
+        server.sql(script)
+    server.request(f"/rest/login/root/{secret}", headers={}, method="GET")
+    server.request(f"/influxdb/v1/write?db=m&u=root&p={secret}", "m v=1", headers={})
+    server.request(f"/rest/{secret}")
+    link = websocket.create_connection(f"ws://{HOST}:{server.rest_port}/ws", suppress_origin=True)
+    link.send(json.dumps({"action": "conn", "args": {"user": "root", "password": secret}}))
+    link.recv()
+    link.close()
+    session = ddb.Session()
+    assert session.connect(HOST, server.port, "admin", secret)
+    session.run("strlen", secret)
+    with pytest.raises(RuntimeError):
+        session.run(f"throw '{secret}'")
+    session.close()
+    assert server.stop() == 0
+
+    assert secret not in server.log.read_text()
+    lines = [json.loads(line) for line in server.log.read_text().splitlines()]
+    rest = [line for line in lines if line["protocol"] == "rest"]
+    assert [line["action"] for line in rest] == ["sql"] * len(scripts) + ["login", "lines", "invalid"]
+    assert (rest[0]["text"], rest[0]["user"], rest[0]["status"]) == ("select 1 + 1", "root", 200)
+    assert "error" not in rest[0] and abs(rest[0]["time"] / 1000 - time.time()) < 600
+    assert [line["action"] for line in lines if line["protocol"] == "websocket"] == ["login"]
+    assert [(line["text"], line.get("error")) for line in lines[-2:]] == [("strlen", None), ("throw ?", "user")]
+
+
+def test_running_requests_are_listed_and_killed(server: Server) -> None:
+    server.start(password="long secret")
+    server.rows('createUser("ann", "annsword1")')
+    session = ddb.Session()
+    assert session.connect(HOST, server.port, "admin", "long secret")
+
+    def sleeping(**account: str) -> list[str]:
+        return [row[0] for row in server.sql("show queries", **account)["data"] if row[-1].startswith("sleep")]
+
+    with ThreadPoolExecutor() as pool:
+        over_rest = pool.submit(server.sql, "sleep(25000)")
+        (kill_id,) = wait_for(sleeping)
+        listed = session.run("select userID, string(rootID) as id from getRunningQueries() where jobDesc like 'sleep%'")
+        assert listed.values.tolist() == [["root", kill_id]]
+        assert server.rows("select count(*) from performance_schema.perf_queries") == [[2]]
+        ann = {"user": "ann", "password": "annsword1"}
+        assert sleeping(**ann) == []
+        assert "NoPrivilege" in server.sql(f"kill query '{kill_id}'", **ann)["desc"]
+        server.rows(f"KILL QUERY '{kill_id}';")
+        assert "interrupted" in over_rest.result()["desc"]
+
+        native = pool.submit(session.run, "sleep(25000)")
+        server.rows(f"kill query '{wait_for(sleeping)[0]}'")
+        assert "interrupted" in str(native.exception())
+    assert session.run("1 + 1") == 2
+    assert "ids of jobs" in server.sql("kill query 'nothing'")["desc"]
