@@ -97,7 +97,7 @@ extension SeriesSite: TimeSeriesStatements {
     let scope = scope(of: [table], in: session)
     func target() throws -> Found {
       try awaitTable(table.last.seriesText, in: try database(of: table, in: session))
-      return try tableOrFamily(table, in: session)
+      return try tableOrFamily(table, in: session, for: .insert)
     }
     /// The rows of a query, with their times in UTC.
     func stored(_ query: SelectStatement, _ variables: CapturedVariables) throws -> (TableSnapshot, TimeZone?) {
@@ -126,8 +126,13 @@ extension SeriesSite: TimeSeriesStatements {
       let source =
         database?.table(last.text).map { SeriesSource($0, name: nil) }
         ?? database?.superTable(last.text).map { SeriesSource($0, name: nil) }
-      return try source.map { try feedTable($0, hasRemoved: hasRemoved, zone(of: session)) }
-        ?? feedTable(ofTopic: name, hasRemoved: hasRemoved, zone(of: session))
+      guard let source, let object = source.secured else {
+        return try feedTable(ofTopic: name, hasRemoved: hasRemoved, zone(of: session))
+      }
+      try require(.read, to: object)
+      let table = try feedTable(source, hasRemoved: hasRemoved, zone(of: session))
+      table.secure(as: object)
+      return table
     }
   }
 

@@ -242,8 +242,13 @@ package final class SeriesSite: @unchecked Sendable {
   }
 
   /// The table that a name means.
-  func tableOrFamily(_ name: QualifiedName, in session: SessionContext) throws -> Found {
-    try tableOrFamily(name, in: session.timeSeriesDatabase)
+  /// - Parameter access: the right that the user needs at least. Effects are checked again when they are recorded.
+  func tableOrFamily(
+    _ name: QualifiedName, in session: SessionContext, for access: TableAccess = .read
+  ) throws -> Found {
+    let found = try tableOrFamily(name, in: session.timeSeriesDatabase)
+    try require(access, to: found.secured)
+    return found
   }
 
   func tableOrFamily(_ name: QualifiedName, in used: String?) throws -> Found {

@@ -125,7 +125,6 @@ enum Mutation {
     case .matrix: call.arguments[0] = .matrix(try Joining.joined(call[0].unsafeObject(as: MatrixObject.self), call[1]))
     case .resource:
       guard let target = call[0].rowTarget else { throw call.expected(0, "a vector, tuple, matrix, set or table") }
-      try call.requireAccess(.insert, to: call[0])
       if call[0].segmentedTable == nil, let tuple = call[1].tuple {
         try target.appendValues(tuple)
       } else {

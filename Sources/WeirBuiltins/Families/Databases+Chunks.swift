@@ -40,7 +40,7 @@ extension StandardCatalog {
       example: DatabaseExample.example(
         "setRetentionPolicy(database(\"dfs://weirExample\"), 240)\nexec count(*) from example", gives: "3")
     ) { call in
-      _ = try DatabasePaths.database(call, 0)
+      try DatabasePaths.database(call, 0).requireManagement()
       return .missing
     },
     Builtin(

@@ -22,12 +22,9 @@ enum DatabaseCreation {
     let sequence = kind == .sequence ? try sequenceCount(call, directory) : nil
     let engine = try word(call, 4)
     let atomicity = try word(call, 5)
-    let isNew = try !levels.isEmpty && !call.session.databases.exists(directory)
-    if isNew { try call.session.requireControl(of: directory, "create or delete databases") }
     let database = try call.session.databases.make(
       directory, levels: levels, sequenceCount: sequence, engine: engine, atomicity: atomicity,
       granularity: try word(call, 6))
-    if isNew { call.session.noteOwner(of: database.directory) }
     try checkLocations(call, database)
     return Cell(object: DatabaseHandle(database), kind: .resource)
   }
@@ -159,7 +156,6 @@ enum DatabaseCreation {
       throw KernelError.unsupported(
         "\(call.name): tables on disk are not encrypted, `encryptMode` can only be plaintext")
     }
-    try call.session.requireControl(of: database.directory, or: "DBOBJ_CREATE", "create table in \(database.directory)")
     let template = try call.table(1).snapshot
     let sortColumns = call.has(sort) && !call[sort].isVoid ? try call.strings(sort) : []
     try check(sortColumns, of: template, call)

@@ -96,10 +96,7 @@ extension StandardCatalog {
       example: DatabaseExample.example(
         "dropDatabase(\"dfs://weirExample\")\nexistsDatabase(\"dfs://weirExample\")", gives: "false")
     ) { call in
-      let directory = try call.string(0)
-      try call.session.requireControl(of: directory, "create or delete databases")
-      try call.session.databases.drop(directory)
-      call.session.noteOwner(of: directory, isDropped: true)
+      try call.session.databases.drop(try call.string(0))
       return .missing
     },
     Builtin(
@@ -110,8 +107,6 @@ extension StandardCatalog {
         gives: "false")
     ) { call in
       let database = try DatabasePaths.database(call, 0)
-      try call.session.requireControl(
-        of: database.directory, or: "DBOBJ_DELETE", "delete table in \(database.directory)")
       try call.session.databases.dropTable(try call.string(1), in: database)
       return .missing
     },

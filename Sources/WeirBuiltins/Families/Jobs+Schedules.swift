@@ -21,8 +21,8 @@ extension StandardCatalog {
         gives: "[\"1,5\"]")
     ) { call in
       let pattern = Array(try call.string(0, default: "%").utf8)
-      return .table(
-        try scheduleTable(call.session.site.schedules.all.filter { Wildcards.match(pattern, Array($0.id.utf8)) }))
+      let visible = call.session.site.schedules.all.filter(\.request.isOfCaller)
+      return .table(try scheduleTable(visible.filter { Wildcards.match(pattern, Array($0.id.utf8)) }))
     },
     Builtin(
       "deleteScheduledJob(jobId)", summary: "Ends a schedule; what it has started goes on.",

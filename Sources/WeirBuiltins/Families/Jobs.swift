@@ -51,7 +51,10 @@ extension StandardCatalog {
       let count = try call.int(0, default: .max)
       guard count >= 0 else { throw call.invalid(0, "must not be negative") }
       let session = call.session
-      return .table(try board(call).withLastJobs(count) { try statusTable($0, session) })
+      let table = try board(call).withLastJobs(.max) { jobs in
+        try statusTable(Array(jobs.filter(\.isOfCaller).suffix(count)), session)
+      }
+      return .table(table)
     },
     Builtin(
       "getConsoleJobs()",

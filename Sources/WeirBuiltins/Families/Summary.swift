@@ -46,7 +46,6 @@ enum Summary {
 
   private static func numericColumns(_ call: borrowing Call) throws -> [(String, Vector)] {
     if let table = call[0].segmentedTable {
-      try call.session.requireAccess(.read, to: call[0])
       let view = try table.partitions()
       let partitions = try sampled(view.all, call).map { try view.open($0) }
       let shape = view.shape

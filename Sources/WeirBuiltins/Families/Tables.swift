@@ -180,7 +180,6 @@ extension StandardCatalog {
   // MARK: tableInsert
 
   private static func insert(_ call: borrowing Call, into target: borrowing Cell) throws -> Int {
-    try call.requireAccess(.insert, to: target)
     guard let table = target.rowTarget else { throw call.expected(0, "a table") }
     if let segmented = table.segmented { return try segmented.append(try call.table(1).snapshot.columns) }
     guard call.has(1) else { throw KernelError.arguments("tableInsert: rows are expected") }

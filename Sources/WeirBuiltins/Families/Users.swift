@@ -66,7 +66,7 @@ extension StandardCatalog {
     Builtin(
       "createUser(userId, password, [groupIds], [isAdmin=false], [authMode])",
       summary:
-        "Makes a user, who lasts as long as the process and may use only databases of his own until `grant` gives more.",
+        "Makes a user, who may use only own `dfs://` databases until `grant` gives more. `weir serve --password-file` keeps users in the home.",
       example: example("login(\"weirAnn\", \"secret\")\ngetCurrentSessionAndUser()[1]", gives: "weirAnn")
     ) { call in
       try call.session.requireAdministrator(call.name)
@@ -99,11 +99,7 @@ extension StandardCatalog {
         gives: "weirAnn")
     ) { call in
       let (old, new) = (try call.string(0), try UserArguments.password(call, 1))
-      try requireOwnPassword(of: call.session.user, call)
-      try call.session.site.users.change(call.session.user) { user in
-        guard user.password == old else { throw KernelError.value("The user name or password is incorrect") }
-        user.password = new
-      }
+      try call.session.site.users.setPassword(of: call.session.user, to: new, old: old)
       return .missing
     },
     Builtin(
@@ -114,16 +110,15 @@ extension StandardCatalog {
     ) { call in
       try call.session.requireAdministrator(call.name)
       let password = try UserArguments.password(call, 1)
-      try requireOwnPassword(of: try call.string(0), call)
-      try call.session.site.users.change(try call.string(0)) { $0.password = password }
+      try call.session.site.users.setPassword(of: try call.string(0), to: password)
       return .missing
     },
     Builtin(
-      "lockUser(userId)", summary: "Keeps a user from logging in.",
+      "lockUser(userId)", summary: "Ends the sessions of a user, and keeps the user from logging in.",
       example: example("lockUser(\"weirAnn\")\nexec user from getUserLockedStatus()", gives: "[\"weirAnn\"]")
     ) { call in
       try call.session.requireAdministrator(call.name)
-      try call.session.site.users.change(try call.string(0)) { $0.isLocked = true }
+      try call.session.site.users.change(user: try call.string(0)) { $0.isLocked = true }
       return .missing
     },
     Builtin(
@@ -131,7 +126,7 @@ extension StandardCatalog {
       example: example("lockUser(\"weirAnn\")\nunlockUser(\"weirAnn\")\nsize(getUserLockedStatus())", gives: "0")
     ) { call in
       try call.session.requireAdministrator(call.name)
-      try call.session.site.users.change(try call.string(0)) { $0.isLocked = false }
+      try call.session.site.users.change(user: try call.string(0)) { $0.isLocked = false }
       return .missing
     },
     Builtin(
@@ -156,11 +151,12 @@ extension StandardCatalog {
   private static func limit(_ signature: String, _ range: ClosedRange<Int>, _ summary: String) -> Builtin {
     let name = String(signature.prefix { $0 != "(" })
     return Builtin(signature, summary: summary, example: Example("\(name)(`admin, 8)\n1", gives: "1")) { call in
+      try call.session.requireAdministrator(call.name)
       let value = try call.int(1)
       guard range.contains(value) else {
         throw call.invalid(1, "must be from \(range.lowerBound) to \(range.upperBound)")
       }
-      try call.session.site.users.change(try call.string(0)) { $0.rights.limits[name] = Double(value) }
+      try call.session.site.users.change(user: try call.string(0)) { $0.rights.limits[name] = Double(value) }
       return .missing
     }
   }
@@ -279,25 +275,15 @@ extension StandardCatalog {
 }
 
 private enum UserArguments {
-  private static let nameLengthMax = 30
-
   static func newName(_ call: borrowing Call) throws -> String {
     let name = try call.string(0)
-    let isWord = name.unicodeScalars.allSatisfy {
-      $0.isASCII && ($0.properties.isAlphabetic || $0 == "_" || $0 == "-" || ("0"..."9").contains($0))
-    }
-    guard isWord, name.unicodeScalars.first?.properties.isAlphabetic ?? false, name.utf8.count <= nameLengthMax else {
-      throw call.invalid(
-        0, "must begin with a letter, and have at most \(nameLengthMax) letters, digits, `_` and `-`")
-    }
+    if let fault = UserDirectory.fault(ofName: name) { throw call.invalid(0, fault) }
     return name
   }
 
   static func password(_ call: borrowing Call, _ index: Int) throws -> String {
     let password = try call.string(index)
-    guard !password.utf8.contains(where: { $0 <= 0x20 || $0 == 0x7F }) else {
-      throw call.invalid(index, "must have no blanks and control characters")
-    }
+    if let fault = UserDirectory.fault(ofPassword: password) { throw call.invalid(index, fault) }
     return password
   }
 
@@ -353,9 +339,6 @@ private struct AccessChange {
 
   func run(_ change: (inout Rights, String, [String]?) throws -> Void) throws -> Cell {
     try session.requireAdministrator("grant")
-    guard name != UserDirectory.administrator else {
-      throw KernelError.value("The rights of the user [admin] cannot be changed.")
-    }
     try session.site.users.changeRights(of: name) { rights in
       if let limit {
         rights.limits[self.rights[0]] = limit < 0 ? nil : limit
@@ -473,10 +456,4 @@ private enum AccessTable {
       names: ["name", "type"] + rights,
       columns: [try StringVector(holders.map(\.name)), try StringVector(holders.map(\.kind))] + states)
   }
-}
-
-/// - Throws: `.unsupported` for an account whose password is the first line of the server's password file.
-private func requireOwnPassword(of user: String, _ call: borrowing Call) throws {
-  guard call.session.site.logins.isFixed(user) else { return }
-  throw KernelError.unsupported("\(call.name): the password of \(user) comes from --password-file")
 }

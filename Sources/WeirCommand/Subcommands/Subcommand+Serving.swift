@@ -33,6 +33,7 @@ private struct ServeRequest {
       --tls-cert FILE          take only TLS on both ports; FILE has the certificate and its chain, as PEM
       --tls-key FILE           the private key of that certificate, as PEM without a passphrase
       --log-requests           write a line of JSON for each request to standard error
+      --require-grants         close time-series, wide and search tables to users without a grant
       --allow-files DIR        let clients read and write files below DIR; may be repeated
       --allow-origin ORIGIN    accept requests from web pages of ORIGIN; may be repeated
       --time-limit SECONDS     stop a request after this time (no limit)
@@ -73,6 +74,7 @@ private struct ServeRequest {
     switch word {
     case "--read-only": settings.isReadOnly = true
     case "--log-requests": options.logsRequests = true
+    case "--require-grants": options.requiresGrants = true
     case "--help", "-h": wantsHelp = true
     case _ where word.hasPrefix("-"): throw UsageError(description: "unknown option '\(word)' for 'serve'")
     case _ where script != nil: throw UsageError(description: "'serve' takes one script, not also '\(word)'")
@@ -117,6 +119,7 @@ extension CommandLineTool {
     let options = request.options
     site.remote.password = try options.readPassword(on: host.disk)
     if let refusal = options.bindingRefusal(password: site.remote.password) { throw UsageError(description: refusal) }
+    options.configureAccounts(in: &site.remote)
     let unit = try request.script.map { try reader.read($0) }
     let modules =
       settings.moduleDirectories.isEmpty ? usualModuleDirectories(request.script) : settings.moduleDirectories
@@ -178,6 +181,9 @@ extension CommandLineTool {
     do { try server.serve(native: native, rest: rest) } catch {
       streams.report("weir: \(error)")
       return .inputOutput
+    }
+    if let damage = server.site.users.damage {
+      streams.report("weir: \(damage.text)" + (damage.hint.map { "; " + $0 } ?? ""))
     }
     streams.output.writeLine("ready wire=\(native?.endpoint ?? "off") rest=\(rest?.endpoint ?? "off")")
     streams.output.flush()

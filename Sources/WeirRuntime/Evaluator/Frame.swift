@@ -64,6 +64,6 @@ extension SessionContext {
   func withFrame<Result: ~Copyable>(size: Int = 1, _ body: (Frame) throws -> Result) throws -> Result {
     let frame = try state.pushFrame(size)
     defer { state.popFrame(frame, size) }
-    return try body(frame)
+    return try principal.acting { try body(frame) }
   }
 }

@@ -59,11 +59,6 @@ package struct Call: ~Copyable {
 
   package var session: SessionContext { state.pointee.session.takeUnretainedValue() }
 
-  /// As `SessionContext.requireAccess`.
-  package func requireAccess(_ access: TableAccess, to value: borrowing Cell) throws {
-    try state.pointee.session._withUnsafeGuaranteedRef { try $0.requireAccess(access, to: value) }
-  }
-
   /// The name of the function, for errors.
   package var name: String { function._withUnsafeGuaranteedRef { $0.name } }
 

@@ -161,7 +161,6 @@ final class ParallelWorker: @unchecked Sendable {
   ) throws -> Bool {
     session.globals.origin = caller.globals
     SessionFactory(inheriting: caller).configure(session)
-    session.viewOwner = caller.viewOwner
     do {
       try session.receive(definitions)
       callee = try function.copy().unpack(in: session).function

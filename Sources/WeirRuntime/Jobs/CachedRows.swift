@@ -1,10 +1,11 @@
 import Synchronization
 import WeirTables
 
-/// Fills a cached table: calls its function in the session that reads it.
+/// Fills a cached table: calls its function in the session that reads it, with the rights of its author.
 package final class CachedRows: ReadPreparation {
   private let function: Parcel
   private let definitions: Definitions
+  private let author: SessionFactory
   private let retentionNanoseconds: Int64
   /// When the rows were made, on the clock that only goes forward.
   private let made: Mutex<Int64>
@@ -12,6 +13,7 @@ package final class CachedRows: ReadPreparation {
   private init(_ function: Function, seconds: Int, in session: SessionContext) throws {
     self.function = try Parcel(.function(function))
     definitions = Definitions(of: session)
+    author = SessionFactory(inheriting: session)
     retentionNanoseconds = Int64(
       clamping: seconds.multipliedReportingOverflow(by: 1_000_000_000).overflow ? .max : seconds * 1_000_000_000)
     made = Mutex(session.host.clock.monotonicNanoseconds())
@@ -28,7 +30,7 @@ package final class CachedRows: ReadPreparation {
 
   /// Calls the function again when the rows are older than the retention time.
   package func prepare(_ table: Table, for reader: any TableReader) throws {
-    guard let session = reader as? SessionContext else { return }
+    guard var session = reader as? SessionContext else { return }
     let now = session.host.clock.monotonicNanoseconds()
     let isMine = made.withLock { made in
       guard now - made >= retentionNanoseconds else { return false }
@@ -36,9 +38,13 @@ package final class CachedRows: ReadPreparation {
       return true
     }
     guard isMine else { return }
+    if session.principal.identity.name != author.identity.name, AccessGate.isActive {
+      session = author.makeSession(at: session.site, output: session.output, cancellation: session.cancellation)
+      session.measureStack()
+    }
     try session.receive(definitions)
     guard let function = try function.unpack(in: session).function else { return }
-    try table.refill(try result(of: function, session))
+    try session.principal.acting { try table.refill(try result(of: function, session)) }
   }
 
   private func result(of function: Function, _ session: SessionContext) throws -> TableSnapshot {

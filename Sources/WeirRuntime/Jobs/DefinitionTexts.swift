@@ -1,9 +1,10 @@
 import WeirSyntax
+import WeirTables
 
 // Functions and classes as texts, for what outlives the process.
 extension SessionContext {
   /// The functions and classes of scripts that a text names, in any case, and those that they name in turn. For
-  /// remote code the first entry is `RemoteCode.mark`.
+  /// remote code the first entry is `RemoteCode.mark`. An `AuthorMark` follows for a user with limited rights.
   package func definitions(namedIn text: String) -> [(name: String, text: String)] {
     let known = Set(functions.keys).union(received.keys).union(receivedClasses.keys)
       .union(modules.imported.flatMap(\.functions.keys))
@@ -24,6 +25,7 @@ extension SessionContext {
     let hasRemoteCode = found.contains { name, _ in
       (functions[name] as? ScriptFunction).map { sources.isRemote($0.definition.span) } == true
     }
+    if let author = identityOfStoredCode.author { found.insert(("stored by", AuthorMark.line(for: author)), at: 0) }
     return isRemote || hasRemoteCode ? [("remote session", RemoteCode.mark)] + found : found
   }
 
@@ -39,10 +41,19 @@ extension SessionContext {
   }
 
   /// Takes in the functions and classes that a text defines, in place of others with their names. Each is lowered when
-  /// it is first named. A text with `RemoteCode.mark` makes the session a remote one.
+  /// it is first named. A text with `RemoteCode.mark` makes the session a remote one, and one with an `AuthorMark`
+  /// gives it the rights of the author.
   /// - Parameter names: those of the functions, which may call each other.
   package func receive(definitions text: String, of names: Set<String>, calledAs source: String) {
     if RemoteCode.isMarked(text) { isRemote = true }
+    if let author = AuthorMark.author(in: text) {
+      AccessGate.activate()
+      changeIdentity {
+        $0.user = author
+        $0.author = author
+        $0.viewOwner = nil
+      }
+    }
     let source = addSource(text, name: source)
     for statement in parseUnit(source, options: parserOptions(knowing: names)).unit.statements {
       switch statement.kind {

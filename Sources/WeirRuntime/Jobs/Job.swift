@@ -48,7 +48,9 @@ package final class Job: @unchecked Sendable {
   package var description: String { request.description }
   package var priority: Int { request.priority }
   package var parallelism: Int { request.parallelism }
-  package var user: String { request.call.factory.user }
+  package var user: String { request.call.factory.identity.user }
+  /// Whether the user of the calling task may see and stop the job.
+  package var isOfCaller: Bool { request.isOfCaller }
 
   package var isOver: Bool {
     switch state {
@@ -321,10 +323,11 @@ package final class JobBoard: @unchecked Sendable {
   // MARK: Looking at jobs
 
   /// Calls `body` with a job while its state is locked.
-  /// - Throws: `.name` when there is no such job.
+  /// - Throws: `.name` when there is no such job, `.value` for the job of another user.
   package func withJob<Result>(_ id: String, _ body: (Job) throws -> Result) throws -> Result {
     try monitor.withLock {
       guard let job = byID[id] else { throw KernelError(.name, "The job [\(id)] doesn't exist.") }
+      try job.request.requireCaller(id: id)
       return try body(job)
     }
   }

@@ -68,6 +68,7 @@ package final class ScheduledJobs: @unchecked Sendable {
       guard let index = jobs.firstIndex(where: { $0.id == id }) else {
         throw KernelError(.name, "The scheduled job [\(id)] doesn't exist.")
       }
+      try jobs[index].request.requireCaller(id: id)
       jobs.remove(at: index)
       watch?.wake()
     }

@@ -85,6 +85,7 @@ extension Lowerer {
     case .none: break
     }
     code.body = session.confined(code.body, of: definition)
+    code.body = code.body.map { session.limited($0, of: definition, isOfModule: code.module != nil) }
     // The nodes of a recursive function hold the function itself, and an editor lowers it after every key.
     if isEditing, code.body != nil { code.body = EmptyAction(span: definition.span) }
     code.frameSize = scope.frameSize

@@ -77,6 +77,7 @@ extension Lowerer {
       return failedAction(
         .unsupported, "`show` cannot be run yet", at: span,
         hint: "`objs()` has the tables, `getClusterDFSDatabases()` the databases")
+    case .account(let account): return AccountAction(account, span: span)
     case .createNamed(let create): return lowerCreateNamed(create, scope, at: span)
     default: return failedAction(.unsupported, "this statement cannot be run yet", at: span)
     }

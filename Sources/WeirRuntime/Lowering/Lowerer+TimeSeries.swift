@@ -402,7 +402,6 @@ final class SnapshotNode: Node {
     let value = try table.eval(frame)
     guard value.segmentedTable != nil else { return .table(Table(try QuerySource.snapshot(value, at: span))) }
     // The query reads the columns that it needs, partition by partition.
-    do { try frame.session.requireAccess(.read, to: value) } catch { throw placed(error) }
     return value
   }
 }

@@ -100,7 +100,8 @@ extension FunctionView {
   fileprivate static let fileEnding = ".dos"
   fileprivate static let mark: FormatMark = "// function view"
   /// The name of the text in errors.
-  fileprivate var sourceName: String { "function view \(name)" }
+  fileprivate var sourceName: String { Self.sourcePrefix + name }
+  fileprivate static let sourcePrefix = "function view "
 
   /// A script: the first line is a comment that says the rest, such as `module:f1,f2` for two functions of a module.
   fileprivate var fileText: String {
@@ -137,6 +138,7 @@ extension SessionContext {
     else {
       throw KernelError.type("only a function that a script defines under a name can be kept, got `\(function.name)`")
     }
+    try requireControl(ofView: name, by: "addFunctionView")
     var texts: [String] = []
     var seen: Set<String> = []
     collect(script.definition, &texts, &seen)
@@ -147,6 +149,7 @@ extension SessionContext {
 
   /// The same for all functions of a module, or for one of them.
   package func addFunctionView(ofModule name: String, only function: String? = nil) throws {
+    try requireControl(ofView: name, by: "addFunctionView")
     try modules.load(name, from: nil, self)
     guard let module = modules.module(name), let text = text(of: module) else {
       throw KernelError(.name, "the text of the module `\(name)` is not known")
@@ -181,6 +184,7 @@ extension SessionContext {
   /// Removes a function view, one function of a module, `a::f`, or with its name a whole module.
   /// - Throws: `.name` when there is no such view, `.io`.
   package func dropFunctionView(_ name: String) throws {
+    try requireControl(ofView: name, by: "dropFunctionView")
     let words = name.split(separator: ":")
     if var view = keptView(words.dropLast().joined(separator: "::")), view.isModule,
       case let known = functions(of: view), known.contains(where: { $0.name == name })
@@ -202,8 +206,8 @@ extension SessionContext {
 
   private func view(_ name: String, isModule: Bool, _ text: String) -> FunctionView {
     FunctionView(
-      name: name, isModule: isModule, owner: user, created: host.clock.wallNanoseconds(), text: text,
-      isRemote: isRemote)
+      name: name, isModule: isModule, owner: principal.identity.name, created: host.clock.wallNanoseconds(),
+      text: text, isRemote: isRemote)
   }
 
   /// The functions in the text of a view; of a module those that are views.
@@ -279,10 +283,53 @@ private final class ViewAction: Action {
 
   override func run(_ frame: Frame) throws -> Completion {
     let session = frame.session
-    let caller = session.viewOwner
-    if session.mayExecute(view: name) { session.viewOwner = owner }
-    defer { session.viewOwner = caller }
+    let caller = session.principal.identity
+    guard AccessGate.isActive, caller.name != owner else { return try body.run(frame) }
+    if session.site.users.hasRight("VIEW_EXEC", to: name, for: caller) {
+      return try session.withViewOwner(owner) { try body.run(frame) }
+    }
+    // The caller's own rights apply, so the code must be that of a user who has them all.
+    guard !session.isLimited(viewOwner: owner) else {
+      throw placed(KernelError.value("<NoPrivilege>Not granted to execute view \(name)"))
+    }
     return try body.run(frame)
+  }
+}
+
+extension SessionContext {
+  /// The function view whose stored text has a definition; nil for other functions.
+  func functionView(defining definition: FunctionDefinition) -> FunctionView? {
+    let source = definition.source
+    guard source.name.hasPrefix(FunctionView.sourcePrefix),
+      let view = keptView(String(source.name.dropFirst(FunctionView.sourcePrefix.count)))
+    else { return nil }
+    return source.bytes.elementsEqual(view.text.utf8) ? view : nil
+  }
+
+  /// Keeps each function in the text of a view within the rights of the owner, also in jobs and in `peach`.
+  func limited(_ body: Action, of definition: FunctionDefinition, in view: FunctionView) -> Action {
+    guard isLimited(viewOwner: view.owner) else { return body }
+    let name = view.isModule ? view.name + "::" + (definition.name?.text ?? "") : view.name
+    return ViewAction(name, owner: view.owner, body)
+  }
+
+  fileprivate func isLimited(viewOwner: String) -> Bool {
+    var identity = principal.identity
+    identity.viewOwner = viewOwner
+    return site.users.isLimited(identity)
+  }
+
+  /// An administrator may change all function views, and a user with `VIEW_OWNER` those that are new or the user's.
+  fileprivate func requireControl(ofView name: String, by function: String) throws {
+    guard !isAdministrator else { return }
+    let identity = principal.identity
+    guard site.users.hasRight("VIEW_OWNER", to: name, for: identity) else {
+      throw KernelError.value("<NoPrivilege>Only administrators and users with VIEW_OWNER execute function \(function)")
+    }
+    let module = name.split(separator: ":").dropLast().joined(separator: "::")
+    if let view = keptView(name) ?? keptView(module), view.owner != identity.name {
+      throw KernelError.value("<NoPrivilege>The function view \(view.name) is that of another user")
+    }
   }
 }
 

@@ -39,7 +39,6 @@ final class DeleteAction: Action {
       try source?.requireFirst(value, of: "delete", frame)
       try source?.requireEqualOrLeftJoin()
       if let segmented = value.segmentedTable {
-        try frame.session.requireAccess(.delete, to: value)
         try delete(from: segmented, frame)
         return .normal
       }

@@ -23,7 +23,6 @@ final class InsertAction: Action {
       throw ScriptError(.type, "rows go into a table, got \(ValueDescription.short(value))", at: self.table.span)
     }
     do {
-      try frame.session.requireAccess(.insert, to: value)
       // Rows that replace others of their key are not new.
       let inserted: Int
       if let query {

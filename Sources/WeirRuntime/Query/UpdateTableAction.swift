@@ -43,7 +43,6 @@ final class UpdateTableAction: Action {
       let names = try statement.settings.map { try UpdateTableAction.columnName($0.column) }
       try source?.requireFirst(value, of: "update", frame)
       if let segmented = value.segmentedTable {
-        try frame.session.requireAccess(.update, to: value)
         try update(segmented, names, frame)
         return .normal
       }
@@ -96,7 +95,7 @@ final class UpdateTableAction: Action {
     let operation = UpdateTableAction.operation(names, shape)
     try table.check(operation)
     try Table.requireNoKey(names, in: shape)
-    let levels = try table.partitions().levels.compactMap { shape.columnIndex($0.column) }
+    let levels = try table.partitionLevels().compactMap { shape.columnIndex($0.column) }
     let movesRows = names.contains { shape.columnIndex($0).map(levels.contains) ?? false }
     if movesRows { try table.check(.moveRows) }
     let choose = { (view: any PartitionView) in

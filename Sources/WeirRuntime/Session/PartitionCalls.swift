@@ -10,7 +10,9 @@ enum PartitionCalls {
       throw KernelError.unsupported("the partition function `\(function.call)` runs only for a script")
     }
     let (callee, session) = try lowered(function, beside: running)
-    let values = try FunctionCall.apply(callee, session, .vector(column.sharingHeader()))
+    let values = try session.principal.acting {
+      try FunctionCall.apply(callee, session, .vector(column.sharingHeader()))
+    }
     guard let values = values.vector, values.count == column.count else {
       throw KernelError.shape("the partition function `\(function.call)` must give a value for each row")
     }

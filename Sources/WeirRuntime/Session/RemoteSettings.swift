@@ -7,6 +7,10 @@ import WeirTables
 package struct RemoteSettings: Sendable {
   /// The first line of the password file; nil without one.
   package var password: String?
+  /// Computes the keys of a password. With it and a password file, accounts are kept in the home.
+  package var deriveKeys: SaltedKeys.Derivation?
+  /// Whether time-series, wide and search tables are closed also when no `grant` or `deny` names them.
+  package var requiresGrants = false
   package var files = FileRules()
   /// The addresses, as `host:port`, under which the server listens.
   package var addresses: Set<String> = []

@@ -36,7 +36,9 @@ extension SessionContext {
     try host.threads.asTask {
       try rowOrigin.actingByDefault {
         try SessionContext.ofTask.withValue(self) {
-          try TradingCalendars.ofTask.withValue(site.calendars) { try StopFlag.watching(cancellation.flag, body) }
+          try principal.takingOverTask {
+            try TradingCalendars.ofTask.withValue(site.calendars) { try StopFlag.watching(cancellation.flag, body) }
+          }
         }
       }
     }

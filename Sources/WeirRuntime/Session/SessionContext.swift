@@ -9,7 +9,7 @@ package final class SessionContext: TableReader {
   /// The host for the work of scripts. Services that keep files in the home directory use `site.host`.
   package var host: Host { isRemote ? site.remoteHost : site.host }
   /// Whether the rules for remote sessions hold: for files, logins and the process.
-  @exclusivity(unchecked) package var isRemote = false
+  @exclusivity(unchecked) package var isRemote = false { didSet { principal.identity.isRemote = isRemote } }
   /// The connection that the session serves, or that started it; nil for a local session.
   package internal(set) var peer: RemotePeer?
   /// Whether a cancellation counts only on a task that is itself asked to stop.
@@ -53,10 +53,8 @@ package final class SessionContext: TableReader {
   package var timeSeriesZone: TimeZone?
   /// The catalog whose databases are found by their schemas alone; empty for none.
   package var schemaCatalog = ""
-  /// The user name. Users that no script has made have all rights.
-  package var user = "admin"
-  /// The owner of the function view that runs, whose rights count instead of the user's.
-  var viewOwner: String?
+  /// The user whose rights apply to the work of this session.
+  package let principal: Principal
   /// Identifies the session within its site.
   package let number: Int
   /// The command-line arguments of the script: `args`.
@@ -113,6 +111,7 @@ package final class SessionContext: TableReader {
     self.output = output
     self.cancellation = cancellation
     self.site = site
+    principal = Principal(Identity(), judgedBy: site.users)
     number = site.makeSessionNumber()
     random = site.host.entropy.makeRandom(for: "session")
     exchangedVectors = ExchangedVectors(cancellation)
@@ -207,7 +206,10 @@ package final class SessionContext: TableReader {
   func lookUpShared(_ name: String, _ place: inout LeasePlace, at span: SourceSpan) throws -> Cell {
     var value: Cell?
     place.lease(of: name, in: self)._withUnsafeGuaranteedRef { value = $0.value() }
-    if let value { return value }
+    if let value {
+      if AccessGate.isActive { do { try value.requireUsable() } catch { throw ScriptError(error, at: span) } }
+      return value
+    }
     if let function = catalog.unbuilt.function(name) { return .function(function) }
     let known = globals.definedNames + shared.names + functions.keys + catalog.names
     throw ScriptError(.name, "Cannot recognize the token \(name)", at: span, hint: hint(for: name, among: known))
@@ -236,6 +238,7 @@ package final class SessionContext: TableReader {
 
   /// - Throws: `.value` when a shared object is in use.
   func checkRemoval(of name: String) throws {
+    try shared.require(.drop, to: name)
     try checkReplication(of: name)
     try site.services.checkRemoval(of: name)
   }

@@ -8,6 +8,7 @@ import WeirTables
 /// | `init(catalog:)` | the command, the library, internal work | admin | none | none | own |
 /// | `init(catalog:serving:)` | connections of clients | guest | given | none | own |
 /// | `init(inheriting:)` | jobs, handlers of subscriptions | yes | yes | yes | own |
+/// | `init(forCodeStoredBy:)` | views and streams on time-series tables | the author | none | none | own |
 /// | `init(forClient:)` | sessions on other nodes | yes | yes | none | own |
 /// | `helper(of:)` | `peach`, metrics and output handlers of engines | yes | yes | yes | shared |
 /// | `isolatedHelper(of:)` | `run`, `test`, `xdb`, partition functions | yes | yes | none | shared |
@@ -17,12 +18,11 @@ import WeirTables
 /// inherited.
 package struct SessionFactory: Sendable {
   private let catalog: FunctionCatalog
-  private(set) var user = "admin"
+  private(set) var identity = Identity()
   private var moduleDirectories: [String]
   private var timeSeriesDatabase: String?
   private var timeSeriesZone: TimeZone?
   private var schemaCatalog = ""
-  private var isRemote = false
   private var peer: RemotePeer?
 
   /// A factory of sessions without a parent.
@@ -33,13 +33,22 @@ package struct SessionFactory: Sendable {
   /// A factory of remote sessions.
   package init(catalog: FunctionCatalog, moduleDirectories: [String], serving peer: RemotePeer) {
     self.init(catalog: catalog, moduleDirectories: moduleDirectories)
-    (user, isRemote, self.peer) = (RemoteLogins.guest, true, peer)
+    identity.user = RemoteLogins.guest
+    identity.isRemote = true
+    self.peer = peer
   }
 
   /// A factory of sessions that serve `client` as a new connection does. It keeps no reference to the client.
   package init(forClient client: SessionContext) {
     self.init(catalog: client.catalog, moduleDirectories: client.modules.directories)
-    (user, isRemote, peer) = (client.user, client.isRemote, client.peer)
+    identity = client.principal.identity
+    peer = client.peer
+  }
+
+  /// A factory of sessions for the functions in a view or stream that `author` stores.
+  package init(forCodeStoredBy author: SessionContext) {
+    self.init(catalog: author.catalog)
+    identity = author.identityOfStoredCode
   }
 
   /// A factory of sessions that run functions of `parent`, with the settings that the parent has now.
@@ -84,10 +93,11 @@ package struct SessionFactory: Sendable {
 
   /// Gives a session the inherited settings; also one that is reused.
   func configure(_ session: SessionContext) {
-    (session.user, session.modules.directories) = (user, moduleDirectories)
+    session.changeIdentity { $0 = identity }
+    session.modules.directories = moduleDirectories
     (session.timeSeriesDatabase, session.schemaCatalog) = (timeSeriesDatabase, schemaCatalog)
     session.timeSeriesZone = timeSeriesZone
-    (session.isRemote, session.peer) = (isRemote, peer)
+    (session.isRemote, session.peer) = (identity.isRemote, peer)
   }
 }
 

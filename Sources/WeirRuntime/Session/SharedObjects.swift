@@ -15,6 +15,8 @@ package final class SharedObjects: @unchecked Sendable {
   /// A cell in a dictionary, which holds copyable values only.
   private final class Shelf {
     let place: UnsafeMutablePointer<Cell>
+    /// The user who has shared the object.
+    let sharer = Principal.current?.identity.name
     var cell: Cell { unsafeAddress { UnsafePointer(place) } }
 
     init(_ cell: consuming Cell) {
@@ -33,7 +35,27 @@ package final class SharedObjects: @unchecked Sendable {
   /// As many tables as can be shared.
   private static let countMax = 65_535
 
-  package func value(_ name: String) -> Cell? { gate.read { cells[name]?.cell.copy() } }
+  /// The object as the user of the task may have it: an `UnreadableTable` in place of one without the right to read.
+  package func value(_ name: String) -> Cell? {
+    var value = Cell.missing
+    _ = read(name, into: &value)
+    if value.isMissing { return nil }
+    return value
+  }
+
+  /// Passes the gate for a name, also while nothing is shared under it.
+  package func require(_ access: TableAccess, to name: String) throws {
+    try AccessGate.require(access, to: secured(name))
+  }
+
+  private func secured(_ name: String) -> SecuredObject {
+    var object = SecuredObject(.shared, table: name)
+    object.sharer = gate.read { cells[name]?.sharer }
+    return object
+  }
+
+  /// Makes sessions look their shared objects up again, because rights have changed.
+  func expireLeases() { gate.write { _ = changes.add(1, ordering: .releasing) } }
 
   /// The first name under which an object is shared; nil for none.
   package func name(of value: borrowing Cell) -> String? {
@@ -48,6 +70,7 @@ package final class SharedObjects: @unchecked Sendable {
   /// - Precondition: the gate is held for writing.
   private func take(_ name: String) -> Shelf? {
     guard let shelf = cells.removeValue(forKey: name) else { return nil }
+    for table in shelf.cell.tablesInMemory { table.release(sharedName: name) }
     let bits = shelf.cell.bits
     namesOfObjects[bits]?.remove(name)
     if namesOfObjects[bits]?.isEmpty == true { namesOfObjects[bits] = nil }
@@ -63,10 +86,16 @@ package final class SharedObjects: @unchecked Sendable {
   /// Puts what is shared under a name into `value`, `.missing` for nothing.
   /// - Returns: how often something had been shared or removed by then.
   func read(_ name: String, into value: inout Cell) -> Int {
-    gate.read {
+    let count = gate.read {
       value = cells[name]?.cell.copy() ?? .missing
       return changes.load(ordering: .relaxed)
     }
+    guard AccessGate.isActive, let target = value.rowTarget else { return count }
+    do {
+      try require(.read, to: name)
+      try value.tablesInMemory.first?.require(.read)
+    } catch { value = Cell(object: UnreadableTable(target, as: secured(name), refusal: error), kind: .resource) }
+    return count
   }
 
   /// Shares an object; another one that has the name loses it. Sharing the same object again has no effect.
@@ -87,6 +116,9 @@ package final class SharedObjects: @unchecked Sendable {
       changes.add(1, ordering: .releasing)
       let former = take(name)
       cells[name] = shelf
+      var object = SecuredObject(.shared, table: name)
+      object.sharer = shelf.sharer
+      for table in shelf.cell.tablesInMemory { table.secure(as: object) }
       namesOfObjects[shelf.cell.bits, default: []].insert(name)
       return former
     }
@@ -124,6 +156,9 @@ extension SessionContext {
   /// - Throws: `.type` for values that cannot be shared, `.name` when the name belongs to another table of this
   ///   session.
   package func share(_ value: borrowing Cell, as name: String, isReadOnly: Bool = false) throws {
+    try shared.require(.create, to: name)
+    // A further name could make the table read-only, or close it to others.
+    try value.tablesInMemory.first?.require(.alter)
     let partitioned = value.partitionedTable
     guard value.heapKind == .table || value.heapKind == .dictionary || value.heapKind == .resource else {
       throw KernelError.type(

@@ -28,7 +28,7 @@ package final class Site: Sendable {
   /// The address from the configuration `localSite`, by default `localhost:8848`.
   package let address: (host: String, port: Int)
   package let functionViews: FunctionViews
-  package let users = UserDirectory()
+  package let users: UserDirectory
   package let logins: RemoteLogins
   /// What runs here for other sites.
   package let incomingCalls = IncomingCalls()
@@ -45,6 +45,7 @@ package final class Site: Sendable {
     Site.prepareHome(settings, on: host.disk)
     self.host = host
     remoteHost = settings.remote.guarding(host)
+    users = UserDirectory(settings, on: host)
     logins = RemoteLogins(password: settings.remote.password, users)
     let own = settings.configuration.localSite
     self.alias = own?.alias ?? alias
@@ -58,6 +59,7 @@ package final class Site: Sendable {
     address = (own?.host ?? "localhost", own?.port ?? 8848)
     names = addresses.union([self.alias]).union(own.map { ["\($0.host):\($0.port)"] } ?? [])
       .union(settings.remote.addresses)
+    users.observe { [shared] in shared.expireLeases() }
   }
 
   /// The cluster that the site is a node or a client of; nil for a site of its own.

@@ -3,6 +3,7 @@ import WeirAnalytics
 import WeirHost
 import WeirLog
 import WeirRuntime
+import WeirTables
 
 /// Answers the requests that reach a qrs. Any number of threads may use it at once.
 package final class SearchQueryService: Sendable {
@@ -41,11 +42,11 @@ package final class SearchQueryService: Sendable {
     let lent =
       idleSessions.withLock { $0.popLast() }
       ?? Lent(session: SessionFactory(catalog: SearchFunctions.catalog).makeSession(at: site))
-    let session = lent.session
+    let (session, user) = (lent.session, Principal.current)
     session.cancellation.reset()
     var coverage = 0.0
     let outcome = Result {
-      let body = { try session.asTask { try self.run(request, session, start: start, coverage: &coverage) } }
+      let body = { try session.asTask { try self.run(request, session, for: user, start: start, coverage: &coverage) } }
       return try caller?.whileFollowed(by: session.cancellation, body) ?? body()
     }
     idleSessions.withLock { $0.append(lent) }
@@ -53,12 +54,13 @@ package final class SearchQueryService: Sendable {
     return SearchAnswer(outcome: outcome.mapError { SearchFailure($0) }, coverage: coverage, milliseconds: milliseconds)
   }
 
+  /// - Parameter user: nil for a request to the port of a qrs, which has no logins.
   private func run(
-    _ request: SearchRequest, _ session: SessionContext, start: Int64, coverage: inout Double
+    _ request: SearchRequest, _ session: SessionContext, for user: Principal?, start: Int64, coverage: inout Double
   ) throws -> SearchRows {
     let statement = try request.statement()
     let isPartial = try request.flag("lackResultEnable", default: false)
-    let run = SearchQueryRun(state.withLock { $0 }, session, allowsPartialResult: isPartial)
+    let run = SearchQueryRun(state.withLock { $0 }, session, for: user, allowsPartialResult: isPartial)
     let timeout = try request.number("timeout")
     let rows: SearchRows
     switch statement {

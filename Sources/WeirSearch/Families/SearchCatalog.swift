@@ -19,6 +19,11 @@ package enum SearchCatalog {
       let folder = call.has(1) ? ["--config", try call.string(1)] : []
       let command = try HapeCommand(program: "hape", try HapeCommand.words(of: try call.string(0)) + folder)
       if let help = command.help { return .string(help) }
+      if command.name == "create table" || command.name.hasPrefix("delete") {
+        // Without a name the command removes all tables.
+        if command.options["table"] == nil { try session.requireAdministrator(call.name) }
+        try AccessGate.require(.drop, to: SecuredObject(.search, table: command.options["table"] ?? ""))
+      }
       var report = HapeReport()
       try SearchSite.of(session).perform(command, on: session.site, &report)
       for warning in report.errors { session.site.settings.notify("hape: " + warning) }

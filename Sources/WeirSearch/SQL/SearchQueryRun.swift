@@ -5,19 +5,22 @@ import WeirTables
 final class SearchQueryRun {
   let session: SessionContext
   private let state: SearchClusterState
+  private let user: Principal?
   private let allowsPartialResult: Bool
   /// The shards that were asked, and those of them without a running replica.
   private var asked: Set<Int> = []
   private var missing: Set<Int> = []
 
-  init(_ state: SearchClusterState, _ session: SessionContext, allowsPartialResult: Bool) {
+  init(_ state: SearchClusterState, _ session: SessionContext, for user: Principal?, allowsPartialResult: Bool) {
+    self.user = user
     (self.state, self.session, self.allowsPartialResult) = (state, session, allowsPartialResult)
   }
 
   /// The share of the asked shards that have answered.
   var coverage: Double { missing.isEmpty ? 1 : Double(asked.count - missing.count) / Double(asked.count) }
 
-  private func table(_ name: String) throws -> SearchTable {
+  private func table(_ name: String, for access: TableAccess) throws -> SearchTable {
+    try AccessGate.require(access, to: SecuredObject(.search, table: name), for: user)
     guard let table = state.tables[name] else { throw SearchFailure("unknown table \(name.cited)") }
     return table
   }
@@ -33,7 +36,7 @@ final class SearchQueryRun {
     guard owner == nil || owner?.schema.summaryColumns != nil else {
       throw SearchFailure("unknown table \(name.cited): the schema has no SUMMARY index")
     }
-    let table = try owner ?? table(name)
+    let table = try table(owner?.name ?? name, for: .read)
     try requireLoaded(table)
     return .table(table, isSummary: owner != nil)
   }
@@ -62,7 +65,8 @@ final class SearchQueryRun {
     guard SearchSource.owner(ofSummary: write.table).flatMap({ state.tables[$0] }) == nil else {
       throw SearchFailure("the summary table \(write.table.cited) cannot be written")
     }
-    let table = try table(write.table)
+    let access: TableAccess = write.command == .add ? .insert : write.command == .update ? .update : .delete
+    let table = try table(write.table, for: access)
     guard !table.manifest.isFull else {
       throw SearchFailure(
         "\(table.name.cited) is a full table, which SQL cannot write; send messages to its topic \(table.name.cited)")

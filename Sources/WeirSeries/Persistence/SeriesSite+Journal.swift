@@ -55,10 +55,11 @@ extension SeriesSite {
     return journal
   }
 
-  /// Writes effects that are about to be applied.
+  /// Checks the rights for effects that are about to be applied, and writes them.
   /// - Returns: the number of the record.
   @discardableResult
   func record(_ effects: @autoclosure () throws -> [SeriesEffect]) throws -> Int {
+    if AccessGate.isActive, !isRepeating { try requireRights(for: try effects()) }
     guard let journal = try journalForWriting() else { return 0 }
     let record = JournalRecord.effects(try effects(), now: now)
     try journal.append(lock.released(record.encoded))

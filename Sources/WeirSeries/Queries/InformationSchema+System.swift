@@ -6,6 +6,7 @@ import WeirTables
 extension InformationSchema {
   /// - Throws: `.name` for a table that there is not.
   func system(_ table: String) throws -> Content {
+    try requireSystemAccess(to: table)
     if let columns = InformationSchema.emptyTables[table] { return (columns.map(text), []) }
     let start = moment(site.databases.map(\.created).min() ?? site.now)
     switch table {
@@ -39,11 +40,8 @@ extension InformationSchema {
           [.integer(Int64(index + 1)), .text(database.name), .integer(Int64(database.tables.count)), .text("leader")]
         }
       )
-    case "ins_users":
-      return (
-        [text("name"), number("super"), number("enable"), number("sysinfo"), time("create_time")],
-        [[.text(context.owner.user), .integer(1), .integer(1), .integer(1), start]]
-      )
+    case "ins_users": return try users(since: start)
+    case "ins_user_privileges": return try userPrivileges()
     case "ins_configs", "ins_dnode_variables":
       return (
         [text("name"), text("value")],

@@ -37,7 +37,7 @@ struct InformationSchema {
     case "ins_databases": databases
     case "ins_stables": superTables
     case "ins_tables": tables
-    case "ins_tags": tags
+    case "ins_tags": try tags()
     case "ins_columns": columns
     case "ins_streams": streams
     case "ins_views": views
@@ -103,10 +103,12 @@ struct InformationSchema {
     return (columns, rows)
   }
 
-  private var tags: Content {
+  private func tags() throws -> Content {
     let columns = ["table_name", "db_name", "stable_name", "tag_name", "tag_type", "tag_value"].map(text)
-    let rows = site.databases.flatMap(\.tables).flatMap { table -> [[Scalar]] in
-      guard let family = table.family else { return [] }
+    let rows = try site.databases.flatMap(\.tables).flatMap { table -> [[Scalar]] in
+      guard let family = table.family,
+        try AccessGate.permits(.read, to: SeriesSite.Found.table(table).secured, for: context.owner.principal)
+      else { return [] }
       return zip(family.tags, table.tags).map { tag, value in
         [
           .text(table.name), .text(table.database.name), .text(family.name), .text(tag.name),

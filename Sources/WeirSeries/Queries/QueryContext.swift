@@ -141,7 +141,9 @@ extension SelectItem {
 struct QueryOwner {
   /// The time-series database in use.
   let database: String?
-  let user: String
+  /// A copy of the session's principal; for a view or stream, that of its author.
+  let principal: Principal
+  var user: String { principal.identity.name }
   private let sources: SourceLibrary
   /// The statement comes from a journal of format 2, and keeps the meaning that it had there.
   var isFormat2 = false
@@ -151,7 +153,7 @@ struct QueryOwner {
   }
 
   init(_ session: SessionContext, database: String?) {
-    (self.database, user, sources) = (database, session.user, session.sources)
+    (self.database, principal, sources) = (database, session.principal.copy(), session.sources)
   }
 
   func text(of span: SourceSpan) -> String { sources[span]?.text(span) ?? "" }

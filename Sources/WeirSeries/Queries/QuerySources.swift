@@ -10,7 +10,8 @@ final class QuerySources {
     case view(SeriesView)
   }
 
-  /// By database and name. A name that is not found fails when the query reaches it.
+  /// By database, name and user: a view reads with the rights of its author. A name that is not found fails when the
+  /// query reaches it.
   private var entries: [[String?]: Result<Entry, any Error>] = [:]
   /// The segments whose files have to stay while the query runs.
   private var pinned: [Int] = []
@@ -56,7 +57,8 @@ final class QuerySources {
   }
 
   private static func key(_ name: QualifiedName, _ context: QueryContext) -> [String?] {
-    [name.parts.count == 2 ? name.parts[0].seriesText : context.owner.database, name.last.seriesText]
+    let database = name.parts.count == 2 ? name.parts[0].seriesText : context.owner.database
+    return [database, name.last.seriesText, context.owner.user]
   }
 
   /// The table or view that a name means. A statement without snapshots holds the lock, and reads the present state.
@@ -69,9 +71,14 @@ final class QuerySources {
     if let database = key(name, context)[0], InformationSchema.names.contains(database) {
       return .rows(try InformationSchema(context).source(wanted))
     }
-    if let view = try site.database(of: name, in: used).readView(wanted) { return .view(view) }
+    if let view = try site.database(of: name, in: used).readView(wanted) {
+      try site.require(.read, to: view.secured, for: context.owner.principal)
+      return .view(view)
+    }
+    let found = try site.tableOrFamily(name, in: used)
+    try site.require(.read, to: found.secured, for: context.owner.principal)
     let source =
-      switch try site.tableOrFamily(name, in: used) {
+      switch found {
       case .table(let table): SeriesSource(table, name: nil)
       case .family(let family): SeriesSource(family, name: nil)
       }

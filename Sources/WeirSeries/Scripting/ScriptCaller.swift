@@ -71,8 +71,8 @@ final class ScriptCaller {
   func run(_ body: (SessionContext) throws -> Cell) throws -> Cell {
     hasRun = true
     switch home {
-    case .statement(let session): return try body(session)
-    case .stream(let session): return try session.run(body)
+    case .statement(let session): return try session.principal.acting { try body(session) }
+    case .stream(let stream): return try stream.run { session in try session.principal.acting { try body(session) } }
     }
   }
 
@@ -132,11 +132,11 @@ private final class StreamSession {
   init(_ author: SessionContext) {
     (definitions, database) = (Definitions(of: author), author.timeSeriesDatabase)
     site = SeriesSite.of(author)
-    let (catalog, output, isRemote) = (author.catalog, author.output, author.isRemote)
+    let (factory, output) = (SessionFactory(forCodeStoredBy: author), author.output)
     let zone = site.zone(of: author)
     make = { [unowned site = author.site] in
-      let session = SessionFactory(catalog: catalog).makeSession(at: site, output: output)
-      (session.timeSeriesZone, session.isRemote) = (zone, isRemote)
+      let session = factory.makeSession(at: site, output: output)
+      session.timeSeriesZone = zone
       return session
     }
   }

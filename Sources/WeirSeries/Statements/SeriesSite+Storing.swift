@@ -15,6 +15,8 @@ extension SeriesSite {
     var (hasFullHead, hasLoaded) = (false, false)
     func write() throws {
       let parts = try checked()
+      // A large insert writes its segments before its effects are recorded.
+      for part in parts { try require(.insert, to: part.secured) }
       for part in parts { try part.requireKeys() }
       // Pending output of streams for these tables comes before other rows.
       if network.isOwing, parts.contains(where: { $0.family.map(network.isTarget) ?? false }) {

@@ -26,14 +26,14 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
     site = SeriesSite.of(session)
     let own = SessionFactory.helper(of: session, output: SilentOutput())
     (self.session, self.name, scope) = (own, name, site.scope(of: [name], in: own))
-    target = try site.withLock(on: scope) { [site] in try site.tableOrFamily(name, in: own) }
+    target = try site.withLock(on: scope) { [site] in try site.tableOrFamily(name, in: own, for: .describe) }
   }
 
   /// Looks the table up again when it may have been dropped. Called under the lock of the site.
   /// - Throws: `.name` when it no longer exists.
   private func findTarget() throws {
     guard dropCount != site.dropCount else { return }
-    target = try site.tableOrFamily(name, in: session)
+    target = try site.tableOrFamily(name, in: session, for: .describe)
     (dropCount, version) = (site.dropCount, -1)
     let columns = SeriesWriter.columns(of: target)
     takesRowsDirectly =
@@ -86,6 +86,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   package func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {
     try site.withLock(on: scope, reads: false) {
       try findTarget()
+      try site.require(.insert, to: target.secured)
       guard takesRowsDirectly else { return nil }
       switch target {
       case .table(let table):

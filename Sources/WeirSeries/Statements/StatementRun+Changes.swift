@@ -10,7 +10,7 @@ extension StatementRun {
     guard let name = statement.table.tableName, statement.grouping == nil else {
       throw ScriptError(.type, "rows are deleted from a table", at: statement.table.span)
     }
-    let found = try site.tableOrFamily(name, in: session)
+    let found = try site.tableOrFamily(name, in: session, for: .delete)
     let source: SeriesSource
     let tables: [SeriesTable]
     switch found {
@@ -61,7 +61,7 @@ extension StatementRun {
   // MARK: Alter
 
   func alterTable(_ alter: AlterTableStatement) throws {
-    let found = try site.tableOrFamily(alter.table, in: session)
+    let found = try site.tableOrFamily(alter.table, in: session, for: .describe)
     try requireUnused(alter, found)
     for change in alter.changes {
       switch (found, change) {

@@ -29,7 +29,7 @@ extension StatementRun {
     var found: [SeriesSite.Found] = []
     for name in drop.names {
       do {
-        let one = try site.tableOrFamily(name, in: session)
+        let one = try site.tableOrFamily(name, in: session, for: .drop)
         if let store = one.ownStore, let stream = site.network.streams.first(where: { $0.writes(to: store) }) {
           throw KernelError.value("Stream must be dropped first: `\(stream.name)` writes to \(name.last.text)")
         }
@@ -73,11 +73,12 @@ extension StatementRun {
       return try described(columns, tags: [], hasSecondKey: false)
     }
     if let view = try site.database(of: name, in: session).readView(name.last.seriesText) {
+      try site.require(.read, to: view.secured)
       let columns = try QueryRun(context: context(.milliseconds)).rows(of: view, alias: nil).columns
       return try described(
         columns.map { SeriesColumn(name: $0.name, type: $0.type) }, tags: [], hasSecondKey: false)
     }
-    switch try site.tableOrFamily(name, in: session) {
+    switch try site.tableOrFamily(name, in: session, for: .describe) {
     case .table(let table):
       return try described(table.columns, tags: table.family?.tags ?? [], hasSecondKey: table.hasSecondKey)
     case .family(let family):
@@ -138,6 +139,7 @@ extension StatementRun {
     case ["create", "view"]:
       guard let name = show.names.first, let view = try site.database(of: name, in: session).view(name.last.seriesText)
       else { break }
+      try site.require(.read, to: view.secured)
       return try declared(view.name, view.definition.text)
     case ["tags"]:
       guard let name = show.names.first else { break }
@@ -152,6 +154,7 @@ extension StatementRun {
   private static let systemTables = [
     "dnodes": "ins_dnodes", "mnodes": "ins_mnodes", "snodes": "ins_snodes", "cluster": "ins_cluster",
     "vgroups": "ins_vgroups", "users": "ins_users", "functions": "ins_functions", "topics": "ins_topics",
+    "user privileges": "ins_user_privileges",
     "indexes": "ins_indexes", "queries": "perf_queries", "connections": "perf_connections",
     "variables": "ins_configs", "local variables": "ins_configs", "cluster variables": "ins_configs",
   ]

@@ -14,6 +14,7 @@ extension StatementRun {
   func stream(_ name: QualifiedName, ifExists: Bool) throws -> SeriesStream? {
     let named = site.streams.filter { $0.name == name.last.seriesText }
     if let stream = try isFormat2 ? named.first : choose(among: named, in: name.qualifiers.last?.seriesText) {
+      try site.requireRights(for: stream)
       return stream
     }
     if ifExists { return nil }

@@ -22,6 +22,7 @@ extension StatementRun {
       throw KernelError(.name, "Stream already exists: \(create.name.text)")
     }
     let stream = try StreamBuilder(self, create).build()
+    try site.requireRights(for: stream)
     (stream.number, stream.bindings, bindings.isBinding) = (site.nextStreamNumber, bindings, false)
     let target = stream.target.destination
     let isNew = !target.isAttached && !target.name.isEmpty

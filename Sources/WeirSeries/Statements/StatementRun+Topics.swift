@@ -70,6 +70,7 @@ extension SeriesSite {
   func feedTable(ofTopic name: String, hasRemoved: Bool, _ zone: TimeZone) throws -> Table? {
     guard let topic = topics.first(where: { $0.name == name || $0.name == name.lowercased() }) else { return nil }
     if let known = network.feeds.first(where: { $0.topic == topic.name && $0.hasRemoved == hasRemoved }) {
+      try known.table.require(.read)
       return known.table
     }
     return try binding(topic.definition) { run, statement in
@@ -77,6 +78,7 @@ extension SeriesSite {
       let (source, projection) = try run.rows(ofTopic: create)
       let feed = try SeriesFeed(source, projection, hasRemoved: hasRemoved, zone)
       feed.topic = topic.name
+      if let object = source.secured { feed.table.secure(as: object) }
       try network.add(feed, now: now)
       return feed.table
     }

@@ -19,6 +19,7 @@ extension StatementRun {
     let old = database.view(name)
     if old != nil, create.ifNotExists { return }
     guard old == nil || create.replaces else { throw KernelError(.name, "View already exists: \(name)") }
+    try site.require(.create, to: .series(database.name, name))
     let view = try view(create, try site.definition(text, variables, session))
     database.setView(view, name)
     // A statement of format 2 was checked when it first ran.
@@ -51,6 +52,7 @@ extension StatementRun {
     guard let query = create.query else { throw KernelError.arguments("a view needs `as` and a query") }
     var owner = QueryOwner(session, database: database.name)
     owner.isFormat2 = isFormat2
+    owner.principal.identity = session.identityOfStoredCode
     return SeriesView(
       name: create.name.last.seriesText, definition: definition, owner: owner,
       variables: variables, caller: ScriptCaller(streamOf: session, nil),

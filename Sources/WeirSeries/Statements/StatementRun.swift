@@ -34,6 +34,7 @@ struct StatementRun {
   /// The context of a stream, which outlives the session.
   func streamContext(_ precision: TimePrecision) -> QueryContext {
     var context = context(precision)
+    context.owner.principal.identity = session.identityOfStoredCode
     context.caller = ScriptCaller(streamOf: session, bindings)
     return context
   }
@@ -123,6 +124,7 @@ struct StatementRun {
     guard let database = site.database(statement.database.seriesText) else {
       throw ScriptError(missing: .database, "Database not exist: \(statement.database.text)", at: statement.database.span)
     }
+    try site.require(statement.work == .alter ? .alter : .describe, to: .series(database.name))
     switch statement.work {
     case .alter:
       guard !statement.options.isEmpty else { throw KernelError.arguments("`alter database` needs an option") }

@@ -16,6 +16,8 @@ final class SeriesView {
   /// The columns of its result when it was created, and the `SeriesSite.schemaVersion` then.
   var shape: (source: SeriesSource, version: Int)?
 
+  var secured: SecuredObject { .series(owner.database ?? "", name) }
+
   init(
     name: String, definition: JournalStatement, owner: QueryOwner, variables: CapturedVariables, caller: ScriptCaller,
     query: SelectStatement

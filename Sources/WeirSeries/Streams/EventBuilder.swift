@@ -210,7 +210,7 @@ struct EventBuilder {
   /// - Throws: `.unsupported` where the query reads what the stream writes.
   private func requireOthers(_ target: StreamTarget) throws {
     for name in create.query?.tables ?? [] where !name.last.text.hasPrefix("%%") {
-      guard case .some(let found) = try? site.tableOrFamily(name, in: run.session) else { continue }
+      guard case .some(let found) = try? site.tableOrFamily(name, in: run.session.timeSeriesDatabase) else { continue }
       let store =
         switch found {
         case .table(let table): table.store

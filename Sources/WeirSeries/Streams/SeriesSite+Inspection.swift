@@ -9,6 +9,8 @@ extension SeriesSite {
     }
     guard let stream = try named.count == 1 ? named[0] : StatementRun(self, session, [:]).choose(among: named, in: nil)
     else { throw KernelError(.name, "Stream not exist: \(name)") }
+    try requireSource(of: stream)
+    if !stream.targetName.isEmpty { try require(.read, to: .series(stream.targetDatabase, stream.targetName)) }
     if stream.isHeld { throw KernelError.value(RecoveryAttempts.holdReason) }
     stream.catchUp()
     return stream

@@ -59,7 +59,8 @@ extension NativeConversation {
 
   private func beginScram(_ texts: [String]) throws -> WireAnswer {
     let exchange = try ScramExchange(
-      user: texts[0], clientNonce: texts[1], secret: port.secret, entropy: session.context.host.entropy)
+      user: texts[0], clientNonce: texts[1], salt: session.context.site.logins.keys(of: texts[0])?.salt,
+      secret: port.secret, entropy: session.context.host.entropy)
     scram = exchange
     let answer = AnyVector(capacity: 3)
     answer.push(.string(try exchange.saltText))
@@ -71,10 +72,11 @@ extension NativeConversation {
   private func endScram(_ texts: [String]) throws -> WireAnswer {
     let exchange = scram.take().flatMap { $0.user == texts[0] && $0.nonce == texts[1] ? $0 : nil }
     return try session.perform(timeLimit: nil) { context in
-      // An unknown user takes as long as a known one.
-      let password = context.site.logins.password(of: texts[0])
-      let signature = try exchange?.signature(forProof: texts[2], password: password ?? "")
-      try completeLogin(as: texts[0], isVerified: password != nil && signature != nil)
+      let (keys, password) = (context.site.logins.keys(of: texts[0]), context.site.logins.password(of: texts[0]))
+      // An unknown user takes as long as a known one, so keys are derived also where they are stored.
+      let derived = try exchange?.signature(forProof: texts[2], password: password ?? "")
+      let signature = try keys.map { try exchange?.signature(forProof: texts[2], keys: $0) } ?? derived
+      try completeLogin(as: texts[0], isVerified: (keys != nil || password != nil) && signature != nil)
       return .value(EmbeddedValue(.string(signature ?? "")))
     }
   }

@@ -137,6 +137,7 @@ final class RestResponder: HTTPResponder {
     if case .metrics = route { return failure.code == RestFailure.authentication.code ? 401 : 500 }
     guard case .lines = route else { return 200 }
     if failure.code == RestFailure.authentication.code { return 401 }
+    if failure.code == RestFailure.noPrivilege { return 403 }
     return [.io, .memory, .interrupted].contains(ScriptError(error, at: .none).kind) ? 503 : 400
   }
 

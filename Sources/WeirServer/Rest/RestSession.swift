@@ -20,7 +20,10 @@ final class RestSession: Sendable {
 
   /// - Throws: `RestFailure.authentication`, after the delay.
   func logIn(_ credentials: RestCredentials) throws(RestFailure) {
-    do { try remote.logIn(credentials.user, password: credentials.password) } catch { throw .authentication }
+    do { try remote.logIn(credentials.user, password: credentials.password) } catch {
+      guard let obstacle = port.server.site.logins.obstacle(for: credentials.user) else { throw .authentication }
+      throw RestFailure(code: RestFailure.authentication.code, obstacle.text)
+    }
   }
 
   /// - Parameters:
@@ -108,6 +111,7 @@ final class RestSession: Sendable {
       case .database: RestFailure.noDatabase
       case .table: RestFailure.noTable
       case .column: RestFailure.noColumn
+      case nil where errors[0].text.hasPrefix("<NoPrivilege>"): RestFailure.noPrivilege
       case nil: errors[0].kind == .syntax || isUnknown ? RestFailure.syntax : RestFailure.other
       }
     let position = source.map { $0.position(of: errors[0].span.start) }.map {

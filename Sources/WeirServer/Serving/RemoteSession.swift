@@ -35,6 +35,8 @@ package final class RemoteSession: @unchecked Sendable {
     var isOverTime = false
     var isClosed = false
     var hasExited = false
+    /// The user after the last request, and `UserDirectory.endingCount` at the login.
+    var login: (user: String, endingCount: Int)?
   }
 
   init(_ context: SessionContext, _ client: ServerClient, _ server: WorkspaceServer) {
@@ -47,8 +49,20 @@ package final class RemoteSession: @unchecked Sendable {
   /// Whether the server has a password file and the session has no user.
   package var needsLogin: Bool { state.withLock { $0.needsLogin } }
 
-  /// Whether the connection has to close after the answer: after `exit`, or too many wrong passwords.
-  package var mustClose: Bool { peer.isLockedOut || state.withLock { $0.hasExited } }
+  /// Whether the connection has to close after the answer: after `exit`, too many wrong passwords, or the end of its
+  /// user's account.
+  package var mustClose: Bool { peer.isLockedOut || state.withLock { $0.hasExited } || endedUser != nil }
+
+  /// The user of the session, if that user was locked or deleted since the login.
+  var endedUser: String? {
+    guard let login = state.withLock({ $0.login }) else { return nil }
+    return server.site.users.endingCount(of: login.user) == login.endingCount ? nil : login.user
+  }
+
+  private func requireAccount() throws {
+    guard let user = endedUser else { return }
+    throw KernelError.value("<NoPrivilege>The session has ended, because the user [\(user)] was locked or deleted.")
+  }
 
   /// - Throws: `RemoteLogins.failure`, after the delay.
   package func logIn(_ user: String, password: String) throws {
@@ -64,6 +78,7 @@ package final class RemoteSession: @unchecked Sendable {
   func perform<Value: ~Copyable>(timeLimit: Double?, _ body: (SessionContext) throws -> Value) throws -> Value {
     // A `perform` inside another one is a part of the same request.
     guard state.withLock({ $0.running == nil }) else { return try body(context) }
+    try requireAccount()
     let number = try begin()
     defer { end() }
     guard server.noteBeginning(of: self) else { throw KernelError(.interrupted, ServerRefusal.stopping.message) }
@@ -74,6 +89,7 @@ package final class RemoteSession: @unchecked Sendable {
     context.requestSources.removeAll(keepingCapacity: true)
     context.measureStack()
     do { return try context.asTask { try body(context) } } catch {
+      try requireAccount()
       guard let timeLimit, state.withLock({ $0.isOverTime }) else { throw error }
       let seconds = Int(exactly: timeLimit).map(String.init) ?? String(timeLimit)
       let text = "the request has exceeded the time limit of \(seconds) s (--time-limit)"
@@ -92,10 +108,13 @@ package final class RemoteSession: @unchecked Sendable {
 
   private func end() {
     server.noteEnd(of: self)
-    let isGuest = context.user == RemoteLogins.guest
+    let user = context.user
+    let isGuest = user == RemoteLogins.guest
+    let endingCount = server.site.users.endingCount(of: user)
     if !isGuest { client.slot.noteLogin() }
     state.withLock { state in
       state.running = nil
+      if state.login?.user != user { state.login = (user, endingCount) }
       state.needsLogin = isGuest && server.site.logins.areRequired
       if context.cancellation.exitStatus != nil { state.hasExited = true }
       // Engines that the session has made share its cancellation, and outlive it.

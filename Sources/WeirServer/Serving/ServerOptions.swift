@@ -2,6 +2,7 @@ import NIOCore
 import WeirHost
 import WeirRuntime
 import WeirTables
+import WeirWire
 
 /// The options of `weir serve` that concern the network and security.
 package struct ServerOptions: Sendable {
@@ -13,6 +14,7 @@ package struct ServerOptions: Sendable {
   package var certificateFile: String?
   package var keyFile: String?
   package var logsRequests = false
+  package var requiresGrants = false
   package var allowedDirectories: [String] = []
   package var origins: Set<String> = []
   package var limits = ServerLimits()
@@ -67,6 +69,12 @@ package struct ServerOptions: Sendable {
     guard let password else { return "'--bind \(address)' is not a loopback address, so it needs --password-file" }
     guard password.isEmpty || RemoteLogins.defaultPasswords.values.contains(password) else { return nil }
     return "'--bind \(address)' is not a loopback address, so the password must not be empty or a default one"
+  }
+
+  /// Sets how the site keeps its accounts, and which tables they may use without a grant.
+  package func configureAccounts(in settings: inout RemoteSettings) {
+    settings.deriveKeys = { ScramExchange.keys(of: $0, salt: $1) }
+    settings.requiresGrants = requiresGrants
   }
 
   /// The first line of the password file.

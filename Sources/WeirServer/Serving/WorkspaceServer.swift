@@ -20,6 +20,7 @@ package final class WorkspaceServer: Sendable {
 
   /// Begins to accept connections.
   package func serve(native: ListeningPort?, rest: ListeningPort?) throws {
+    site.users.observe { [weak self] in self?.stopRequestsOfEndedUsers() }
     let nativePort = NativePort(self)
     try native?.serve { [self] channel in
       try encrypt(channel)
@@ -63,6 +64,10 @@ package final class WorkspaceServer: Sendable {
   }
 
   func noteEnd(of session: RemoteSession) { running.withLock { $0[ObjectIdentifier(session)] = nil } }
+
+  private func stopRequestsOfEndedUsers() {
+    for session in running.withLock({ Array($0.values) }) where session.endedUser != nil { session.cancel() }
+  }
 
   /// Closes the ports, cancels the running requests and closes the connections. The site stays open.
   package func stop() {

@@ -56,6 +56,12 @@ package final class Database: Sendable {
     }
   }
 
+  /// The database, or one of its tables, as rights name it.
+  func secured(table: String? = nil) -> SecuredObject { SecuredObject(.partitioned, database: directory, table: table) }
+
+  /// - Throws: `<NoPrivilege>` unless the user may change the settings of the database.
+  package func requireManagement() throws { try AccessGate.require(.alter, to: secured()) }
+
   // MARK: Files
 
   static let manifestName = "database.manifest"
@@ -142,8 +148,10 @@ package final class Database: Sendable {
   }
 
   /// Adds values to a VALUE level.
+  /// - Parameter table: gets rows with these values next, for which the right to insert is enough.
   /// - Returns: the number of new values.
-  package func add(values: Vector, at level: Int) throws -> Int {
+  package func add(values: Vector, at level: Int, for table: DatabaseTable? = nil) throws -> Int {
+    if let table { try table.require(.insert) } else { try requireManagement() }
     try requireLevel(level)
     return try change { state in
       let before = state.levels[level].scheme
@@ -158,6 +166,7 @@ package final class Database: Sendable {
   /// Adds ranges after the last one of a RANGE level.
   /// - Returns: the number of new ranges.
   package func add(borders: Vector, at level: Int) throws -> Int {
+    try requireManagement()
     try requireLevel(level)
     return try change { state in
       let before = state.levels[level].scheme

@@ -168,6 +168,7 @@ package struct DatabaseBackup {
     _ table: DatabaseTable, rows query: TableSnapshot? = nil, in paths: Set<String>? = nil, isForced: Bool,
     removesOthers: Bool, time: Int64
   ) throws -> Int {
+    try table.require(.read)
     let name = table.name ?? ""
     try onDisk { try disk.makeDurableDirectories(folder) }
     try require(query == nil ? .dbPath : .sqlObj)
@@ -220,6 +221,7 @@ package struct DatabaseBackup {
   /// The rows of a copied partition.
   /// - Throws: `.io` when its file is missing or damaged.
   package func rows(of table: String, in partition: Partition) throws -> TableSnapshot {
+    try AccessGate.require(.read, to: SecuredObject(.partitioned, database: directory, table: table))
     let path = rowsPath(table, partition.file)
     let bytes = try onDisk { try disk.contents(of: path) }
     guard bytes.count >= SavedValue.headerBytes else { throw FilePlace(path, 0).damaged("it is cut off") }
@@ -268,6 +270,8 @@ package struct DatabaseBackup {
   package func restore(
     _ partitions: [Partition], of table: String, into target: DatabaseTable, isForced: Bool, removesOthers: Bool
   ) throws -> [String] {
+    try target.check(.insert)
+    try target.check(.delete)
     // Read first: a damaged copy leaves the table as it is.
     let pieces = try partitions.map { ($0.path, try rows(of: table, in: $0)) }.filter { path, rows in
       if isForced { return true }

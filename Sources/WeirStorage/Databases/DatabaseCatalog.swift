@@ -164,6 +164,7 @@ package final class DatabaseCatalog: Sendable {
         }
         return database
       }
+      try AccessGate.require(.create, to: SecuredObject(.partitioned, database: place.directory))
       try TableTransaction.refuse(changesOf: place.directory)
       if home.isReadOnly {
         throw KernelError(
@@ -190,6 +191,7 @@ package final class DatabaseCatalog: Sendable {
       try state.write(to: FilePath.join(place.path, Database.manifestName), on: home.disk)
       let database = Database(place, state, home: home, lock: taken)
       self.state.withLock { $0.databases[place.path] = database }
+      try AccessGate.noteCreation(of: database.secured())
       return database
     }
   }
@@ -221,6 +223,7 @@ package final class DatabaseCatalog: Sendable {
   package func drop(_ directory: String) throws {
     try lock.withLock {
       let database = try database(directory)
+      try AccessGate.require(.drop, to: database.secured())
       try database.requireWritable()
       try schemas.forget(database.directory)
       let tables = try database.tableNames.map { try table($0, in: database) }
@@ -237,6 +240,7 @@ package final class DatabaseCatalog: Sendable {
       for table in tables { table.drop() }
       try Database.finishDrop(in: database.path, on: disk)
       try removeIfEmpty(database)
+      try AccessGate.noteRemoval(of: database.secured())
     }
   }
 
@@ -266,6 +270,7 @@ package final class DatabaseCatalog: Sendable {
 
   /// - Throws: `.name` when the name is taken or invalid, `.value` for a definition that does not fit the database.
   package func makeTable(_ name: String, _ definition: TableDefinition, in database: Database) throws -> DatabaseTable {
+    try AccessGate.require(.create, to: database.secured(table: name))
     try database.requireWritable()
     try DatabaseCatalog.requireTableName(name)
     try database.check(definition)
@@ -279,12 +284,14 @@ package final class DatabaseCatalog: Sendable {
       let table = try DatabaseTable(making: definition, number: number, in: database)
       try database.change { $0.tables[name] = number }
       state.withLock { $0.tables[database.manifestPath(of: number)] = table }
+      try AccessGate.noteCreation(of: table.secured)
       return table
     }
   }
 
   /// Drops a table after its writers have finished. Other tables can be opened meanwhile.
   package func dropTable(_ name: String, in database: Database) throws {
+    try AccessGate.require(.drop, to: database.secured(table: name))
     let table = try table(name, in: database)
     try table.locks.holdAll(in: database.chunkPath) {
       try lock.withLock {
@@ -294,11 +301,13 @@ package final class DatabaseCatalog: Sendable {
         state.withLock { $0.tables[manifest] = nil }
         table.drop()
         try onDisk { try home.disk.remove(manifest) }
+        try AccessGate.noteRemoval(of: database.secured(table: name))
       }
     }
   }
 
   package func renameTable(_ name: String, to newName: String, in database: Database) throws -> DatabaseTable {
+    try AccessGate.require(.alter, to: database.secured(table: name))
     try DatabaseCatalog.requireTableName(newName)
     return try lock.withLock {
       let table = try table(name, in: database)
@@ -307,6 +316,7 @@ package final class DatabaseCatalog: Sendable {
         state.tables[name] = nil
         state.tables[newName] = table.number
       }
+      try AccessGate.noteRenaming(of: database.secured(table: name), to: table.secured)
       return table
     }
   }

@@ -101,7 +101,9 @@ extension DatabaseTable {
   /// Removes the rows of some partitions.
   /// - Parameter paths: of the partitions, such as `20180801/Key0`.
   package func dropPartitions(_ paths: [String]) throws {
-    try check(.delete)
+    try database.requireWritable()
+    try requireThere()
+    if try !AccessGate.permits(.alter, to: database.secured()) { try require(.delete) }
     let present = current.partitions
     let touched = paths.filter { present[$0] != nil }
     guard !touched.isEmpty else { return }

@@ -16,8 +16,9 @@ package struct PartitionListing: Sendable {
 }
 
 extension DatabaseTable {
-  /// The partitions with rows, in their order.
+  /// The partitions with rows, in their order; none for a user without any right to the table.
   package func listing(withBytes: Bool) throws -> [PartitionListing] {
+    guard try AccessGate.permits(.describe, to: secured) else { return [] }
     let name = name ?? ""
     return try view().partitions.map { partition in
       let bytes = withBytes ? try partition.files.reduce(0) { try $0 + $1.byteCount() } : nil
@@ -56,6 +57,7 @@ extension Database {
   /// Removes values of the first level, whose partitions are empty.
   /// - Throws: `.value` unless that is a VALUE level.
   package func removeValues(_ values: Vector) throws {
+    try requireManagement()
     guard let first = levels.first, first.scheme.kind == .value else {
       throw KernelError.value("only values of a VALUE scheme at the first level can be removed from \(directory)")
     }

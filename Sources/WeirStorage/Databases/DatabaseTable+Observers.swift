@@ -6,7 +6,7 @@ extension DatabaseTable {
   /// From now on the observer is told of each change: once for each partition that it concerns.
   /// - Parameter begin: called while no write is published, before the first of these changes.
   package func observe(with observer: any ChangeObserver, _ begin: () throws -> Void = {}) throws {
-    try requireThere()
+    try require(.read)
     try publishing.withLock {
       try begin()
       participants.add(observer)

@@ -3,6 +3,7 @@ import WeirTables
 extension DatabaseTable {
   /// Reads all rows of some partitions, concatenated; nil for all partitions.
   package func rows(in paths: [String]?) throws -> TableSnapshot {
+    try require(.read)
     let wanted = paths.map { Set($0) }
     return try KernelError.rereading {
       ($0 as? KernelError)?.isPassing ?? false
@@ -32,6 +33,7 @@ extension DatabaseTable {
   /// Replaces all rows of a table without partitions.
   func replaceRows(with columns: [Vector]) throws {
     try check(.insert)
+    try check(.delete)
     let rows = try definition.converted(columns)
     guard (rows.first?.count ?? 0) > 0 else { return try truncate() }
     try write([[]]) { try $0.replace([], rows) }
@@ -61,6 +63,7 @@ extension DatabaseCatalog {
         $0.type == $1.type && $0.storage == $1.storage && $0.scale == $1.scale
       }
     if isSame { return try table.replaceRows(with: rows.columns) }
+    try AccessGate.require(.create, to: table.secured)
     try dropTable(name, in: database)
     try makeTable(name, try TableDefinition(shape: rows, partitionColumns: []), in: database).append(rows.columns)
   }

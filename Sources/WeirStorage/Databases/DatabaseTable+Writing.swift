@@ -3,12 +3,23 @@ import WeirTables
 // Every write: new files first, each on disk for good before the manifest that names it replaces the old one.
 extension DatabaseTable: SegmentedTable {
   package var typeName: String { definition.partitionColumns.isEmpty ? "DIMENSIONAL DFS TABLE" : "SEGMENTED DFS TABLE" }
-  package func partitions() throws -> any PartitionView { try view() }
+  package func partitionLevels() throws -> [PartitionLevel] { try view().levels }
   package func columnShape() throws -> TableSnapshot { try view().shape }
+
+  package func partitions() throws -> any PartitionView {
+    try require(.read)
+    return try view()
+  }
+
+  /// Passes the gate. A dropped table has no name, and gives its own error.
+  func require(_ access: TableAccess) throws {
+    try requireThere()
+    try AccessGate.require(access, to: secured)
+  }
 
   package func check(_ operation: TableOperation) throws {
     try database.requireWritable()
-    try requireThere()
+    try require(TableAccess(operation))
     switch operation {
     case .insert, .update, .delete, .erase, .addColumn, .drop, .rename, .upsert: break
     case .moveRows:

@@ -50,6 +50,7 @@ package final class DatabaseTable: HeapObject, Sendable {
   var current: DatabaseTableVersion { version.withLock { $0 } }
   /// The name; nil after the table was dropped.
   package var name: String? { database.name(of: number) }
+  package var secured: SecuredObject { database.secured(table: name ?? "") }
 
   // MARK: Reading
 

@@ -117,15 +117,25 @@ package final class SchemaCatalogs: Sendable {
 
   /// - Throws: `.name` when the catalog exists, or has no valid name.
   package func make(_ catalog: String) throws {
+    try AccessGate.require(.create, to: Self.secured(catalog))
     try SchemaCatalogs.requireName(catalog)
     try change { catalogs in
       guard catalogs[catalog] == nil else { throw KernelError(.name, "The catalog \(catalog) already exists.") }
       catalogs[catalog] = [:]
     }
+    try AccessGate.noteCreation(of: Self.secured(catalog))
+  }
+
+  private static func secured(_ catalog: String) -> SecuredObject { SecuredObject(.catalog, database: catalog) }
+
+  /// The rights to a catalog apply to its databases, so only a manager of a database may put it in or take it out.
+  private static func requireManagement(of directory: String) throws {
+    try AccessGate.require(.alter, to: SecuredObject(.partitioned, database: directory))
   }
 
   /// Removes a catalog. Its databases stay.
   package func drop(_ catalog: String) throws {
+    try AccessGate.require(.drop, to: Self.secured(catalog))
     try change { catalogs in
       _ = try requiredSchemas(catalog, catalogs)
       catalogs[catalog] = nil
@@ -133,6 +143,7 @@ package final class SchemaCatalogs: Sendable {
   }
 
   package func rename(_ catalog: String, to name: String) throws {
+    try AccessGate.require(.alter, to: Self.secured(catalog))
     try SchemaCatalogs.requireName(name)
     try change { catalogs in
       let schemas = try requiredSchemas(catalog, catalogs)
@@ -140,11 +151,13 @@ package final class SchemaCatalogs: Sendable {
       catalogs[catalog] = nil
       catalogs[name] = schemas
     }
+    try AccessGate.noteRenaming(of: Self.secured(catalog), to: Self.secured(name))
   }
 
   /// Names a database.
   /// - Throws: `.name` when the name is taken, `.value` when the database has a name.
   package func add(_ schema: String, of directory: String, to catalog: String) throws {
+    try Self.requireManagement(of: directory)
     try SchemaCatalogs.requireName(schema)
     try change { catalogs in
       var schemas = try requiredSchemas(catalog, catalogs)
@@ -161,13 +174,14 @@ package final class SchemaCatalogs: Sendable {
 
   /// Removes a name. Its database stays.
   package func remove(_ schema: String, from catalog: String) throws {
-    _ = try directory(of: schema, in: catalog)
+    try Self.requireManagement(of: try directory(of: schema, in: catalog))
     try change { $0[catalog]?[schema] = nil }
   }
 
   package func rename(_ schema: String, in catalog: String, to name: String) throws {
     try SchemaCatalogs.requireName(name)
     let directory = try directory(of: schema, in: catalog)
+    try Self.requireManagement(of: directory)
     try change { catalogs in
       guard catalogs[catalog]?[name] == nil else {
         throw KernelError(.name, "The schema \(name) already exists in the catalog \(catalog).")

@@ -70,6 +70,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   /// See `EngineCore.wakeTime`; `Int64.max` for never.
   private let nextWake = Atomic(Int64.max)
   private let board: EngineBoard
+  /// The creator, whose rights apply to metrics and output whoever appends the rows.
+  private let author: Principal
 
   /// Never called; the compiler would make one that calls itself.
   override init() { preconditionFailure("an engine is made from its definition") }
@@ -83,6 +85,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     let own = core as? any SavedCore
     states = definition.statesBehind.isEmpty ? own : own.map { PipelineStates(parts: [$0] + definition.statesBehind) }
     user = session.user
+    author = session.principal.copy()
     (clock, threads) = (session.host.clock, session.host.threads)
     board = EngineBoard.of(session)
     rowCounts = definition.inputs.map { _ in 0 }
@@ -200,7 +203,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private func hold<Result>(_ body: () throws -> Result) throws -> Result {
     try lock.take(waits: true)
     defer { lock.release() }
-    return try body()
+    return try author.acting(body)
   }
 
   /// What rows would give now: the states stay as they are, and nothing goes to the output.

@@ -41,6 +41,7 @@ extension StreamCatalog {
         gives: "2")
     ) { call in
       let table = try streamTable(call)
+      try table.require(.alter)
       guard !table.isReplicated else {
         throw KernelError.unsupported("The rows of a replicated table are on the disks of its nodes already.")
       }
@@ -63,6 +64,7 @@ extension StreamCatalog {
         gives: "[false]")
     ) { call in
       let table = try persistedTable(call)
+      try table.require(.alter)
       try PersistenceBoard.of(call.session).release(table)
       return .missing
     },
@@ -75,6 +77,7 @@ extension StreamCatalog {
         gives: "0")
     ) { call in
       let (table, board) = (try streamTable(call), try PersistenceBoard.of(call.session))
+      try table.require(.delete)
       if table.sink is TablePersistence {
         try board.clear(table)
       } else {

@@ -37,6 +37,7 @@ extension StreamCatalog {
         gives: "false")
     ) { call in
       let (name, board) = (try call.string(0), try PersistenceBoard.of(call.session))
+      for access in [TableAccess.read, .drop] { try call.session.shared.require(access, to: name) }
       if let replicator = call.session.shared.value(name)?.table?.replicator {
         guard try !call.bool(1, default: false) else {
           throw KernelError.value("`force` is not supported for the HA stream table \(name). RefId: S03024")

@@ -62,6 +62,7 @@ enum SubscriptionArguments {
     if session.shared.value(name) == nil, let table = try session.timeSeries?.feed(name, hasRemoved, in: session) {
       return table
     }
+    if session.shared.value(name) != nil { try session.shared.require(.read, to: name) }
     let shared = try session.shared.value(name)?.table ?? session.catalog.wideFeed?(name, session)
     guard let table = shared, table.kind.isStream else {
       throw KernelError(

@@ -48,6 +48,7 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
 
   /// The result as a table that follows the sources: the same one for all subscriptions.
   func subscribe(in session: SessionContext) throws -> Table {
+    for name in sources { try session.shared.require(.read, to: name) }
     if let known = state.withLock({ $0.result }) { return known }
     let tables = sources.compactMap { session.shared.value($0)?.table }
     for table in tables { try table.observe(with: self) { _ in } }

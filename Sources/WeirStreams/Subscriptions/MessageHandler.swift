@@ -17,6 +17,7 @@ final class HandlerRunner: @unchecked Sendable {
   private let filter: FilterRunner?
   private let options: SubscriptionOptions
   private let session: SessionContext
+  private let source: Table
   private var handlerFunction: Function?
 
   /// - Parameter notify: gets what the handler prints.
@@ -25,6 +26,7 @@ final class HandlerRunner: @unchecked Sendable {
     _ notify: @escaping @Sendable (String) -> Void
   ) {
     (handler, filter, options) = (request.handler, request.filter.map(FilterRunner.init), request.options)
+    source = request.table
     self.session = SessionFactory(inheriting: session).makeSession(
       at: session.site, output: HandlerOutput(topic, subscriber: session, notify), cancellation: cancellation)
   }
@@ -34,10 +36,23 @@ final class HandlerRunner: @unchecked Sendable {
   var filterColumn: String { if case .column(let filter)? = filter?.filter { filter.column } else { "" } }
 
   /// - Throws: what the filter throws.
-  func filtered(_ block: MessageBlock) throws -> MessageBlock { try filter?.apply(to: block, in: session) ?? block }
+  func filtered(_ block: MessageBlock) throws -> MessageBlock {
+    guard let filter else { return block }
+    return try asSubscriber { try filter.apply(to: block, in: session) }
+  }
 
   /// - Throws: what the handler throws.
-  func handle(_ block: MessageBlock) throws {
+  func handle(_ block: MessageBlock) throws { try asSubscriber { try deliver(block) } }
+
+  /// Runs `body` with the rights of the subscriber, who may have lost the right to read since subscribing.
+  private func asSubscriber<Value>(_ body: () throws -> Value) throws -> Value {
+    try session.principal.acting {
+      try source.require(.read)
+      return try body()
+    }
+  }
+
+  private func deliver(_ block: MessageBlock) throws {
     switch handler {
     case .target(let value):
       if options.needsOffset, let engine = value.cell.engine {

@@ -83,6 +83,7 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
   /// The rows that pass the filter: a tuple of columns, or a table after a filter function; nil for none.
   /// - Throws: what the filter throws.
   package func message(of rows: MessageBlock, in session: SessionContext) throws -> EmbeddedValue? {
+    try table.require(.read)
     let passed = try filter?.apply(to: rows, in: session) ?? rows
     return passed.rowCount > 0 ? EmbeddedValue(try passed.message(asTable: filter?.isFunction ?? false)) : nil
   }

@@ -75,6 +75,9 @@ extension Parser {
     case .insert where isNext(.into), .import where isNext(.into): return .insert(try parseInsert())
     case .update where isNextTable(): return .update(try parseUpdate())
     case .delete where isNext(.from) || isNextTable(): return .delete(try parseDelete())
+    case .create where startsUserStatement(), .alter where startsUserStatement(), .drop where startsUserStatement():
+      return try parseUserStatement()
+    case .grant where startsPrivileges(), .revoke where startsPrivileges(): return try parsePrivileges()
     case .create where peek(1).kind == .identifier: return try parseCreate()
     case .alter where isNext(.table) || isNext(.stable): return .alterTable(try parseAlter())
     case .drop where startsDrop(): return .drop(try parseDrop())

@@ -10,6 +10,7 @@ extension TreePrinter {
     case .maintainDatabase(let work):
       "\(work.work.rawValue) database \(work.database.text)"
         + (work.options.isEmpty ? "" : " " + text(work.options))
+    case .account(let account): accountText(account)
     case .placeNode(let isCreated): "\(isCreated ? "create" : "drop") snode on dnode 1"
     case .setTimeZone(let name): "set timezone \(quoted(name.text))"
     default: ""

@@ -29,6 +29,7 @@ package enum Keyword: String, Sendable, CaseIterable {
   case create, alter, drop, table, database, catalog, schema, add, column, rename, modify, to, partitioned, local,
     temporary
   case commit, preserve, comment, primary, composite, key
+  case grant, revoke
 
   // Time series
   case stable, stables, stream, streams, tables, databases, tags, tag, using

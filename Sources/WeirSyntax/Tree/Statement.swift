@@ -68,6 +68,7 @@ package struct Statement: Sendable {
     case resumeStream(StreamControl)
     case recalculateStream(RecalculateStreamStatement)
     case maintainDatabase(MaintenanceStatement)
+    case account(AccountStatement)
     /// `create snode on dnode 1`; false for `drop`.
     case placeNode(Bool)
     /// `set timezone 'Asia/Shanghai'`.

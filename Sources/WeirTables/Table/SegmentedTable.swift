@@ -18,6 +18,9 @@ package protocol SegmentedTable: HeapObject, RowTarget {
   /// A view of the present partitions.
   func partitions() throws -> any PartitionView
 
+  /// The levels of `partitions()`, for a writer who may lack the right to read.
+  func partitionLevels() throws -> [PartitionLevel]
+
   /// - Throws: `.unsupported`, `.immutable` for a change that this table does not go through with.
   func check(_ operation: TableOperation) throws
 
@@ -34,6 +37,7 @@ package protocol SegmentedTable: HeapObject, RowTarget {
 
 extension SegmentedTable {
   package var segmented: (any SegmentedTable)? { self }
+  package func partitionLevels() throws -> [PartitionLevel] { try partitions().levels }
 }
 
 /// The partitions of a table at one moment. Their number and row counts are known without reading rows.

@@ -212,6 +212,8 @@ package final class Table: HeapObject, Sendable {
   private let sharing = Atomic(false)
   private let hasSeveralUsers = Atomic(false)
   private let readOnly = Atomic(false)
+  /// The shared names, or the source of a feed, whose rights apply to the table.
+  let securedNames = Mutex<[SecuredObject]>([])
 
   package init(
     _ snapshot: consuming TableSnapshot, kind: TableKind = .regular, key: TableKey? = nil,
@@ -448,6 +450,7 @@ package final class Table: HeapObject, Sendable {
   /// - Throws: `.value` while another thread writes to a regular table that is not shared.
   package func snapshotForQuery() throws -> TableSnapshot {
     if kind == .regular, !waitsForWriters, writerLock.present?.isHeldByAnother == true { throw TableLock.conflict }
+    if isShared { try require(.read) }
     return snapshot
   }
 

@@ -41,6 +41,7 @@ package enum TableRules {
   /// - Throws: `.unsupported` when the kind of `table` does not support the operation, `.immutable` for a read-only
   ///   shared table.
   package static func check(_ operation: TableOperation, _ table: Table) throws {
+    if table.isShared { try table.require(TableAccess(operation)) }
     if table.isReadOnly { throw KernelError(.immutable, "Can't modify read only table. RefId: S02054") }
     if !operation.isInsert { try table.requireNoReplicas("The operation \(operation.name)") }
     switch table.kind {
@@ -70,6 +71,7 @@ package enum TableRules {
 
   /// - Throws: `.unsupported` for operations that a partitioned table does not support.
   package static func check(_ operation: TableOperation, _ table: PartitionedTable) throws {
+    if table.isShared { try table.parts.first?.require(TableAccess(operation)) }
     if table.isReadOnly { throw KernelError(.immutable, "Can't modify read only table. RefId: S02054") }
     switch operation {
     case .insert:

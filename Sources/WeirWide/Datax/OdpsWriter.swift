@@ -87,10 +87,15 @@ final class OdpsWriter: JobWriter {
     return levels.map { ($0[0], $0[1]) }
   }
 
+  /// Asks the gate before the job begins, so that a refused job leaves no checkpoint.
   private func checkRights() throws {
-    guard let table else { return try session.requireControl(of: directory, "create or delete databases") }
-    try session.requireAccess(.insert, to: Cell(object: table, kind: .resource))
-    if truncates { try session.requireAccess(.delete, to: Cell(object: table, kind: .resource)) }
+    guard let table else {
+      let exists = try session.databases.exists(directory)
+      return try AccessGate.require(
+        .create, to: SecuredObject(.partitioned, database: directory, table: exists ? name : nil))
+    }
+    try AccessGate.require(.insert, to: table.secured)
+    if truncates { try AccessGate.require(.delete, to: table.secured) }
   }
 
   // MARK: Writing
@@ -101,7 +106,7 @@ final class OdpsWriter: JobWriter {
     try startBatch()
     for (level, part) in partition.enumerated()
     where table.database.levels[level].scheme.kind == .value && table.definition.partitionFunctions[level] == nil {
-      _ = try table.database.add(values: part.value, at: level)
+      _ = try table.database.add(values: part.value, at: level, for: table)
     }
     guard truncates else { return }
     guard !partition.isEmpty else { return try table.truncate() }
@@ -123,7 +128,6 @@ final class OdpsWriter: JobWriter {
       // A database needs a scheme, also when its only table has no partitions.
       let values = partition.isEmpty ? [try StringVector([name])] : partition.map(\.value)
       _ = try databases.make(directory, levels: try values.map { try PartitionScheme(.value, $0.sharingHeader()) })
-      session.noteOwner(of: directory)
     }
     let definition = try TableDefinition(shape: shape, partitionColumns: partition.map { shape.names[$0.column] })
     return try databases.makeTable(name, definition, in: try databases.database(directory))

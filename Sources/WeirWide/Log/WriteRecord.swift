@@ -43,6 +43,7 @@ struct CellChange {
 
 /// Encodes a `WriteRecord`. The partition sets the time when it appends the record.
 struct WriteBuilder {
+  let kind: WriteRecord.Kind
   var bytes: [UInt8] = []
   /// The clock's time, in microseconds since 1970 UTC.
   let now: Int64
@@ -51,6 +52,7 @@ struct WriteBuilder {
   static let bytesMax = 64 << 20
 
   init(_ kind: WriteRecord.Kind, _ clock: any Clock) {
+    self.kind = kind
     now = clock.wallMicroseconds()
     bytes.reserveCapacity(128)
     bytes.add(integer: 0)

@@ -2,6 +2,7 @@ import Synchronization
 import WeirHost
 import WeirLog
 import WeirStorage
+import WeirTables
 
 /// The wide tables of one home directory, in `wide/<instance>/<table>`. Sites with the same home share one store.
 final class WideStore: @unchecked Sendable {
@@ -57,6 +58,7 @@ final class WideStore: @unchecked Sendable {
       let schema = manifest.schema
       _ = try home.open()
       if let table = try table(schema.name, in: schema.instance, fileBytes: fileBytes) { return (table, false) }
+      try AccessGate.require(.create, to: schema.secured)
       let directory = directory(schema.instance, schema.name)
       // A drop that was cut short may have left files.
       try WideManifest.files(in: directory, on: home.disk).remove()
@@ -68,6 +70,7 @@ final class WideStore: @unchecked Sendable {
       }
       let table = WideTable(manifest, in: directory, of: home, fileBytes: fileBytes)
       tables[directory] = table
+      try AccessGate.noteCreation(of: schema.secured)
       return (table, true)
     }
   }

@@ -59,13 +59,17 @@ final class WideTable: @unchecked Sendable {
   private var dropped: KernelError { KernelError(.name, "the wide table `\(publishedName)` was dropped") }
 
   /// The rows of each partition at one moment.
-  func rows() throws -> [SortedCells] { try reading { try shards.map { try $0.rows(schema) } } }
+  func rows() throws -> [SortedCells] {
+    try AccessGate.require(.read, to: schema.secured)
+    return try reading { try shards.map { try $0.rows(schema) } }
+  }
 
   // MARK: Writing
 
   /// Appends a write to the log of its partition. It outlives the process at once, and the machine after `sync`.
   /// - Throws: `.io`, `.immutable`, `.interrupted`; then nothing was written.
   func write(_ record: inout WriteBuilder, in session: SessionContext) throws {
+    try AccessGate.require(record.kind.access, to: schema.secured)
     guard let feed = lock.withLock({ feed }) else {
       _ = try log(&record, in: session)
       return
@@ -153,6 +157,7 @@ final class WideTable: @unchecked Sendable {
 
   /// Removes the table and its files.
   func drop() throws {
+    try AccessGate.require(.drop, to: schema.secured)
     try changing {
       guard readerCount == 0 else {
         throw KernelError.value("the wide table `\(publishedName)` cannot be dropped while its change log is read")
@@ -173,6 +178,7 @@ final class WideTable: @unchecked Sendable {
   var changelogHours: Int { get throws { try reading { changelog.hours } } }
 
   func setChangelogHours(_ hours: Int, in session: SessionContext) throws {
+    try AccessGate.require(.alter, to: schema.secured)
     try changing {
       guard hours != changelog.hours else { return }
       let now = session.host.clock.wallMicroseconds()
@@ -194,7 +200,8 @@ final class WideTable: @unchecked Sendable {
 
   /// The log at this moment. Its files stay until `endReading`.
   func beginReading() throws -> (settings: ChangelogSettings, shards: [ShardFiles]) {
-    try reading {
+    try AccessGate.require(.read, to: schema.secured)
+    return try reading {
       let files = try shards.map { try $0.files() }
       readerCount += 1
       return (changelog, files)
@@ -228,6 +235,7 @@ final class WideTable: @unchecked Sendable {
   /// The stream table that gets the lines of all later writes.
   /// - Throws: `.value` when the change log is off, `.immutable` in a read-only home.
   func feedTable() throws -> Table {
+    try AccessGate.require(.read, to: schema.secured)
     guard !home.isReadOnly else {
       throw KernelError(.immutable, "a subscription gets only the writes of its own process, and this one only reads")
     }
@@ -239,6 +247,7 @@ final class WideTable: @unchecked Sendable {
       let lines = ChangeLines(schema, hasSequence: false)
       let table = Table(try LineColumns(lines).snapshot(), kind: .stream)
       table.allowConcurrentUse()
+      table.secure(as: schema.secured)
       try table.purgeCache(by: CachePurge(rowsMax: Self.feedRowsMax, ageRule: nil))
       feed = (table, lines)
       return table
@@ -247,6 +256,20 @@ final class WideTable: @unchecked Sendable {
 
   /// The stream table keeps about this many lines in memory, for slow handlers.
   private static let feedRowsMax = 1_000_000
+}
+
+extension WideSchema {
+  var secured: SecuredObject { SecuredObject(.wide, database: instance, table: name) }
+}
+
+extension WriteRecord.Kind {
+  fileprivate var access: TableAccess {
+    switch self {
+    case .put: .insert
+    case .update: .update
+    case .delete: .delete
+    }
+  }
 }
 
 extension WideTable: NamedPublisher, TextRepresentable {

@@ -1,5 +1,6 @@
 import WeirAnalytics
 import WeirHost
+import WeirRuntime
 import WeirTables
 
 /// The server's side of one login by SCRAM-SHA-256.
@@ -17,12 +18,14 @@ package struct ScramExchange {
     (self.user, self.clientNonce, nonce, self.salt) = (user, clientNonce, clientNonce + serverNonce, salt)
   }
 
-  /// Starts an exchange. The salt depends on the name and the secret alone, so it hides whether the user exists.
-  /// - Parameter secret: random bytes that last as long as the server.
-  package init(user: String, clientNonce: String, secret: [UInt8], entropy: any Entropy) throws {
+  /// Starts an exchange. A name without stored keys gets a salt, too, which hides whether the user exists.
+  /// - Parameters:
+  ///   - salt: that of the user's stored keys; nil derives one from the name and the secret.
+  ///   - secret: random bytes that last as long as the server.
+  package init(user: String, clientNonce: String, salt: [UInt8]?, secret: [UInt8], entropy: any Entropy) throws {
     self.init(
       user: user, clientNonce: clientNonce, serverNonce: try ScramExchange.base64(ScramExchange.randomBytes(entropy)),
-      salt: Array(ScramExchange.code(secret, Array(user.utf8)).prefix(16)))
+      salt: salt ?? Array(ScramExchange.code(secret, Array(user.utf8)).prefix(16)))
   }
 
   package static func randomBytes(_ entropy: any Entropy) -> [UInt8] {
@@ -34,22 +37,34 @@ package struct ScramExchange {
   /// Verifies the proof of the client, in a time that does not depend on where it is wrong.
   /// - Returns: the signature of the server in Base64; nil for a wrong proof.
   package func signature(forProof proof: String, password: String) throws -> String? {
+    try signature(forProof: proof, keys: ScramExchange.keys(of: password, salt: salt))
+  }
+
+  /// Verifies the proof against the keys of the password.
+  package func signature(forProof proof: String, keys: SaltedKeys) throws -> String? {
     let message = Array(
       "n=\(user),r=\(clientNonce),r=\(nonce),s=\(try saltText),i=\(ScramExchange.iterations),c=biws,r=\(nonce)".utf8)
-    let salted = saltedPassword(ForeignBytes.bytes(of: password))
-    let clientKey = ScramExchange.code(salted, Array("Client Key".utf8))
-    let signature = ScramExchange.code(SecureHash.sha256.digest(clientKey), message)
-    let expected = try ScramExchange.base64(zip(clientKey, signature).map { $0 ^ $1 }).utf8
+    let signature = ScramExchange.code(keys.storedKey, message)
+    // A proof that is no Base64 is a wrong one.
+    guard let given = try? Array(proof.utf8).withUnsafeBufferPointer(Base64.decoded), given.count == signature.count
+    else { return nil }
+    let storedKey = SecureHash.sha256.digest(zip(given, signature).map { $0 ^ $1 })
     // An interrupted digest is incomplete, and must not be compared.
     try Interruption.check()
-    guard expected.count == proof.utf8.count, zip(expected, proof.utf8).reduce(0, { $0 | ($1.0 ^ $1.1) }) == 0 else {
-      return nil
-    }
-    return try ScramExchange.base64(ScramExchange.code(ScramExchange.code(salted, Array("Server Key".utf8)), message))
+    guard RemoteLogins.areEqual(storedKey, keys.storedKey) else { return nil }
+    return try ScramExchange.base64(ScramExchange.code(keys.serverKey, message))
+  }
+
+  /// The keys that a server keeps in place of a password.
+  package static func keys(of password: String, salt: [UInt8]) -> SaltedKeys {
+    let salted = saltedPassword(ForeignBytes.bytes(of: password), salt: salt)
+    return SaltedKeys(
+      salt: salt, storedKey: SecureHash.sha256.digest(code(salted, Array("Client Key".utf8))),
+      serverKey: code(salted, Array("Server Key".utf8)))
   }
 
   /// PBKDF2 with one block.
-  private func saltedPassword(_ password: [UInt8]) -> [UInt8] {
+  private static func saltedPassword(_ password: [UInt8], salt: [UInt8]) -> [UInt8] {
     var round = ScramExchange.code(password, salt + [0, 0, 0, 1])
     var sum = round
     for _ in 1..<ScramExchange.iterations {

@@ -61,11 +61,9 @@ final class CreateDatabaseAction: CatalogAction {
       }
       return try PartitionScheme(level.kind, scheme.sharingHeader())
     }
-    try frame.session.requireControl(of: directory, "create or delete databases")
     _ = try databases.make(
       directory, levels: schemes, engine: try options.text("engine", frame),
       atomicity: try options.text("atomic", frame), granularity: try options.text("chunkGranularity", frame))
-    frame.session.noteOwner(of: directory)
   }
 }
 
@@ -151,9 +149,7 @@ final class DropStoredAction: CatalogAction {
       let directory = try name.directory(frame.session)
       if ifExists, try !databases.exists(directory) { continue }
       guard let table else {
-        try frame.session.requireControl(of: directory, "create or delete databases")
         try databases.drop(directory)
-        frame.session.noteOwner(of: directory, isDropped: true)
         continue
       }
       let database = try databases.database(directory)

@@ -14,6 +14,8 @@ final class DispatchLane: @unchecked Sendable {
 
   let engine: String
   private let target: EmbeddedValue
+  /// The creator of the engine, whose rights apply on the thread of the lane.
+  private let author = Principal.current?.copy()
   /// Adds the microseconds that the rows took, and the moment at which they are written.
   private let isTimed: Bool
   let rowsMax: Int
@@ -70,7 +72,8 @@ final class DispatchLane: @unchecked Sendable {
       columns.append(try Vector.repeating(.integer(elapsed, .long), count: count))
       columns.append(try Vector.repeating(.integer(clock.localNanoseconds(), .nanotimestamp), count: count))
     }
-    try target.cell.rowTarget?.append(columns)
+    let append = { _ = try self.target.cell.rowTarget?.append(columns) }
+    if let author { try author.acting(append) } else { try append() }
   }
 }
 

@@ -23,20 +23,34 @@ package final class RemoteLogins: Sendable {
   /// Whether a session has to log in before it may run anything.
   package var areRequired: Bool { filePassword != nil }
 
-  /// Whether the password of a user comes from the password file.
-  package func isFixed(_ user: String) -> Bool { areRequired && Self.defaultPasswords[user] != nil }
+  /// The reason why a user cannot log in whatever the password: the file of accounts is damaged. Nil otherwise.
+  package func obstacle(for user: String) -> KernelError? {
+    guard users.damage != nil, !users.isFixed(user) else { return nil }
+    return KernelError(.io, "The file of accounts is damaged, so only admin and root can log in.")
+  }
 
   /// Nil for a user who is unknown or locked.
-  package func password(of name: String) -> String? {
+  private func credential(of name: String) -> Credential? {
+    if users.isFixed(name) { return filePassword.map { .plain($0) } }
     let user = users.user(name)
-    guard user?.isLocked != true, name != Self.guest else { return nil }
-    return isFixed(name) ? filePassword : user?.password ?? Self.defaultPasswords[name]
+    guard user?.isLocked != true, name != Self.guest, users.damage == nil else { return nil }
+    return user?.credential ?? Self.defaultPasswords[name].map { .plain($0) }
+  }
+
+  /// Nil for a user who is unknown or locked, or who has `keys`.
+  package func password(of name: String) -> String? {
+    if case .plain(let password)? = credential(of: name) { password } else { nil }
+  }
+
+  /// The keys of an account that is kept in the home; nil for other users, and for locked ones.
+  package func keys(of name: String) -> SaltedKeys? {
+    if case .salted(let keys)? = credential(of: name) { keys } else { nil }
   }
 
   /// Compares a password in constant time, without the delay of a failure.
   package func verifies(_ user: String, password given: String) -> Bool {
-    let known = password(of: user)
-    return Self.areEqual(Array(given.utf8), Array((known ?? given).utf8)) && known != nil
+    let known = credential(of: user)
+    return users.matches(given, known ?? .plain(given)) && known != nil
   }
 
   /// Compares in a time that depends on the length of `given` alone.
@@ -64,7 +78,7 @@ extension SessionContext {
   /// - Throws: `.value` for a wrong password.
   package func logIn(_ name: String, password: String) throws {
     if isRemote { return try completeLogin(as: name, isVerified: site.logins.verifies(name, password: password)) }
-    try site.users.checkLogin(name, password: password)
+    try site.users.checkLocalLogin(name, password: password)
     user = name
   }
 
@@ -74,13 +88,8 @@ extension SessionContext {
     guard isVerified, peer?.isLockedOut != true else {
       peer?.loginFailures.add(1, ordering: .relaxed)
       host.clock.sleep(nanoseconds: site.logins.delay(for: peer?.address ?? "", now: host.clock.monotonicNanoseconds()))
-      throw RemoteLogins.failure
+      throw site.logins.obstacle(for: name) ?? RemoteLogins.failure
     }
     user = name
-  }
-
-  /// Whether a name has no rights: with a password file, that of a remote session after `logout` or `deleteUser`.
-  func lacksAccount(_ name: String) -> Bool {
-    isRemote && site.logins.areRequired && !site.logins.isFixed(name) && site.users.user(name) == nil
   }
 }

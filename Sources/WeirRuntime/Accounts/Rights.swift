@@ -4,22 +4,23 @@ import WeirTables
 package enum RightState: String, Sendable { case none, allow, deny }
 
 /// The rights of a user or group: for all objects, and for some by name.
-package struct Rights: Sendable {
-  package private(set) var general: [String: RightState] = [:]
-  package private(set) var allowed: [String: Set<String>] = [:]
-  package private(set) var denied: [String: Set<String>] = [:]
+package struct Rights: Sendable, Equatable {
+  /// The error of a grant for some objects, where the right is denied for all.
+  struct Conflict: Error { let objects: [String] }
+
+  package internal(set) var general: [String: RightState] = [:]
+  package internal(set) var allowed: [String: Set<String>] = [:]
+  package internal(set) var denied: [String: Set<String>] = [:]
   /// Numbers that are set like rights, such as `QUERY_RESULT_MEM_LIMIT`.
   package var limits: [String: Double] = [:]
 
   package init() {}
 
   /// - Parameter objects: nil for all, which replaces the rights to single objects.
-  /// - Throws: `.value` when the right is denied for all objects.
+  /// - Throws: `Conflict` when the right is denied for all objects.
   package mutating func grant(_ right: String, _ objects: [String]?) throws {
     guard let objects else { return setGeneral(right, .allow) }
-    if general[right] == .deny {
-      throw KernelError.value("Invalid grant: grant \(objects) and [deny *] are in conflict")
-    }
+    if general[right] == .deny { throw Conflict(objects: objects) }
     denied[right, default: []].subtract(objects)
     allowed[right, default: []].formUnion(objects)
   }
@@ -42,16 +43,26 @@ package struct Rights: Sendable {
   }
 
   /// Whether the right holds for an object.
-  package func state(of right: String, for object: String) -> RightState {
-    if Rights.matches(denied[right], object) { return .deny }
-    if Rights.matches(allowed[right], object) { return .allow }
+  package func state(of right: String, for object: String, _ kind: SecuredObject.Kind = .partitioned) -> RightState {
+    // The denial for all objects may be that of a group.
+    if general[right] == .deny || Rights.matches(denied[right], object, kind) { return .deny }
+    if Rights.matches(allowed[right], object, kind) { return .allow }
     return general[right] ?? .none
   }
 
+  var mentionsCatalogs: Bool {
+    [Array(general.keys), Array(allowed.keys), Array(denied.keys)].joined().contains { $0.hasPrefix("CATALOG_") }
+  }
+
   /// A name that ends with `*` stands for all that begin like it.
-  private static func matches(_ names: Set<String>?, _ object: String) -> Bool {
+  private static func matches(_ names: Set<String>?, _ object: String, _ kind: SecuredObject.Kind) -> Bool {
     guard let names else { return false }
-    return names.contains(object) || names.contains { $0.hasSuffix("*") && object.hasPrefix($0.dropLast()) }
+    if names.contains(object) { return true }
+    let object = kind.normalized(object)
+    return names.contains { written in
+      let name = kind.normalized(written)
+      return name.hasSuffix("*") ? object.hasPrefix(name.dropLast()) : name == object
+    }
   }
 
   /// Of a user together with groups: what one of them is denied, none may do.
@@ -65,6 +76,12 @@ package struct Rights: Sendable {
     for (right, names) in joined.denied { joined.allowed[right]?.subtract(names) }
     joined.limits.merge(other.limits) { own, _ in own }
     return joined
+  }
+
+  /// Moves the rights to an object to its new name.
+  mutating func rename(_ object: String, to name: String) {
+    allowed = allowed.mapValues { Set($0.map { $0 == object ? name : $0 }) }
+    denied = denied.mapValues { Set($0.map { $0 == object ? name : $0 }) }
   }
 
   /// Removes the rights to an object and to the objects in it.

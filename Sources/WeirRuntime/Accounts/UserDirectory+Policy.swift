@@ -1,0 +1,136 @@
+import WeirHost
+import WeirTables
+
+/// The class of rights that an identity has.
+enum Standing {
+  /// All rights: `admin`, `root`, and names that no script has made.
+  case unlimited
+  case account(Account)
+  /// Stored code whose author has no usable account. It may read the tables that are open to all.
+  case orphaned
+  /// No rights: a locked or deleted user, or a guest where a login is required.
+  case barred
+}
+
+// The decisions behind `AccessGate`.
+extension UserDirectory: AccessPolicy {
+  func standing(of identity: Identity) -> Standing {
+    identity.name == Self.administrator ? .unlimited : state.withLock { standing(of: identity, in: $0) }
+  }
+
+  private func standing(of identity: Identity, in state: State) -> Standing {
+    let name = identity.name
+    let isStored = name == identity.author
+    if let account = state.accounts.users[name] {
+      if account.isBuiltIn { return .unlimited }
+      return !account.isLocked ? .account(account) : isStored ? .orphaned : .barred
+    }
+    if isStored { return .orphaned }
+    // A guest stores function views only on a server without logins, and has all rights there.
+    if identity.viewOwner == RemoteLogins.guest { return .unlimited }
+    let needsAccount = identity.isRemote && settings.password != nil && !isFixed(name)
+    return needsAccount || state.deleted.contains(name) ? .barred : .unlimited
+  }
+
+  /// Whether an identity lacks some rights.
+  package func isLimited(_ identity: Identity) -> Bool {
+    guard AccessGate.isActive else { return false }
+    if case .unlimited = standing(of: identity) { return false }
+    return true
+  }
+
+  package func isAdministrator(_ identity: Identity) -> Bool {
+    switch standing(of: identity) {
+    case .unlimited: true
+    case .account(let account): account.isAdmin
+    case .orphaned, .barred: false
+    }
+  }
+
+  /// Whether a right that is not about tables, such as `VIEW_EXEC`, holds for an object.
+  func hasRight(_ right: String, to object: String, for identity: Identity) -> Bool {
+    switch standing(of: identity) {
+    case .unlimited: true
+    case .account(let account):
+      state.withLock { $0.accounts.joinedRights(of: account) }.state(of: right, for: object) == .allow
+    case .orphaned, .barred: false
+    }
+  }
+
+  package func refusal(_ access: TableAccess, to object: SecuredObject, for identity: Identity) throws -> KernelError? {
+    guard identity.name != Self.administrator else { return nil }
+    // Most calls end here: an append to a shared table asks for each row.
+    let limits = self.state.withLock { state -> (State, Standing, Bool)? in
+      let isOpen = self.isOpen(object, in: state)
+      // Rights to all tables say nothing about a shared table until it is named.
+      if isOpen, object.kind == .shared { return nil }
+      let standing = self.standing(of: identity, in: state)
+      if case .unlimited = standing { return nil }
+      return (state, standing, isOpen)
+    }
+    guard let (state, standing, isOpen) = limits else { return nil }
+    switch standing {
+    case .account(let account):
+      let rights = state.accounts.joinedRights(of: account)
+      let hasCatalogRights = object.kind == .partitioned && rights.mentionsCatalogs
+      let check = AccessCheck(
+        object: object, user: identity.name, isAdmin: account.isAdmin, rights: rights, owners: state.accounts.owners,
+        catalog: hasCatalogRights ? try object.database.flatMap(catalogOfDatabase) : nil, isOpen: isOpen,
+        knowsAllOwners: isDurable)
+      if check.allows(access) { return nil }
+    case .orphaned: if isOpen, access == .read || access == .describe { return nil }
+    case .unlimited, .barred: break
+    }
+    return KernelError.value("<NoPrivilege>Not granted to \(Self.action(access, object))")
+  }
+
+  private func isOpen(_ object: SecuredObject, in state: State) -> Bool {
+    guard object.kind.startsOpen, !state.closed.contains(object) else { return false }
+    return object.kind == .shared || (!settings.requiresGrants && damage == nil)
+  }
+
+  private static func action(_ access: TableAccess, _ object: SecuredObject) -> String {
+    if object.kind == .catalog { return "manage catalog \(object.name)" }
+    let subject = (object.table == nil ? "database " : "table ") + object.name
+    switch (access, object.table) {
+    case (.create, nil), (.drop, nil): return "create or delete databases"
+    case (.create, _): return object.database.map { "create table in \($0)" } ?? "create \(subject)"
+    case (.drop, _): return object.database.map { "delete table in \($0)" } ?? "drop \(subject)"
+    case (.describe, _): return "use \(subject)"
+    case (.read, _): return "read \(subject)"
+    case (.insert, _): return "insert into \(subject)"
+    case (.update, _): return "update \(subject)"
+    case (.delete, _): return "delete from \(subject)"
+    case (.alter, _): return "alter \(subject)"
+    }
+  }
+
+  // MARK: Owners
+
+  package func noteCreation(of object: SecuredObject, by identity: Identity) throws {
+    // Without the file, a partitioned database without an owner is one of an earlier process.
+    let isRecorded = isLimited(identity) || (!isDurable && object.kind == .partitioned && object.table == nil)
+    let owner = isRecorded ? identity.name : nil
+    guard state.withLock({ $0.accounts.owners[object.ownerKey] }) != owner else { return }
+    try change { $0.accounts.owners[object.ownerKey] = owner }
+  }
+
+  /// Rights to a partitioned database end with it. Other objects would be open again without them, so theirs stay.
+  package func noteRemoval(of object: SecuredObject) throws {
+    guard state.withLock({ $0.accounts != AccountSet() }) else { return }
+    let tables = SecuredObject(object.kind, database: object.database, table: "").ownerKey
+    try change { state in
+      state.accounts.owners[object.ownerKey] = nil
+      guard object.table == nil else { return }
+      state.accounts.owners = state.accounts.owners.filter { !$0.key.hasPrefix(tables) }
+      if object.kind == .partitioned { state.accounts.changeAllRights { $0.forget(object.name) } }
+    }
+  }
+
+  package func noteRenaming(of object: SecuredObject, to newObject: SecuredObject) throws {
+    try change { state in
+      state.accounts.owners[newObject.ownerKey] = state.accounts.owners.removeValue(forKey: object.ownerKey)
+      state.accounts.changeAllRights { $0.rename(object.name, to: newObject.name) }
+    }
+  }
+}

@@ -1,0 +1,100 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+// Time-series tables pass `AccessGate` where a name is looked up, and where effects are recorded.
+extension SeriesSite {
+  /// The journal holds only changes that were allowed, so its replay is not checked.
+  /// - Parameter principal: nil for that of the task.
+  func require(
+    _ access: TableAccess, to object: @autoclosure () -> SecuredObject, for principal: Principal? = nil
+  ) throws {
+    if AccessGate.isActive, !isRepeating { try AccessGate.require(access, to: object(), for: principal) }
+  }
+
+  /// Checks all effects of a statement before any of them is written, and makes the user the owner of new databases.
+  func requireRights(for effects: [SeriesEffect]) throws {
+    // The creator of a database or table may also set it up in the same statement.
+    var created: Set<String> = []
+    for effect in effects {
+      guard let (access, object) = requirement(of: effect), !created.contains(object.database ?? "") else { continue }
+      try require(access, to: object)
+      if case .createDatabase(let name, _, _) = effect { created.insert(name) }
+    }
+    // The owner is recorded first, so that no crash leaves a new database with the owner of an earlier one.
+    for name in created { try AccessGate.noteCreation(of: .series(name)) }
+  }
+
+  /// Nil for an effect that needs no right of its own.
+  private func requirement(of effect: SeriesEffect) -> (TableAccess, SecuredObject)? {
+    switch effect {
+    case .createDatabase(let name, _, _): (.create, .series(name))
+    case .setSyncDelay(let name, _), .setRetention(let name, _): (.alter, .series(name))
+    case .dropDatabase(let name): (.drop, .series(name))
+    case .createTable(let path, _, _, _), .setView(let path, .some): (.create, secured(path))
+    case .dropTable(let path), .setView(let path, .none): (.drop, secured(path))
+    case .alter(let path, let change): (change.operation == .drop ? .drop : .alter, secured(path))
+    case .createChildren(let path, _), .addSegments(let path, _, _): (.insert, secured(path))
+    case .insert(let rows): (.insert, secured(rows.path))
+    case .setTags(let path, _): (.update, secured(path))
+    case .delete(let path, _): (.delete, secured(path))
+    case .dropTopic(let name): topics.first { $0.name == name }.map { (.drop, .series($0.database, $0.name)) }
+    case .stream(let number, _): lostStreams.first { $0.number == number }.map { (.alter, .series($0.database ?? "")) }
+    // A stream or topic has passed the gate with its source and target.
+    case .addStream, .addTopic, .wake: nil
+    }
+  }
+
+  private func secured(_ path: SeriesPath) -> SecuredObject {
+    found(path)?.secured ?? .series(path.database, path.name)
+  }
+
+  /// Creating or controlling a stream needs the rights that its work needs.
+  func requireRights(for stream: SeriesStream) throws {
+    try requireSource(of: stream)
+    guard !stream.targetName.isEmpty else { return }
+    let target = SeriesPath(stream.targetDatabase, stream.targetName)
+    try require(.insert, to: secured(target))
+    if found(target) == nil { try require(.create, to: secured(target)) }
+  }
+
+  func requireSource(of stream: SeriesStream) throws {
+    // A stream that only a clock triggers has a hidden table without a name.
+    guard let source = stream.source.source.secured, source.table != "" else { return }
+    try require(.read, to: source)
+  }
+}
+
+extension SecuredObject {
+  static func series(_ database: String, _ table: String? = nil) -> SecuredObject {
+    SecuredObject(.series, database: database, table: table)
+  }
+}
+
+extension SeriesSite.Found {
+  var secured: SecuredObject {
+    var object = SecuredObject.series(database.name, name)
+    if case .table(let table) = self { object.superTable = table.family?.name }
+    return object
+  }
+}
+
+extension SeriesSource {
+  /// Nil for the rows of a query.
+  var secured: SecuredObject? {
+    switch kind {
+    case .table(let table): SeriesSite.Found.table(table).secured
+    case .family(let family): SeriesSite.Found.family(family).secured
+    case .rows: nil
+    }
+  }
+}
+
+extension InsertPart {
+  var secured: SecuredObject {
+    switch target {
+    case .table(let table): SeriesSite.Found.table(table).secured
+    case .family(let family): SeriesSite.Found.family(family).secured
+    }
+  }
+}
