@@ -68,6 +68,9 @@ static const WeirManualPage pages[] = {
   {"serve", (const unsigned char[]){
 #embed "../../docs/serve.md" suffix(, 0)
   }},
+  {"rights", (const unsigned char[]){
+#embed "../../docs/rights.md" suffix(, 0)
+  }},
   {"serve-dolphindb", (const unsigned char[]){
 #embed "../../docs/serve-dolphindb.md" suffix(, 0)
   }},
