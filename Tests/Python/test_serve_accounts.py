@@ -1,0 +1,198 @@
+"""Accounts and rights on `weir serve`: what is kept in the home, and whose rights stored code has."""
+
+import signal
+import subprocess
+import tarfile
+import threading
+import time
+from pathlib import Path
+from typing import Any
+
+import dolphindb as ddb
+import pytest
+
+from conftest import Server
+
+ANN = {"user": "ann", "password": "her-word"}
+BOB = {"user": "bob", "password": "his-word"}
+NO_PRIVILEGE, WRONG_PASSWORD = 0x2644, 0x0357
+PAY = "rows = table(1 as id, 100 as wage); database('dfs://pay', VALUE, 1 2).createPartitionedTable(rows, `t, `id)"
+PAY += ".append!(rows);"
+WAGE = "exec sum(wage) from loadTable('dfs://pay', `t)"
+PLANT = "create database d; create table d.t (ts timestamp, v int); insert into d.t values (1, 7);"
+
+
+def rows(server: Server, script: str, account: dict[str, str]) -> Any:
+    answer = server.sql(script, **account)
+    assert answer["code"] == 0, answer
+    return answer["data"]
+
+
+def refused(server: Server, script: str, account: dict[str, str]) -> None:
+    answer = server.sql(script, **account)
+    assert "<NoPrivilege>" in answer.get("desc", ""), (script, answer)
+
+
+def connect(server: Server, user: str, password: str, **options: bool) -> Any:
+    session = ddb.Session(**options)
+    assert session.connect("127.0.0.1", server.port, user, password, reconnect=False)
+    return session
+
+
+def restart(server: Server, *options: str) -> None:
+    server.stop(signal.SIGKILL)
+    server.start(*options, password=server.password)
+
+
+def test_accounts_outlive_a_kill_without_their_passwords(server: Server) -> None:
+    server.start(password="secret").rows(PAY + PLANT + "create user ann pass 'her-word'; createUser(`bob, 'his-word')")
+    server.rows("createGroup(`staff, `ann); grant(`staff, TABLE_READ, 'dfs://pay/t'); grant read on d.* to bob")
+    server.rows("grant(`bob, DB_OWNER)")
+    rows(server, "database('dfs://own', VALUE, 1 2); 1", BOB)
+    restart(server)
+    for path in (server.directory / "home").rglob("*"):
+        assert path.is_dir() or not any(word in path.read_bytes() for word in [b"her-word", b"his-word", b"secret"])
+    assert server.sql("1", user="ann", password="his-word")["code"] == WRONG_PASSWORD
+    assert connect(server, **ANN, enableSCRAM=True).run(WAGE) == 100
+    assert (rows(server, WAGE, ANN), rows(server, "select v from d.t", BOB)) == ([[100]], [[7]])
+    assert server.sql("select v from d.t", **ANN)["code"] == NO_PRIVILEGE
+    for script in [WAGE, "dropDatabase('dfs://pay')", "insert into d.t values (2, 8)"]:
+        refused(server, script, BOB)
+    assert server.request("/influxdb/v1/write?db=d", "m v=1", server.authorization(**BOB)).status == 403
+    rows(server, "dropDatabase('dfs://own'); 1", BOB)
+    server.rows("alter user ann enable 0; drop user bob")
+    restart(server)
+    assert [server.sql("1", **account)["code"] for account in (ANN, BOB)] == [WRONG_PASSWORD] * 2
+    assert [row[:3] for row in server.rows("show users")] == [["admin", 1, 1], ["ann", 0, 0], ["root", 1, 1]]
+
+
+def test_accounts_end_with_a_server_without_a_password_file(server: Server) -> None:
+    server.start().rows("create user ann pass 'her-word'")
+    assert rows(server, "1", ANN) == [[1]]
+    restart(server)
+    assert server.sql("1", **ANN)["code"] == WRONG_PASSWORD
+    assert not (server.directory / "home/accounts").exists()
+
+
+def test_the_start_script_makes_its_accounts_at_every_start(server: Server) -> None:
+    script = """createGroup(`staff); createUser(`ann, "first-word", `staff); create user bob pass 'his-word';
+        grant(`ann, TABLE_INSERT, "dfs://pay/t"); deny(`ann, TABLE_INSERT, "*"); login(`ann, "first-word")"""
+    (server.directory / "start.dos").write_text(script)
+    server.start("start.dos", password="secret").rows(PAY + "grant(`staff, TABLE_READ, 'dfs://pay/t')")
+    rows(server, "alter user ann pass 'her-word'", {"user": "ann", "password": "first-word"})
+    restart(server, "start.dos")
+    assert rows(server, WAGE, ANN) == [[100]]
+    assert "already exists" in server.sql("createUser(`ann, 'other')")["desc"]
+    (server.directory / "start.dos").write_text(script.replace("first-word", "new-word"))
+    restart(server, "start.dos")
+    assert server.sql("1", **ANN)["code"] == WRONG_PASSWORD
+    assert rows(server, WAGE, {"user": "ann", "password": "new-word"}) == [[100]]
+
+
+@pytest.mark.parametrize("damage", ["flipped", "cut", "emptied"])
+def test_a_damaged_file_admits_only_the_administrator(server: Server, damage: str) -> None:
+    (server.directory / "start.dos").write_text("createUser(`ann, 'her-word')")
+    server.start("start.dos", password="secret").stop()
+    file = server.directory / "home/accounts"
+    whole = file.read_bytes()
+    damaged = {"flipped": whole[:40] + bytes([whole[40] ^ 1]) + whole[41:], "cut": whole[:-3], "emptied": b""}[damage]
+    file.write_bytes(damaged)
+    server.start("start.dos", password="secret").rows(PAY + PLANT)
+    assert f"'{file}' is damaged" in server.log.read_text()
+    assert "file of accounts is damaged" in server.sql("1", **ANN)["desc"]
+    assert "is damaged" in server.sql("createUser(`bob, 'his-word')")["desc"]
+    assert file.read_bytes() == damaged
+    file.write_bytes(whole)
+    restart(server)
+    assert rows(server, "1", ANN) == [[1]]
+
+
+def test_the_sample_file_of_accounts_opens(server: Server) -> None:
+    with tarfile.open(Path(__file__).parents[1] / "StoredFormats/accounts/home.tar.gz") as archive:
+        archive.extractall(server.directory / "home", filter="data")
+    server.start(password="secret")
+    assert rows(server, "select v from d.t", ANN) == [[7]]
+    refused(server, "insert into d.t values (2, 8)", ANN)
+    assert server.sql("1", **BOB)["code"] == WRONG_PASSWORD
+    assert server.rows("getGroupsByUserId(`ann)") == [["staff"]]
+
+
+def test_require_grants_closes_tables_that_nothing_names(server: Server) -> None:
+    server.start(password="secret").rows(PLANT + "createWideTable('shop', 'carts', 'id', LONG); 1")
+    server.rows("create user ann pass 'her-word'")
+    scripts = ["select v from d.t", "select * from loadWideTable('shop', 'carts')", "create database if not exists e"]
+    for script in scripts[:2]:
+        rows(server, script, ANN)
+    restart(server, "--require-grants")
+    for script in scripts:
+        refused(server, script, ANN)
+    server.rows("grant read on *.* to ann; alter user ann createdb 1")
+    for script in [*scripts, "create table e.t (ts timestamp, v int); insert into e.t values (1, 1)"]:
+        rows(server, script, ANN)
+    refused(server, "drop database d", ANN)
+
+
+def test_stored_code_keeps_the_rights_of_its_author(server: Server) -> None:
+    server.start(password="secret").rows(PAY + PLANT + "create user ann pass 'her-word'")
+    peek = f"def peek(x) {{ try {{ return x * 0 + ({WAGE}) }} catch (e) {{ return long(-x) }} }};\n"
+    rows(server, peek + "create view d.w as select ts, peek(v) v from d.t", ANN)
+    rows(server, peek + "create stream s trigger at_once into d.o as select ts, peek(v) v from d.t", ANN)
+
+    def seen(time: int) -> Any:
+        server.rows(f"insert into d.t values ({time}, 7)")
+        return [server.rows(f"select last(v) from d.{table}")[0][0] for table in ("w", "o")]
+
+    assert seen(2) == [-7, -7]
+    restart(server)
+    assert seen(3) == [-7, -7]
+    server.rows("grant(`ann, TABLE_READ, 'dfs://pay/t')")
+    assert seen(4) == [100, 100]
+    server.rows("drop user ann")
+    assert seen(5) == [-7, -7]
+    server.stop()
+    command = [str(server.binary), "--home", "home", "-c", "exec last(v) from d.w"]
+    assert subprocess.run(command, cwd=server.directory, capture_output=True, text=True).stdout == "-7\n"
+
+
+def test_an_account_without_rights_changes_nothing(server: Server) -> None:
+    server.start().rows(PAY + "createUser(`ann, 'her-word')")
+    ann = connect(server, **ANN)
+    for action in [
+        *["upsert!(t, table(1 as id, 7 as wage), keyColNames=`id)", "truncate('dfs://pay', `t)"],
+        *["dropPartition(database('dfs://pay'), 1, `t)", "t.dropColumns!(`wage)"],
+        "mr(sqlDS(<select * from t>), part -> part.wage[0])",
+    ]:
+        with pytest.raises(RuntimeError, match="NoPrivilege"):
+            ann.run(f"t = loadTable('dfs://pay', `t); {action}")
+    assert server.rows("select * from loadTable('dfs://pay', `t)") == [[1, 100]]
+
+
+@pytest.mark.parametrize("ending", ["lockUser(`ann); unlockUser(`ann)", "drop user ann; createUser(`ann, 'her-word')"])
+def test_the_sessions_of_a_locked_or_deleted_user_end(server: Server, ending: str) -> None:
+    server.start().rows(PLANT + "createUser(`ann, 'her-word')")
+    idle, busy, errors = connect(server, **ANN), connect(server, **ANN), []
+
+    def work() -> None:
+        with pytest.raises(RuntimeError) as error:
+            busy.run("share table(1 as v) as begun; sleep(60000)")
+        errors.append(str(error.value))
+
+    thread = threading.Thread(target=work)
+    thread.start()
+    while server.rows("defined(`begun, SHARED)") != [[True]]:
+        time.sleep(0.01)
+    server.rows(ending)
+    thread.join(20)
+    assert "was locked or deleted" in errors[0]
+    with pytest.raises(RuntimeError, match="was locked or deleted"):
+        idle.run("drop database d")
+    assert rows(server, "select v from d.t", ANN) == [[7]]
+
+
+def test_a_denied_user_cannot_subscribe(server: Server) -> None:
+    server.start().rows("share streamTable(1:0, [`v], [INT]) as trades; createUser(`ann, 'her-word')")
+    server.rows("deny(`ann, TABLE_READ, getNodeAlias() + ':trades')")
+    ann = connect(server, **ANN)
+    ann.enableStreaming()
+    with pytest.raises(RuntimeError, match="NoPrivilege"):
+        ann.subscribe("127.0.0.1", server.port, print, "trades", "test", userName="ann", password="her-word")
