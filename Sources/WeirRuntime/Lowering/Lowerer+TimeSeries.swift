@@ -157,7 +157,9 @@ extension Lowerer {
     case .createSubtables, .createStream, .pauseStream, .resumeStream, .recalculateStream, .placeNode, .show, .describe:
       return true
     case .maintainDatabase, .setTimeZone: return true
+    case .resetQueryCache: return true
     case .createNamed(let create):
+      if create.table != nil { return true }
       return ["view", "topic"].contains(create.kind) || (create.kind == "index" && usesTimeSeries)
     case .createDatabase(let create): return create.partitionedBy.isEmpty && isPlain(create.name)
     case .use(let use):
@@ -165,11 +167,11 @@ extension Lowerer {
       return isDatabase(words[0].text)
     case .createTable(let create):
       guard create.kind != .temporary, create.partitionedBy.isEmpty else { return false }
-      return create.kind == .superTable || !create.tags.isEmpty || isTimeSeriesName(create.name, scope)
-    case .alterTable(let alter): return isTimeSeriesName(alter.table, scope)
+      return create.kind != .table || !create.tags.isEmpty || isTimeSeriesName(create.name, scope)
+    case .alterTable(let alter): return alter.isVirtual || isTimeSeriesName(alter.table, scope)
     case .drop(let drop):
       switch drop.kind {
-      case .stream, .superTable, .view, .topic: return true
+      case .stream, .superTable, .virtualTable, .tsma, .view, .topic: return true
       case .index: return usesTimeSeries
       case .database: return drop.names.allSatisfy { isPlain($0) && !isSchema($0.last.text) }
       case .table: return drop.names.allSatisfy { isTimeSeriesName($0, scope) }

@@ -59,6 +59,8 @@ struct SQLTracker {
       guard let previous, previous.keyword != .none else { return }
       if kind != nil {
         noteWord(token, text(token), after: previous.keyword, isQualifier: nextByte == UInt8(ascii: "."))
+      } else if previous.keyword == .update, !token.hasNewlineBefore, token.kind != .doubleQuoted {
+        beginUpdate(of: text(token), isQualifier: nextByte == UInt8(ascii: "."))
       } else if previous.keyword == .use, !token.hasNewlineBefore, isDatabase(text(token)) {
         names.isDatabaseInUse = true
       }
@@ -84,6 +86,7 @@ struct SQLTracker {
     case (_, .select), (_, .exec), (.insert, .into), (.delete, .from), (.alter, .table), (.alter, .stable),
       (.alter, .database), (.drop, .table), (.drop, .stable), (.drop, .stream), (.drop, .database):
       kind = .query
+    case (.create, .vtable), (.alter, .vtable), (.drop, .vtable): kind = .query
     case (.create, .stream), (.create, .view), (.create, .or): kind = .storedDefinition
     case (.create, .table), (.create, .stable), (.create, .database): kind = .definition
     // A further table of an `insert`, on a line of its own.
@@ -94,6 +97,16 @@ struct SQLTracker {
     }
     (statementDepth, hasTable) = (bracketDepth, false)
     isTimeSeries = names.isDatabaseInUse || kind == .storedDefinition || [.stable, .using].contains(token.keyword)
+    if token.keyword == .vtable { (isTimeSeries, hasTable) = (true, true) }
+  }
+
+  /// An `update` of any other table keeps the rules of the script language.
+  private mutating func beginUpdate(of name: String, isQualifier: Bool) {
+    guard !variables.contains(name), !names.isVariable(name), isQualifier ? isDatabase(name) : names.isDatabaseInUse
+    else { return }
+    kind = .query
+    statementDepth = bracketDepth
+    (isTimeSeries, hasTable) = (true, true)
   }
 
   /// The first table of a statement decides its dialect.

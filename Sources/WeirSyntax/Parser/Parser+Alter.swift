@@ -4,17 +4,29 @@ extension Parser {
   /// grammar: alter
   mutating func parseAlter() throws(SyntaxError) -> AlterTableStatement {
     advance()
-    advance()
+    let isVirtual = advance().keyword == .vtable
     let saved = mode
     enterQueryStatement()
     defer { mode = saved }
+    if isAt(.using), isName(peek(1)), isNext(.set, 2) || peek(2).kind == .dot {
+      throw missingFeature("alter table using", at: span(current), hint: "write `update s set tag = … where …`")
+    }
     let table = try parseQualifiedName("the table's name")
     var changes = [try parseChange()]
     while isAt(.comma) {
       advance()
       changes.append(try parseChange())
     }
-    return AlterTableStatement(table: table, changes: changes)
+    for change in changes where !isVirtual {
+      switch change {
+      case .addColumns(let columns): try refuseSources(columns)
+      case .modifyColumn(let column), .addTag(let column), .modifyTag(let column): try refuseSources([column])
+      default: break
+      }
+    }
+    var statement = AlterTableStatement(table: table, changes: changes)
+    statement.isVirtual = isVirtual
+    return statement
   }
 
   /// `alter database d keep 10`, `flush database d`, `trim database d`, `compact database d`
@@ -44,8 +56,10 @@ extension Parser {
 
   /// grammar: alteration
   private mutating func parseChange() throws(SyntaxError) -> AlterTableStatement.Change {
+    if isAt(Keyword.add) || isAt(.drop) { try refuseInheritance(1) }
     switch current.keyword {
     case .add: return try parseAdd()
+    case .alter where isNext(.column): return try parseSourceChange()
     case .drop: return try parseDropPart()
     case .rename: return try parseRename()
     case .modify: return try parseModify()
@@ -60,7 +74,7 @@ extension Parser {
   /// `add [column] c type, …`, `add tag g type`
   private mutating func parseAdd() throws(SyntaxError) -> AlterTableStatement.Change {
     advance()
-    if isAt(.tag), isName(peek(1)), !endsLine(peek(2)) {
+    if isAt(.tag), isName(peek(1)) || peek(1).kind == .closedWord, !endsLine(peek(2)) {
       advance()
       return .addTag(try parseColumnDefinition())
     }
@@ -115,7 +129,7 @@ extension Parser {
   private mutating func parseModify() throws(SyntaxError) -> AlterTableStatement.Change {
     advance()
     if take(.tag) { return .modifyTag(try parseColumnDefinition()) }
-    if isAt(.column), isName(peek(1)) { advance() }
+    if isAt(.column), isName(peek(1)) || peek(1).kind == .closedWord { advance() }
     return .modifyColumn(try parseColumnDefinition())
   }
 
@@ -127,7 +141,7 @@ extension Parser {
     repeat {
       let name = try parseIdentifier("a tag's name")
       try expect(.assign, "and the tag's value")
-      let column = Expression(.name(Name(name.text)), span: name.span)
+      let column = Expression(name.isQuoted ? .quotedColumn(name.text) : .name(Name(name.text)), span: name.span)
       settings.append(.init(column: column, value: try parseExpression()))
     } while take(.comma)
     return settings

@@ -10,6 +10,8 @@ extension Parser {
     switch current.keyword {
     case .table: return try parseCreateTable(.table)
     case .stable: return try parseCreateTable(.superTable)
+    case .vtable: return try parseCreateVirtualTable()
+    case .tsma, .recursive: return .createNamed(try parseCreateTSMA())
     case .local where isNext(.temporary):
       advance()
       advance()
@@ -22,11 +24,13 @@ extension Parser {
     case .or where isNext(.replace):
       advance()
       advance()
-      guard isAt(.view) else { throw expected("`view`") }
+      guard isAt(.view) else { throw missingDefinition() ?? expected("`view`") }
       var statement = try parseCreateNamed()
       statement.replaces = true
       return .createNamed(statement)
-    default: throw expected("`table`, `stable`, `database`, `stream`, `catalog` or `schema` after `create`")
+    default:
+      throw missingDefinition()
+        ?? expected("`table`, `stable`, `database`, `stream`, `catalog` or `schema` after `create`")
     }
   }
 
@@ -49,6 +53,8 @@ extension Parser {
       advance()
       statement.tags = try parseColumnDefinitions()
     }
+    try refuseSources(statement.columns + statement.tags)
+    try refuseInheritance(0)
     statement.partitionedBy = try parsePartitionedBy()
     statement.options = try parseOptions()
     return .createTable(statement)
@@ -62,8 +68,6 @@ extension Parser {
   ) throws(SyntaxError) -> [CreateSubtable] {
     var result = [CreateSubtable(ifNotExists: ifNotExists, name: name, clause: try parseSubtableClause())]
     while true {
-      // One process keeps no comments, and rows have no end.
-      while isAt(.comment) || isAt(.ttl), startsWordOption() { _ = try parseWordOption() }
       guard startsSubtable() else { return result }
       let ifNotExists = takeIfNotExists()
       let name = try parseQualifiedName("a table's name")
@@ -107,6 +111,12 @@ extension Parser {
   mutating func parseColumnDefinition() throws(SyntaxError) -> ColumnDefinition {
     let name = try parseIdentifier("a column's name")
     var column = ColumnDefinition(name: name, type: try parseTypeName())
+    if isAt(.from), !endsLine(current), isSourceName(1) {
+      advance()
+      column.source = try parseSourceName()
+    } else if !mode.newlinesEnd, take(.assign) {
+      column.value = try parseExpression()
+    }
     if isAt(.leftBracket) { column.options = try parseArguments(closing: .rightBracket) }
     column.isKey = take(.primary, .key) || take(.composite, .key)
     while isAt(.identifier), !endsLine(current), !startsColumnDefinition() {

@@ -17,7 +17,7 @@ extension Parser {
     case ("import", _) where isUnknown(text(current)),
       ("from", _) where peek(2).kind == .identifier && text(peek(2)) == "import":
       hint = "built-in functions need none, and `use` loads a module"
-    default: return nil
+    default: return missingStatement()
     }
     return SyntaxError(
       "there is no `\(words.0) \(words.1)` here", at: span(current).through(span(peek(1))), hint: hint)

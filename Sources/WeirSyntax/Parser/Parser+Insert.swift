@@ -140,7 +140,11 @@ extension Parser {
       guard let element else { throw SyntaxError("a tag's value is missing", at: span(from: superTable.span.start)) }
       values.append(element)
     }
-    return SubtableClause(superTable: superTable, tagNames: names, tagValues: values)
+    var clause = SubtableClause(superTable: superTable, tagNames: names, tagValues: values)
+    while isAt(.comment) || isAt(.ttl), startsWordOption(), startsConstant(1) {
+      clause.options.append(try parseWordOption())
+    }
+    return clause
   }
 
   /// grammar: insertRows

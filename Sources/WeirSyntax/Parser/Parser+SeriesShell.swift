@@ -61,13 +61,42 @@ extension Parser {
     return .setTimeZone(try parseIdentifier("the name of a time zone in quotes"))
   }
 
+  /// `reset query cache`
+  ///
+  /// grammar: cacheReset
+  mutating func parseCacheReset() -> Statement.Kind {
+    _ = take(.reset, .query, .cache)
+    return .resetQueryCache
+  }
+
+  /// `tsma a on t function(avg(v)) interval(1m)`, `recursive tsma b on a interval(1h)`
+  ///
+  /// grammar: createTSMA
+  mutating func parseCreateTSMA() throws(SyntaxError) -> CreateNamedStatement {
+    let isRecursive = take(.recursive)
+    try expect(.tsma)
+    let ifNotExists = takeIfNotExists()
+    let name = try parseQualifiedName("a name")
+    var statement = CreateNamedStatement(
+      kind: isRecursive ? "recursive tsma" : "tsma", ifNotExists: ifNotExists, name: name)
+    try expect(.on, "and a table")
+    statement.table = try parseQualifiedName("a table's name")
+    for word: Keyword in isRecursive ? [.interval] : [.function, .interval] {
+      guard isAt(word), peek(1).kind == .leftParenthesis else { throw expected("`\(word.rawValue)(…)`") }
+      let token = advance()
+      let members = Expression(.tuple(try parseElements(closing: .rightParenthesis)), span: span(from: token.start))
+      statement.options.append(Argument(keyword: Identifier(word.rawValue, span: span(token)), value: members))
+    }
+    return statement
+  }
+
   // MARK: Several lines
 
   private static let seriesOptions: Set<String> = [
     "blocks", "buffer", "cache", "cachelast", "cachemodel", "cachesize", "comment", "comp", "days", "delete_mark",
     "dnodes", "duration", "encrypt_algorithm", "fsync", "keep", "keep_time_offset", "max_delay", "maxrows", "minrows",
     "pages", "pagesize", "precision", "quorum", "replica", "retentions", "rollup", "single_stable", "sma", "strict",
-    "stt_trigger", "table_prefix", "table_suffix", "tsdb_pagesize", "ttl", "vgroups", "wal", "watermark",
+    "stt_trigger", "table_prefix", "table_suffix", "tsdb_pagesize", "ttl", "vgroups", "virtual", "wal", "watermark",
   ]
 
   /// The operators of time-series statements that are no keywords.

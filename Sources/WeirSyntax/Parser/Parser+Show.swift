@@ -9,10 +9,22 @@ extension Parser {
 
   func startsShow() -> Bool {
     if endsLine(peek(1)) { return false }
-    if Self.showWords.contains(peek(1).keyword) { return !isFollowedByOperator(2) }
+    if isShowWord(peek(1)) { return !isFollowedByOperator(2) }
     return (isName(peek(1)) || peek(1).kind == .closedWord) && peek(2).kind == .dot
-      && Self.showWords.contains(peek(3).keyword)
+      && isShowWord(peek(3))
       && (endsLine(peek(4)) || isNext(.like, 4) || peek(4).kind == .rightBrace)
+  }
+
+  /// The further lists of TDengine's `show`. Running the statement reports those that Weir lacks.
+  private static let otherShowWords: Set<String> = [
+    "accounts", "anodes", "apps", "arbgroups", "bnodes", "compacts", "consumers", "disk_info", "encryptions", "grants",
+    "licences", "mounts", "qnodes", "rsmas", "scans", "scores", "subscriptions", "transactions", "tsmas", "vnodes",
+    "xnodes",
+  ]
+
+  private func isShowWord(_ token: Token) -> Bool {
+    if Self.showWords.contains(token.keyword) || token.keyword == .vtables || token.keyword == .vtable { return true }
+    return token.kind == .identifier && Self.otherShowWords.contains(text(token).lowercased()) && isUnknown(text(token))
   }
 
   private func isFollowedByOperator(_ distance: Int) -> Bool {
@@ -48,7 +60,7 @@ extension Parser {
     if isName(current) || isAt(.closedWord), peek(1).kind == .dot, !isLast {
       statement.names.append(QualifiedName(parts: [try parseIdentifier("a database's name")]))
       advance()
-    } else if take(.from) || isLast {
+    } else if take(.from) || take(.for) || isLast {
       statement.names.append(try parseQualifiedName("a name"))
     } else if take(.like) {
       statement.pattern = try parseExpression()

@@ -79,7 +79,7 @@ extension Parser {
       return try parseUserStatement()
     case .grant where startsPrivileges(), .revoke where startsPrivileges(): return try parsePrivileges()
     case .create where peek(1).kind == .identifier: return try parseCreate()
-    case .alter where isNext(.table) || isNext(.stable): return .alterTable(try parseAlter())
+    case .alter where isNext(.table) || isNext(.stable) || isNext(.vtable): return .alterTable(try parseAlter())
     case .drop where startsDrop(): return .drop(try parseDrop())
     case .show where startsShow(): return .show(try parseShow())
     case .describe where isNextTable(): return .describe(try parseDescribe())
@@ -90,6 +90,7 @@ extension Parser {
     case .alter where isNext(.database), .flush where isNext(.database), .trim where isNext(.database),
       .compact where isNext(.database):
       return .maintainDatabase(try parseMaintenance())
+    case .reset where isNext(.query) && isNext(.cache, 2): return parseCacheReset()
     case .drop where isNext(.snode): return .placeNode(try parseNodePlacement())
     case .explain where isNext(.create) && peek(2).keyword == .stream: return try parseExplainedStream()
     case .use where isNextTable() && endsLine(peek(2)): return .use(try parseUse())

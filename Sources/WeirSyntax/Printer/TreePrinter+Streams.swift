@@ -12,6 +12,7 @@ extension TreePrinter {
         + (work.options.isEmpty ? "" : " " + text(work.options))
     case .account(let account): accountText(account)
     case .placeNode(let isCreated): "\(isCreated ? "create" : "drop") snode on dnode 1"
+    case .resetQueryCache: "reset query cache"
     case .setTimeZone(let name): "set timezone \(quoted(name.text))"
     default: ""
     }

@@ -5,13 +5,18 @@ extension TreePrinter {
     case .update(let update): text(update)
     case .delete(let delete): text(delete)
     case .createTable(let create): text(create)
-    case .createSubtables(let subtables): "create table " + subtables.map(text).joined(separator: " ")
+    case .createSubtables(let subtables):
+      (subtables[0].columnSources == nil ? "create table " : "create vtable ")
+        + subtables.map(text).joined(separator: " ")
     case .createDatabase(let create): text(create)
+    case .createNamed(let create) where create.table != nil: tsmaText(create)
     case .createNamed(let create):
       "create \(create.replaces ? "or replace " : "")\(create.kind) \(condition(create.ifNotExists))\(text(create.name))"
         + options(create.options) + (create.query.map { " as " + text($0) } ?? "")
         + topicText(create)
-    case .alterTable(let alter): "alter table \(text(alter.table)) " + alter.changes.map(text).joined(separator: ", ")
+    case .alterTable(let alter):
+      "alter \(alter.isVirtual ? "vtable" : "table") \(text(alter.table)) "
+        + alter.changes.map(text).joined(separator: ", ")
     case .drop(let drop):
       "drop \(drop.kind.rawValue) \(drop.ifExists ? "if exists " : "")" + drop.names.map(text).joined(separator: ", ")
     case .show(let show): text(show)
@@ -33,9 +38,29 @@ extension TreePrinter {
     return text(target.table) + (target.subtable.map { " " + text($0) } ?? "") + columns + " " + rows
   }
 
-  private func text(_ clause: SubtableClause) -> String {
+  private func text(_ clause: SubtableClause) -> String { text(clause, sources: [:]) }
+
+  private func text(_ clause: SubtableClause, sources: [Int: SourceDefinition]) -> String {
     let names = clause.tagNames.isEmpty ? "" : " (" + clause.tagNames.map(\.text).joined(separator: ",") + ")"
-    return "using \(text(clause.superTable))\(names) tags (\(list(clause.tagValues, separator: ", ")))"
+    let values: [String] = clause.tagValues.enumerated().map { index, value in
+      sources[index].map { ($0.name == nil ? "from " : "") + sourceText($0) } ?? text(value)
+    }
+    return "using \(text(clause.superTable))\(names) tags (\(values.joined(separator: ", ")))"
+      + wordOptions(clause.options)
+  }
+
+  private func sourceText(_ definition: SourceDefinition) -> String {
+    (definition.name.map { columnName($0.text) + " from " } ?? "") + text(definition.source)
+  }
+
+  private func wordOptions(_ options: [Argument]) -> String {
+    options.map { " \($0.keyword?.text ?? "") \($0.value.map { text($0) } ?? "")" }.joined()
+  }
+
+  private func tsmaText(_ create: CreateNamedStatement) -> String {
+    let table: String = create.table.map { text($0) } ?? ""
+    return "create \(create.kind) \(condition(create.ifNotExists))\(text(create.name)) on \(table)"
+      + wordOptions(create.options)
   }
 
   private func text(_ update: UpdateStatement) -> String {
@@ -83,6 +108,7 @@ extension TreePrinter {
       switch create.kind {
       case .table: "table"
       case .superTable: "stable"
+      case .virtualTable: "vtable"
       case .temporary: "local temporary table"
       }
     var result = "create \(word) \(condition(create.ifNotExists))\(text(create.name)) (\(columns(create.columns)))"
@@ -94,12 +120,18 @@ extension TreePrinter {
   private func columns(_ columns: [ColumnDefinition]) -> String { columns.map(text).joined(separator: ", ") }
 
   private func text(_ column: ColumnDefinition) -> String {
-    let plain = "\(columnName(column.name.text)) \(text(column.type))" + (column.isKey ? " primary key" : "")
+    var plain = "\(columnName(column.name.text)) \(text(column.type))"
+    if let source = column.source { plain += " from \(text(source))" }
+    if let value = column.value { plain += " = \(text(value))" }
+    if column.isKey { plain += " primary key" }
     return column.options.isEmpty ? plain : plain + "[\(text(column.options))]"
   }
 
   private func text(_ subtable: CreateSubtable) -> String {
-    "\(condition(subtable.ifNotExists))\(text(subtable.name)) \(text(subtable.clause))"
+    let sources = subtable.columnSources ?? []
+    let columns = sources.isEmpty ? "" : " (" + sources.map(sourceText).joined(separator: ", ") + ")"
+    return "\(condition(subtable.ifNotExists))\(text(subtable.name))\(columns) "
+      + text(subtable.clause, sources: subtable.tagSources)
   }
 
   private func text(_ create: CreateDatabaseStatement) -> String {
@@ -119,6 +151,7 @@ extension TreePrinter {
     case .renameTag(let old, let new): "rename tag \(old.text) \(new.text)"
     case .modifyTag(let tag): "modify tag \(text(tag))"
     case .setTags(let settings): "set tag " + settings.map(text).joined(separator: ", ")
+    case .setSource(let name, let source): "alter column \(name.text) set \(source.map { text($0) } ?? "null")"
     case .options(let options): text(options)
     }
   }

@@ -43,6 +43,7 @@ package enum Keyword: String, Sendable, CaseIterable {
   case period, streamOptions = "stream_options", outputSubtable = "output_subtable", notify,
     notifyOptions = "notify_options", stop, recalculate
   case flush, compact, snode, dnode, force, source, timezone
+  case vtable, vtables, tsma, recursive, function, reset, query, cache
   case cluster, mnodes, snodes, queries, connections, indexes, alive, user
   case subtable, pause, resume, explain, show, describe, unsigned, topic, view, index, topics, views, vgroups, users
   case replace, ttl, dnodes, functions, variables, clusters, topLevelSystem = "system", child, normal

@@ -71,6 +71,7 @@ package struct Statement: Sendable {
     case account(AccountStatement)
     /// `create snode on dnode 1`; false for `drop`.
     case placeNode(Bool)
+    case resetQueryCache
     /// `set timezone 'Asia/Shanghai'`.
     case setTimeZone(Identifier)
   }

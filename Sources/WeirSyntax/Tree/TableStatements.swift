@@ -37,6 +37,8 @@ package struct SubtableClause: Sendable {
   package var superTable: QualifiedName
   package var tagNames: [Identifier]
   package var tagValues: [Expression]
+  /// `ttl 30 comment 'x'`.
+  package var options: [Argument] = []
 
   package init(superTable: QualifiedName, tagNames: [Identifier], tagValues: [Expression]) {
     self.superTable = superTable
@@ -107,6 +109,10 @@ package struct ColumnDefinition: Sendable {
   package var isKey: Bool
   /// `[comment="x", compress="delta"]`, `comment 'x'`, `not null`.
   package var options: [Argument]
+  /// `from t.c`, in a virtual table.
+  package var source: QualifiedName?
+  /// `= 'x'`, for a tag of a virtual table.
+  package var value: Expression?
 
   package init(name: Identifier, type: TypeName, isKey: Bool = false, options: [Argument] = []) {
     self.name = name
@@ -125,6 +131,8 @@ package struct CreateTableStatement: Sendable {
     case superTable
     /// `create local temporary table`.
     case temporary
+    /// `create vtable`.
+    case virtualTable
   }
 
   package var kind: Kind
@@ -156,12 +164,22 @@ package struct CreateSubtable: Sendable {
   package var ifNotExists: Bool
   package var name: QualifiedName
   package var clause: SubtableClause
+  /// The columns of a virtual child table; nil for a table that stores rows.
+  package var columnSources: [SourceDefinition]?
+  /// The tags that are written with `from`, by their index in `clause.tagValues`, where they are null.
+  package var tagSources: [Int: SourceDefinition] = [:]
 
   package init(ifNotExists: Bool, name: QualifiedName, clause: SubtableClause) {
     self.ifNotExists = ifNotExists
     self.name = name
     self.clause = clause
   }
+}
+
+/// `[name from] [db.]t.c`: the source of a column or tag of a virtual child table.
+package struct SourceDefinition: Sendable {
+  package var name: Identifier?
+  package var source: QualifiedName
 }
 
 /// `create database [if not exists] db …`: with `partitioned by` a partitioned database, else a time-series one.
@@ -192,6 +210,8 @@ package struct CreateNamedStatement: Sendable {
   package var options: [Argument]
   /// The query of a view or topic.
   package var query: SelectStatement?
+  /// The table of a TSMA, or the TSMA that a recursive one is based on.
+  package var table: QualifiedName?
   /// The source of a topic without a query: `as stable s`, `as database d`.
   package var topicSource: (isDatabase: Bool, name: QualifiedName)?
 
@@ -214,11 +234,15 @@ package struct AlterTableStatement: Sendable {
     case renameTag(Identifier, to: Identifier)
     case modifyTag(ColumnDefinition)
     case setTags([UpdateStatement.Setting])
+    /// `alter column c set t.c`; nil for `set null`.
+    case setSource(Identifier, QualifiedName?)
     case options([Argument])
   }
 
   package var table: QualifiedName
   package var changes: [Change]
+  /// `alter vtable`.
+  package var isVirtual = false
 
   package init(table: QualifiedName, changes: [Change]) {
     self.table = table
@@ -231,6 +255,8 @@ package struct DropStatement: Sendable {
   package enum Kind: String, Sendable, Hashable, CaseIterable {
     case table
     case superTable = "stable"
+    case virtualTable = "vtable"
+    case tsma
     case database
     case stream
     case catalog
