@@ -20,9 +20,10 @@ enum QueryClauses {
           at: fill.span)
       }
     }
-    let isExternal = if case .external = statement.window { true } else { false }
-    if let having = statement.having, statement.grouping.isEmpty, !isExternal, !joinsWindows(statement.source) {
-      throw ScriptError(.syntax, "`having` belongs to `group by`", at: having.span)
+    if let having = statement.having, statement.grouping.isEmpty, statement.window == nil,
+      statement.partition.isEmpty || !statement.range.isEmpty, !joinsWindows(statement.source)
+    {
+      throw ScriptError(.syntax, "`having` belongs to groups, partitions and windows", at: having.span)
     }
     if let limit = statement.partitionLimit, statement.partition.isEmpty, statement.grouping.isEmpty {
       throw ScriptError(.syntax, "`slimit` belongs to `partition by`", at: limit.count?.span ?? statement.span)

@@ -79,7 +79,7 @@ struct QueryContext {
   func tick(_ expression: Expression) throws -> Int64? {
     let bound = try constants.bind(expression)
     if bound.type.form == .text, case .text(let text) = try bound.scalar(now: now) {
-      guard let tick = clock.ticks(ofText: text) else {
+      guard let tick = clock.ticks(ofMoment: text) else {
         throw ScriptError(.value, "`\(text)` is no timestamp", at: expression.span)
       }
       return tick
@@ -106,12 +106,12 @@ struct QueryContext {
     return Int(value)
   }
 
-  /// What a column without an alias is called: the text of its expression without blanks, in small letters
-  /// outside of quotes.
+  /// The name of a column without an alias: the text of its expression, in small letters outside of quotes. It keeps
+  /// its blanks only if one of them stands between two words, as in `cast(v as bigint)`.
   func name(of item: SelectItem) -> String {
     if let alias = item.aliases.first { return alias.seriesText }
     if let name = item.columnName { return name.seriesText }
-    var name = ""
+    var (name, spaced, partsWords) = ("", "", false)
     var quote: Character?
     for letter in owner.text(of: item.expression.span) {
       if let open = quote {
@@ -119,14 +119,20 @@ struct QueryContext {
       } else if letter == "\"" || letter == "'" || letter == "`" {
         quote = letter
       }
-      if quote != nil {
-        name.append(letter)
-      } else if !letter.isWhitespace {
-        name += letter.lowercased()
+      if quote == nil, letter.isWhitespace {
+        if spaced.last != " " { spaced.append(" ") }
+        continue
       }
+      if quote == nil, spaced.last == " ", letter.isWordPart, name.last?.isWordPart == true { partsWords = true }
+      name += quote == nil ? letter.lowercased() : String(letter)
+      spaced += quote == nil ? letter.lowercased() : String(letter)
     }
-    return name
+    return partsWords && !owner.isFormat2 ? spaced : name
   }
+}
+
+extension Character {
+  fileprivate var isWordPart: Bool { isLetter || isNumber || self == "_" }
 }
 
 extension SelectItem {

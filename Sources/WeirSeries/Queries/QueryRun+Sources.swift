@@ -10,7 +10,9 @@ extension QueryRun {
     let alias = written.alias?.seriesText
     switch written.kind {
     case .table(let expression):
-      if case .select(let query) = expression.kind { return try derived(query, alias) }
+      if case .select(let query) = expression.kind {
+        return try statement.callsSequenceFunction ? timedRows(of: query, alias) : derived(query, alias)
+      }
       guard let name = expression.tableName else {
         throw ScriptError(.type, "a query on time-series tables reads tables", at: written.span)
       }

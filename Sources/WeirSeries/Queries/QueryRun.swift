@@ -8,7 +8,7 @@ struct QueryRun {
   let context: QueryContext
 
   func run(_ statement: SelectStatement) throws -> SeriesResult {
-    var result = try single(statement)
+    var result = try single(try statement.inPlainForm(context))
     for operation in statement.setOperations {
       var other = try run(operation.query)
       try other.convertTimes(to: max(result.precision, other.precision))
@@ -81,6 +81,9 @@ struct QueryRun {
     }
     if let window = statement.window, try hasRowFunctions(statement) {
       guard statement.fill == nil else { throw KernelError.value("`fill` makes no rows for functions of single rows") }
+      if let having = statement.having {
+        throw ScriptError(.value, "`having` tests windows, not the values of single rows", at: having.span)
+      }
       var result = try ExternalWindows(
         statement, windows(of: statement), name: Identifier("", span: statement.span), includesEnd: !window.isInterval,
         source, context, run: run
@@ -89,6 +92,14 @@ struct QueryRun {
       return result
     }
     if let children = try source.children(for: statement, context) { source = children }
+    if let having = statement.having, statement.window != nil, statement.fill != nil {
+      let filled = try FilledHaving(having, statement, source, context)
+      statement.having = nil
+      var result = try windows(QueryBinding(statement, source, context), beside: filled.operands)
+      try filled.apply(to: &result, context)
+      try finish(&result, statement)
+      return result
+    }
     let binding = try QueryBinding(statement, source, context)
     let isInterpolation = statement.items.contains { $0.expression.calledFunctions.contains("interp") }
     var result: SeriesResult
@@ -143,13 +154,14 @@ struct QueryRun {
     return windows
   }
 
-  private func windows(_ binding: QueryBinding) throws -> SeriesResult {
+  /// - Parameter operands: hidden columns, before those of `order by`.
+  private func windows(_ binding: QueryBinding, beside operands: [Expression] = []) throws -> SeriesResult {
     let statement = binding.statement
-    let query = try binding.windowed(hidden: OrderClause(statement, context).expressions)
+    let query = try binding.windowed(hidden: operands + OrderClause(statement, context).expressions)
     if query.fill != nil, let function = query.program.aggregates.lazy.compactMap(\.choosing).first {
       throw KernelError.value("`\(function.kind.rawValue)` does not go with `fill`")
     }
-    let table = try binding.windows(of: query)
+    let table = try binding.addingSilentPartitions(to: try binding.windows(of: query), of: query)
     let listed = try WindowList(query, table, binding.bounds)
     var values = try listed.columns(now: context.now)
     try query.fill?.apply(

@@ -41,6 +41,12 @@ final class RowScope: ExpressionScope {
     if found.isEmpty, StreamTarget.isGroupNumber(wanted) {
       found = source.places(of: StreamTarget.groupNumberName, in: table)
     }
+    // Stored views and streams may name a computed column without its blanks.
+    if found.isEmpty, name.isQuoted, source.store == nil,
+      let spaced = source.columns.first(where: { $0.name.filter { $0 != " " } == wanted })
+    {
+      found = source.places(of: spaced.name, in: table)
+    }
     // Columns of ordinary tables may have capital letters.
     if found.isEmpty, !name.isQuoted { found = source.places(ofAnyCase: wanted, in: table) }
     if found.isEmpty, let table, source.isOfSession {

@@ -63,6 +63,7 @@ extension SelectItem {
   /// `last(*)` and the like stand for several columns, which have names.
   fileprivate var needsAlias: Bool {
     guard aliases.isEmpty, expression.seriesName == nil, !expression.isStar else { return false }
+    if expression.withoutDistinct?.seriesName != nil { return false }
     switch expression.kind {
     case .starOf: return false
     case .call(_, let arguments):

@@ -1,0 +1,67 @@
+import WeirSyntax
+import WeirTables
+
+extension QueryBinding {
+  /// Adds the partitions whose tables have no matching rows, with a count of 0, after the others.
+  ///
+  /// That holds for a query with a count and without windows, whose keys are tags or `tbname`.
+  /// - Source: TDengine, `tests/system-test/2-query/group_partition.py`.
+  func addingSilentPartitions(to found: WindowTable, of query: WindowedQuery) throws -> WindowTable {
+    guard statement.window == nil, !context.owner.isFormat2, let snapshot = source.snapshot,
+      found.partitionCount < snapshot.tables.count, !keyColumns.isEmpty,
+      keyColumns.allSatisfy({ $0 >= source.valueCount }), query.program.aggregates.contains(where: \.function.isCount)
+    else { return found }
+    let children = try snapshot.childRows(try tablesByTags(snapshot), now: context.now)
+    guard children.count > found.partitionCount else { return found }
+    let all = try zip(found.keys, keys).map { try Vector.concatenated([$0, $1.expression.values(children)]) }
+    let firsts = try RowGrouping.make(seriesKeys: all).firstRows.filter { $0 >= found.partitionCount }
+    guard !firsts.isEmpty else { return found }
+    let (silent, zeros) = (firsts.map { $0 - found.partitionCount }, [Word](repeating: 0, count: firsts.count))
+    func padded(_ column: Vector) throws -> Vector {
+      try column.gather(Array(0..<column.count) + silent.map { _ in -1 })
+    }
+    var table = found
+    table.keys = try all.map { try $0.gather(Array(0..<found.partitionCount) + firsts) }
+    let order = [Word](repeating: -1, count: found.partitionCount) + silent.map { Word($0) }
+    table.firstRows = try [FixedVector(words: order) as Vector] + found.firstRows.map(padded)
+    table.offsets += silent.indices.map { found.starts.count + $0 + 1 }
+    table.starts += zeros
+    table.ends += zeros
+    table.values = try zip(query.values, found.values).map { wanted, known -> Vector? in
+      guard let known else { return nil }
+      if case .aggregate(let index) = wanted.value, query.program.aggregates[index].function.isCount {
+        return try Vector.concatenated([known, FixedVector(words: zeros)])
+      }
+      if case .column(let input, _) = wanted.value, let tag = query.encoder.inputs[input].column,
+        tag >= source.valueCount
+      {
+        return try Vector.concatenated([known, children.columns[tag].gather(silent)])
+      }
+      return try padded(known)
+    }
+    return table
+  }
+
+  /// The tables for which all conditions on tags hold, also those that are tested row by row.
+  private func tablesByTags(_ snapshot: SeriesSnapshot) throws -> [Int] {
+    func parts(_ condition: Expression) -> [Expression] {
+      if case .tuple(let members) = condition.kind, members.count == 1, let inner = members[0] { return parts(inner) }
+      return condition.conjuncts.count == 1 ? [condition] : condition.conjuncts.flatMap(parts)
+    }
+    var tables = snapshot.tables
+    for condition in statement.conditions.flatMap(parts) {
+      let scope = RowScope(source, hasWindow: false)
+      scope.bounds = bounds.range
+      let bound = binder.condition(try context.binder(scope).bind(condition))
+      guard scope.named.allSatisfy({ $0 >= source.valueCount }) else { continue }
+      tables = try bound.trueRows(in: try snapshot.childRows(tables, now: context.now)).map { tables[$0] }
+    }
+    return tables
+  }
+}
+
+extension AggregateFunction {
+  fileprivate var isCount: Bool {
+    if case .whole(let function) = self { function.kind == .hyperloglog } else { self == .count || self == .countRows }
+  }
+}
