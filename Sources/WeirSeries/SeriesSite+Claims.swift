@@ -32,9 +32,11 @@ extension SeriesSite {
       switch statement.kind {
       case .insert(let insert): insert.targets.compactMap { $0.table.tableName }
       case .delete(let delete): delete.table.tableName.map { [$0] }
-      case .createTable(let create): [create.name]
-      case .createSubtables(let tables): tables.map { $0.name }
-      case .alterTable(let alter): [alter.table]
+      case .update(let update): update.table.tableName.map { [$0] }
+      // The sources of a virtual table may be in any database.
+      case .createTable(let create) where create.kind != .virtualTable: [create.name]
+      case .createSubtables(let tables) where tables[0].columnSources == nil: tables.map { $0.name }
+      case .alterTable(let alter) where !alter.isVirtual: [alter.table]
       case .describe(let name): [name]
       case .drop(let drop) where ![.database, .stream, .topic].contains(drop.kind): drop.names
       case .show(let show) where show.words == ["queries"]: []

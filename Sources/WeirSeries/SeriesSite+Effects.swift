@@ -67,6 +67,7 @@ extension SeriesSite {
       throw error
     }
     if !changes.isEmpty { try announce(changes) }
+    try followTags(after: effects)
   }
 
   /// A super table to which an insert adds children, and the number of its members before.
@@ -101,6 +102,7 @@ extension SeriesSite {
     case .dropTable, .alter, .setView: schemaVersion += 1
     default: break
     }
+    try network.virtualReaders.note(effect, now: now)
     switch effect {
     case .createDatabase(let name, let precision, let delay):
       add(SeriesDatabase(name, precision: precision, created: now, syncDelay: delay))
@@ -201,6 +203,8 @@ extension SeriesSite {
 
   private func alter(_ found: Found, _ change: SchemaChange) throws {
     let (index, column) = (change.index, change.column)
+    if let options = change.options { return try setOptions(of: found, to: options) }
+    moveSources(of: found, for: change)
     if change.isTag, case .family(let family) = found {
       switch change.operation {
       case .add: family.addTag(column)
@@ -219,10 +223,11 @@ extension SeriesSite {
     }
   }
 
-  private func setTags(of path: SeriesPath, to values: [Scalar]) throws {
-    guard case .table(let table) = try existing(path), let family = table.family, values.count == table.tags.count
+  func setTags(of path: SeriesPath, to values: [Scalar]) throws {
+    guard case .table(let table) = try existing(path), values.count == table.tags.count
     else { throw KernelError.value("\(path) has no such tags") }
     try network.announceOtherTags(of: table, now: now) {
+      guard let family = table.family else { return table.tags = values }
       for (tag, value) in values.enumerated() { family.setTag(tag, of: table, to: value) }
     }
   }

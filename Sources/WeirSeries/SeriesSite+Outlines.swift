@@ -10,17 +10,19 @@ extension SeriesSite {
   private func outline(_ member: Found) throws -> TimeSeriesTableOutline {
     func table(_ kind: String, _ rowCount: Int, _ columns: [SeriesColumn]) -> TimeSeriesTableOutline {
       TimeSeriesTableOutline(
-        name: member.name, kind: kind, rowCount: rowCount, columns: columns.map { ($0.name, $0.type.declaration) })
+        name: member.name, kind: (member.isVirtual ? "virtual " : "") + kind, rowCount: rowCount,
+        columns: columns.map { ($0.name, $0.type.declaration) })
     }
     func rowCount(_ source: SeriesSource) throws -> Int {
-      try TableScan(SeriesSnapshot(source, now: now), ticks: .min ... .max, endsOnly: true).store.parts
+      if member.isVirtual { return 0 }
+      return try TableScan(SeriesSnapshot(source, now: now), ticks: .min ... .max, endsOnly: true).store.parts
         .flatMap(\.weights).reduce(0, +)
     }
     switch member {
     case .table(let one):
       return table(
         one.family == nil ? "table" : "child table", try rowCount(SeriesSource(one, name: nil)),
-        one.columns + (one.family?.tags ?? []))
+        one.columns + one.tagColumns)
     case .family(let family):
       return table(
         "super table", try rowCount(SeriesSource(family, name: nil)), family.columns + family.tags)

@@ -185,7 +185,8 @@ extension Statement {
   fileprivate var changesDatabases: Bool {
     switch kind {
     case .createStream(let create): !create.isExplained
-    case .createNamed(let create): create.kind != "index"
+    case .createNamed(let create): create.kind != "index" && create.table == nil
+    case .update: true
     case .maintainDatabase(let statement): statement.work == .alter
     case .createDatabase, .createTable, .createSubtables, .alterTable, .drop, .delete, .pauseStream,
       .resumeStream, .recalculateStream:
@@ -198,7 +199,7 @@ extension Statement {
 extension Statement {
   fileprivate var onlyReads: Bool {
     switch kind {
-    case .use, .describe, .show: true
+    case .use, .describe, .show, .resetQueryCache: true
     case .createStream(let create): create.isExplained
     default: false
     }

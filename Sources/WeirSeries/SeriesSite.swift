@@ -30,6 +30,7 @@ package final class SeriesSite: @unchecked Sendable {
   var lostStreams: [LostStream] = []
   /// In the order of their creation.
   var topics: [SeriesTopic] = []
+  var tagFollowers = TagFollowers()
   /// How many statements of the present task are within each other.
   var depth: Int { lock.holder.statementDepth }
   private var isCalling: Bool { lock.holder.isCalling }
@@ -269,7 +270,10 @@ package final class SeriesSite: @unchecked Sendable {
 
   // MARK: Changes
 
-  func add(_ database: SeriesDatabase) { listedDatabases.append(database) }
+  func add(_ database: SeriesDatabase) {
+    database.site = self
+    listedDatabases.append(database)
+  }
 
   func add(_ stream: SeriesStream) throws {
     try limitLateRows(of: stream)

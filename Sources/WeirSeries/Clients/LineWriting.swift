@@ -49,6 +49,9 @@ private struct LinePlan {
     guard family != nil || database?.hasTable(measurement.name) != true else {
       throw LineBatch.error(inLine: measurement.line, "the table `\(measurement.name)` is no super table")
     }
+    guard family?.options.isVirtual != true else {
+      throw LineBatch.error(inLine: measurement.line, "`\(measurement.name)` is a virtual table, which stores no rows")
+    }
     guard measurement.name.utf8.count <= SeriesDatabase.nameLengthMax else {
       throw LineBatch.error(inLine: measurement.line, "a measurement has \(SeriesDatabase.nameLengthMax) bytes at most")
     }

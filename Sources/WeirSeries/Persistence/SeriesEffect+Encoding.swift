@@ -1,11 +1,12 @@
 import WeirLog
 import WeirTables
 
-// The bytes of effects in a journal of format 3. The numbers of the kinds are a part of the format.
+// The bytes of effects in a journal of format 3 or later. The numbers of the kinds are a part of the format.
 extension SeriesEffect: SavedState {
   private enum Kind: UInt8 {
     case createDatabase = 1, setSyncDelay, dropDatabase, createTable, createChildren, dropTable, alter, setTags
     case insert, delete, setView, addStream, stream, wake, setRetention, addTopic, dropTopic, addSegments
+    case setOptions
   }
 
   func save(_ encoder: inout ByteEncoder) {
@@ -35,8 +36,8 @@ extension SeriesEffect: SavedState {
       encoder.add(children)
     case .dropTable(let path): begin(.dropTable, path.database, path.name)
     case .alter(let path, let change):
-      begin(.alter, path.database, path.name)
-      change.save(&encoder)
+      begin(change.options == nil ? .alter : .setOptions, path.database, path.name)
+      if let options = change.options { options.save(&encoder) } else { change.save(&encoder) }
     case .setTags(let path, let values):
       begin(.setTags, path.database, path.name)
       encoder.add(scalars: values)
@@ -88,6 +89,7 @@ extension SeriesEffect: SavedState {
     case .dropTable: self = .dropTable(try path())
     case .alter: self = .alter(try path(), try SchemaChange(saved: &decoder))
     case .setTags: self = .setTags(try path(), try decoder.scalars())
+    case .setOptions: self = .setOptions(try path(), try TableOptions(saved: &decoder))
     case .insert: self = .insert(try JournalRows(&decoder))
     case .addSegments: self = .addSegments(try path(), try decoder.states(), lastTimes: try decoder.words())
     case .delete: self = .delete(try path(), try decoder.states())

@@ -33,8 +33,8 @@ final class SeriesJournal {
   /// The size of the file below which a failed renewal is not tried again.
   private var retryBytes = 0
 
-  /// The mark of the file is `weirmap2` for format 3, and `weirmap1` for format 2.
-  private static let version = 2
+  /// The mark of the file is `weirmap3` for format 4, `weirmap2` for format 3, and `weirmap1` for format 2.
+  private static let version = 3
   private static let identity: UInt64 = 0x7365_7269_6573
   /// There may be so many bytes of statements, however small the image is: `timeSeriesJournalSize`.
   var statementBytesMin = 64 << 20

@@ -3,11 +3,12 @@ import WeirTables
 
 /// An image of all databases and streams, as records of the journal.
 ///
-/// Databases come first, then the head and the segments of each store, then the streams and the views.
+/// Databases and the options of their tables come first, then the head and the segments of each store, then the
+/// streams and the views.
 struct SiteImage {
   enum Part: UInt8 {
     case database = 1, rows, lines, format2Stream, format2View, format2LostStream, stream, view, lostStream
-    case retention, segments, topic
+    case retention, segments, topic, options
   }
 
   private let site: SeriesSite
@@ -31,7 +32,7 @@ struct SiteImage {
       }
     }
     return ImageSnapshot(
-      databases: site.databases.map(record) + site.databases.map(retentionRecord), stores: stores,
+      databases: site.databases.map(record) + site.databases.map(retentionRecord) + [optionsRecord()], stores: stores,
       segmentNumbers: site.segmentNumbers,
       others: try site.databases.flatMap(segmentRecords) + site.streams.map(record)
         + site.databases.flatMap(\.views).map(record)
@@ -103,6 +104,12 @@ struct SiteImage {
     encoder.add(database.name)
     database.retention.save(&encoder)
     encoder.add(isTrue: database.showsExpiredRows)
+    return encoder.bytes
+  }
+
+  private func optionsRecord() -> [UInt8] {
+    var encoder = SiteImage.encoder(.options)
+    encoder.add(site.databases.flatMap(\.optionEffects))
     return encoder.bytes
   }
 
@@ -182,6 +189,7 @@ struct SiteImage {
       _ = try site.restoreStream(try SavedStream(saved: &decoder), number: site.nextStreamNumber, BindingResults()) {
         try $0.restore(&decoder)
       }
+    case .options: try site.apply(try decoder.states(SeriesEffect.self))
     case .topic: site.topics.append(try SeriesTopic(saved: &decoder))
     case .view: try restoreView(try JournalStatement(saved: &decoder))
     case .format2View: try restoreView(try JournalStatement(&decoder))

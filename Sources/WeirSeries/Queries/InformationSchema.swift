@@ -34,6 +34,7 @@ struct InformationSchema {
 
   private func content(_ table: String) throws -> Content {
     switch table {
+    case "ins_virtual_tables_referencing": references(of: site.databases.flatMap(\.tables))
     case "ins_databases": databases
     case "ins_stables": superTables
     case "ins_tables": tables
@@ -59,14 +60,14 @@ struct InformationSchema {
   private var databases: Content {
     let columns = [
       text("name"), time("create_time"), number("ntables"), text("precision"), number("vgroups"), number("replica"),
-      text("status"), number("wal_level"), text("duration"), text("keep"),
+      text("status"), number("wal_level"), text("duration"), text("keep"), text("cachemodel"),
     ]
     let rows = site.databases.map { database -> [Scalar] in
       [
         .text(database.name), moment(database.created), .integer(Int64(database.tables.count)),
         .text(database.precision.rawValue), .integer(1), .integer(1), .text("ready"),
         .integer(database.syncDelay == nil ? 1 : 2), .text(Retention.text(database.retention.spanMilliseconds)),
-        database.retention.keepMilliseconds.map { .text(Retention.text($0)) } ?? .null,
+        database.retention.keepMilliseconds.map { .text(Retention.text($0)) } ?? .null, .text("none"),
       ]
     }
     return (columns, rows)
@@ -75,12 +76,13 @@ struct InformationSchema {
   private var superTables: Content {
     let columns = [
       text("stable_name"), text("db_name"), time("create_time"), number("columns"), number("tags"),
+      text("table_comment"), SeriesColumn(name: "isvirtual", type: .bool),
     ]
     let rows = site.databases.flatMap { database in
       database.superTables.map { family -> [Scalar] in
         [
           .text(family.name), .text(database.name), moment(family.created), .integer(Int64(family.columns.count)),
-          .integer(Int64(family.tags.count)),
+          .integer(Int64(family.tags.count)), family.options.shownComment, .integer(family.options.isVirtual ? 1 : 0),
         ]
       }
     }
@@ -96,8 +98,8 @@ struct InformationSchema {
     let rows = tables.enumerated().map { index, table -> [Scalar] in
       [
         .text(table.name), .text(table.database.name), moment(table.created), .integer(Int64(table.columns.count)),
-        table.family.map { .text($0.name) } ?? .null, .integer(Int64(index + 1)), .integer(1), .integer(0), .null,
-        .text(table.family == nil ? "NORMAL_TABLE" : "CHILD_TABLE"),
+        table.family.map { .text($0.name) } ?? .null, .integer(Int64(index + 1)), .integer(1),
+        .integer(table.options.ttlDays), table.options.shownComment, .text(table.typeName),
       ]
     }
     return (columns, rows)
@@ -134,7 +136,7 @@ struct InformationSchema {
       site.databases.flatMap { database in
         database.superTables.flatMap { rows($0.name, database.name, "SUPER_TABLE", $0.columns) }
           + database.tables.flatMap {
-            rows($0.name, database.name, $0.family == nil ? "NORMAL_TABLE" : "CHILD_TABLE", $0.columns)
+            rows($0.name, database.name, $0.typeName, $0.columns)
           }
       }
     )
@@ -176,4 +178,12 @@ struct InformationSchema {
     }
     return (columns, rows + lost)
   }
+}
+
+extension TableOptions {
+  fileprivate var shownComment: Scalar { comment.map { .text($0) } ?? .null }
+}
+
+extension SeriesTable {
+  fileprivate var typeName: String { (isVirtual ? "VIRTUAL_" : "") + (family == nil ? "NORMAL_TABLE" : "CHILD_TABLE") }
 }

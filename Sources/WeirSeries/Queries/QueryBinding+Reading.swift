@@ -56,7 +56,7 @@ extension QueryBinding {
   func reader(_ used: Set<Int>, tables: [Int], first: FirstRows? = nil, isInWorker: Bool = false) throws -> SourceReader
   {
     let threads: any Threads = isInWorker ? SerialThreads() : context.site.site.host.threads
-    var parts = try source.parts(used, ticks: bounds.range, tables: tables, threads: threads)
+    var parts = try source.parts(used.union(rowFilterColumns), ticks: bounds.range, tables: tables, threads: threads)
     if rowFilter == nil, let first, let order = first.order, var scan = parts as? TableScan {
       scan.keepFirstRows(first.count, by: order)
       parts = scan

@@ -50,7 +50,9 @@ final class QuerySources {
           try NestingLimit.checkStack("the views are nested too deeply")
           add(view.query, context.inside(view))
         } catch { entries[Self.key(name, context)] = .failure(error) }
-      case .success(.rows(let source)): pinned += source.snapshot?.store.segments.map(\.segment.summary.number) ?? []
+      case .success(.rows(let source)):
+        pinned += source.snapshot?.store.segments.map(\.segment.summary.number) ?? []
+        pinned += source.snapshot?.virtual?.segmentNumbers ?? []
       case .failure: break
       }
     }

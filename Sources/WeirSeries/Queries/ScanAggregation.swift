@@ -23,7 +23,7 @@ struct ScanAggregation {
     let tables = try binding.tables()
     let partitions = try binding.tablePartitions(tables)
     let used = partitions == nil ? binding.rowColumns.union(query.keyColumns) : binding.rowColumns
-    if let partitions, let snapshot = binding.source.snapshot, readsOnlyEnds {
+    if let partitions, let snapshot = binding.source.snapshot, snapshot.virtual == nil, readsOnlyEnds {
       let scan = try TableScan(snapshot, ticks: binding.bounds.range, tables: tables, endsOnly: true)
       let reader = SourceReader(scan, of: binding.source, used)
       let partials = try (0..<scan.count).compactMap { part in

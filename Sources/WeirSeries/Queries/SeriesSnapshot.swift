@@ -26,6 +26,8 @@ struct SeriesSnapshot {
   let firstTime: Int64
   /// See `SeriesDatabase.showsExpiredRows`.
   let showsExpiredRows: Bool
+  /// The sources of virtual tables, whose `store` is empty; nil for other tables.
+  let virtual: VirtualSnapshot?
 
   /// - Parameters:
   ///   - tables: ascending ordinals of children; nil for all tables of the source.
@@ -37,11 +39,13 @@ struct SeriesSnapshot {
     (store, columns, precision) = (rows.snapshot(of: self.tables), source.findColumns(), source.precision)
     readPrecision = precision
     if case .table(let table) = source.kind, table.family == nil {
-      childColumns = [try StringVector([table.name])]
+      let tags = try zip(table.tagColumns, table.tags).map { try Vector.of([$1], $0.type.form) }
+      childColumns = [try StringVector([table.name]) as Vector] + tags
     } else {
       childColumns = try source.superTable?.childColumns() ?? []
     }
     (firstTime, showsExpiredRows) = (now.map(database.firstTime) ?? .min, database.showsExpiredRows)
+    virtual = rows.isVirtual ? try VirtualSnapshot(source.members(tables ?? source.ordinals), now: now) : nil
   }
 
   /// One row for each of some tables, with its name and tags. The other columns are empty.
@@ -79,10 +83,16 @@ extension SeriesSource {
     return superTable.map { family in family.members.indices.filter { family.members[$0] != nil } } ?? []
   }
 
+  /// The tables with some ordinals, except dropped ones.
+  fileprivate func members(_ ordinals: [Int]) -> [SeriesTable] {
+    if case .table(let table) = kind { return [table] }
+    return ordinals.compactMap { superTable?.members[$0] }
+  }
+
   /// Finds the columns by their names: the table of a stream may have changed since the source was made.
   func findColumns() -> [SeriesSnapshot.Column] {
     let own = if case .table(let table) = kind { table.columns } else { superTable?.columns ?? [] }
-    let tags = superTable?.tags ?? []
+    let tags = if case .table(let table) = kind { table.tagColumns } else { superTable?.tags ?? [] }
     return columns.map { column in
       if let place = own.index(of: column.name) { return .stored(place, own[place]) }
       if column.name == SeriesSource.tableName { return .tag(0) }

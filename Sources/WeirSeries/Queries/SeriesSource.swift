@@ -52,8 +52,7 @@ struct SeriesSource {
   init(_ table: SeriesTable, name: String?) {
     kind = .table(table)
     precision = table.database.precision
-    let tags = table.family?.tags ?? []
-    columns = SeriesSource.columns(table.columns, tags, name ?? table.name, listsTags: false)
+    columns = SeriesSource.columns(table.columns, table.tagColumns, name ?? table.name, listsTags: false)
     valueCount = table.columns.count
   }
 
@@ -157,6 +156,9 @@ struct SeriesSource {
   ) throws -> any RowSource {
     if case .rows(let rows) = kind { return try rows(used.union(orderingColumns)) }
     let snapshot = try snapshot ?? SeriesSnapshot(self, tables: tables)
+    if let virtual = try snapshot.virtual?.counting(in: snapshot.readPrecision) {
+      return try VirtualScan(snapshot, virtual, used: used, ticks: ticks, tables: tables)
+    }
     return try TableScan(snapshot, ticks: ticks, tables: tables, threads: threads)
   }
 

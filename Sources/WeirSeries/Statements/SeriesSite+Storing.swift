@@ -18,6 +18,9 @@ extension SeriesSite {
       // A large insert writes its segments before its effects are recorded.
       for part in parts { try require(.insert, to: part.secured) }
       for part in parts { try part.requireKeys() }
+      if let part = parts.first(where: { $0.store.isVirtual }) {
+        throw KernelError.virtualTable(JournalRows(part).path.name, "stores no rows")
+      }
       // Pending output of streams for these tables comes before other rows.
       if network.isOwing, parts.contains(where: { $0.family.map(network.isTarget) ?? false }) {
         try SeriesSite.whole { try network.publish(now: now) }
@@ -78,6 +81,7 @@ extension SeriesSite {
     _ record: inout SingleRowRecord?
   ) throws -> Bool {
     try requireNoCall()
+    if store.isVirtual { return false }
     guard !network.isTarget(store), !hasHome || (journal?.isWritable == true && record != nil) else { return false }
     guard database.retention.keepMilliseconds == nil || values[0].rawInteger >= database.firstTime(now: now) else {
       return false

@@ -17,6 +17,7 @@ extension StatementRun {
     case .table(let table): (source, tables) = (SeriesSource(table, name: nil), [table])
     case .family(let family): (source, tables) = (SeriesSource(family, name: nil), family.children)
     }
+    if found.isVirtual { throw KernelError.virtualTable(found.name, "stores no rows") }
     let context = context(source.precision)
     let scope = DeletionScope(source)
     let binder = context.binder(scope)
@@ -63,8 +64,16 @@ extension StatementRun {
   func alterTable(_ alter: AlterTableStatement) throws {
     let found = try site.tableOrFamily(alter.table, in: session, for: .describe)
     try requireUnused(alter, found)
+    guard found.isVirtual || !alter.isVirtual else { throw Self.notVirtual(alter.table) }
     for change in alter.changes {
+      if let effects = try virtualEffects(of: change, on: found) {
+        try site.commit(effects)
+        continue
+      }
       switch (found, change) {
+      case (_, .options(let written)):
+        let options = try options(written, over: found.options)
+        if options != found.options { try site.commit([.setOptions(found.path, options)]) }
       case (.table(let table), .setTags(let settings)): try setTags(settings, of: table)
       case (.table(let table), _) where table.family == nil:
         try site.commit(try changes(change, of: found.altered).map { .alter(SeriesPath(table), $0) })
@@ -111,7 +120,7 @@ extension StatementRun {
     if tags != table.tags { try site.commit([.setTags(SeriesPath(table), tags)]) }
   }
 
-  private func changes(_ change: AlterTableStatement.Change, of table: any AlteredTable) throws -> [SchemaChange] {
+  func changes(_ change: AlterTableStatement.Change, of table: any AlteredTable) throws -> [SchemaChange] {
     switch change {
     case .addColumns(let definitions): return try added(definitions, to: table, isTag: false)
     case .dropColumns(let names):
@@ -128,7 +137,6 @@ extension StatementRun {
       }
     case .renameColumn(let old, let new): return [try renamed(old, to: new, in: table, isTag: false)]
     case .modifyColumn(let definition): return [try lengthened(definition, in: table.columns, isTag: false)]
-    case .options: return []
     default:
       guard let family = table as? SuperTable else { throw KernelError.value("a normal table has no tags") }
       return try tagChanges(change, of: family)
@@ -181,7 +189,7 @@ extension StatementRun {
     return SchemaChange(operation: .changeType, isTag: isTag, index: place, column: column)
   }
 
-  private func place(_ name: Identifier, in columns: [SeriesColumn]) throws -> Int {
+  func place(_ name: Identifier, in columns: [SeriesColumn]) throws -> Int {
     guard let place = columns.index(of: name) else {
       throw ScriptError(missing: .column, "there is no column `\(name.text)`", at: name.span)
     }

@@ -18,6 +18,7 @@ extension StatementRun {
       if databases.contains(where: { $0.name == session.timeSeriesDatabase }) { session.timeSeriesDatabase = nil }
     case .stream: try dropStreams(drop)
     case .index: break
+    case .tsma: site.tell("`drop tsma` changes nothing: Weir keeps no TSMAs")
     case .view: try dropViews(drop)
     case .topic: try dropTopics(drop)
     default: try dropTables(drop)
@@ -35,6 +36,9 @@ extension StatementRun {
         }
         if case .table = one, drop.kind == .superTable {
           throw KernelError(missing: .table, "STable not exist: \(name.last.text)")
+        }
+        if drop.kind == .virtualTable {
+          guard case .table(let table) = one, table.isVirtual else { throw Self.notVirtual(name) }
         }
         found.append(one)
       } catch let error as KernelError where error.kind == .name && drop.ifExists { continue }
@@ -80,28 +84,35 @@ extension StatementRun {
     }
     switch try site.tableOrFamily(name, in: session, for: .describe) {
     case .table(let table):
-      return try described(table.columns, tags: table.family?.tags ?? [], hasSecondKey: table.hasSecondKey)
+      let sources: [ColumnPath?] =
+        table.columns.map { table.options.columnSources[$0.name] }
+        + table.tagColumns.map { table.options.tagSources[$0.name] }
+      return try described(
+        table.columns, tags: table.tagColumns, hasSecondKey: table.hasSecondKey,
+        sources: table.isVirtual ? sources : nil)
     case .family(let family):
       return try described(family.columns, tags: family.tags, hasSecondKey: family.hasSecondKey)
     }
   }
 
-  private func described(_ columns: [SeriesColumn], tags: [SeriesColumn], hasSecondKey: Bool) throws -> Cell {
+  private func described(
+    _ columns: [SeriesColumn], tags: [SeriesColumn], hasSecondKey: Bool, sources: [ColumnPath?]? = nil
+  ) throws -> Cell {
     let all = columns + tags
     let notes = all.indices.map { $0 >= columns.count ? "TAG" : $0 == 1 && hasSecondKey ? "COMPOSITE KEY" : "" }
-    return .table(
-      try Table(
-        names: ["field", "type", "length", "note"],
-        columns: [
-          try StringVector(all.map(\.name)), try StringVector(all.map(\.type.name)),
-          try ValueForm.integer.vector(all.map { Word($0.type.size) }, TextPool()).cast(to: .int),
-          try StringVector(notes),
-        ]))
+    var shown: [Vector] = [
+      try StringVector(all.map(\.name)), try StringVector(all.map(\.type.name)),
+      try ValueForm.integer.vector(all.map { Word($0.type.size) }, TextPool()).cast(to: .int),
+      try StringVector(notes),
+    ]
+    if let sources { shown.append(try StringVector(sources.map { $0?.description ?? "" })) }
+    return .table(try Table(names: Array(["field", "type", "length", "note", "ref"][..<shown.count]), columns: shown))
   }
 
   // MARK: Show
 
   func show(_ show: ShowStatement) throws -> Cell {
+    if let shown = try showVirtual(show) { return shown }
     switch show.words {
     case ["databases"], ["user", "databases"]: return try list("name", site.databases.map(\.name), show)
     case ["system", "databases"]: return try list("name", InformationSchema.names.sorted(), show)
@@ -128,7 +139,7 @@ extension StatementRun {
           columns: [try StringVector([stream.name]), try StringVector([stream.text])]))
     case ["tables"], ["child", "tables"], ["normal", "tables"]:
       let tables = try shownDatabase(show).tables.filter { table in
-        show.words[0] == "tables" || (table.family == nil) == (show.words[0] == "normal")
+        !table.isVirtual && (show.words[0] == "tables" || (table.family == nil) == (show.words[0] == "normal"))
       }
       return try list("table_name", tables.map(\.name), show)
     case ["stables"]: return try list("stable_name", try shownDatabase(show).superTables.map(\.name), show)
@@ -146,6 +157,7 @@ extension StatementRun {
       return try tags(of: name)
     default:
       if let table = StatementRun.systemTables[show.words.joined(separator: " ")] { return try system(table) }
+      throw KernelError.unsupported("Weir does not have TDengine's `show \(show.words.joined(separator: " "))`")
     }
     throw KernelError.unsupported("`show \(show.words.joined(separator: " "))` has nothing to show here")
   }
@@ -156,6 +168,8 @@ extension StatementRun {
     "vgroups": "ins_vgroups", "users": "ins_users", "functions": "ins_functions", "topics": "ins_topics",
     "user privileges": "ins_user_privileges",
     "indexes": "ins_indexes", "queries": "perf_queries", "connections": "perf_connections",
+    "apps": "perf_apps", "consumers": "perf_consumers", "qnodes": "ins_qnodes", "subscriptions": "ins_subscriptions",
+    "transactions": "perf_trans", "tsmas": "ins_tsmas",
     "variables": "ins_configs", "local variables": "ins_configs", "cluster variables": "ins_configs",
   ]
 
@@ -183,7 +197,7 @@ extension StatementRun {
     return .table(try QueryRun(context: context).run(query).table(context.clock))
   }
 
-  private func shownDatabase(_ show: ShowStatement) throws -> SeriesDatabase {
+  func shownDatabase(_ show: ShowStatement) throws -> SeriesDatabase {
     guard let name = show.names.first else { return try site.databaseInUse(session.timeSeriesDatabase) }
     guard let database = site.database(name.last.seriesText) else {
       throw KernelError(missing: .database, "Database not exist: \(name.last.text)")
@@ -191,7 +205,7 @@ extension StatementRun {
     return database
   }
 
-  private func list(_ column: String, _ names: [String], _ show: ShowStatement) throws -> Cell {
+  func list(_ column: String, _ names: [String], _ show: ShowStatement) throws -> Cell {
     var names = names
     if let pattern = show.pattern,
       case .text(let text) = try context(.milliseconds).constants.bind(pattern).scalar(now: 0)
@@ -203,7 +217,7 @@ extension StatementRun {
   }
 
   private func tags(of name: QualifiedName) throws -> Cell {
-    guard case .table(let table) = try site.tableOrFamily(name, in: session), let family = table.family else {
+    guard case .table(let table) = try site.tableOrFamily(name, in: session), !table.tagColumns.isEmpty else {
       throw KernelError.value("only a child table has values of tags")
     }
     let clock = context(table.database.precision).clock
@@ -214,7 +228,7 @@ extension StatementRun {
       try Table(
         names: ["tag_name", "tag_type", "tag_value"],
         columns: [
-          try StringVector(family.tags.map(\.name)), try StringVector(family.tags.map(\.type.declaration)),
+          try StringVector(table.tagColumns.map(\.name)), try StringVector(table.tagColumns.map(\.type.declaration)),
           try StringVector(values),
         ]))
   }
@@ -226,7 +240,9 @@ extension StatementRun {
       }.joined(separator: ", ")
     }
     let text: String
-    switch try site.tableOrFamily(name, in: session) {
+    let found = try site.tableOrFamily(name, in: session)
+    switch found {
+    case .table(let table) where table.isVirtual: return try declared(table.name, declaration(ofVirtual: table))
     case .family(let family):
       text = "CREATE STABLE `\(family.name)` (\(list(family.columns, family.hasSecondKey))) TAGS (\(list(family.tags)))"
     case .table(let table):
@@ -234,21 +250,13 @@ extension StatementRun {
         text = "CREATE TABLE `\(table.name)` (\(list(table.columns, table.hasSecondKey)))"
         break
       }
-      let values = table.tags.map { value -> String in
-        switch value {
-        case .null: "NULL"
-        case .integer(let number): String(number)
-        case .real(let number): NumberText.shortest(number)
-        case .decimal(let number): number.text
-        case .text(let text): "\"\(text)\""
-        }
-      }
+      let values = table.tags.map(\.literal)
       text = "CREATE TABLE `\(table.name)` USING `\(family.name)` TAGS (\(values.joined(separator: ", ")))"
     }
-    return try declared(name.last.seriesText, text)
+    return try declared(found.name, text + found.options.declaration + (found.isVirtual ? " VIRTUAL 1" : ""))
   }
 
-  private func declared(_ name: String, _ statement: String) throws -> Cell {
+  func declared(_ name: String, _ statement: String) throws -> Cell {
     let isDatabase = statement.hasPrefix("CREATE DATABASE")
     return .table(
       try Table(

@@ -26,7 +26,9 @@ extension StatementRun {
       if create.ifNotExists { return }
       throw ScriptError(.name, "Topic already exists: \(name)", at: create.name.span)
     }
-    let database = try rows(ofTopic: create).source.database?.name ?? ""
+    let source = try rows(ofTopic: create).source
+    guard source.store?.isVirtual != true else { throw KernelError.unsupported("a virtual table has no topics") }
+    let database = source.database?.name ?? ""
     let topic = SeriesTopic(name: name, database: database, definition: try site.definition(text, variables, session))
     try site.commit([.addTopic(topic)])
   }

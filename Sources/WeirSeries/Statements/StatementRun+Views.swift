@@ -3,11 +3,12 @@ import WeirSyntax
 import WeirTables
 
 extension StatementRun {
-  /// `create view`, `create topic` and `create index`.
+  /// `create view`, `create topic`, `create tsma` and `create index`.
   func create(_ create: CreateNamedStatement, at span: SourceSpan) throws {
     switch create.kind {
     case "view": try createView(create, text: session.text(of: span))
     case "topic": try createTopic(create, text: session.text(of: span))
+    case "tsma", "recursive tsma": try createTSMA(create)
     // Tags are found without one.
     default: return
     }

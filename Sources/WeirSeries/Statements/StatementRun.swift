@@ -63,9 +63,9 @@ struct StatementRun {
     case .createNamed(let create): try self.create(create, at: statement.span)
     case .describe(let name): return try describe(name)
     case .show(let show): return try self.show(show)
-    case .update:
-      throw ScriptError(
-        .unsupported, "rows of a time-series table are not updated: insert them again", at: statement.span)
+    case .update(let update): try UpdateRun(self, update).run()
+    // No results of queries are cached.
+    case .resetQueryCache: break
     default: throw ScriptError(.unsupported, "this statement cannot be run on time-series tables", at: statement.span)
     }
     return .missing
@@ -167,13 +167,21 @@ struct StatementRun {
     }
     let hasSecondKey = try self.hasSecondKey(create.columns, columns)
     let path = SeriesPath(database.name, name)
-    guard create.kind == .superTable || !create.tags.isEmpty else {
-      return try site.commit([.createTable(path, columns: columns, tags: nil, hasSecondKey: hasSecondKey)])
+    let isFamily = create.kind == .superTable || create.kind == .table && !create.tags.isEmpty
+    let options = try options(create.options, over: TableOptions(), isNewFamily: isFamily)
+    if hasSecondKey, options.isVirtual || create.kind == .virtualTable {
+      throw KernelError.virtualTable(name, "has no composite key")
+    }
+    let further =
+      try create.kind == .virtualTable
+      ? virtualEffects(of: create, columns, in: database, options) : options.effects(for: path)
+    guard isFamily else {
+      return try site.commit([.createTable(path, columns: columns, tags: nil, hasSecondKey: hasSecondKey)] + further)
     }
     let tags = try self.columns(create.tags)
     guard !tags.isEmpty else { throw KernelError.value("a super table has tags") }
     try requireDifferent(columns + tags)
-    try site.commit([.createTable(path, columns: columns, tags: tags, hasSecondKey: hasSecondKey)])
+    try site.commit([.createTable(path, columns: columns, tags: tags, hasSecondKey: hasSecondKey)] + further)
   }
 
   func columns(_ definitions: [ColumnDefinition]) throws -> [SeriesColumn] {
@@ -207,6 +215,7 @@ struct StatementRun {
 
   private func createSubtables(_ tables: [CreateSubtable]) throws {
     var planned: [(name: String, family: SuperTable, tags: [Scalar])] = []
+    var further: [SeriesEffect] = []
     for table in tables {
       let database = try site.database(of: table.name, in: session)
       let name = table.name.last.seriesText
@@ -215,11 +224,23 @@ struct StatementRun {
       guard !planned.contains(where: { $0.name == name && $0.family.database === database }) else {
         throw KernelError(.name, "Table already exists: \(name)")
       }
-      let (family, tags) = try self.tags(table.clause, in: database)
+      let (family, tags, options) = try child(table, in: database)
       planned.append((name, family, tags))
+      further += options.effects(for: SeriesPath(database.name, name))
     }
-    try site.commit(
-      planned.map { .createChildren(SeriesPath($0.family), [InsertPart.NewChild(name: $0.name, tags: $0.tags)]) })
+    let created: [SeriesEffect] = planned.map {
+      .createChildren(SeriesPath($0.family), [InsertPart.NewChild(name: $0.name, tags: $0.tags)])
+    }
+    try site.commit(created + further)
+  }
+
+  private func child(
+    _ table: CreateSubtable, in database: SeriesDatabase
+  ) throws -> (family: SuperTable, tags: [Scalar], options: TableOptions) {
+    if table.columnSources != nil { return try virtualChild(table, in: database) }
+    let (family, tags) = try self.tags(table.clause, in: database)
+    if family.options.isVirtual { throw KernelError.virtualTable(family.name, "gets children by `create vtable`") }
+    return (family, tags, try options(table.clause.options, over: TableOptions()))
   }
 
   /// The super table of a `using` clause, and a value for each of its tags.

@@ -31,6 +31,8 @@ final class RowStore {
   /// The name of its database.
   let database: String
   let isFamily: Bool
+  /// Whether its tables are virtual ones. It has no rows then.
+  @exclusivity(unchecked) var isVirtual = false
   /// Whether the second column belongs to the key.
   let hasSecondKey: Bool
   /// Streams have been told of the rows before this one.

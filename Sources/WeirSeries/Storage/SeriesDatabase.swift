@@ -10,6 +10,8 @@ final class SeriesDatabase {
   /// to outlive the process.
   var syncDelay: Int64?
   var retention = Retention()
+  /// The site in which its virtual tables find their sources.
+  weak var site: SeriesSite?
   /// Why the database is refused: see `SeriesSite+Damage`.
   var failure: (any Error)?
   /// Whether rows were inserted that had expired already. Queries then see the whole head until `flush database`, so

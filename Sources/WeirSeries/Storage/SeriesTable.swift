@@ -13,8 +13,9 @@ final class SeriesTable {
   let family: SuperTable?
   /// The index among the children of its super table, in the order of their creation; 0 for a normal table.
   let ordinal: Int
-  /// One for each tag of the super table.
+  /// One for each of `tagColumns`.
   var tags: [Scalar]
+  var options = TableOptions()
   /// The children of a super table share theirs.
   let store: RowStore
   private var ownColumns: [SeriesColumn]
@@ -64,6 +65,7 @@ final class SeriesTable {
 
   /// The time of the last row in ticks; nil without rows.
   var lastTick: Int64? {
+    if isVirtual { return originTables.compactMap(\.lastTick).max() }
     let time = store.lines[ordinal].lastTime
     return time == .min ? nil : TemporalConversion.floorDivide(time, database.precision.stored(1))
   }

@@ -8,6 +8,7 @@ final class SuperTable {
   private(set) var columns: [SeriesColumn]
   private(set) var tags: [SeriesColumn]
   let store: RowStore
+  var options = TableOptions()
   var hasSecondKey: Bool { store.hasSecondKey }
   /// Grows when a child gets other tags.
   private(set) var tagVersion = 0

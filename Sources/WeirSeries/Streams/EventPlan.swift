@@ -105,7 +105,7 @@ struct EventPlan {
       tables: members.map { Word($0.ordinal) })
     for index in source.source.valueCount..<rows.columns.count {
       let column = source.source.columns[index]
-      let tag = source.superTable?.tags.index(of: column.name)
+      let tag = (source.table?.tagColumns ?? source.family?.tags)?.index(of: column.name)
       rows.columns[index] = try Vector.of(
         members.map { member in tag.map { member.tags[$0] } ?? .text(member.name) }, column.type.form)
     }

@@ -99,7 +99,7 @@ final class SeriesStream {
   // MARK: Rows
 
   /// Whether rows of a child with new tags are counted again under these. Otherwise they stay as they were counted.
-  var movesRows: Bool { core.countsRowsAgain && readsTags }
+  var movesRows: Bool { core.countsRowsAgain && readsTags && !source.store.isVirtual }
 
   private var readsTags: Bool {
     let tags = source.source.valueCount..<source.source.columns.count
@@ -125,6 +125,13 @@ final class SeriesStream {
   }
 
   func fail(_ error: any Error) { failure = ScriptError(error, at: .none).text }
+
+  /// Takes in a change of virtual tables, whose rows have no numbers.
+  func take(aligned input: StreamInput, now: Int64) throws {
+    guard !isPaused else { return queue.append((input, now)) }
+    isDirty = true
+    try perform(StreamStep(.input(input), now: now))
+  }
 
   private func input(of change: StreamChange) throws -> StreamInput {
     let inserted = try source.read(change.inserted)

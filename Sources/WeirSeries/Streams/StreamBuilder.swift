@@ -217,6 +217,7 @@ extension SeriesSite {
   /// Streams with triggers of their own may share a super table, because they never remove rows from it.
   /// - Throws: `.value` for a target that another stream writes to, `.unsupported` for one that feeds the source.
   func requireFree(_ target: StreamTarget, for source: StreamSource, hasTrigger: Bool = false) throws {
+    if target.store.isVirtual { throw KernelError.virtualTable(target.name, "stores no rows") }
     let mayShare = if case .family = target.destination { hasTrigger } else { false }
     guard !streams.contains(where: { $0.writes(to: target.store) && !(mayShare && $0.core is EventStreamCore) }) else {
       throw KernelError.value("Cannot write the same stable as other stream: \(target.name)")
@@ -227,12 +228,12 @@ extension SeriesSite {
   }
 
   /// Whether what is written to a table comes to a source again, perhaps through other streams.
-  private func feeds(_ store: RowStore, _ source: StreamSource) -> Bool {
+  func feeds(_ store: RowStore, _ source: StreamSource) -> Bool {
     var seen: [RowStore] = [store]
     var next = 0
     while next < seen.count {
-      if source.store === seen[next] { return true }
-      for stream in streams where stream.source.store === seen[next] {
+      if source.takesRows(of: seen[next]) { return true }
+      for stream in streams where stream.source.takesRows(of: seen[next]) {
         if !seen.contains(where: { $0 === stream.target.store }) { seen.append(stream.target.store) }
       }
       next += 1

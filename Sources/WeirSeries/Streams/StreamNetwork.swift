@@ -16,6 +16,7 @@ final class StreamNetwork {
   @exclusivity(unchecked) private var readers: [ObjectIdentifier: StoreReaders] = [:]
   private(set) var feeds: [SeriesFeed] = []
   let deliveries = FeedDeliveries()
+  let virtualReaders = VirtualReaders()
   /// The streams by the store that they write to.
   private var writers: [ObjectIdentifier: [SeriesStream]] = [:]
   /// Stores with rows that streams have not been told of.
@@ -61,7 +62,7 @@ final class StreamNetwork {
 
   /// Whether the streams and topics of a database need nothing else: no other database, script code or clock.
   func isSelfContained(_ database: String) -> Bool {
-    !feeds.contains { $0.topic != nil && $0.source.database == database }
+    virtualReaders.isEmpty && !feeds.contains { $0.topic != nil && $0.source.database == database }
       && streams.allSatisfy { stream in
         guard stream.depends(on: database) else { return true }
         return stream.sourceDatabase == stream.targetDatabase && !stream.bindings.callsScripts
@@ -87,6 +88,7 @@ final class StreamNetwork {
     if stream.dependsOnStatements || readersOfTarget(stream)?.needsStatements == true {
       noteNeed(of: ObjectIdentifier(store))
     }
+    virtualReaders.add(stream)
     noteWake(stream)
   }
 
@@ -106,11 +108,13 @@ final class StreamNetwork {
       readers.ofChild[Int32(table.ordinal)]?.removeAll { $0 === stream }
       if readers.ofChild[Int32(table.ordinal)]?.isEmpty == true { readers.ofChild[Int32(table.ordinal)] = nil }
     }
+    virtualReaders.remove(stream)
     if neededStatements { findNeeds() }
   }
 
   func add(_ feed: SeriesFeed, now: Int64) throws {
     let store = feed.source.store
+    if store.isVirtual { throw KernelError.virtualTable(feed.source.name, "cannot be subscribed to") }
     try announceRows(of: store, now: now)
     store.announcedCount = store.count
     feeds.append(feed)
@@ -158,7 +162,7 @@ final class StreamNetwork {
   func isTarget(_ family: SuperTable) -> Bool { isTarget(family.store) }
   func isTarget(_ store: RowStore) -> Bool { !writers.isEmpty && writers[ObjectIdentifier(store)] != nil }
 
-  func hasReaders(_ store: RowStore) -> Bool { readers[ObjectIdentifier(store)] != nil }
+  func hasReaders(_ store: RowStore) -> Bool { readers[ObjectIdentifier(store)] != nil || virtualReaders.reads(store) }
 
   /// Moves rows from segments to the head of a store. Streams must not take them for new ones.
   func thaw(_ times: RowStore.TimeRanges, of store: RowStore, now: Int64) throws {
@@ -180,7 +184,8 @@ final class StreamNetwork {
   /// Hands on what a statement did.
   /// - Parameter now: nanoseconds since 1970.
   func announce(_ changes: [SeriesChange], now: Int64) throws {
-    var changed: [SeriesStream] = []
+    var changed = try virtualReaders.announce(changes, now: now)
+    for stream in changed { note(stream) }
     for change in SeriesChange.joined(changes) {
       let store = change.store
       guard let known = readers[ObjectIdentifier(store)] else {
@@ -204,7 +209,8 @@ final class StreamNetwork {
 
   /// The same for one row that came behind the others of its table.
   func announceRow(of store: RowStore, now: Int64) throws {
-    if store.isNoted, (store.count - store.announcedCount) % StreamNetwork.rowsMax != 0 { return }
+    let mayWait = store.isNoted && virtualReaders.isEmpty
+    if mayWait, (store.count - store.announcedCount) % StreamNetwork.rowsMax != 0 { return }
     try announce([SeriesChange(store: store, inserted: store.count - 1..<store.count)], now: now)
   }
 

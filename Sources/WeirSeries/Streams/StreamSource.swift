@@ -67,6 +67,9 @@ final class StreamSource {
   }
 
   private func tag(_ place: Int, of tables: [Word]) throws -> Vector {
+    if let table, table.family == nil, place > 0 {
+      return try Vector.repeating(table.tags[place - 1], table.tagColumns[place - 1].type.form, count: tables.count)
+    }
     guard let superTable else { return try StringVector([String](repeating: table?.name ?? "", count: tables.count)) }
     return try superTable.childColumns()[place].gather(tables.map { Int($0) })
   }

@@ -1,0 +1,142 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// `update t set a = … [where …]`: a query computes the new values from the old rows, and they are stored as `insert`
+/// or `alter table … set tag` stores them. All of them are checked before any is stored.
+struct UpdateRun {
+  private struct Setting {
+    /// The index in the columns of `source`.
+    let index: Int
+    let value: Expression
+    /// The checked value of an expression that reads no column.
+    let constant: Scalar?
+  }
+
+  private let owner: StatementRun
+  private let statement: UpdateStatement
+  private let name: QualifiedName
+  private let found: SeriesSite.Found
+  private let source: SeriesSource
+  private let context: QueryContext
+  /// Times pass from the query to the table in UTC.
+  private var clock: SeriesClock { SeriesClock(precision: source.precision, zone: .utc) }
+
+  init(_ run: StatementRun, _ statement: UpdateStatement) throws {
+    guard let name = statement.table.tableName, statement.source == nil, statement.grouping == nil,
+      statement.having == nil
+    else {
+      throw ScriptError(.unsupported, "a time-series table is updated by `set` and `where`", at: statement.table.span)
+    }
+    owner = run
+    self.statement = statement
+    self.name = name
+    found = try run.site.tableOrFamily(name, in: run.session)
+    guard !found.isVirtual else { throw KernelError.virtualTable(found.name, "stores no rows") }
+    switch found {
+    case .table(let table): source = SeriesSource(table, name: nil)
+    case .family(let family): source = SeriesSource(family, name: nil)
+    }
+    context = run.context(source.precision)
+  }
+
+  func run() throws {
+    let settings = try statement.settings.map(setting)
+    guard Set(settings.map(\.index)).count == settings.count else {
+      throw KernelError(.name, "a column is named twice")
+    }
+    switch settings.count(where: { $0.index >= source.valueCount }) {
+    case 0: try updateRows(settings)
+    case settings.count: try updateTags(settings)
+    default: throw KernelError.value("one `update` sets columns or tags, not both")
+    }
+  }
+
+  private func setting(_ written: UpdateStatement.Setting) throws -> Setting {
+    let span = written.column.span
+    let wanted = written.column.tableName?.last.seriesText ?? ""
+    guard let index = source.columns.dropLast().firstIndex(where: { $0.name == wanted }) else {
+      throw ScriptError(KernelError.noColumn(wanted, among: source.columns.dropLast().map(\.name)), at: span)
+    }
+    guard !source.orderingColumns.contains(index) else {
+      throw ScriptError(.value, "Cannot update primary key column '\(wanted)'", at: span)
+    }
+    let column = column(index)
+    guard column.type.kind != .json else {
+      throw ScriptError(.type, "a JSON tag is changed by `alter table … set tag`", at: span)
+    }
+    guard try !context.namesAggregate(written.value) else {
+      throw ScriptError(.value, "`update` computes with single rows, not with aggregates", at: written.value.span)
+    }
+    let scope = RowScope(source, hasWindow: false)
+    let bound = try context.binder(scope).bind(written.value)
+    guard bound.isConstant, scope.named.isEmpty else {
+      guard column.type.form != .time || bound.type.form != .text else {
+        throw ScriptError(.type, "`\(wanted)` is a TIMESTAMP: convert with `to_timestamp`", at: written.value.span)
+      }
+      return Setting(index: index, value: written.value, constant: nil)
+    }
+    return Setting(
+      index: index, value: written.value, constant: try ValueReader(context).value(written.value, for: column))
+  }
+
+  private func column(_ index: Int) -> SeriesColumn {
+    SeriesColumn(name: source.columns[index].name, type: source.columns[index].type)
+  }
+
+  /// Some columns of the rows that the conditions leave, and then the value of each setting.
+  private func select(_ keys: [Int], _ settings: [Setting], readsTags: Bool) throws -> SeriesResult {
+    let computed = settings.filter { $0.constant == nil }.map(\.value)
+    var query = SelectStatement()
+    query.items = (keys.map { Expression(.quotedColumn(column($0).name)) } + computed).map {
+      SelectItem(expression: $0)
+    }
+    query.source = TableSource(.table(name.expression), span: name.span)
+    query.conditions = statement.conditions
+    query.readsTags = readsTags
+    let run = QueryRun(context: context)
+    var result = try context.caller?.whileLearning { try run.run(query) } ?? run.run(query)
+    for (offset, setting) in settings.enumerated() {
+      guard let constant = setting.constant else { continue }
+      let column = column(setting.index)
+      result.columns.insert(column, at: keys.count + offset)
+      result.values.insert(
+        try Vector.repeating(constant, column.type.form, count: result.count), at: keys.count + offset)
+    }
+    return result
+  }
+
+  private func updateRows(_ settings: [Setting]) throws {
+    var keys = source.orderingColumns
+    if case .family = found { keys.append(source.columns.count - 1) }
+    let rows = try select(keys, settings, readsTags: false).table(clock).snapshot
+    try BulkInsert(owner.site, owner.session, zone: .utc).insert(
+      rows, into: found, columns: (keys + settings.map(\.index)).map { column($0).name })
+  }
+
+  private func updateTags(_ settings: [Setting]) throws {
+    for expression in statement.conditions + settings.map(\.value) {
+      let scope = RowScope(source, hasWindow: false)
+      _ = try context.binder(scope).bind(expression)
+      guard let index = scope.named.filter({ $0 < source.valueCount }).min() else { continue }
+      throw ScriptError(
+        .value, "tags are updated by tags and `tbname`, not by `\(column(index).name)`", at: expression.span)
+    }
+    let result = try select([source.columns.count - 1], settings, readsTags: true)
+    let shown = try result.table(clock).snapshot.columns
+    let values = try settings.enumerated().map { offset, setting in
+      let tag = column(setting.index)
+      return try tag.values(of: try tag.fitting(shown[offset + 1], clock), source.precision)
+    }
+    let effects = (0..<result.count).compactMap { row -> SeriesEffect? in
+      guard let table = found.database.table(result.values[0].text(at: row)) else { return nil }
+      var tags = table.tags
+      for (setting, column) in zip(settings, values) {
+        tags[setting.index - source.valueCount] = setting.constant ?? Scalar(column, at: row)
+      }
+      return tags == table.tags ? nil : .setTags(SeriesPath(table), tags)
+    }
+    try owner.site.commit(effects)
+    owner.session.matchedRowCount = result.count
+  }
+}
