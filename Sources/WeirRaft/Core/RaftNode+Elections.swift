@@ -21,9 +21,11 @@ extension RaftNode {
   /// Asks whether an election would succeed. So the term of an isolated server does not grow.
   mutating func startPreVote() {
     resetElectionTimer()
+    // A server that was removed hears of no later leader, and must not send clients to its last one for ever.
+    leader = nil
     guard mayBeElected else { return }
     if settings.mutant == .noPreVote { return startElection(isTransfer: false) }
-    (role, leader, votes) = (.preCandidate, nil, [id])
+    (role, votes) = (.preCandidate, [id])
     requestVotes(isPreVote: true, isTransfer: false)
     if membership.isQuorum(votes) { startElection(isTransfer: false) }
   }

@@ -57,6 +57,15 @@ extension RaftSimulation {
     self.call(call)
   }
 
+  /// Adds the attempts of a client's present call to the trace, with their replies.
+  func noteAttempts(of client: Int) {
+    guard trace != nil, let last = clients[client].call else { return }
+    for number in calls.indices.filter({ calls[$0].client == client }).suffix(calls[last].repetitions + 1) {
+      let reply = replies.first { $0.call == number }.map { "\($0.outcome)" } ?? "no reply"
+      note("client \(client) asked server \(calls[number].server) to \(calls[number].operation): \(reply)")
+    }
+  }
+
   // MARK: Servers
 
   /// A request reaches its server.

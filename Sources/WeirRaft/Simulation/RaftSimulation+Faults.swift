@@ -101,6 +101,7 @@ extension RaftSimulation {
     if servers.indices.contains(where: servers.hasLostEntries) { return }
     guard let leader = currentLeader else { return fail("there is no leader after the faults have ended") }
     if let client = clients.firstIndex(where: { $0.call != nil }) {
+      noteAttempts(of: client)
       return fail("client \(client) still has no answer")
     }
     let commitIndex = servers[leader].node.commitIndex
