@@ -11,7 +11,11 @@ extension StandardCatalog {
     ) { call in
       let calendar = try naming(call.name) { try TradingCalendars.named(try call.string(0)) }
       let first = try marketDate(call, 1) ?? calendar.extent?.lowerBound ?? 0
-      let last = try marketDate(call, 2) ?? calendar.extent?.upperBound ?? -1
+      var end = calendar.extent?.upperBound ?? -1
+      if calendar.years != nil, first > end {
+        end = CivilDate(year: CivilDate(daysSinceEpoch: first).year, month: 12, day: 31).daysSinceEpoch
+      }
+      let last = try marketDate(call, 2) ?? end
       let result = try Vector.empty(.date)
       guard first <= last else { return .vector(result) }
       if calendar.years != nil {

@@ -20,6 +20,8 @@ package struct SettingDeclaration: Sendable {
     Self("maxMemSize", "", "The most memory that the process may hold, in GB."),
     Self("localSite", "localhost:8848:local8848", "`host:port:alias` of this process in topics. No port is opened."),
     Self("marketHolidayDir", "marketHoliday", "The folder of trading calendars (`NAME.csv`), relative to the home."),
+    Self("strictTradingCalendars", "false", "Whether a day after the last year of a trading calendar is an error."),
+    Self("closeWaitSeconds", "10", "How long the end of a workspace in Python, C or Swift waits for a job or handler."),
     Self("logFile", "", "The file that `writeLog` appends to. Without it the lines are dropped."),
     Self("logLevel", "INFO", "The lowest level that is logged: `DEBUG`, `INFO`, `WARNING` or `ERROR`."),
     Self("enableNullSafeJoin", "false", "Whether null keys match each other in joins."),

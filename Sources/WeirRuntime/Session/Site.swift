@@ -53,7 +53,8 @@ package final class Site: Sendable {
     calendars = TradingCalendars(
       HolidayFiles(
         on: host.disk, home: settings.directory, setting: settings.configuration.values["marketHolidayDir"],
-        isReadOnly: settings.isReadOnly))
+        isReadOnly: settings.isReadOnly),
+      notifyOfEnd: settings.configuration.hasStrictCalendars ? nil : settings.notify)
     functionViews = FunctionViews(settings)
     log = ProcessLog(settings.configuration)
     address = (own?.host ?? "localhost", own?.port ?? 8848)

@@ -70,6 +70,10 @@ package struct Configuration: Sendable {
 
   /// Whether null keys match each other in joins: `enableNullSafeJoin`.
   package private(set) var nullsJoin = false
+  /// Whether a day after the last year of a trading calendar is an error: `strictTradingCalendars`.
+  package private(set) var hasStrictCalendars = false
+  /// The time that the end of a workspace waits for a job or handler: `closeWaitSeconds`.
+  package private(set) var closeWaitMilliseconds = 10_000
   /// The most memory that the process may hold, in GB: `maxMemSize`.
   package private(set) var memoryMax: Double?
   /// Names that may be misspelt.
@@ -112,6 +116,16 @@ package struct Configuration: Sendable {
           throw KernelError.value(place + "enableNullSafeJoin is true or false, got `\(value)`")
         }
         nullsJoin = value == "true"
+      case "strictTradingCalendars":
+        guard let isStrict = Bool(value.lowercased()) else {
+          throw KernelError.value(place + "strictTradingCalendars is true or false, got `\(value)`")
+        }
+        hasStrictCalendars = isStrict
+      case "closeWaitSeconds":
+        guard let seconds = Double(value), (0...1e9).contains(seconds) else {
+          throw KernelError.value(place + "closeWaitSeconds is a number from 0 to 1e9, got `\(value)`")
+        }
+        closeWaitMilliseconds = Int(seconds * 1000)
       case "logLevel":
         guard let level = ProcessLog.Level.allCases.first(where: { $0.name == value }) else {
           throw KernelError.value(

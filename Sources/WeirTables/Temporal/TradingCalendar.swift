@@ -1,5 +1,7 @@
+import Synchronization
+
 /// The trading days of an exchange. They are numbered: `index(of:)` gives the number of the last trading day on or
-/// before a day, `day(_:)` the day with a number.
+/// before a day, `day(_:)` the day with a number. After the last of its `years`, every weekday is a trading day.
 package final class TradingCalendar: Sendable {
   /// The meaning of the days in a user-defined calendar.
   package enum Kind: String, Sendable, CaseIterable {
@@ -15,6 +17,15 @@ package final class TradingCalendar: Sendable {
   package let days: [Int]
   /// The years that the calendar covers; nil for a user-defined calendar.
   package let years: ClosedRange<Int>?
+  /// The last day of `years`; `Int.max` without them.
+  private let lastKnownDay: Int
+  /// The days by which the week of the exchange begins before Monday: 1 if it trades from Sunday to Thursday.
+  private let weekShift: Int
+  /// Whether the user has had the notice about days after `years`.
+  private let isEndAnnounced = Atomic(false)
+
+  /// Dates have four digits for the year.
+  private static let dayMax = days(of: 9999...9999).upperBound
 
   package init(_ name: String, _ kind: Kind, days: [Int], years: ClosedRange<Int>? = nil) {
     self.name = name
@@ -22,6 +33,9 @@ package final class TradingCalendar: Sendable {
     self.years = years
     let isBusinessDay = { (day: Int) in CalendarGrid.businessDay(notBefore: day) == day }
     self.days = Set(kind == .holidayDate ? days.filter(isBusinessDay) : days).sorted()
+    lastKnownDay = years.map { TradingCalendar.days(of: $0).upperBound } ?? .max
+    let lastWeekdays = kind == .tradingDate ? self.days.suffix(20).map { DatePart.dayOfWeek(Int64($0)) } : []
+    weekShift = lastWeekdays.contains(6) && !lastWeekdays.contains(4) ? 1 : 0
   }
 
   /// The first day of the first year and the last day of the last year with an entry; nil without entries.
@@ -52,19 +66,30 @@ package final class TradingCalendar: Sendable {
     return TradingCalendar(name, kind, days: days, years: first...last)
   }
 
-  /// - Throws: `.value` for a day outside the calendar.
+  /// Gives one notice for days after the last year.
+  /// - Throws: `.value` for other days outside the calendar; with `strictTradingCalendars` for those too.
   package func require(_ day: Int) throws {
-    if let years {
-      if !years.contains(CivilDate(daysSinceEpoch: day).year) { throw outside(isAfter: day > days.first ?? 0) }
+    if day > lastKnownDay {
+      guard day <= TradingCalendar.dayMax else { throw outside(isAfter: true) }
+      if !isEndAnnounced.load(ordering: .relaxed) { try announceEnd() }
+    } else if let years {
+      if CivilDate(daysSinceEpoch: day).year < years.lowerBound { throw outside(isAfter: false) }
     } else if kind == .tradingDate, day < days.first ?? .max || day > days.last ?? .min {
       throw outside(isAfter: day > days.last ?? .min)
     }
   }
 
+  private func announceEnd() throws {
+    let error = outside(isAfter: true)
+    guard let notify = TradingCalendars.ofTask.value?.notifyOfEnd else { throw error }
+    guard !isEndAnnounced.exchange(true, ordering: .relaxed) else { return }
+    notify("weir: \(error.text), so all later weekdays count as trading days; \(error.hint ?? "")")
+  }
+
   /// The trading day with this number.
-  /// - Throws: `.value` when it lies outside the calendar.
+  /// - Throws: as `require`.
   package func knownDay(_ index: Int) throws -> Int {
-    if kind == .tradingDate, !days.indices.contains(index) { throw outside(isAfter: index >= 0) }
+    if kind == .tradingDate, index < 0 || index >= days.count && years == nil { throw outside(isAfter: index >= 0) }
     let day = day(index)
     try require(day)
     return day
@@ -92,11 +117,19 @@ package final class TradingCalendar: Sendable {
 
   package func index(of day: Int) -> Int {
     let count = count(upTo: day)
-    return kind == .tradingDate ? count - 1 : CalendarGrid.businessDay.index(of: day) - count
+    guard kind == .tradingDate else { return CalendarGrid.businessDay.index(of: day) - count }
+    return count - 1 + (day > lastKnownDay ? weekdayIndex(day) - weekdayIndex(lastKnownDay) : 0)
   }
 
-  /// The trading day with this number; for a complete list, clamped to its first and last day.
+  /// The number of the last weekday on or before a day.
+  private func weekdayIndex(_ day: Int) -> Int { CalendarGrid.businessDay.index(of: day + weekShift) }
+
+  /// The trading day with this number; for a complete list, clamped to its first day, and without `years` to its last.
   package func day(_ index: Int) -> Int {
+    if kind == .tradingDate, years != nil, index >= days.count {
+      let weekdays = min(index - days.count, TradingCalendar.dayMax) + 1
+      return CalendarGrid.businessDay.day(weekdayIndex(lastKnownDay) + weekdays) - weekShift
+    }
     if kind == .tradingDate { return days.isEmpty ? 0 : days[min(max(index, 0), days.count - 1)] }
     // Each holiday before it moves the day on, perhaps beyond another holiday.
     var passed = 0
@@ -109,6 +142,7 @@ package final class TradingCalendar: Sendable {
   }
 
   package func isOpen(on day: Int) -> Bool {
+    if day > lastKnownDay { return weekdayIndex(day) > weekdayIndex(day - 1) }
     let isListed = count(upTo: day) > count(upTo: day - 1)
     return kind == .tradingDate ? isListed : !isListed && CalendarGrid.businessDay(notBefore: day) == day
   }

@@ -20,8 +20,12 @@ package final class TradingCalendars: Sendable {
 
   private let entries = Mutex<[String: Entry]>([:])
   private let files: HolidayFiles?
+  /// Shows the notice about days after the last year of a calendar; nil makes such days an error.
+  let notifyOfEnd: (@Sendable (String) -> Void)?
 
-  package init(_ files: HolidayFiles? = nil) { self.files = files }
+  package init(_ files: HolidayFiles? = nil, notifyOfEnd: (@Sendable (String) -> Void)? = nil) {
+    (self.files, self.notifyOfEnd) = (files, notifyOfEnd)
+  }
 
   package static let ofTask = TaskLocal<TradingCalendars>(isInherited: true)
   /// For kernels that run outside of any session.
