@@ -36,15 +36,33 @@ enum SubscriptionArguments {
     let options = try options(call)
     let offset = try offset(call)
     let isTimeSeries = remote == nil && call.session.shared.value(name) == nil
-    guard !isTimeSeries || (offset != 0 && offset != MessageBlock.earliest) else {
-      let kind = try call.session.catalog.wideFeed?(name, call.session) === table ? "wide" : "time-series"
-      throw call.invalid(
-        Place.offset, "has no meaning for a \(kind) table, which hands on new rows: read the others first")
+    if isTimeSeries {
+      let isWide = try call.session.catalog.wideFeed?(name, call.session) === table
+      try checkStart(call, offset: offset, options, isWide: isWide)
     }
     return SubscriptionRequest(
       tableName: name, table: table, actionName: try actionName(call), offset: offset,
       handler: try handler(call, needsOffset: options.needsOffset),
       filter: try filter(call, Place.filter, filterColumn), options: options, remote: remote)
+  }
+
+  /// A time-series or wide table publishes only the writes of this process, and counts their offsets from 0.
+  private static func checkStart(
+    _ call: borrowing Call, offset: Int, _ options: SubscriptionOptions, isWide: Bool
+  ) throws {
+    let kind = isWide ? "wide" : "time-series"
+    guard offset != 0, offset != MessageBlock.earliest else {
+      throw call.invalid(
+        Place.offset, "has no meaning for a \(kind) table, which hands on new rows: read the others first")
+    }
+    guard options.persistsOffset else { return }
+    let text = "\(call.name): `persistOffset` cannot resume a subscription to a \(kind) table in a later run"
+    let advice =
+      isWide
+      ? "read the changes since the last run with `getWideTableChangelog`, or with a chain of DataX jobs"
+      : "query the rows since the last run, or append to a persisted stream table"
+    guard offset != MessageBlock.stored else { throw KernelError(.value, text, hint: advice) }
+    call.session.site.notifyOnce(["\(text); \(advice)"])
   }
 
   private static func remoteStream(_ name: String, _ call: borrowing Call) throws -> (any RemoteStream)? {
