@@ -15,6 +15,8 @@ final class WideTable: @unchecked Sendable {
   private let shards: [WideShard]
   private var changelog: ChangelogSettings
   private var isDropped = false
+  /// Whether the user has had the notice about a clock that is behind the log.
+  private var isClockLagAnnounced = false
   /// The partitions with records that are not synced yet.
   private var unsynced: Set<Int> = []
   /// The number of jobs and functions that read the log. No file is dropped meanwhile.
@@ -96,11 +98,31 @@ final class WideTable: @unchecked Sendable {
       defer { unsynced.insert(index) }
       return (unsynced.isEmpty, changelog.hours > 0)
     }
+    if isLogged { announceClockLag(of: record, in: session) }
     do { if needsSync { try WideSite.of(session).syncSoon(self) } } catch {
       throw KernelError.unknownOutcome(of: error)
     }
     return isLogged ? index : nil
   }
+
+  /// Times in a log ascend, so a write under an earlier clock lands in the range of a later job.
+  /// - Parameter record: a write that has its time in the log.
+  private func announceClockLag(of record: WriteBuilder, in session: SessionContext) {
+    let time = Int64(littleEndian: record.bytes.withUnsafeBytes { $0.loadUnaligned(as: Int64.self) })
+    guard time - record.now > Self.clockLagMicrosecondsMax else { return }
+    let isFirst = lock.withLock {
+      defer { isClockLagAnnounced = true }
+      return !isClockLagAnnounced
+    }
+    guard isFirst else { return }
+    let shown = [record.now, time].map { TemporalText.format($0 / 1000, .timestamp) }
+    session.site.settings.notify(
+      "weir: the clock (\(shown[0]) UTC) is behind the change log of `\(publishedName)`, so jobs find the write at "
+        + "\(shown[1]) UTC")
+  }
+
+  /// A correction of the machine's clock by less than a minute needs no notice.
+  private static let clockLagMicrosecondsMax: Int64 = 60_000_000
 
   private func startFile(of shard: WideShard, in session: SessionContext) throws {
     try shard.startFile()
