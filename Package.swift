@@ -61,7 +61,7 @@ let package = Package(
         "WeirStreams", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
       ]),
     .target(name: "CWeir"),
-    .target(name: "WeirArrow", dependencies: ["WeirRuntime", "WeirTables", "WeirHost", "CWeir"]),
+    .target(name: "WeirArrow", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost", "CWeir"]),
     .target(
       name: "Weir",
       dependencies: [

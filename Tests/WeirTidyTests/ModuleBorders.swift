@@ -17,7 +17,7 @@ enum ModuleBorders {
     "WeirWide": ["WeirRuntime", "WeirAnalytics"],
     "WeirSearch": ["WeirRuntime", "WeirAnalytics"],
     "WeirWire": ["WeirStreams", "WeirAnalytics"],
-    "WeirArrow": ["WeirRuntime", "CWeir"],
+    "WeirArrow": ["WeirRuntime", "WeirAnalytics", "CWeir"],
     "WeirCluster": ["WeirStreams", "WeirRaft"],
     "Weir": ["WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow"],
     "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"],

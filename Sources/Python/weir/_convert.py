@@ -6,6 +6,7 @@ import array
 import datetime
 import itertools
 import sys
+import warnings
 from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
@@ -215,7 +216,23 @@ def _from_numbers(values: Any, numpy: Any) -> Handle:
     )
 
 
+def _unnamed_index_types(value: Any) -> list[str]:
+    """The types of the levels of a pandas index that have no name, unless they are integers, which number the rows."""
+    if _is_instance(value, "pandas", "DataFrame") and len(value):
+        types = value.index.dtypes if value.index.nlevels > 1 else [value.index.dtype]
+        levels = zip(value.index.names, types, strict=True)
+        return [str(dtype) for name, dtype in levels if name is None and dtype.kind not in "iu"]
+    if _is_instance(value, "pyarrow", "Table") or _is_instance(value, "pyarrow", "RecordBatch"):
+        is_integer = sys.modules["pyarrow"].types.is_integer
+        fields = [field for field in value.schema if field.name.startswith("__index_level_")]
+        return [str(field.type) for field in fields if not is_integer(field.type)]
+    return []
+
+
 def _from_arrow(value: Any) -> Handle:
+    for kind in _unnamed_index_types(value):
+        advice = "to keep it, name it with `rename_axis`, or call `reset_index`"
+        warnings.warn(f"weir leaves out the pandas index of {kind}, which has no name; {advice}", stacklevel=1)
     try:
         capsules = [value.__arrow_c_stream__()] if hasattr(value, "__arrow_c_stream__") else value.__arrow_c_array__()
     except Error:

@@ -18,6 +18,9 @@ package enum ParquetCatalog {
       try naming(call) {
         let reader = try ParquetReader(try call.string(0), in: call.session)
         let (names, columns) = try ParquetArguments.columns(call, of: reader.columns)
+        if !call.has(2) || call[2].isVoid {
+          call.session.site.notifyOnce(ParquetArguments.indexNotices(reader, besides: columns, try call.string(0)))
+        }
         return .table(try Table(names: names, columns: try reader.read(columns)))
       }
     },
@@ -84,19 +87,34 @@ private enum ParquetArguments {
     columns.filter { !ArrowReader.isPandasIndex($0.name) }
   }
 
+  /// A notice for each unnamed index that is not read, unless it has integers, which only number the rows.
+  static func indexNotices(_ reader: ParquetReader, besides read: [ParquetColumn], _ path: String) -> [String] {
+    reader.columns.filter { column in
+      ArrowReader.isPandasIndex(column.name) && !read.contains { $0.name == column.name }
+        && !["CHAR", "SHORT", "INT", "LONG"].contains(reader.typeName(of: column))
+    }
+    .map { "the unnamed pandas index of '\(path)' is left out; to read it, name \"\($0.name)\" in `columnsToLoad`" }
+  }
+
   /// The columns to read, and their names in the result. A schema whose names are all in the file chooses by name;
-  /// another one has a row for each column that is read, or for each column of the file.
+  /// another one has a row for each column that is read, or for each column of the file. An unnamed index of pandas
+  /// is read only where it is named.
   static func columns(_ call: borrowing Call, of all: [ParquetColumn]) throws -> ([String], [ParquetColumn]) {
-    let columns = withoutIndex(all)
-    let listed = try indices(call, among: columns)
-    var chosen = listed ?? Array(columns.indices)
+    let shown = withoutIndex(all)
+    let columns = shown + all.filter { ArrowReader.isPandasIndex($0.name) }
+    let listed = try indices(call, among: columns, shownCount: shown.count)
+    var chosen = listed ?? Array(shown.indices)
     var rows = try schema(call)
     if let given = rows {
       let named = given.compactMap { row in columns.firstIndex { $0.name == row.name } }
       if listed == nil, named.count == given.count {
         chosen = named
+      } else if listed == nil, given.count == shown.count(where: \.isStored) {
+        chosen = Array(given.indices)
       } else if given.count != chosen.count {
-        guard given.count == columns.count else {
+        guard given.count >= shown.count(where: \.isStored), given.count <= shown.count,
+          chosen.allSatisfy(given.indices.contains)
+        else {
           throw call.invalid(1, "has \(given.count) rows, but \(chosen.count) columns are read")
         }
         rows = chosen.map { given[$0] }
@@ -109,6 +127,8 @@ private enum ParquetArguments {
         throw call.invalid(1, "has no type for the column `\(row.name)`: '\(row.type)'")
       }
       read[index].type = type
+      // A schema may ask for the numbers of periods.
+      if type.type.category == .integral { read[index].field.periodFrequency = nil }
     }
     return (rows?.map(\.name) ?? read.map(\.name), read)
   }
@@ -122,14 +142,15 @@ private enum ParquetArguments {
     return (0..<schema.rowCount).map { (schema.columns[names].text(at: $0), schema.columns[types].text(at: $0)) }
   }
 
-  private static func indices(_ call: borrowing Call, among columns: [ParquetColumn]) throws -> [Int]? {
+  private static func indices(_ call: borrowing Call, among columns: [ParquetColumn], shownCount: Int) throws -> [Int]?
+  {
     guard call.has(2), !call[2].isVoid else { return nil }
     let wanted = try call.vectorOrScalar(2)
     return try (0..<wanted.count).map { row in
       let text = wanted.text(at: row)
       let index = wanted.type.isLiteral ? columns.firstIndex { $0.name == text } : Int(text)
-      guard let index, columns.indices.contains(index) else {
-        throw call.invalid(2, "has '\(text)', which is not among the \(columns.count) columns of the file")
+      guard let index, wanted.type.isLiteral || (0..<shownCount).contains(index) else {
+        throw call.invalid(2, "has '\(text)', which is not among the \(shownCount) columns of the file")
       }
       return index
     }

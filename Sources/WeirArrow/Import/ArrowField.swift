@@ -7,12 +7,18 @@ struct ArrowField {
   var name: String
   var format: String
   var extensionName: String?
+  /// The frequency of pandas' periods, whose values count them from 1970; nil for other types.
+  var periodFrequency: String?
+  /// The text of `PandasMetadata`, which only the root of a schema has.
+  var pandasText: String?
   var children: [ArrowField] = []
   /// The type of the dictionary's values, if the array holds indices. At most one element.
   var dictionary: [ArrowField] = []
 
   /// A table of lists of dictionaries has four levels. Deeper types are refused without being read.
   private static let levelsMax = 4
+
+  init(name: String, format: String) { (self.name, self.format) = (name, format) }
 
   /// - Throws: `.value` for a schema that is released or incomplete.
   init(_ schema: ArrowSchema, level: Int = 1) throws {
@@ -21,7 +27,12 @@ struct ArrowField {
     }
     self.format = String(cString: format)
     name = schema.name.map { String(cString: $0) } ?? ""
-    extensionName = schema.metadata.flatMap { ArrowField.extensionName(in: UnsafeRawPointer($0)) }
+    let metadata = schema.metadata.map { ArrowField.pairs(in: UnsafeRawPointer($0)) } ?? [:]
+    extensionName = metadata[ArrowColumn.extensionKey]
+    pandasText = metadata[PandasMetadata.key]
+    if extensionName == PandasMetadata.periodExtension {
+      periodFrequency = PandasMetadata.periodFrequency(ofExtension: metadata["ARROW:extension:metadata"])
+    }
     guard level < ArrowField.levelsMax else { return }
     children = try (0..<Int(schema.n_children)).map { index in
       try ArrowField(schema.children[index]?.pointee ?? ArrowSchema(), level: level + 1)
@@ -29,7 +40,7 @@ struct ArrowField {
     if let values = schema.dictionary { dictionary = [try ArrowField(values.pointee, level: level + 1)] }
   }
 
-  private static func extensionName(in metadata: UnsafeRawPointer) -> String? {
+  private static func pairs(in metadata: UnsafeRawPointer) -> [String: String] {
     var position = metadata
     func number() -> Int {
       defer { position += 4 }
@@ -40,11 +51,7 @@ struct ArrowField {
       defer { position += count }
       return String(decoding: UnsafeRawBufferPointer(start: position, count: count), as: UTF8.self)
     }
-    for _ in 0..<number() {
-      let (key, value) = (text(), text())
-      if key == ArrowColumn.extensionKey { return value }
-    }
-    return nil
+    return Dictionary((0..<number()).map { _ in (text(), text()) }) { first, _ in first }
   }
 }
 

@@ -12,6 +12,8 @@ enum ArrowLayout {
   case half, float, double
   /// 64-bit counts of a unit of time. They are shifted into `zone`, multiplied by `factor` and divided by `divisor`.
   case time(unitsPerSecond: Int64, zone: ArrowZone?, factor: Int64, divisor: Int64)
+  /// 64-bit counts of months since January 1970.
+  case months
   /// Decimals of so many bytes.
   case decimal(Int)
   case bytes(ArrowBytes.Encoding)
@@ -20,6 +22,7 @@ enum ArrowLayout {
   /// - Throws: `.type` when there is no such type.
   static func of(_ field: ArrowField, on disk: any Disk) throws -> (layout: ArrowLayout, type: ElementType, scale: Int)
   {
+    if let frequency = field.periodFrequency, field.format == "l" { return try periods(frequency) }
     let parts = field.format.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let parameter = parts.count > 1 ? String(parts[1]) : ""
     if parts[0] == "d" { return try decimal(parameter) }
@@ -30,6 +33,16 @@ enum ArrowLayout {
     }
     if type == .blob, field.extensionName == ArrowColumn.uuidExtension { return (layout, .uuid, 0) }
     return (layout, type == .char && field.extensionName == "arrow.bool8" ? .bool : type, 0)
+  }
+
+  private static func periods(_ frequency: String) throws -> (ArrowLayout, ElementType, Int) {
+    switch frequency {
+    case "M": return (.months, .month, 0)
+    case "D": return (.time(unitsPerSecond: 1, zone: nil, factor: 1, divisor: 1), .date, 0)
+    default:
+      throw KernelError.type(
+        "Weir has no type for periods of the frequency '\(frequency)'; convert the column with `to_timestamp()`")
+    }
   }
 
   private static func plain(_ code: Substring, _ parameter: String) -> (ArrowLayout, ElementType)? {

@@ -9,6 +9,7 @@ package final class ArrowReader {
   private let childIndices: [Int]
   private let names: [String]
   private let columns: [ArrowColumnReader]
+  private let pandas: PandasMetadata
   private let threads: any Threads
   private var rowCount = 0
 
@@ -18,6 +19,7 @@ package final class ArrowReader {
     childIndices = field.children.indices.filter { !ArrowReader.isPandasIndex(field.children[$0].name) }
     let fields = isTable ? childIndices.map { field.children[$0] } : [field]
     names = fields.map(\.name)
+    pandas = PandasMetadata(field.pandasText)
     threads = host.threads
     columns =
       isTable || !field.name.isEmpty
@@ -83,6 +85,10 @@ package final class ArrowReader {
   var vectors: [Vector] { columns.map(\.vector) }
 
   private func finish() throws -> Cell {
-    isTable ? .table(try Table(names: names, columns: vectors)) : .vector(columns[0].vector)
+    guard isTable else { return .vector(columns[0].vector) }
+    guard let index = pandas.rangeIndex(besides: names, rowCount: names.isEmpty ? nil : rowCount) else {
+      return .table(try Table(names: names, columns: vectors))
+    }
+    return .table(try Table(names: names + [index.name], columns: vectors + [try index.vector()]))
   }
 }

@@ -56,6 +56,10 @@ struct ArrowValueReader {
     case .double: try transfer.convert(null: Double.null) { (x: Double) in (x == x ? x : .null, x != .null) }
     case .time(let unitsPerSecond, let zone, let factor, let divisor):
       try times(transfer, unitsPerSecond, zone, factor, divisor)
+    case .months:
+      try transfer.convert(null: Int32.min) { (months: Int64) in
+        (Int32(truncatingIfNeeded: months &+ 1970 * 12), months.magnitude < 1 << 30)
+      }
     case .decimal(let width): try decimals(transfer, width)
     case .bytes(let encoding): try uuids(transfer, ArrowBytes(transfer.rows, encoding))
     }

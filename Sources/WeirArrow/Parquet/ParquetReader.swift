@@ -10,6 +10,8 @@ struct ParquetColumn {
   var field: ArrowField
   /// The type to convert the column to; nil to keep that of `field`.
   var type: (type: ElementType, scale: Int, isArray: Bool)?
+  /// False for a range index of pandas, which only the file's metadata describes.
+  var isStored = true
 }
 
 /// Reads a Parquet file through DuckDB.
@@ -55,13 +57,17 @@ final class ParquetReader {
         if ArrowReader.isPandasIndex(field.name) { field.name = "index" }
       }
       // Some versions of DuckDB end a stream at an error without reporting it.
-      let stated = try connection.query("select num_rows from parquet_file_metadata(\(source))")[0].text(at: 0)
+      let stated = try statedRowCount()
       guard stated == String(vectors[0].count) else { throw damage("\(vectors[0].count) of \(stated) rows are there") }
       return vectors
     }
     return try zip(vectors, chosen).map { vector, column in
       try KernelError.inColumn(column.name) { try ParquetReader.converted(vector, column) }
     }
+  }
+
+  private func statedRowCount() throws -> String {
+    try connection.query("select num_rows from parquet_file_metadata(\(source))")[0].text(at: 0)
   }
 
   private func readColumns() throws -> [ParquetColumn] {
@@ -73,13 +79,21 @@ final class ParquetReader {
     }
     // pyarrow keeps the metadata of a file that it changes, so the types that Weir wrote may be stale then.
     let ownTypes = stored != nil ? [] : try metadata(ParquetWriter.typesKey, "value")?.split(separator: ",") ?? []
-    return fields.indices.map { index in
+    let pandas = PandasMetadata(try metadata(PandasMetadata.key, "decode(value)"))
+    let columns = fields.indices.map { index in
       var column = ParquetColumn(name: elements[index].name, expression: "#\(index + 1)", field: fields[index])
       column.field.name = column.name
+      column.field.periodFrequency = pandas.periodFrequency(of: column.name)
       column.restore(annotation: elements[index].annotation, stored?.count == fields.count ? stored?[index] : nil)
       if ownTypes.count == fields.count { column.type = TypeDesignator.read(named: String(ownTypes[index])) }
       return column
     }
+    guard let index = pandas.rangeIndex(besides: columns.map(\.name), rowCount: Int(try statedRowCount())) else {
+      return columns
+    }
+    let expression = "(\(index.start) + (row_number() over () - 1)::hugeint * (\(index.step)))::bigint"
+    let field = ArrowField(name: index.name, format: "l")
+    return columns + [ParquetColumn(name: index.name, expression: expression, field: field, isStored: false)]
   }
 
   /// The children of the root of the file's schema, which lists its tree in preorder.
