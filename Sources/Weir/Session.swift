@@ -11,8 +11,7 @@ import WeirTables
 /// print(total?.description ?? "")  // 55
 /// ```
 ///
-/// A session ends when nobody holds it any more, or with `close()`. With the last session of a workspace its
-/// subscriptions, stream engines and jobs stop, and its files are closed.
+/// A session ends when nobody holds it any more, or with `close()`. A `Workspace` ends with its last session.
 public final class Session {
   package let context: SessionContext
   private let collector: LastValueSink

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -14,11 +15,13 @@ import WeirTables
 /// }
 /// ```
 ///
-/// It ends with the last session in it, once nobody else holds it either. Then its subscriptions, engines and jobs
-/// stop, and its files are closed.
+/// It ends with the last session in it, once nobody else holds it either. Then its jobs stop, its subscriptions get
+/// their queued rows, and its files are closed. `messages` names the jobs that were stopped, and the rows of handlers
+/// that made no progress for `closeWaitSeconds`.
 public final class Workspace: Sendable {
   package let site: Site
   let moduleDirectories: [String]
+  private let isDrained = Atomic(false)
 
   /// - Parameters:
   ///   - home: the directory of databases; nil for that of the command, `$WEIR_HOME` or `~/.local/share/weir`.
@@ -57,5 +60,14 @@ public final class Workspace: Sendable {
     self.moduleDirectories = moduleDirectories
   }
 
-  deinit { site.close() }
+  /// Calls `Site.drain`, the first time only.
+  package func drain(waitsForJobs: Bool, until cancellation: Cancellation? = nil) {
+    guard !isDrained.exchange(true, ordering: .relaxed) else { return }
+    site.drain(waitsForJobs: waitsForJobs, until: cancellation)
+  }
+
+  deinit {
+    drain(waitsForJobs: false)
+    site.close()
+  }
 }

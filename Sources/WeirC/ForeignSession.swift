@@ -34,6 +34,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   let lastError = Mutex<ForeignError?>(nil)
   /// Marks the values that come from this session.
   let origin = ForeignOrigin()
+  let drain: WorkspaceDrain
   private let processID = SystemProcess.id
   private let cancellation: Cancellation
   private let monitor = Monitor()
@@ -53,6 +54,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     guard let shared = workspace.workspace else { throw ForeignSession.closed }
     let session = Session(in: shared, output: workspace.print)
     (self.session, self.workspace, cancellation) = (session, workspace, session.context.cancellation)
+    drain = workspace.drain
     _ = try Host.system.threads.start(name: "weir session", stackBytes: sessionStackBytes) { self.serve() }
   }
 
@@ -107,10 +109,13 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     }
   }
 
-  /// - Parameter task: nil for the one that runs.
+  /// - Parameter task: nil for the one that runs; in a closed session, for the wait at the end of the workspace.
   func cancel(_ task: ForeignTask?) {
     guard !isInherited else { return }
-    monitor.withLock { if let task = task ?? running { stop(task) } }
+    monitor.withLock {
+      if task == nil, isClosed, !hasEnded { drain.cancellation.request() }
+      if let task = task ?? running { stop(task) }
+    }
   }
 
   private func stop(_ task: ForeignTask, with error: KernelError = Interruption.error) {

@@ -2,13 +2,21 @@ import CWeir
 import Synchronization
 import Weir
 import WeirHost
+import WeirRuntime
 import WeirServer
+
+/// The wait of a workspace for its jobs and queued rows. The last session watches it without holding the workspace.
+final class WorkspaceDrain: Sendable {
+  let cancellation = Cancellation()
+  let isOver = Atomic(false)
+}
 
 /// The workspace of some `weir_session`s. It ends with the thread of the last one.
 final class ForeignWorkspace: @unchecked Sendable {
   // Unchecked: only `deinit` changes a variable, and the host program makes its callbacks thread-safe.
   private(set) var workspace: Workspace?
   let gate: CallbackGate
+  let drain = WorkspaceDrain()
   let print: @Sendable (String) -> Void
   private let home: String
   private let isHomeTemporary: Bool
@@ -60,6 +68,10 @@ final class ForeignWorkspace: @unchecked Sendable {
   }
 
   deinit {
+    // An interruption of a session that ended earlier was not meant for this wait.
+    drain.cancellation.reset()
+    workspace?.drain(waitsForJobs: true, until: drain.cancellation)
+    drain.isOver.store(true, ordering: .relaxed)
     workspace = nil
     do { if isHomeTemporary { try Host.system.disk.removeTree(home) } } catch { notify("weir: \(error)") }
     gate.close()

@@ -32,6 +32,11 @@ package func weir_shutdown(_ session: OpaquePointer?, _ milliseconds: Int32) -> 
 }
 
 @c @implementation
+package func weir_is_drained(_ session: OpaquePointer?) -> Bool {
+  ForeignSession.of(session)?.drain.isOver.load(ordering: .relaxed) ?? true
+}
+
+@c @implementation
 package func weir_close(_ session: OpaquePointer?) {
   let deadline = CallbackGate.current.value == nil ? Deadline.never : Deadline(milliseconds: 0)
   _ = ForeignSession.taking(session)?.shutDown(waitingUntil: deadline)

@@ -28,12 +28,12 @@ def s():
         yield session
 
 
-def run_python(program):
-    """Runs a program in a process of its own, and gives its output. It must end cleanly."""
+def run_python(program, notices=""):
+    """Runs a program in a process of its own, and gives its output. It must end cleanly, with just these notices."""
     environment = os.environ | {"PYTHONPATH": str(Path(weir.__file__).parent.parent)}
     command = [sys.executable, "-c", "import weir\n" + textwrap.dedent(program)]
     done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60)
-    assert (done.returncode, done.stderr) == (0, "")
+    assert (done.returncode, done.stderr) == (0, notices)
     return done.stdout
 
 
@@ -344,7 +344,7 @@ def test_fork(tmp_path):
 def test_the_interpreter_ends_while_everything_runs():
     program = f"""
         import threading
-        s = weir.connect()
+        s = weir.connect(config="closeWaitSeconds=0.2")
         s.run("{TICKS}")
         busy = threading.Event()
         s.register("f", lambda x: x + 1)
@@ -360,7 +360,7 @@ def test_the_interpreter_ends_while_everything_runs():
         print(busy.wait(30))
     """
     for _ in range(3):
-        assert run_python(program) == "True\n"
+        assert run_python(program, "weir: the job `j` is stopped, because its workspace ends\n") == "True\n"
 
 
 def test_xdb_reaches_a_server(s, server):

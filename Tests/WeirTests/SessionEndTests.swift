@@ -1,3 +1,4 @@
+import Synchronization
 import Testing
 import Weir
 import WeirHost
@@ -47,6 +48,20 @@ import WeirRuntime
         """)
       #expect(try session.evaluate("exec count(*) from kept")?.integer == Int64(rows))
     }
+  }
+
+  @Test func queuedRowsAreDeliveredAtTheEnd() throws {
+    let messages = Mutex<[String]>([])
+    do {
+      let session = Session(in: try Workspace(messages: { line in messages.withLock { $0.append(line) } }))
+      try session.evaluate(
+        """
+        share streamTable(1:0, [`a], [INT]) as feed
+        subscribeTable(, `feed, , , def(m) { print(m.a) }, true, batchSize=1000, throttle=1000)
+        insert into feed values(1 2 3)
+        """)
+    }
+    #expect(messages.withLock { $0 } == ["localhost:8848:local8848/feed: [1,2,3]"])
   }
 
   @Test func aClosedSessionRefusesToRun() throws {

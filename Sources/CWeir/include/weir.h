@@ -103,8 +103,11 @@ int weir_open(const weir_options *options, weir_session **session);
 /* Opens another session in the workspace of `other`: they share databases, shared tables, subscriptions and jobs. */
 int weir_open_beside(weir_session *other, weir_session **session);
 /* Stops the running script, and makes later calls fail. Waits up to `milliseconds`, and tells whether the session has
- * ended. The workspace ends with its last session; after that no callback is called. */
+ * ended. The workspace ends with its last session; after that no callback is called. Before that its jobs may end and
+ * its handlers get their queued rows: the setting closeWaitSeconds limits the wait, and weir_interrupt ends it. */
 bool weir_shutdown(weir_session *session, int milliseconds);
+/* Tells whether the wait at the end of the workspace is over, so that callbacks which still run are of no use. */
+bool weir_is_drained(weir_session *session);
 /* Shuts the session down, waits for its end (except inside a callback), and frees it. */
 void weir_close(weir_session *session);
 /* Stops the running script, which fails with the kind "interrupted". Later scripts are not affected. */

@@ -128,8 +128,9 @@ class Functions:
         """The exception that a script has failed with."""
         return next((raised for message, raised in reversed(self._raised.copy()) if message in error.message), None)
 
-    def is_running(self) -> bool:
-        return any(owner is self for owner, _ in _running.copy().values())
+    def is_running(self, everywhere: bool) -> bool:
+        """Tells whether the running script, or with `everywhere` also a job or handler, is inside a function."""
+        return any(owner is self and (is_in_task or everywhere) for owner, is_in_task in _running.copy().values())
 
     def stop(self, everywhere: bool = False) -> None:
         """Raises an exception in the functions of the running script, since a loop in Python sees no stop flag."""

@@ -55,6 +55,7 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "open": (c_int, _P, _P),
     "open_beside": (c_int, _P, _P),
     "shutdown": (c_bool, _P, c_int),
+    "is_drained": (c_bool, _P),
     "close": (None, _P),
     "interrupt": (None, _P),
     "start": (Task, _P, c_char_p),

@@ -138,13 +138,20 @@ class Session:
         self._functions.stop()
 
     def close(self) -> None:
-        """Stops the running script and the session's subscriptions. The workspace ends with its last session."""
+        """Stops the running script and the subscriptions of `subscribe`.
+
+        The workspace ends with its last session, which first waits for jobs and for the queued rows of handlers.
+        """
         if self._has_ended or self._workspace.process != os.getpid():
             return
         subscriptions = list(self._subscriptions)
         for subscription in subscriptions:
             subscription._stop()
-        self._has_ended = self._shut_down()
+        try:
+            self._has_ended = self._shut_down()
+        except KeyboardInterrupt:
+            lib.weir_interrupt(self._handle)
+            raise
         for subscription in subscriptions:
             subscription._join()
         if self._has_ended:
@@ -156,12 +163,15 @@ class Session:
         if _callbacks.is_in_function():
             return bool(lib.weir_shutdown(self._handle, 0))
         while not lib.weir_shutdown(self._handle, _SLICE_MILLISECONDS):
-            is_last = workspace.open_sessions <= {id(self)}
-            owners = workspace.functions.copy() if is_last else {self._functions}
-            blocking = [functions for functions in owners if functions.is_running()]
+            # Until then, jobs and handlers need their functions.
+            is_drained = lib.weir_is_drained(self._handle)
+            owners = workspace.functions.copy() if is_drained else {self._functions}
+            blocking = [functions for functions in owners if functions.is_running(is_drained)]
             for functions in blocking:
-                functions.stop(everywhere=is_last)
-            if blocking and time.monotonic() > deadline:
+                functions.stop(everywhere=is_drained)
+            if not blocking:
+                deadline = time.monotonic() + _GRACE_SECONDS
+            elif time.monotonic() > deadline:
                 return False
         return True
 

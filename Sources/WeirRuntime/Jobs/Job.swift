@@ -458,11 +458,23 @@ package final class JobBoard: @unchecked Sendable {
     try awaitEnds()
   }
 
-  private func awaitEnds() throws {
+  /// Waits for the jobs until a deadline or an interruption, and stops those that are left.
+  /// - Returns: the ids of the stopped jobs.
+  func stopAll(after deadline: Deadline) -> [String] {
+    // The result names the jobs that an interrupted wait leaves.
+    try? awaitEnds(until: deadline)
+    let late = monitor.withLock { jobs.filter { !$0.isOver }.map(\.id) }
+    cancelAll()
+    // A job may append rows until it sees the request.
+    if !late.isEmpty { try? awaitEnds(until: Deadline(milliseconds: 1000)) }
+    return late
+  }
+
+  private func awaitEnds(until deadline: Deadline = .never) throws {
     try monitor.withLock {
-      while workers + waitingWorkers > 0 || jobs.contains(where: { !$0.isOver }) {
+      while workers + waitingWorkers > 0 || jobs.contains(where: { !$0.isOver }), !deadline.isOver {
         try Interruption.explaining { () throws(WaitFailure) in
-          try monitor.waitInterruptibly(for: "the end of all jobs")
+          try monitor.waitInterruptibly(for: "the end of all jobs", until: deadline)
         }
       }
     }

@@ -22,6 +22,11 @@ package protocol SiteService: AnyObject, Sendable {
   /// - Throws: `.io`, `.interrupted`
   func writeQueuedRows() throws
 
+  /// Called at the end of a workspace, before `finish`: delivers queued rows for as long as that makes progress.
+  /// - Parameter patienceMilliseconds: the longest time without progress.
+  /// - Returns: a notice for each queue whose rows are lost.
+  func drain(patienceMilliseconds: Int) -> [String]
+
   /// Called at the end of a script: ends what runs beside it.
   /// - Parameter isWanted: what is under way is finished first.
   /// - Returns: errors that no script has asked for.
@@ -36,6 +41,7 @@ extension SiteService {
   package func willReplace(_ name: String) throws {}
   package func didRemove(_ name: String) {}
   package func writeQueuedRows() throws {}
+  package func drain(patienceMilliseconds: Int) -> [String] { [] }
   package func close() -> [ScriptError] { [] }
 }
 
@@ -63,6 +69,10 @@ package struct SiteServices: ~Copyable, Sendable {
   func didRemove(_ name: String) { for service in all { service.didRemove(name) } }
   func settle() throws { for service in all { try service.settle() } }
   func writeQueuedRows() throws { for service in all { try service.writeQueuedRows() } }
+
+  func drain(patienceMilliseconds: Int) -> [String] {
+    all.flatMap { $0.drain(patienceMilliseconds: patienceMilliseconds) }
+  }
 
   package func finish(isWanted: Bool) -> [ScriptError] {
     let services = all

@@ -39,8 +39,9 @@ extension StreamHub {
   /// - Parameters:
   ///   - topic: nil for all subscriptions.
   ///   - isAnnounced: whether a line names the handlers that take longer than some seconds.
+  ///   - givesUp: ends the wait for all subscriptions early. Called under the monitor, at least once a second.
   /// - Throws: `.value` from within a handler, which would wait for itself.
-  func flush(_ topic: String?, isAnnounced: Bool = false) throws {
+  func flush(_ topic: String?, isAnnounced: Bool = false, givesUp: (() -> Bool)? = nil) throws {
     guard StreamWorker.current.value == nil, !monitor.withLock({ lanes.contains(where: \.isThisTask) }) else {
       throw KernelError.value("a handler cannot wait for the rows of subscriptions")
     }
@@ -51,7 +52,8 @@ extension StreamHub {
     }
     defer { monitor.withLock { schedule.flusherCount -= 1 } }
     var noticeTime = isAnnounced ? now + StreamHub.noticeNanoseconds : .max
-    try wait(looksAtClock: isAnnounced) {
+    try wait(looksAtClock: isAnnounced || givesUp != nil) {
+      if givesUp?() == true { return true }
       func isAtWork(_ subscription: Subscription) -> Bool {
         subscription.isBusy || subscription.hasWork(isFlushing: true)
       }

@@ -87,6 +87,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   @exclusivity(unchecked) private var origins = PendingOrigins()
   /// The arrival numbers of the rows of the running step.
   @exclusivity(unchecked) private var stepArrivals = 0..<0
+  /// The number of rows that the running step has taken from the queues.
+  @exclusivity(unchecked) private var stepRowCount = 0
   /// The origin of the rows of the running step. Only who is at work for the subscription reads it.
   @exclusivity(unchecked) private(set) var stepOrigin: RowOrigin?
   /// Whether the queue may have no room. Also read without the monitor.
@@ -160,6 +162,9 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     closeRows()
     return later.rowCount + arrived.rowCount + ready.rowCount
   }
+
+  /// Counts the rows that wait, and those of the running call.
+  func unhandledRowCount() -> Int { queueDepth() + (isBusy ? stepRowCount : 0) }
 
   /// Lets the task of a scope add rows to its last ones without the monitor. Only where the worker has been woken for
   /// these: then it finds the others, too.
@@ -254,6 +259,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
 
   private func step(at now: Int64, isFlushing: Bool) -> Step? {
     closeRows()
+    let queuedRows = arrived.rowCount + ready.rowCount
+    defer { stepRowCount = queuedRows - arrived.rowCount - ready.rowCount }
     if !arrived.isEmpty { return .filter(WaitingRows.blocks(arrived.take(1), of: table)[0]) }
     let isTime = now - lastCall >= options.throttleNanoseconds
     if isDue(isLate: isFlushing || isTime) {
