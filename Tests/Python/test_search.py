@@ -3,6 +3,7 @@
 import http.client
 import json
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -188,3 +189,68 @@ def test_the_store_of_every_release_opens_whole(cluster, sample):
     assert sql(connection, "select id, hits from direct order by id") == [[1, 9], [2, 2]]
     assert sql(connection, "select title from direct_summary_ where id = 2") == [["测试\t \tB"]]
     assert sql(connection, "select id from built order by id") == [[1], [2], [3], [4], [20], [21], [22]]
+
+
+def beside(directory, store):
+    """A cluster whose topics are in the folder `topics`, which the clusters of other stores use too."""
+    cluster = Cluster(directory, store)
+    swift = directory / "conf/cluster_templates/swift/config"
+    swift.mkdir(parents=True, exist_ok=True)
+    (swift / "swift.conf").write_text(f"[common]\ndata_root_path={directory / 'topics'}\n")
+    return cluster
+
+
+def in_script(cluster, *steps, conf="conf", status=0):
+    """Runs commands of hape, and statements in capitals, in one script that starts the cluster."""
+    calls = [
+        f"searchSql({step!r})" if step[0].isupper() else f"hape({step!r}, {conf!r})"
+        for step in ["start havenask", *steps]
+    ]
+    return cluster.weir("-c", ";".join(calls), status=status)
+
+
+CREATE, INSERT, SELECT = f"create table -t t -s {SCHEMA}", "INSERT into t (id) values (4711)", "SELECT id from t"
+
+
+@pytest.mark.parametrize("has_owners", [True, False], ids=["now", "0.2.0"])
+def test_a_second_store_spares_the_topics_of_the_first(tmp_path, has_owners):
+    in_script(beside(tmp_path, "one"), CREATE, INSERT)
+    if not has_owners:
+        shutil.rmtree(tmp_path / "topics/swift-owners")
+    two = beside(tmp_path, "two")
+    assert "a data_root_path of its own" in in_script(two, CREATE, status=1)
+    in_script(two, CREATE.replace("-t t", "-t own"))
+    for subject in ("havenask", "swift", "all"):
+        two.hape(f"delete {subject}")
+    assert [path.name for path in (tmp_path / "topics/swift-topics").iterdir()] == ["t"]
+    assert "4711" in in_script(beside(tmp_path, "one"), SELECT)
+
+
+def test_a_moved_store_keeps_its_topics(tmp_path):
+    in_script(beside(tmp_path, "one"), CREATE, INSERT)
+    (tmp_path / "one").rename(tmp_path / "moved")
+    moved = beside(tmp_path, "moved")
+    assert "4711" in in_script(moved, "delete table -t t --keeptopic", CREATE, SELECT)
+    moved.hape("delete all")
+    assert not (tmp_path / "topics/swift-topics").exists()
+
+
+def test_the_sample_of_owned_topics_opens_whole(tmp_path):
+    """The store `one` has kept the topic of its table `t`, so only the owner's file tells whose it is."""
+    with tarfile.open(ROOT / "Tests/StoredFormats/search/owners/1.tar.gz") as archive:
+        archive.extractall(tmp_path)
+    beside(tmp_path, "two").hape("delete all")
+    assert "4711" in in_script(beside(tmp_path, "one"), CREATE, SELECT)
+
+
+def test_the_installed_topic_root_follows_the_store(tmp_path):
+    cluster, remote = Cluster(tmp_path), "/ha3_install/hape_conf/remote"
+    in_script(cluster, CREATE, INSERT, conf=remote)
+    cluster.weir("hape", "install", "files")
+    settings = tmp_path / "files/hape_conf/remote/global.conf"
+    settings.write_text(settings.read_text().replace("hdfs://weir/havenask", "hdfs://weir/other"))
+    in_script(cluster, CREATE, "delete all", conf=str(settings.parent))
+    # 0.2.0 had the topics of this configuration beside the store.
+    root = tmp_path / "home/hdfs/weir"
+    (root / "havenask/havenask/swift_data_root").rename(root / "swift")
+    assert "4711" in in_script(cluster, SELECT, conf=remote)

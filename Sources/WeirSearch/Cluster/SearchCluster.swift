@@ -190,6 +190,9 @@ package final class SearchCluster: @unchecked Sendable {
     if subject != "havenask" {
       try stop("swift")
       try store.removeTopics()
+      report.errors += try store.foreignTopicNames().map {
+        "warning: the topic \($0.cited) stays below data_root_path, because it does not belong to this store"
+      }
     }
     report.output.append(subject == "all" ? "all services are deleted" : "\(subject) is deleted")
   }

@@ -174,5 +174,12 @@ package struct SearchConfiguration: Sendable {
     }
     substitute(key, paths)
     topicRoot = try values[key].flatMap { $0.isEmpty ? nil : try root("data_root_path", $0) } ?? storeRoot
+    // The installed `remote` configuration of 0.2.0 had its topics beside the store.
+    let earlier = try paths.identity(of: try paths.resolved("hdfs://weir/swift"))
+    if storeRoot == FilePath.parent(of: earlier) + "/havenask", topicRoot == storeRoot + SearchInstallation.topicFolder,
+      try paths.disk.exists(earlier), try !paths.disk.exists(topicRoot)
+    {
+      topicRoot = earlier
+    }
   }
 }

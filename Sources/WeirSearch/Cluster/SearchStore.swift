@@ -7,6 +7,7 @@ package final class SearchStore {
   private let topicRoot: String
   private let disk: any Disk
   private let locks: [any FileLock]
+  private let owners: SearchTopicOwners
   private var openTopics: [String: SearchTopic] = [:]
 
   /// The lock whose holder is the server of a store.
@@ -14,6 +15,7 @@ package final class SearchStore {
 
   init(_ configuration: SearchConfiguration, on disk: any Disk) throws {
     (root, topicRoot, self.disk) = (configuration.storeRoot, configuration.topicRoot, disk)
+    owners = SearchTopicOwners(storeRoot: root, topicRoot: topicRoot, disk: disk)
     locks = try [Self.lockPath(in: root), topicRoot + "/swift.lock"].map { path in
       try disk.makeDurableDirectories(FilePath.parent(of: path))
       var holder: Int?
@@ -27,18 +29,31 @@ package final class SearchStore {
       }
       throw Self.inUse(FilePath.parent(of: path), by: holder)
     }
+    try claimTopicsOfTables()
+  }
+
+  /// Takes the topic of each table unless its owner has that table too: the owner may be unknown, or this store before
+  /// it was moved.
+  private func claimTopicsOfTables() throws {
+    for name in try tableNames() where try disk.exists("\(topicsDirectory)/\(name)") {
+      if let owner = try owners.owner(of: name), try disk.exists("\(owner)/\(Self.tablesFolder)/\(name)") { continue }
+      try owners.claim(name)
+    }
   }
 
   package static func inUse(_ root: String, by process: Int?) -> SearchFailure {
     SearchFailure("the store '\(root)' is in use by \(process.map { "process \($0)" } ?? "another process")")
   }
 
-  private var tablesDirectory: String { root + "/havenask-tables" }
+  private static let tablesFolder = "havenask-tables"
+  private var tablesDirectory: String { "\(root)/\(Self.tablesFolder)" }
   private var topicsDirectory: String { topicRoot + "/swift-topics" }
   func directory(ofTable name: String) -> String { "\(tablesDirectory)/\(name)" }
 
   func tableNames() throws -> [String] { try names(in: tablesDirectory) }
-  func topicNames() throws -> [String] { try names(in: topicsDirectory) }
+  func topicNames() throws -> [String] { try names(in: topicsDirectory).filter(owners.isOwn) }
+  /// The topics below the same root that this store does not own.
+  func foreignTopicNames() throws -> [String] { try names(in: topicsDirectory).filter { try !owners.isOwn($0) } }
 
   private func names(in directory: String) throws -> [String] {
     guard try disk.exists(directory) else { return [] }
@@ -62,14 +77,18 @@ package final class SearchStore {
   }
 
   /// Opens a topic; nil when there is none.
+  /// - Throws: `SearchFailure` for a topic of another store.
   func topic(_ name: String) throws -> SearchTopic? {
-    if openTopics[name] == nil, try topicNames().contains(name) {
+    if openTopics[name] == nil, try names(in: topicsDirectory).contains(name) {
+      guard try owners.isOwn(name) else { throw try owners.refusal(name) }
       openTopics[name] = try SearchTopic.open("\(topicsDirectory)/\(name)", on: disk)
     }
     return openTopics[name]
   }
 
   func makeTopic(_ name: String, keyName: String, partitions: Int) throws -> SearchTopic {
+    guard try !isForeign(name) else { throw try owners.refusal(name) }
+    try owners.claim(name)
     let topic = try SearchTopic.create("\(topicsDirectory)/\(name)", keyName: keyName, partitions: partitions, on: disk)
     openTopics[name] = topic
     return topic
@@ -83,9 +102,21 @@ package final class SearchStore {
 
   func removeTable(_ name: String) throws { try remove(directory(ofTable: name)) }
 
-  func removeTopic(_ name: String) throws {
+  private func removeFiles(ofTopic name: String) throws {
     openTopics[name] = nil
     try remove("\(topicsDirectory)/\(name)")
+  }
+
+  /// Leaves a topic of another store alone.
+  func removeTopic(_ name: String) throws {
+    guard try !isForeign(name) else { return }
+    try removeFiles(ofTopic: name)
+    try owners.release(name)
+  }
+
+  /// Whether the folder of a topic exists, and this store does not own it.
+  private func isForeign(_ name: String) throws -> Bool {
+    try disk.exists("\(topicsDirectory)/\(name)") && !owners.isOwn(name)
   }
 
   /// Removes all tables and their topics.
@@ -97,9 +128,14 @@ package final class SearchStore {
     try disk.removeTree(tablesDirectory)
   }
 
+  /// Removes the topics of this store.
   func removeTopics() throws {
-    for name in try topicNames() { try removeTopic(name) }
-    try disk.removeTree(topicsDirectory)
+    guard try disk.exists(topicsDirectory) else { return }
+    for name in try disk.list(topicsDirectory)
+    where try disk.status(of: "\(topicsDirectory)/\(name)")?.kind == .directory {
+      try removeTopic(name)
+    }
+    if try disk.list(topicsDirectory).isEmpty { try disk.removeTree(topicsDirectory) }
   }
 
   private func remove(_ directory: String) throws { try files(in: directory).remove() }

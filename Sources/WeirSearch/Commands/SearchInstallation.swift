@@ -4,6 +4,8 @@ import WeirHost
 package enum SearchInstallation {
   package static let root = "/ha3_install"
   package static let defaultConfiguration = root + "/hape_conf/default"
+  /// The root of the topics within a `dataStoreRoot`, as in Havenask 1.2.
+  static let topicFolder = "/havenask/swift_data_root"
 
   /// The text of a configuration or an example; nil for other paths.
   static func carriedFile(_ path: String) -> String? {
@@ -49,7 +51,8 @@ package enum SearchInstallation {
   private static let files = [
     "hape_conf/default/global.conf": configuration("local", store: "${weirHome}/search/default"),
     "hape_conf/remote/global.conf": configuration("remote", store: "hdfs://weir/havenask"),
-    "hape_conf/remote/cluster_templates/swift/config/swift.conf": "[common]\ndata_root_path=hdfs://weir/swift\n",
+    "hape_conf/remote/cluster_templates/swift/config/swift.conf":
+      "[common]\ndata_root_path=${dataStoreRoot}\(topicFolder)\n",
     "example/cases/normal/in0_schema.json": schema,
     "example/data/test.data": documents([
       (1, 10, "专业 词典", "同义词表", 1_600_000_001), (2, 20, "云 搜索", "结构化 数据", 1_600_000_002),
