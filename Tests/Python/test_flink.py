@@ -196,13 +196,8 @@ def test_cluster_that_does_not_answer(tmp_path):
     assert "the Flink cluster does not answer" in run.stderr and "REST port" in run.stderr
 
 
-def test_job_that_fails_again_and_again_is_given_up(tmp_path):
-    failures = [{"timestamp": n, "stacktrace": "Wrapper\n\tat x\nCaused by: FileNotFoundException"} for n in range(3)]
-    answers = {
-        "/overview": {"slots-total": 2, "taskmanagers": 2},
-        "/jobs/0a": {"state": "RESTARTING", "vertices": []},
-        "/jobs/0a/exceptions": {"exceptionHistory": {"entries": failures}},
-    }
+def on_cluster(folder, answers, body, script=None):
+    """Runs with stand-ins for the JVM and for a job manager, which gives these answers."""
 
     class JobManager(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
@@ -210,11 +205,47 @@ def test_job_that_fails_again_and_again_is_given_up(tmp_path):
             self.end_headers()
             self.wfile.write(json.dumps(answers[self.path]).encode())
 
-    options, environment = stand_in(tmp_path, "echo job 0a; cat; touch cancelled")
+    options, environment = stand_in(folder, body)
     with http.server.HTTPServer(("127.0.0.1", 0), JobManager) as server:
         threading.Thread(target=server.serve_forever).start()
-        run = flink(tmp_path, *prepare(tmp_path), "--at", f"127.0.0.1:{server.server_port}", *options, **environment)
+        words = prepare(folder, script=script)
+        run = flink(folder, *words, "--at", f"127.0.0.1:{server.server_port}", *options, **environment)
         server.shutdown()
+    return run
+
+
+@pytest.mark.parametrize(
+    ("causes", "message"),
+    [
+        (["FileNotFoundException"] * 3, "it failed 3 times: FileNotFoundException"),
+        (["NoResourceAvailableException"], "it never got its slots"),
+        (["Heartbeat of TaskManager", *["NoResourceAvailableException"] * 3, *["Own"] * 3], "it failed 3 times: Own"),
+    ],
+)
+def test_job_that_cannot_end_is_given_up(tmp_path, causes, message):
+    failures = [
+        {"timestamp": n, "stacktrace": f"Wrapper\n\tat x\nCaused by: {cause}"} for n, cause in enumerate(causes)
+    ]
+    answers = {
+        "/overview": {"slots-total": 2, "slots-available": 2, "taskmanagers": 2},
+        "/jobs/0a": {"state": "RESTARTING", "vertices": []},
+        "/jobs/0a/exceptions": {"exceptionHistory": {"entries": failures[::-1]}},
+    }
+    run = on_cluster(tmp_path, answers, "echo job 0a; cat; touch cancelled")
     assert run.returncode == 1
-    assert "it failed 3 times: FileNotFoundException" in run.stderr
+    assert message in run.stderr
     assert (tmp_path / "cancelled").exists()
+
+
+@pytest.mark.parametrize(
+    ("free", "window", "slots"), [(16, "session(ts, 1s)", 12), (3, "session(ts, 1s)", 1), (3, "interval(1s)", 3)]
+)
+def test_job_fits_the_free_slots(tmp_path, free, window, slots):
+    overview = {"/overview": {"taskmanagers": 4, "slots-total": 16, "slots-available": free}}
+    on_cluster(tmp_path, overview, 'for last; do :; done; cp "$last" seen', METERS.replace("interval({})", window))
+    assert f"'parallelism.default' = '{slots}'" in (tmp_path / "seen").read_text()
+
+
+def test_cluster_without_a_free_slot(tmp_path):
+    run = on_cluster(tmp_path, {"/overview": {"taskmanagers": 1, "slots-total": 2, "slots-available": 0}}, "")
+    assert run.returncode == 1 and "other jobs hold all slots" in run.stderr

@@ -13,17 +13,20 @@ final class FlinkCluster {
   /// The failures of the present job that were reported.
   private var failures: Set<String> = []
   private var ownFailureCount = 0
-  private(set) var slotCount = 0
-  private(set) var taskManagerCount = 0
+  /// Whether a task of the present job has had a slot.
+  private var hasRun = false
+  private var freeSlotCount = 0
+  private var slotsPerTaskManager = 0
 
   /// A job manager that is silent for so long counts as lost.
   private static let silenceNanoseconds: Int64 = 15_000_000_000
   /// Restarts are unlimited, so a job that fails by itself would run for ever. It is given up after so many failures.
   private static let ownFailuresMax = 3
+  private static let noSlotMark = "NoResourceAvailableException"
   /// Words in the stack trace of a failure that a lost task manager has caused.
   private static let lossMarks = [
     "Heartbeat of TaskManager", "no longer reachable", "is shutting down", "Disconnect from JobManager",
-    "runtime.io.network", "NoResourceAvailableException", "RecipientUnreachableException", "was removed",
+    "runtime.io.network", noSlotMark, "RecipientUnreachableException", "was removed",
     "TaskExecutor", "TaskNotRunningException",
   ]
 
@@ -48,7 +51,7 @@ final class FlinkCluster {
     return [("execution.target", "local"), ("rest.bind-port", "0")] + hosts.map { ($0, "127.0.0.1") }
   }
 
-  /// - Throws: `.runtime` when no job manager answers, or it has no task manager.
+  /// - Throws: `.runtime` when no job manager answers, or it has no free slot.
   init(host: String, port: Int, clock: any Clock) throws {
     (self.host, self.port, self.clock) = (host, port, clock)
     let advice = "--at takes the REST port of a running job manager, usually 8081"
@@ -62,21 +65,28 @@ final class FlinkCluster {
     guard slots > 0, managers > 0 else {
       throw KernelError(.runtime, "the Flink cluster at \(address) has no task manager; start one")
     }
-    (slotCount, taskManagerCount) = (min(slots, 1 << 15), min(managers, 1 << 15))
+    freeSlotCount = min(overview?.integer("slots-available") ?? slots, 1 << 15)
+    slotsPerTaskManager = (slots - 1) / managers + 1
+    guard freeSlotCount > 0 else {
+      throw KernelError(
+        .runtime, "other jobs hold all slots of the Flink cluster at \(address); wait for them, or start a task manager"
+      )
+    }
   }
 
   /// A streaming job needs all its slots at once, so it leaves those of one task manager free for a restart.
   func parallelism(isStreaming: Bool) -> Int {
-    isStreaming ? max(1, slotCount * (taskManagerCount - 1) / taskManagerCount) : slotCount
+    isStreaming ? max(1, freeSlotCount - slotsPerTaskManager) : freeSlotCount
   }
 
   func beginJob() {
     (lastProgress, failures, ownFailureCount, lastAnswer) = ("", [], 0, clock.monotonicNanoseconds())
+    hasRun = false
   }
 
   /// Asks for the state of a job.
   /// - Returns: a line for each thing that has changed.
-  /// - Throws: `.runtime` when the job manager is lost, or the job fails again and again.
+  /// - Throws: `.runtime` when the job manager is lost, or the job gets no slots or fails again and again.
   func news(ofJob id: String) throws -> [String] {
     let (job, history): (JSONValue?, JSONValue?)
     do { (job, history) = (try get("/jobs/\(id)"), try get("/jobs/\(id)/exceptions")) } catch {
@@ -87,6 +97,8 @@ final class FlinkCluster {
           + "\(id) there and run the command again")
     }
     lastAnswer = clock.monotonicNanoseconds()
+    let states = job?.member("vertices")?.elements?.compactMap { $0.member("status")?.text } ?? []
+    if states.contains(where: ["RUNNING", "FINISHED"].contains) { hasRun = true }
     let entries = history?.member("exceptionHistory")?.member("entries")?.elements ?? []
     var lines = try entries.reversed().compactMap(restart)
     if let progress = job.flatMap(Self.progress), progress != lastProgress {
@@ -110,6 +122,11 @@ final class FlinkCluster {
     else { return nil }
     let causes = trace.split(separator: "\n").filter { $0.first?.isWhitespace == false }
     let cause = causes.last { $0.hasPrefix("Caused by: ") }?.dropFirst(11) ?? causes.first ?? ""
+    guard hasRun || !causes.contains(where: { $0.contains(Self.noSlotMark) }) else {
+      throw KernelError(.runtime, "it never got its slots: \(cause); wait for other jobs, or start a task manager")
+    }
+    // Any other failure is that of a task, which may have run between two polls.
+    hasRun = true
     if !causes.contains(where: { line in Self.lossMarks.contains { line.contains($0) } }) { ownFailureCount += 1 }
     guard ownFailureCount < Self.ownFailuresMax else {
       throw KernelError(
