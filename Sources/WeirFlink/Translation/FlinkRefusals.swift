@@ -13,6 +13,13 @@ final class FlinkRefusals {
   /// In the order of the script.
   var errors: [ScriptError] { found.sorted { ($0.span.file, $0.span.start) < ($1.span.file, $1.span.start) } }
 
+  /// An empty list for one definition of the present statement.
+  func forDefinition() -> FlinkRefusals {
+    let own = FlinkRefusals()
+    (own.statement, own.scriptFunctions) = (statement, scriptFunctions)
+    return own
+  }
+
   func add(_ subject: String, at span: SourceSpan, hint: String? = nil) {
     add(KernelError(.unsupported, subject, hint: hint), at: span)
   }

@@ -34,6 +34,20 @@ extension SeriesSite {
     plan.run = { try binding.result(over: $0, columns) }
     return plan
   }
+
+  /// The identities of the streams that exist, oldest first.
+  package var streamIdentities: [AnyObject] { lock.withLock { streams } }
+
+  /// The database and name of the super table of a child table; nil for any other name.
+  package func superTable(of child: QualifiedName, in session: SessionContext) -> QualifiedName? {
+    lock.withLock {
+      guard case .table(let table)? = try? tableOrFamily(child, in: session), let family = table.family else {
+        return nil
+      }
+      let parts = [family.database.name, family.name].map { Identifier($0, span: child.span, isQuoted: true) }
+      return QualifiedName(parts: parts)
+    }
+  }
 }
 
 extension QueryBinding {
