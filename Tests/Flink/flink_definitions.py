@@ -1,4 +1,7 @@
-"""Random streams, engines and grouped queries, and rows for them with nulls, gaps and several keys."""
+"""Random streams, engines and grouped queries, and rows for them with nulls, gaps and several keys.
+
+The definitions on `ENDS` meet signed zeros, the ends of each type, and groups of one row.
+"""
 
 import datetime
 import random
@@ -105,3 +108,55 @@ class Definitions:
         kinds = [self.stream, self.triggered, self.engine]
         kinds += [lambda name: self.query(name, True), lambda name: self.query(name, False)]
         return (kinds[index % len(kinds)](f"d{index}") for index in range(count))
+
+
+ENDS = """create database ends; use ends;
+create table limits (ts timestamp, c tinyint, h smallint, i int, l bigint, f float, d double, id int);
+extremes = table(1:0, `ts`c`h`i`l`f`d`id, [TIMESTAMP, CHAR, SHORT, INT, LONG, FLOAT, DOUBLE, INT])
+"""
+INTEGER_BITS = {"c": 8, "h": 16, "i": 32, "l": 64}
+
+
+def integer_ends(bits: int) -> list[int]:
+    """The least value of each type is its null."""
+    half = 2 ** (bits - 2)
+    return [sign * number for number in (0, 1, 2, half, half + 1, 2 * half - 2, 2 * half - 1) for sign in (1, -1)]
+
+
+def end_rows(chance: random.Random, count: int) -> str:
+    """A CSV file for both tables of `ENDS`."""
+    pools: list[list[object]] = [[*integer_ends(bits), ""] for bits in INTEGER_BITS.values()]
+    pools += [[0.0, -0.0, 1.5, -1.5, large, -large, small, ""] for large, small in ((3e38, 2e-38), (1e308, 3e-308))]
+    lines = [[10**12 + row, *(chance.choice(pool) for pool in pools), row] for row in range(count)]
+    return "ts,c,h,i,l,f,d,id\n" + "".join(",".join(map(str, line)) + "\n" for line in lines)
+
+
+class EndDefinitions:
+    """Queries on `ENDS`. They add no fractions, because a sum that cancels depends on the order of its rows."""
+
+    def __init__(self, chance: random.Random) -> None:
+        self.chance, self.pick = chance, chance.choice
+
+    def integer(self, is_series: bool) -> str:
+        """Time-series tables compute in DOUBLE, so only their remainder is exact."""
+        left, right = self.pick("chil"), self.pick([*"chil", "3", "(-3)", "4611686018427387905"])
+        return f"({left} {'%' if is_series else self.pick('+-*/%%')} {right})"
+
+    def real(self) -> str:
+        return self.pick(["d", "f", "(-d)", "(d * 0)"])
+
+    def query(self, name: str, is_series: bool) -> str:
+        integers = [self.integer(is_series) for _ in range(3)]
+        metrics = ["count(*)", f"min({integers[0]})", f"count({integers[1]})", f"max({self.real()})"]
+        metrics.append(f"{'max' if is_series else 'sum'}({integers[2]})")
+        keys = self.pick(["id", "id", self.real(), "d, f", self.pick("chil"), self.integer(is_series)])
+        if keys == "id":
+            metrics.append(f"{'stddev' if is_series else 'std'}(h)")
+        tests = [f"{self.real()} in (0.0, 1.5)", "d = 0 or d = 1.5", "f != 0", f"{self.integer(is_series)} >= 0"]
+        where = self.pick(["", f" where {self.pick(tests)}"])
+        items = ", ".join(f"{metric} as c{index}" for index, metric in enumerate(metrics))
+        return f"{name} = select {items} from {'limits' if is_series else 'extremes'}{where} group by {keys};"
+
+    def some(self, count: int) -> Iterator[str]:
+        """Queries with the names `e0`, `e1` and so on, in both dialects."""
+        return (self.query(f"e{index}", index % 3 == 2) for index in range(count))

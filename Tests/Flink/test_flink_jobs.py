@@ -140,6 +140,28 @@ def test_thirty_random_definitions(tmp_path):
     assert len(counts) == 30 and counts.count(0) < 5, output
 
 
+def test_random_definitions_at_the_ends_of_the_types(tmp_path):
+    chance = random.Random(int(os.environ.get("WEIR_TEST_SEED", "1")))
+    (tmp_path / "rows.csv").write_text(flink_definitions.end_rows(chance, 400))
+    script = flink_definitions.ENDS + "\n".join(flink_definitions.EndDefinitions(chance).some(15))
+    process = start(tmp_path, script, "--input", "limits=rows.csv", "extremes=rows.csv", "--verify")
+    status, output, errors = finish(tmp_path, process)
+    assert (status, len(re.findall(r"^e\d+: \d+ rows?, equal$", output, re.MULTILINE))) == (0, 15), output + errors
+
+
+def test_signed_zeros_and_large_integers(tmp_path):
+    script = """t = table(1:0, `ts`c`h`i`l`f`d`id, [TIMESTAMP, CHAR, SHORT, INT, LONG, FLOAT, DOUBLE, INT])
+    zeros = select count(*) from t where f in (0.0, 1.5) or d = 0 or d = 1.5 group by d, -f
+    large = select sum(l % 4611686018427387905l) as a, max(l / -3) as b, min(l % c) as r, max(l / i) as q,
+      count(l + 1) as n, max(i * c - h) as m, min(c + c) as w from t group by id
+    create database p; use p;
+    create table u (ts timestamp, c tinyint, h smallint, i int, l bigint, f float, d double, id int);
+    series = select count(*), max(l % 4611686018427387905) from u where f != 0 or d in (0.0, 1.5) group by d * 0, f;"""
+    (tmp_path / "t.csv").write_text(flink_definitions.end_rows(random.Random(1), 400))
+    status, output, errors = finish(tmp_path, start(tmp_path, script, "--input", "t=t.csv", "u=t.csv", "--verify"))
+    assert (status, output.count(" rows, equal")) == (0, 3), output + errors
+
+
 def test_all_types_come_back(tmp_path):
     script = """t = table(1:0, `a`b`c`d`e`f`g, [TIME, MINUTE, DATEHOUR, CHAR, SHORT, BOOL, FLOAT])
     each_type = select max(a), max(b), max(c), max(d), min(e * e), max(f), sum(f), max(g * 3) from t group by f

@@ -83,7 +83,7 @@ struct FlinkJobWriter {
   private var rows: String {
     var columns: [String] = job.window == nil ? [] : ["\(rowtime) AS row_time"]
     if job.engine != nil { columns.append("\(milliseconds) AS row_ms") }
-    columns += zip(translator.keys, keys).map { "\($0.sql) AS \($1)" }
+    columns += zip(translator.keys, keys).map { "\($0.keySQL) AS \($1)" }
     columns += translator.values.enumerated().map { "\($1) AS value\($0 + 1)" }
     let filter = job.conditions.map(\.sql).joined(separator: " AND ")
     if marksRows { columns.append("(\(filter)) IS TRUE AS is_kept") }
@@ -159,7 +159,7 @@ struct FlinkJobWriter {
 
   private func insert(from relation: String) throws -> String {
     let order = job.order.filter { $0.term.constant == nil }.map {
-      "\($0.term.sql) \($0.isDescending ? "DESC" : "ASC") NULLS \($0.hasNullsFirst ? "FIRST" : "LAST")"
+      "\($0.term.keySQL) \($0.isDescending ? "DESC" : "ASC") NULLS \($0.hasNullsFirst ? "FIRST" : "LAST")"
     }
     let clause = order.isEmpty ? "" : "\nORDER BY \(order.joined(separator: ", "))"
     let columns = try job.items.map { try shown($0.term) }

@@ -9,6 +9,8 @@ struct FlinkTerm {
   var isNullable = true
   /// The value of a constant.
   var constant: AggregationPlan.Literal.Value?
+  /// For a sum or product of integers: its wrapped value, and the conditions under which that is not Weir's null.
+  var wrapped: (sql: String, conditions: [String])?
 
   /// Stands for an expression that was refused. Operations on it are not refused a second time.
   static var refused: FlinkTerm { FlinkTerm(sql: "", type: .void) }
@@ -59,12 +61,28 @@ struct FlinkTerm {
 
   /// The remainder with the sign of the divisor. That of `MOD` has the sign of the dividend.
   static func floorRemainder(_ value: String, _ divisor: String) -> String {
-    "MOD(MOD(\(value), \(divisor)) + \(divisor), \(divisor))"
+    "(MOD(\(value), \(divisor)) + CASE WHEN \(roundsUp(value, divisor)) THEN \(divisor) ELSE 0 END)"
   }
 
   static func floorQuotient(_ value: String, _ divisor: String) -> String {
-    "((\(value) - \(floorRemainder(value, divisor))) / \(divisor))"
+    "(\(value) / \(divisor) - CASE WHEN \(roundsUp(value, divisor)) THEN 1 ELSE 0 END)"
   }
+
+  /// The condition that Flink's division, which rounds to zero, gives more than the floor. Only then are the remainder
+  /// and the divisor added: they have opposite signs, so the sum cannot overflow.
+  private static func roundsUp(_ value: String, _ divisor: String) -> String {
+    "SIGN(MOD(\(value), \(divisor))) * SIGN(\(divisor)) < 0"
+  }
+
+  /// The text of a key. Flink hashes and sorts the bits of a number, so -0.0 would differ from 0.0.
+  var keySQL: String {
+    type.isFloating && constant == nil ? "CASE WHEN ABS(\(sql)) = 0E0 THEN 0E0 ELSE \(sql) END" : sql
+  }
+
+  var isFloatingZero: Bool { if case .real(let number)? = constant { number == 0 } else { false } }
+
+  /// The absolute value, for a comparison with zero. Flink looks several equal values up in a set of bit patterns.
+  var magnitude: FlinkTerm { FlinkTerm(sql: "ABS(\(sql))", type: type, isNullable: isNullable) }
 }
 
 extension FlinkTerm {

@@ -31,8 +31,9 @@ extension FlinkTranslator {
     switch operation {
     case .and, .or, .orSign: return logical(operation, try truth(left), try truth(right))
     case .less, .lessOrEqual, .equal, .notEqual, .greater, .greaterOrEqual:
-      let (left, right) = try comparable(left, right)
-      return comparison(operation, left, right)
+      let pair =
+        operation == .equal || operation == .notEqual ? try equatable(left, right) : try comparable(left, right)
+      return comparison(operation, pair.0, pair.1)
     case .add, .subtract, .multiply, .divide, .ratio, .modulo: return try arithmetic(operation, left, right)
     default: throw KernelError.unsupported("the operator `\(operation.rawValue)`")
     }
@@ -96,6 +97,14 @@ extension FlinkTranslator {
     throw KernelError.unsupported("a comparison of \(left.type.name) with \(right.type.name)")
   }
 
+  /// Both operands of a test for equality, in a form in which -0.0 equals 0.0.
+  private func equatable(_ left: FlinkTerm, _ right: FlinkTerm) throws -> (FlinkTerm, FlinkTerm) {
+    let (left, right) = try comparable(left, right)
+    let zero = FlinkTerm(.init(.real(0), .double))
+    if right.isFloatingZero { return (left.magnitude, zero) }
+    return left.isFloatingZero ? (zero, right.magnitude) : (left, right)
+  }
+
   /// An operand as a timestamp of a time-series table; nil where it is none.
   private func moment(_ term: FlinkTerm) throws -> FlinkTerm? {
     guard let series = plan.series else { return nil }
@@ -128,7 +137,7 @@ extension FlinkTranslator {
     guard !value.isRefused else { return value }
     var lists: [String: [String]] = [:]
     for member in members where !member.isNull {
-      let (left, right) = try comparable(value, member)
+      let (left, right) = try equatable(value, member)
       lists[left.sql, default: []].append(right.comparedSQL)
     }
     var tests = lists.sorted { $0.key < $1.key }.map { "\($0.key) IN (\($0.value.joined(separator: ", ")))" }
@@ -158,12 +167,30 @@ extension FlinkTranslator {
     let areIntegers = !left.type.isFloating && !right.type.isFloating
     if operation == .modulo || !type.isFloating {
       guard areIntegers else { throw refusal }
+      if operation != .modulo, operation != .divide { return wrapping(operation, left, right, as: type) }
       return integers(operation, left.cast(to: .long).sql, right.cast(to: .long).sql).cast(to: type)
     }
     let (first, second) = (left.cast(to: type).sql, right.cast(to: type).sql)
     let isQuotient = operation == .divide || operation == .ratio
     let sql = isQuotient ? "(\(first) / NULLIF(\(second), 0E0))" : "(\(first) \(operation.rawValue) \(second))"
     return FlinkTerm(sql: sql, type: .double).cast(to: type)
+  }
+
+  /// A sum, difference or product of integers. It wraps around, and the least value of its type is Weir's null.
+  private func wrapping(
+    _ operation: BinaryOperator, _ left: FlinkTerm, _ right: FlinkTerm, as type: ElementType
+  ) -> FlinkTerm {
+    // The conditions of the operands move outwards, because nested ones would double the text at each operator.
+    let operands = [left, right].map { term in
+      (term.wrapped.map { FlinkTerm(sql: $0.sql, type: term.type) } ?? term).cast(to: .long).sql
+    }
+    let value = integers(operation, operands[0], operands[1]).cast(to: type).sql
+    let greatest: [ElementType: Int64] = [.char: 127, .short: 32767, .int: Int64(Int32.max)]
+    let conditions =
+      (left.wrapped?.conditions ?? []) + (right.wrapped?.conditions ?? [])
+      + ["\(value) >= \(-greatest[type, default: .max])"]
+    let sql = "CASE WHEN \(conditions.joined(separator: " AND ")) THEN \(value) END"
+    return FlinkTerm(sql: sql, type: type, wrapped: (value, conditions))
   }
 
   private func integers(_ operation: BinaryOperator, _ left: String, _ right: String) -> FlinkTerm {
