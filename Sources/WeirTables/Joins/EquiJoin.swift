@@ -12,6 +12,9 @@ package struct JoinedRows {
     self.right = right
   }
 
+  /// No pairs.
+  package static var none: JoinedRows { JoinedRows(left: [], right: []) }
+
   /// The pairs with the sides exchanged.
   package var swapped: JoinedRows { JoinedRows(left: right, right: left ?? Array(right.indices)) }
 
@@ -61,8 +64,10 @@ package enum EquiJoin {
   ///   - leftMask: rows whose element is false match nothing.
   ///   - rightMask: likewise.
   ///   - firstOnly: a left row matches only the first right row with its key.
+  ///   - pairsMax: the number of pairs above which a join that repeats left rows is a memory error.
   package static func pairs(
-    _ keys: JoinKeys, keep: Kept, leftMask: [Bool]? = nil, rightMask: [Bool]? = nil, firstOnly: Bool = false
+    _ keys: JoinKeys, keep: Kept, leftMask: [Bool]? = nil, rightMask: [Bool]? = nil, firstOnly: Bool = false,
+    pairsMax: Int = .max
   ) throws -> JoinedRows {
     guard keep != .right else { return try rightPairs(keys, leftMask, rightMask) }
     let probe = Probe(
@@ -72,7 +77,7 @@ package enum EquiJoin {
       pairs = probe.single(unique.rows)
     } else {
       let buckets = try KeyBuckets(keys.right, count: keys.rightCount, keyCount: keys.keyCount, mask: rightMask)
-      pairs = firstOnly ? probe.single(firstRows(buckets)) : try probe.several(buckets)
+      pairs = firstOnly ? probe.single(firstRows(buckets)) : try probe.several(buckets, pairsMax: pairsMax)
     }
     return keep == .both ? pairs.withUnmatched(rightCount: keys.rightCount) : pairs
   }
@@ -181,39 +186,64 @@ private struct Probe {
     return JoinedRows(left: left, right: right)
   }
 
-  func several(_ buckets: KeyBuckets) throws -> JoinedRows {
-    let total = try pairCount(buckets)
-    guard total < 1 << 31 else { throw KernelError.memory("out of memory: a join with \(total) rows") }
+  func several(_ buckets: KeyBuckets, pairsMax: Int = .max) throws -> JoinedRows {
+    let counts = try pairCounts(buckets)
+    let total = counts.reduce(0, +)
+    guard total < 1 << 31, total <= pairsMax else {
+      throw KernelError.memory("out of memory: a join with \(total) rows")
+    }
     try BufferPool.checkRoom(rowNumbers: 2 * total)
-    var left: [Int] = []
-    left.reserveCapacity(total)
-    let right: [Int] = try .build(total) { target in
-      var next = 0
-      for row in 0..<count {
-        try Interruption.check(atRow: row)
-        let range = matches(row, buckets)
-        if range.isEmpty, keepsUnmatched {
-          left.append(row)
-          target[next] = -1
-          next &+= 1
-        }
-        for place in range {
-          try Interruption.check(atRow: next)
-          left.append(row)
-          target[next] = buckets.rows[place]
-          next &+= 1
+    var right: [Int] = []
+    let left: [Int] = .build(total) { left in
+      right = .build(total) { right in
+        guard let left = left.baseAddress, let right = right.baseAddress else { return }
+        RowPieces.forEach(rows: count, threads) { piece, rows in
+          let start = counts[..<piece].reduce(0, +)
+          write(rows, buckets, left + start, right + start)
         }
       }
     }
+    try Interruption.check()
     return JoinedRows(left: left, right: right)
   }
 
-  private func pairCount(_ buckets: KeyBuckets) throws -> Int {
-    var total = 0
-    try Interruption.inChunks(count) { start, end in
-      for row in start..<end { total &+= max(matches(row, buckets).count, keepsUnmatched ? 1 : 0) }
+  /// Writes the pairs of some rows. Stops early when the thread is interrupted.
+  private func write(
+    _ rows: Range<Int>, _ buckets: KeyBuckets, _ left: UnsafeMutablePointer<Int>, _ right: UnsafeMutablePointer<Int>
+  ) {
+    var next = 0
+    var nextCheck = 0
+    for row in rows {
+      if next >= nextCheck {
+        if StopFlag.isRaised { return }
+        nextCheck = next &+ Interruption.chunkRows
+      }
+      let range = matches(row, buckets)
+      if range.isEmpty, keepsUnmatched {
+        left[next] = row
+        right[next] = -1
+        next &+= 1
+      }
+      for place in range {
+        left[next] = row
+        right[next] = buckets.rows[place]
+        next &+= 1
+      }
     }
-    return total
+  }
+
+  /// The number of pairs in each piece of the rows.
+  private func pairCounts(_ buckets: KeyBuckets) throws -> [Int] {
+    var counts = [Int](repeating: 0, count: RowPieces.count(rows: count, threads))
+    try counts.withUnsafeMutableBufferPointer { counts in
+      let target = counts.baseAddress
+      try RowPieces.forEachChunk(rows: count, threads) { piece, rows in
+        var total = 0
+        for row in rows { total &+= max(matches(row, buckets).count, keepsUnmatched ? 1 : 0) }
+        target?[piece] += total
+      }
+    }
+    return counts
   }
 
   @inline(__always)

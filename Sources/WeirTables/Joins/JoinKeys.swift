@@ -39,6 +39,17 @@ package struct JoinKeys {
     keyCount = grouping.groupCount
   }
 
+  /// Whether a join finds exactly the pairs of these columns for which `==` holds. With two temporal types it
+  /// also pairs a null with a time that the finer type cannot hold.
+  package static func agreeWithEquality(_ left: Vector, _ right: Vector) -> Bool {
+    guard !left.storage.isNested, !right.storage.isNested else { return false }
+    if left.type == right.type { return left.scale == right.scale && left.type != .void }
+    if hasTexts(left), hasTexts(right) { return true }
+    if left.type.isTemporal, right.type.isTemporal { return TemporalOperators.commonType(left.type, right.type) != nil }
+    // `==` compares an integer with a FLOAT as a FLOAT, and a join as a DOUBLE.
+    return [left.type, right.type].allSatisfy { $0.isIntegerLike || $0 == .double }
+  }
+
   private static func hasTexts(_ column: Vector) -> Bool { column.storage == .string || column.storage == .symbol }
 
   /// Ids for the strings of both columns, as INT: the shorter column is indexed, and both are looked up in the index.
