@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// Loops over the strings of a vector of type STRING, SYMBOL or CHAR. `body` gets and gives the original bytes; see
@@ -73,6 +74,24 @@ package enum TextRows {
   package static func bools(_ vector: Vector, _ body: (TextBytes) throws -> Bool) throws -> Vector {
     try numbers(vector, .bool) { try body($0) ? 1 : 0 as Int8 }
   }
+
+  /// Matches strings with a pattern, on several threads where they are many.
+  package static func matches(_ vector: Vector, _ pattern: WildcardPattern, _ threads: any Threads) throws -> Vector {
+    guard let strings = vector as? StringVector else { return try bools(vector, pattern.matches) }
+    let result = try FixedVector(.bool, count: strings.count)
+    let target = result.pointer(Int8.self)
+    let pieces = strings.count < patternRowsMin ? 1 : threads.parallelism
+    try threads.forEachParallel(pieces) { piece in
+      for row in RowPieces.range(piece, of: pieces, rows: strings.count) {
+        try Interruption.check(atRow: row)
+        target[row] = ForeignBytes.withBytes(of: strings.bytes(at: row), pattern.matches) ? 1 : 0
+      }
+    }
+    return result
+  }
+
+  /// The number of strings from which a second thread saves time.
+  private static let patternRowsMin = 20_000
 
   private static func numbers<Element: VectorElement>(
     _ vector: Vector, _ type: ElementType, _ body: (TextBytes) throws -> Element

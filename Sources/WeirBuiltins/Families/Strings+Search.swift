@@ -11,14 +11,16 @@ extension StandardCatalog {
       example: Example("like(`IBM`GOOG, \"%OO%\")", gives: "[false,true]"), rowwiseFrom: 1, tests: .other
     ) { call in
       let pattern = WildcardPattern(try call.string(1), ignoresCase: false)
-      return try mappingTexts(call) { try TextRows.bools($0, pattern.matches) }
+      let threads = call.session.host.threads
+      return try mappingTexts(call) { try TextRows.matches($0, pattern, threads) }
     },
     Builtin(
       "ilike(X, pattern)", summary: "As `like`, without regard to capitals.",
       example: Example("ilike(`IBM`Goog, \"%OO%\")", gives: "[false,true]"), rowwiseFrom: 1, tests: .other
     ) { call in
       let pattern = WildcardPattern(try call.string(1), ignoresCase: true)
-      return try mappingTexts(call) { try TextRows.bools($0, pattern.matches) }
+      let threads = call.session.host.threads
+      return try mappingTexts(call) { try TextRows.matches($0, pattern, threads) }
     },
     Builtin(
       "strpos(X, str)", aliases: ["strFind"],
