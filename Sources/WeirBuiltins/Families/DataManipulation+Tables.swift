@@ -196,7 +196,12 @@ enum Layout {
       for (index, column) in other.columns.enumerated() {
         let place = byName ? names.firstIndex(of: other.names[index]) : index
         if let place {
-          try columns[place].append(contentsOf: column)
+          // A query without rows gives these types where only a call of a function could tell the right one.
+          if rows == 0, !column.isEmpty, [.double, .any, .void].contains(columns[place].type) {
+            columns[place] = column.sharingHeader()
+          } else if !column.isEmpty {
+            try columns[place].append(contentsOf: column)
+          }
         } else {
           let fresh = try column.gather(Array(repeating: -1, count: rows))
           try fresh.append(contentsOf: column)

@@ -195,7 +195,7 @@ package struct TableDefinition: Sendable {
   /// - Throws: `.type` for values that a column does not take, `.shape`.
   func converted(_ rows: [Vector]) throws -> [Vector] {
     let shape = try shape()
-    for (index, values) in rows.enumerated() where rows.count == columns.count {
+    for (index, values) in rows.enumerated() where rows.count == columns.count && !values.isEmpty {
       guard let refused = values.type(refusedBy: columns[index].type.takes) else { continue }
       throw KernelError(
         .type,

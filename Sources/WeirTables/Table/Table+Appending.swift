@@ -75,6 +75,8 @@ extension Table {
           "column `\(snapshot.names[index])` gets \(columns[index].count) rows where the first gets \(count)")
       }
       let column = snapshot.columns[index]
+      // The type of a column without rows may be a guess, and no value has it.
+      if count == 0 { return try column.emptyLike(capacity: 0) }
       if column.storage == .any || column.storage == .symbol && columns[index].type.isLiteral { return columns[index] }
       if let refused = columns[index].type(refusedBy: column.type.canHold) {
         throw wrongType(snapshot.names[index], expected: typeName(column), actual: refused.name)
