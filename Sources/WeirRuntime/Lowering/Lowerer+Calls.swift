@@ -4,7 +4,7 @@ import WeirTables
 extension Lowerer {
   func lowerCall(_ expression: Expression, _ scope: Scope) -> Node {
     let span = expression.span
-    if let join = lowerJoinCall(expression, alias: nil, scope) { return JoinCallNode(join, scope: scope) }
+    if let join = lowerJoinCall(expression, alias: nil, scope) { return JoinCallNode(join) }
     switch expression.kind {
     case .infix(let left, let function, let right):
       if let error = missingComma(left, function, scope, at: span) { return failed(error) }

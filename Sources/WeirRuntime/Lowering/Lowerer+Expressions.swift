@@ -114,13 +114,7 @@ extension Lowerer {
       if let index = columns.qualifiers.index(of: column, in: table) {
         return self.column(index, column, columns, at: span)
       }
-      var around = columns.outer
-      while let outer = around {
-        if let index = outer.columns.qualifiers.index(of: column, in: table) {
-          return OuterColumnNode(outer, index: index, span: span)
-        }
-        around = outer.columns.outer
-      }
+      if let node = outerColumn(scope, at: span, { $0.qualifiers.index(of: column, in: table) }) { return node }
       if let names = columns.renamedTables[table] {
         let known = names.map { "`\($0)`" }.joined(separator: " or ")
         return failed(.name, "the table `\(table)` is called \(known) in this query", at: span)

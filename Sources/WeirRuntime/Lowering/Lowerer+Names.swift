@@ -2,7 +2,8 @@ import WeirSyntax
 import WeirTables
 
 extension Lowerer {
-  /// Resolves a name: first a column, then a variable, a function, a word of the language; otherwise at run time.
+  /// Resolves a name: first a column, then a variable, a column of a query around, a function, a word of the language;
+  /// otherwise at run time.
   func lowerName(_ name: Name, _ scope: Scope, at span: SourceSpan) -> Node {
     if name.isQualified { return qualifiedFunction(name, at: span) }
     if name.isFunction {
@@ -10,13 +11,19 @@ extension Lowerer {
       return unknownFunction(name.text, scope, at: span)
     }
     if let node = columnOrVariable(name.text, scope, at: span) { return node }
+    let isShared = { self.sharedNames.contains(name.text) || self.session.shared.value(name.text) != nil }
+    if scope.columns?.outer != nil, !isShared(),
+      let column = outerColumn(scope, at: span, { $0.names.firstIndex(of: name.text) })
+    {
+      return column
+    }
     if let method = ownMethod(name.text, scope, at: span) { return method }
     if let function = functionNode(name.text, scope, at: span) { return function }
     if let constant = ReservedConstants.value(name.text) { return ConstantNode(constant, span: span) }
     if let table = lowerKnownTimeSeriesTable(name.text, scope, at: span) { return table }
-    if allowsLateNames || sharedNames.contains(name.text) || session.shared.value(name.text) != nil {
-      return LateNameNode(name: name.text, span: span)
-    }
+    if allowsLateNames || isShared() { return LateNameNode(name: name.text, span: span) }
+    // In another case, a column of the query around does not hide a function or a constant.
+    if let column = outerColumn(scope, at: span, { $0.index(of: name.text) }) { return column }
     // A node stands for its name: `server=NODE2`.
     if name.text == session.site.alias || session.site.network?.nodeNames.contains(name.text) == true {
       return ConstantNode(.string(name.text), span: span)
@@ -34,6 +41,22 @@ extension Lowerer {
   func column(_ index: Int, _ name: String, _ columns: QueryColumns, at span: SourceSpan) -> Node {
     columns.used.insert(index)
     return ColumnNode(index: index, name: name, span: span)
+  }
+
+  /// A column of the nearest query around this one in which `find` finds it.
+  func outerColumn(_ scope: Scope, at span: SourceSpan, _ find: (QueryColumns) -> Int?) -> Node? {
+    guard let columns = scope.columns else { return nil }
+    var around = columns.outer
+    while let outer = around {
+      if let index = find(outer.columns) {
+        guard columns.joinsOuter, outer === columns.outer else {
+          return OuterColumnNode(outer, index: index, span: span)
+        }
+        return column(columns.names.count + index, outer.columns.names[index], columns, at: span)
+      }
+      around = outer.columns.outer
+    }
+    return nil
   }
 
   /// A variable of this function, of one around it (captured), or of the session.
@@ -80,9 +103,6 @@ extension Lowerer {
       return "a function does not see the session's variables: pass `\(name)` as an argument, or share it"
     }
     if isBesideText, !isCalled { return "a text needs quotes: `\"\(name)\"`" }
-    if let outer = scope.columns?.outer?.columns, outer.index(of: name) != nil {
-      return "a column of the query around needs the name of its table: `t.\(name)`"
-    }
     if scope.columns?.results.contains(name) == true {
       return "`\(name)` is a result of this query: `having` sees those of groups, a query around this one sees all"
     }

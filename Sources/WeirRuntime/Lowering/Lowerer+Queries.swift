@@ -6,9 +6,10 @@ extension Lowerer {
   func lowerQueryExpression(_ expression: Expression, _ scope: Scope) -> Node {
     let span = expression.span
     switch expression.kind {
-    case .select(let statement): return lowerSubquery(statement, scope, at: span) { SubqueryValueNode($0, span: span) }
-    case .exists(let statement):
-      return lowerSubquery(statement.askingForRows, scope, at: span, always: true) { ExistsNode($0, span: span) }
+    case .select(let statement):
+      guard scope.columns != nil else { return lowerSelect(statement, scope, outer: rowAround, at: span) }
+      return SubqueryValueNode(lowerSubquery(statement, isValue: true, scope, at: span))
+    case .exists(let statement): return ExistsNode(lowerSubquery(statement.askingForRows, scope, at: span))
     case .metacode(let content): return lowerMetacode(content, scope, at: span)
     case .macroColumn(let name, _): return failed(.syntax, "`_$\(name)` can only stand inside of metacode", at: span)
     case .star: return lowerStar(scope, at: span)
@@ -72,11 +73,8 @@ extension Lowerer {
     guard operation.level == .comparison, let kernel = OperatorFunctions.kernel(operation) else { return nil }
     switch right.kind {
     case .quantified(let quantifier, let statement):
-      let list = lowerSubquery(statement, scope, at: right.span) { SubqueryValueNode($0, span: right.span) }
-      guard let lists = list as? CorrelatedNode else {
-        return QuantifiedNode(kernel, quantifier, operand: lower(left, scope), list: list, span: span)
-      }
-      return CorrelatedTestNode(lower(left, scope), lists, span: span) { _, values, list in
+      let list = lowerSubquery(statement, scope, at: right.span)
+      return SubqueryTestNode(lower(left, scope), list, span: span) { _, values, list in
         try QuantifiedNode.compare(kernel, quantifier, values, list)
       }
     case .call(let callee, let arguments):
@@ -96,7 +94,7 @@ extension Lowerer {
     guard let function = languageFunction(quantifier == .any ? "any" : "all") else {
       return notYet("`any` and `all` of a query", at: span)
     }
-    let values = lowerSubquery(statement, scope, at: span, always: true) { SubqueryValueNode($0, span: span) }
+    let values = SubqueryValueNode(lowerSubquery(statement, isValue: true, scope, at: span))
     return CallNode(function, [values], names: nil, span: span)
   }
 
@@ -108,13 +106,13 @@ extension Lowerer {
       let function = languageFunction(name)
     else { return nil }
     let values = lower(left, scope)
-    let list = lowerSubquery(Lowerer.ungrouped(statement), scope, at: right.span) {
-      SubqueryValueNode($0, as: .list, span: right.span)
+    let query = Lowerer.ungrouped(statement)
+    guard scope.columns != nil else {
+      return CallNode(
+        function, [values, lowerSelect(query, scope, outer: rowAround, at: right.span)], names: nil, span: span)
     }
-    guard let lists = list as? CorrelatedNode else {
-      return CallNode(function, [values, list], names: nil, span: span)
-    }
-    return CorrelatedTestNode(values, lists, span: span) { frame, values, list in
+    let list = lowerSubquery(query, scope, at: right.span)
+    return SubqueryTestNode(values, list, membership: name == "in", span: span) { frame, values, list in
       try FunctionCall.apply(function, frame.session, values, list)
     }
   }
@@ -209,32 +207,37 @@ extension Lowerer {
 
   // MARK: Queries
 
-  /// A query as an operand. Inside another query it stands for its values, and is run for each row when it names that
-  /// query's columns.
+  /// A query inside an expression.
   private func lowerSubquery(
-    _ statement: SelectStatement, _ scope: Scope, at span: SourceSpan, always: Bool = false, _ value: (Node) -> Node
-  ) -> Node {
+    _ statement: SelectStatement, isValue: Bool = false, _ scope: Scope, at span: SourceSpan
+  ) -> Subquery {
     guard let columns = scope.columns else {
-      let row = rowAround.flatMap { self.outerColumns(of: statement, $0.columns).isEmpty ? nil : $0 }
-      let query = lowerSelect(statement, scope, outer: row, at: span)
-      return always ? value(query) : query
+      return Subquery(lowerSelect(statement, scope, outer: rowAround, at: span), isValue: isValue, span: span)
     }
-    let outerColumns = outerColumns(of: statement, columns)
-    guard !outerColumns.isEmpty else {
-      return value(lowerSelect(statement, scope, outer: columns.outer, at: span))
-    }
-    let outer = OuterRow(columns)
-    columns.used.formUnion(outerColumns)
-    let query = value(lowerSelect(statement, scope, outer: outer, at: span))
-    // As a list, so that one value that is a vector is told from several values.
-    let values = (query as? SubqueryValueNode)?.as(.list) ?? query
-    return CorrelatedNode(values, outer, columns: outerColumns, span: span)
+    var collector = NameCollector()
+    collector.visit(statement)
+    let qualified = outerColumns(of: statement, collector, columns)
+    // Which of its words are columns of its own tables is known when it runs.
+    let words = columns.subqueryResults == nil ? [] : collector.names.filter { variable($0, scope, at: span) == nil }
+    let candidates = qualified + words.compactMap { columns.index(of: $0) }
+    let outer = candidates.isEmpty ? nil : OuterRow(columns)
+    let query = lowerSelect(statement, scope, outer: outer ?? columns.outer, at: span)
+    let subquery = Subquery(
+      query, isValue: isValue, outer: outer, qualified: qualified, results: columns.subqueryResults, span: span)
+    columns.usedBySubqueries.formUnion(candidates)
+    columns.subqueries.append(subquery)
+    return subquery
+  }
+
+  /// Whether a subquery names a column of a query around it with its table.
+  private func isCorrelated(_ statement: SelectStatement, _ collector: NameCollector, _ outer: OuterRow?) -> Bool {
+    guard let columns = outer?.columns else { return false }
+    return !outerColumns(of: statement, collector, columns).isEmpty || isCorrelated(statement, collector, columns.outer)
   }
 
   /// The columns of the query around a subquery that it names: `t.price` where `t` is no table of its own.
-  private func outerColumns(of statement: SelectStatement, _ columns: QueryColumns) -> [Int] {
-    var collector = NameCollector()
-    collector.visit(statement)
+  private func outerColumns(of statement: SelectStatement, _ collector: NameCollector, _ columns: QueryColumns) -> [Int]
+  {
     let found = collector.members.compactMap { table, column -> Int? in
       let isOwn = statement.source?.hasTable(named: table, unlessIn: columns.qualifiers) ?? false
       return isOwn ? nil : columns.qualifiers.index(of: column, in: table)
@@ -243,15 +246,15 @@ extension Lowerer {
   }
 
   func lowerSelect(_ written: SelectStatement, _ scope: Scope, outer: OuterRow?, at span: SourceSpan) -> Node {
-    if outer == nil {
+    var collector = NameCollector()
+    collector.visit(written)
+    if !isCorrelated(written, collector, outer), written.source?.renamesColumns != true {
       if let node = lowerTimeSeries(written, scope, at: span) { return node }
       if let node = lowerDivided(written, scope, at: span) { return node }
     }
     guard !written.readsTags else {
       return failed(.unsupported, "`select tags` reads a super table of a time-series database", at: span)
     }
-    var collector = NameCollector()
-    collector.visit(written)
     var statement: SelectStatement
     do {
       statement = try FunctionSpelling(collector.names, self, scope)?.rewriter.rewrite(written) ?? written
@@ -283,8 +286,9 @@ extension Lowerer {
     capture(collector, scope, at: span)
     let source = statement.source.map { lowerSource($0, scope) }
     let others = statement.setOperations.map { lowerSelect($0.query, scope, outer: outer, at: $0.query.span) }
+    for table in commonTables where table.uses == 1 { table.isInline = statement.mentions(of: table.name) == 1 }
     return QueryNode(
-      statement, source: source, scope: scope, names: collector.names, commonTables: commonTables, others: others,
+      statement, source: source, scope: scope, words: collector, commonTables: commonTables, others: others,
       outer: outer)
   }
 
@@ -384,7 +388,7 @@ extension Lowerer {
 
 extension Expression {
   /// `x` of `distinct x`
-  fileprivate var distinctOperand: Expression? {
+  var distinctOperand: Expression? {
     guard let call = PlainCall(self), call.name.lowercased() == "distinct" else { return nil }
     return call.arguments.count == 1 ? call.arguments[0] : nil
   }
@@ -430,6 +434,22 @@ extension Expression {
 }
 
 extension SelectStatement {
+  /// How often a name occurs, not counting where it stands before a column; nil when that cannot be told.
+  fileprivate func mentions(of name: String) -> Int? {
+    var count: Int? = 0
+    let counter = TreeRewriter { part in
+      switch part.kind {
+      case .name(let word) where word.text == name: count = count.map { $0 + 1 }
+      case .member(let table, let member) where table.plainName == name && member.columnName != nil: return part
+      case .lambda: count = nil
+      default: break
+      }
+      return nil
+    }
+    // The rewriter replaces nothing, so it has no reason to throw.
+    return (try? counter.rewrite(self)) == nil ? nil : count
+  }
+
   /// The query for `exists`. `select 1 from t where …` gives one row whatever is selected, so this selects the rows
   /// themselves.
   fileprivate var askingForRows: SelectStatement {

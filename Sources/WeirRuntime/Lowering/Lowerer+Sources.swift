@@ -9,10 +9,14 @@ extension Lowerer {
       let known = errors.count
       if let join = lowerJoinCall(expression, alias: source.alias?.text, scope) { return .join(join) }
       if errors.count > known { return .table(ConstantNode(.void, span: expression.span), name: nil) }
-      return .table(lowerTable(expression, scope), name: source.alias?.text ?? tableName(expression))
+      let (table, name) = (lowerTable(expression, scope), source.alias?.text ?? tableName(expression))
+      guard !source.columnNames.isEmpty else { return .table(table, name: name) }
+      let renamed = CommonTableNode(name ?? "", table, columns: source.columnNames.map(\.text), span: source.span)
+      renamed.isInline = true
+      return .table(renamed, name: name)
     case .join(let kind, let left, let right, let on, let names):
       let condition: JoinSource.Condition =
-        on.map { .on(JoinFilter.conjuncts($0, scope, in: source)) }
+        on.map { .on($0.conjuncts.map { JoinFilter($0, scope, in: source, outer: rowAround) }) }
         ?? (source.isNatural ? .using(nil) : names.isEmpty ? .none : .using(names.map(\.text)))
       let known = on == nil && names.isEmpty && !source.isNatural && kind == .inner ? .cross : JoinMethod(kind)
       if known == nil {
@@ -52,7 +56,10 @@ extension Lowerer {
     defer { allowsLateNames = outer }
     if let table = lowerTimeSeriesTable(expression, scope) { return table }
     if case .name(let name) = expression.kind {
-      if let table = scope.commonTable(name.text) { return table }
+      if let table = scope.commonTable(name.text) {
+        table.uses += 1
+        return table
+      }
       if variable(name.text, scope, at: expression.span) == nil {
         return LateNameNode(name: name.text, span: expression.span)
       }
@@ -153,7 +160,7 @@ extension Lowerer {
     }
     let window = JoinSource.Window(
       range: lower(range, scope), aggregates: windowAggregates(aggregates, scope), columns: columns,
-      rightColumns: rightColumns)
+      rightColumns: rightColumns, scope: scope)
     return JoinSource(method, left, right, .none, window: window, alias: alias, span: span)
   }
 
@@ -176,6 +183,17 @@ extension Lowerer {
 }
 
 extension TableSource {
+  /// Whether a subquery among the tables has `as t (a, b)`.
+  var renamesColumns: Bool {
+    switch kind {
+    case .table(let table):
+      guard case .select(let query) = table.kind else { return false }
+      return !columnNames.isEmpty || query.source?.renamesColumns == true
+    case .join(_, let left, let right, _, _), .product(let left, let right):
+      return left.renamesColumns || right.renamesColumns
+    }
+  }
+
   /// Whether one of the tables has the name: exactly, or in another case if the query around has no table of exactly
   /// that name.
   func hasTable(named name: String, unlessIn outer: TableQualifiers) -> Bool {

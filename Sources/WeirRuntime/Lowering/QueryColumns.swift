@@ -11,6 +11,13 @@ final class QueryColumns {
   let lists: [Int]
   /// The columns that some expression has named since they were last asked for.
   var used: Set<Int> = []
+  /// The subqueries that were lowered since then, and the columns that they may read.
+  var subqueries: [Subquery] = []
+  var usedBySubqueries: Set<Int> = []
+  /// The answers of subqueries in the present run; nil for expressions that belong to no query.
+  var subqueryResults: SubqueryResults?
+  /// Whether the columns of the query around follow the own columns, as they do in a decorrelated subquery.
+  var joinsOuter = false
   /// The names that the query gives to its results.
   var results: [String] = []
   /// The tables that have other names in the query, by the name of their variable: `t` is `x` in `from t x`.
@@ -29,6 +36,16 @@ final class QueryColumns {
     self.texts = texts
     self.lists = lists
     self.qualifiers = qualifiers
+  }
+
+  /// The same columns, followed by those of the query around.
+  var joiningOuter: QueryColumns {
+    let joined = QueryColumns(
+      names: names, qualifiers: qualifiers, renamedTables: renamedTables, texts: texts, lists: lists)
+    joined.outer = outer
+    joined.subqueryResults = subqueryResults
+    joined.joinsOuter = true
+    return joined
   }
 
   func index(of name: String) -> Int? { finder.index(of: name) }

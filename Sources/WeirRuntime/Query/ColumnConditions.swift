@@ -18,7 +18,7 @@ struct ColumnConditions {
   /// Nil when the conditions cannot be taken apart: one of them joins by `or`, or does not look at each row by itself,
   /// so that fewer rows might change its answer.
   init?(_ conditions: [PlannedExpression], _ binder: QueryBinder) {
-    guard !conditions.isEmpty, binder.columns.outer == nil else { return nil }
+    guard !conditions.isEmpty else { return nil }
     for condition in conditions { guard add(condition, binder) else { return nil } }
   }
 

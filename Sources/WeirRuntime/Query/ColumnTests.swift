@@ -53,7 +53,7 @@ struct ColumnTests {
 
 extension ColumnComparison {
   /// The test with the present values; nil when one is null, or not of the form that the comparison needs.
-  fileprivate func test(_ frame: Frame) -> ColumnTests.Test? {
+  func test(_ frame: Frame) -> ColumnTests.Test? {
     do {
       switch form {
       case .equal(let node): return try ColumnComparison.scalar(node.eval(frame)).map { .equal($0) }

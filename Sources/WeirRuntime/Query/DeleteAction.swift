@@ -84,7 +84,7 @@ final class DeleteAction: Action {
   private func chosenRows(
     of snapshot: TableSnapshot, _ keyed: Table?, isPartitioned: Bool, _ frame: Frame
   ) throws -> [Int]? {
-    var rows = try source?.rows(frame, scope) ?? SourceRows(snapshot, name: qualifier)
+    var rows = try source?.rows(frame, numbersFirstTable: true) ?? SourceRows(snapshot, name: qualifier)
     if source == nil { rows.keyed = keyed.map { KeyedRows(table: $0, snapshot: snapshot) } }
     if statement.grouping == nil {
       let execution = QueryExecution(

@@ -9,10 +9,13 @@ struct SplitExpression {
   let parts: [Int]
   /// Variables that have to hold scalars.
   let scalars: [Node]
+  /// Subqueries that have to be uncorrelated; they are among the scalars.
+  let subqueries: [Subquery]
 
   /// - Parameter part: the column that a part is.
   /// - Returns: nil when a variable holds no scalar.
   func value(_ frame: Frame, over cells: UnsafeMutablePointer<Cell>, _ part: (Int) throws -> Vector) throws -> Cell? {
+    for subquery in subqueries where try !subquery.outerColumns(frame).isEmpty { return nil }
     for variable in scalars where try !variable.eval(frame).isScalar { return nil }
     for index in parts where cells[index].isMissing { cells[index] = .vector(try part(index)) }
     return try frame.evaluate(node, over: cells)
@@ -33,6 +36,7 @@ final class ExpressionSplitter<Part> {
   private let printer = TreePrinter()
   private var used: [Int] = []
   private var scalars: [Node] = []
+  private var subqueries: [Subquery] = []
 
   init(
     _ binder: QueryBinder, part: @escaping (Expression) throws -> Part?,
@@ -45,15 +49,15 @@ final class ExpressionSplitter<Part> {
 
   /// Nil when the expression cannot be taken apart.
   func split(_ expression: Expression) throws -> SplitExpression? {
-    (used, scalars) = ([], [])
-    return try node(expression).map { SplitExpression(node: $0, parts: used, scalars: scalars) }
+    (used, scalars, subqueries) = ([], [], [])
+    return try node(expression).map { SplitExpression(node: $0, parts: used, scalars: scalars, subqueries: subqueries) }
   }
 
   private func node(_ expression: Expression) throws -> Node? {
     if let index = try partIndex(expression, part) { return columnNode(index, expression) }
-    let before = (used, scalars)
+    let before = (used, scalars, subqueries)
     if let node = try composedNode(expression) { return node }
-    (used, scalars) = before
+    (used, scalars, subqueries) = before
     return try partIndex(expression, whole).map { columnNode($0, expression) }
   }
 
@@ -74,6 +78,12 @@ final class ExpressionSplitter<Part> {
       let variable = try binder.bind(expression).node
       scalars.append(variable)
       return variable
+    case .select:
+      let bound = try binder.bind(expression)
+      guard bound.ownColumns.isEmpty else { return nil }
+      subqueries += bound.subqueries
+      scalars.append(bound.node)
+      return bound.node
     case .unary(let operation, let operand):
       guard let node = try node(operand) else { return nil }
       return operation == .negate ? NegateNode(node, span: expression.span) : NotNode(node, span: expression.span)

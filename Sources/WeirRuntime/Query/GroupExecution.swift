@@ -2,7 +2,7 @@ import WeirHost
 import WeirSyntax
 import WeirTables
 
-/// `group by`: one row per group, groups in the order of their first rows.
+/// `group by`: one row per group. Groups come in the order of their first rows, or of a temporal first key.
 final class GroupExecution {
   private let query: QueryExecution
   private let clause: GroupingClause
@@ -64,13 +64,25 @@ final class GroupExecution {
         return result.names.count - 1
       }
     }
+    var positions = try groupOrder()
     if let having = plan.having {
       let value = try value(having)
-      if case .positions(let positions) = try SelectionVector(.vector(value), count: groupCount) {
-        try result.gather(positions)
+      let ordered = try positions.map { try value.gather($0) } ?? value
+      if case .positions(let kept) = try SelectionVector(.vector(ordered), count: groupCount) {
+        positions = SourceRows.compose(positions, kept)
       }
     }
+    if let positions { try result.gather(positions, query.session.host.threads) }
     return sortColumns
+  }
+
+  /// The groups in the order of the result; nil for that of their numbers.
+  private func groupOrder() throws -> [Int]? {
+    guard interval == nil, groupCount > 1 else { return nil }
+    let written = try query.source.writtenOrder.flatMap { try RowNumbers.order(of: groups.grouping, by: $0) }
+    guard let key = keys.first, key.type.isTemporal else { return written }
+    let byTime = try RowNumbers.order(byTime: try written.map { try key.gather($0) } ?? key, query.session.host.threads)
+    return SourceRows.compose(written, byTime)
   }
 
   // MARK: Groups
@@ -260,7 +272,7 @@ final class GroupExecution {
       values = all
       offsets.append(all.count)
     }
-    return make(try values ?? Vector.empty(.double), offsets)
+    return make(try values ?? query.columnOfNoGroups(expression), offsets)
   }
 
   /// The members of a value of several, each as a column of one value per group.

@@ -16,6 +16,8 @@ struct GroupPlan {
     let value: PlannedExpression
     /// Nil for one that is evaluated on the rows of each group.
     let split: SplitExpression?
+    /// The key that the item is.
+    var key: Int?
   }
 
   /// What is known of each group.
@@ -39,6 +41,8 @@ struct GroupPlan {
   let having: Item?
   /// How many columns the result shows: the keys that are no items, and the items.
   let shownCount: Int
+  /// The column of the result that has the first key.
+  private(set) var firstKeyColumn: Int?
   /// As many as `order by` has.
   let order: [SortKey]
   let parts: [Part]
@@ -53,6 +57,7 @@ struct GroupPlan {
       keys.append(Key(value: key.value, name: key.name, isShown: !isItem))
     }
     var names = keys.filter(\.isShown).map(\.name)
+    if keys.first?.isShown == true { firstKeyColumn = 0 }
     var seesResult = false
     let binder = query.binder
     let splitter = ExpressionSplitter<Part>(binder) { expression in
@@ -73,7 +78,10 @@ struct GroupPlan {
       query.place(item, at: names.count)
       let own = try matcher.names(of: item)
       items.append(
-        Item(names: own, value: item.value, split: own.count > 1 ? nil : try splitter.split(item.value.expression)))
+        Item(
+          names: own, value: item.value, split: own.count > 1 ? nil : try splitter.split(item.value.expression),
+          key: try matcher.key(item.value)))
+      if firstKeyColumn == nil, try !keys.isEmpty && matcher.isKey(item.value, 0) { firstKeyColumn = names.count }
       names += own.count > 1 ? own.filter { !$0.isEmpty } : own
     }
     shownCount = names.count

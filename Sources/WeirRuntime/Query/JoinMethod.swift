@@ -109,36 +109,40 @@ package struct TableJoin {
   /// - Precondition: `method` has no window.
   func rows() throws -> SourceRows {
     switch method {
-    case .cross: return .joined(left, right, try EquiJoin.allPairs(left.rowCount, right.rowCount))
+    case .cross: return rows(of: try EquiJoin.allPairs(left.rowCount, right.rowCount))
     case .prefix:
       let pairs = try PrefixJoin.pairs(left: try left.column(keys[0].left), right: try right.column(keys[0].right))
-      return .joined(left, right, pairs)
+      return rows(of: pairs)
     case .asof:
       let last = keys[keys.count - 1]
-      let rows = try AsofJoin.rows(
+      let found = try AsofJoin.rows(
         try joinKeys(keys.dropLast()), left: try left.column(last.left), right: try right.column(last.right))
-      return .joined(left, right, JoinedRows(left: nil, right: rows), hiddenRight: Set(keys.dropLast().map(\.right)))
-    default: return try equalRows()
+      return rows(of: JoinedRows(left: nil, right: found))
+    default: return rows(of: try equalPairs())
     }
   }
 
-  private func equalRows() throws -> SourceRows {
-    let joinKeys = try joinKeys(keys[...])
-    let rightKeys = Set(keys.map(\.right))
+  /// Both sides beside each other. `*` shows each equal key once.
+  func rows(of pairs: JoinedRows) -> SourceRows {
     switch method {
-    case .left, .leftFirst:
-      let pairs = try EquiJoin.pairs(
-        joinKeys, keep: .left, leftMask: leftMask, rightMask: rightMask, firstOnly: method == .leftFirst)
-      return .joined(left, right, pairs, hiddenRight: rightKeys)
-    case .right:
-      let pairs = try EquiJoin.pairs(joinKeys, keep: .right, leftMask: leftMask, rightMask: rightMask)
-      return .joined(left, right, pairs, hiddenLeft: Set(keys.map(\.left)))
-    case .full:
-      return .joined(left, right, try EquiJoin.pairs(joinKeys, keep: .both, leftMask: leftMask, rightMask: rightMask))
-    default:
-      let pairs = try EquiJoin.pairs(joinKeys, keep: .matched, leftMask: leftMask, rightMask: rightMask)
-      return .joined(left, right, method == .sortedEqual ? try sorted(pairs) : pairs, hiddenRight: rightKeys)
+    case .cross, .prefix, .full: .joined(left, right, pairs)
+    case .asof: .joined(left, right, pairs, hiddenRight: Set(keys.dropLast().map(\.right)))
+    case .right: .joined(left, right, pairs, hiddenLeft: Set(keys.map(\.left)))
+    default: .joined(left, right, pairs, hiddenRight: Set(keys.map(\.right)))
     }
+  }
+
+  private func equalPairs() throws -> JoinedRows {
+    let kept: EquiJoin.Kept =
+      switch method {
+      case .left, .leftFirst: .left
+      case .right: .right
+      case .full: .both
+      default: .matched
+      }
+    let pairs = try EquiJoin.pairs(
+      try joinKeys(keys[...]), keep: kept, leftMask: leftMask, rightMask: rightMask, firstOnly: method == .leftFirst)
+    return method == .sortedEqual ? try sorted(pairs) : pairs
   }
 
   /// The rows of a join by more than equal keys: the pairs that match, and then the rows that found none.
@@ -147,19 +151,13 @@ package struct TableJoin {
     for condition in pairConditions {
       pairs = pairs.filtered(try condition.mask(of: .joined(left, right, pairs), frame))
     }
-    let rightKeys = Set(keys.map(\.right))
     switch method {
-    case .left, .leftFirst:
-      pairs = pairs.completed(leftCount: left.rowCount, firstOnly: method == .leftFirst)
-      return .joined(left, right, pairs, hiddenRight: rightKeys)
-    case .right:
-      return .joined(
-        left, right, pairs.swapped.completed(leftCount: right.rowCount).swapped, hiddenLeft: Set(keys.map(\.left)))
-    case .full:
-      return .joined(
-        left, right, pairs.completed(leftCount: left.rowCount).withUnmatched(rightCount: right.rowCount))
-    default: return .joined(left, right, pairs, hiddenRight: rightKeys)
+    case .left, .leftFirst: pairs = pairs.completed(leftCount: left.rowCount, firstOnly: method == .leftFirst)
+    case .right: pairs = pairs.swapped.completed(leftCount: right.rowCount).swapped
+    case .full: pairs = pairs.completed(leftCount: left.rowCount).withUnmatched(rightCount: right.rowCount)
+    default: break
     }
+    return rows(of: pairs)
   }
 
   /// The keys by which rows are equal. A null in any column that is matched keeps a row from matching, unless the

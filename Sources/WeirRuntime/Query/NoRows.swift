@@ -7,18 +7,47 @@ extension QueryExecution {
   func columnOfNoGroups(_ expression: PlannedExpression) throws -> Vector {
     let bound = try expression.bound(self)
     guard binder.isWithoutEffects(expression.expression) else { return try Vector.empty(.double) }
-    let nulls = rows.arranged([-1])
-    try nulls.require(bound.columns)
-    do {
-      let value = try frame.evaluate(bound.node, over: nulls.cells)
-      if let vector = value.vector { return try vector.emptyLike(capacity: 0) }
-      guard value.isScalar, !value.isVoid else { return try Vector.empty(.double) }
-      return try Vector.repeating(value, count: 1).emptyLike(capacity: 0)
-    } catch {
+    return try emptyColumn(like: bound) ?? Vector.empty(.double)
+  }
+
+  /// The value of an item over no rows, with the type that it has over rows where built-in functions decide that.
+  /// Functions such as `each` and `moving` learn their type from a call, and without rows they make none.
+  func typed(_ value: consuming Cell, of expression: PlannedExpression) throws -> Cell {
+    guard rows.rowCount == 0, let vector = value.vector, vector.isEmpty, vector.type == .any || vector.type == .void,
+      binder.column(expression.expression) == nil, try callsOnlyPureFunctions(expression.expression),
+      let column = try emptyColumn(like: try expression.bound(self))
+    else { return value }
+    return .vector(column)
+  }
+
+  /// The numbers of rows of nulls that an expression is tried on. A window has no value before it is full.
+  private static let trialRowCounts = [1, 1_024]
+
+  /// An empty column of the type that an expression has over rows of nulls; nil when they do not show it.
+  func emptyColumn(like bound: BoundExpression) throws -> Vector? {
+    for count in QueryExecution.trialRowCounts {
+      let nulls = rows.arranged([Int](repeating: -1, count: count))
+      try nulls.require(bound.columns)
       // A function that takes no nulls does not tell its type.
-      try session.checkCancellation()
-      return try Vector.empty(.double)
+      let column = try frame.tolerating { () -> Vector? in
+        let value = try frame.evaluate(bound.node, over: nulls.cells)
+        guard value.isScalar else { return value.vector }
+        // A symbol that is not null is a STRING.
+        return try value.elementType == .symbol ? Vector.empty(.string) : Vector.repeating(value, count: 1)
+      }
+      guard let column = column ?? nil else { return nil }
+      if column.type != .void { return try column.emptyLike(capacity: 0) }
     }
+    return nil
+  }
+
+  private func callsOnlyPureFunctions(_ expression: Expression) throws -> Bool {
+    var collector = NameCollector()
+    collector.visit(expression)
+    let variables = collector.names.compactMap { binder.lowerer.variable($0, plan.scope, at: expression.span) }
+    let holdsFunction = try frame.tolerating { try variables.contains { try $0.eval(frame).function != nil } }
+    return holdsFunction == false
+      && binder.isRepeatable(expression, besides: ["each", "loop", "byRow", "moving", "rolling"])
   }
 }
 

@@ -14,7 +14,7 @@ package enum PartitionCondition: String {
     return choices.isEmpty ? ([], conditions) : (choices, parts.filter { !isChoice($0) })
   }
 
-  private static func isChoice(_ condition: Expression) -> Bool {
+  static func isChoice(_ condition: Expression) -> Bool {
     PlainCall(condition).flatMap { PartitionCondition(rawValue: $0.name) } != nil
   }
 
@@ -57,12 +57,6 @@ extension PartitionScheme {
 }
 
 extension Expression {
-  /// The conditions that `and` puts together.
-  fileprivate var conjuncts: [Expression] {
-    guard case .binary(.and, let left, let right) = kind else { return [self] }
-    return left.conjuncts + right.conjuncts
-  }
-
   /// The conditions that `and`, `or` and `not` put together.
   var logicalParts: [Expression] {
     switch kind {

@@ -3,6 +3,8 @@ import WeirTables
 
 /// Which partitions the conditions of a query leave.
 enum PartitionPruning {
+  typealias Test = (target: ColumnTests.Target, test: ColumnTests.Test)
+
   /// - Parameter query: over the columns of the view, without rows.
   /// - Returns: the partitions, ascending; all when the conditions say nothing.
   static func partitions(_ view: any PartitionView, _ query: QueryExecution) throws -> [Int] {
@@ -10,7 +12,7 @@ enum PartitionPruning {
   }
 
   /// The tests of single columns that hold for every row of the result.
-  static func tests(_ view: any PartitionView, _ query: QueryExecution) throws -> [PreparedSource.Test] {
+  static func tests(_ view: any PartitionView, _ query: QueryExecution) throws -> [Test] {
     var tests = try query.plan.partitionChoices.map { choice in
       guard let test = ColumnTests([choice], query.binder, query.frame)?.conjuncts.first?.test,
         isLevel(test.target.column, view)
@@ -33,7 +35,7 @@ enum PartitionPruning {
   }
 
   /// Hands the tests to a source that can skip rows by them.
-  static func narrowed(_ view: any PartitionView, _ tests: [PreparedSource.Test]) throws -> any PartitionView {
+  static func narrowed(_ view: any PartitionView, _ tests: [Test]) throws -> any PartitionView {
     guard view.takesBounds else { return view }
     let bounds = tests.compactMap { target, test -> ColumnBound? in
       guard target.function == nil else { return nil }
@@ -46,12 +48,12 @@ enum PartitionPruning {
     return try view.narrowed(to: bounds)
   }
 
-  private static func isLevel(_ column: Int, _ view: any PartitionView) -> Bool {
+  static func isLevel(_ column: Int, _ view: any PartitionView) -> Bool {
     view.levels.contains { view.shape.columnIndex($0.column) == column }
   }
 
   /// - Throws: `.type` where a partitioning column of moments is compared with numbers, which would find no row.
-  private static func requireMoment(_ test: PreparedSource.Test, _ view: any PartitionView) throws {
+  private static func requireMoment(_ test: Test, _ view: any PartitionView) throws {
     guard test.target.function == nil, view.shape.columns[test.target.column].type.isTemporal else { return }
     let name = view.shape.names[test.target.column]
     let values: [Vector?] =
@@ -68,7 +70,7 @@ enum PartitionPruning {
 
   /// - Parameter tests: of columns by their place in the view; all of them hold for every row of the result.
   static func partitions(
-    _ view: any PartitionView, _ tests: [PreparedSource.Test], _ session: SessionContext
+    _ view: any PartitionView, _ tests: [Test], _ session: SessionContext
   ) throws -> [Int] {
     guard !tests.isEmpty else { return view.all }
     for test in tests { try requireMoment(test, view) }

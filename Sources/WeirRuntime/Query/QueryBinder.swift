@@ -4,8 +4,11 @@ import WeirTables
 /// An expression of a query, lowered against the columns of its source.
 struct BoundExpression {
   let node: Node
-  /// The columns that it reads.
+  /// The columns that it reads, and those that its subqueries may read.
   let columns: [Int]
+  /// The columns that it reads outside of its subqueries.
+  var ownColumns: [Int] = []
+  var subqueries: [Subquery] = []
 }
 
 /// Lowers the expressions of one query against the columns of its source.
@@ -28,11 +31,16 @@ final class QueryBinder {
     let outer = (scope.columns, scope.isSealed)
     scope.columns = columns
     scope.isSealed = true
-    columns.used = []
+    (columns.used, columns.usedBySubqueries, columns.subqueries) = ([], [], [])
     defer { (scope.columns, scope.isSealed) = outer }
     let node = lowerer.lower(expression, scope)
     if let error = lowerer.errors.first { throw error }
-    return BoundExpression(node: node, columns: columns.used.sorted())
+    let own = columns.used.sorted()
+    guard !columns.subqueries.isEmpty else { return BoundExpression(node: node, columns: own, ownColumns: own) }
+    defer { columns.subqueries = [] }
+    return BoundExpression(
+      node: node, columns: columns.usedBySubqueries.union(own).sorted(), ownColumns: own,
+      subqueries: columns.subqueries)
   }
 
   func column(_ expression: Expression) -> Int? { columns.index(of: expression) }

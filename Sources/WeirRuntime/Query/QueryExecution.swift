@@ -11,6 +11,8 @@ final class QueryExecution {
   private(set) lazy var binder = QueryBinder(session: frame.session, scope: plan.scope, columns: plan.columns)
   /// The rows that the conditions have left so far.
   var rows: SelectedRows
+  /// The reason why the planner has not moved the conditions.
+  var obstacle: String?
   /// The items by the column of the result where each begins; empty unless the query sorts.
   private var placed: [(item: PlannedItem, column: Int)] = []
 
@@ -78,6 +80,7 @@ final class QueryExecution {
     try profile.run("where \(statement.conditions.map { TreePrinter.metacode.text($0) }.joined(separator: ", "))") {
       try findRows()
       profile.add(rows: rows.rowCount)
+      if let obstacle { profile.note("stays here: \(obstacle)") }
     }
   }
 
@@ -175,7 +178,9 @@ final class QueryExecution {
     values.reserveCapacity(items.count)
     for item in items {
       place(item, at: values.count)
-      let value = try item.isRowCount ? .int(Int32(truncatingIfNeeded: rows.rowCount)) : value(of: item.value)
+      let value =
+        try item.isRowCount
+        ? .int(Int32(truncatingIfNeeded: rows.rowCount)) : typed(value(of: item.value), of: item.value)
       try ItemValue.spread(value, names: item.names, at: item.value.span, to: &values)
     }
     var result = try QueryResult(values)

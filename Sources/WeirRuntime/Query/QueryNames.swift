@@ -11,12 +11,25 @@ package struct NameCollector {
   /// A range of columns occurs: `price1...price5`.
   private(set) var hasColumnRange = false
 
+  /// A query occurs in an expression, or as a table.
+  private(set) var hasSubquery = false
+  /// A function with statements occurs, whose names are not collected.
+  private(set) var hasFunctionBody = false
+  /// A name with a module occurs.
+  private(set) var hasQualifiedName = false
+  /// A function is embedded as a value.
+  private(set) var hasEmbeddedFunction = false
+  /// The names that stand in the place of a function.
+  private(set) var calledNames: Set<String> = []
+
   package init() {}
 
   package mutating func visit(_ expression: Expression?) {
     guard let expression else { return }
     switch expression.kind {
-    case .name(let name): names.insert(name.text)
+    case .name(let name):
+      names.insert(name.text)
+      if name.isQualified { hasQualifiedName = true }
     case .quotedColumn(let name): names.insert(name)
     case .vector(let elements), .tuple(let elements): elements.forEach { visit($0) }
     case .dictionary(let entries):
@@ -33,13 +46,17 @@ package struct NameCollector {
       visit(first)
       visit(second)
     case .conditional(let condition, let then, let otherwise): visitAll([condition, then, otherwise])
-    case .infix(let left, let function, let right): visitAll([left, function, right])
-    case .prefix(let function, let operand): visitAll([function, operand])
+    case .infix(let left, let function, let right):
+      visit(callee: function)
+      visitAll([left, right])
+    case .prefix(let function, let operand):
+      visit(callee: function)
+      visit(operand)
     case .call(let target, let arguments), .partial(let target, let arguments):
-      visit(target)
+      visit(callee: target)
       visitArguments(arguments)
     case .methodCall(let target, let method, let arguments), .methodPartial(let target, let method, let arguments):
-      names.insert(method.text)
+      visit(callee: Expression(.name(method)))
       visit(target)
       visitArguments(arguments)
     case .computedMethodCall(let target, let method, let arguments):
@@ -65,10 +82,18 @@ package struct NameCollector {
       visitAll(cases.branches.flatMap { [$0.condition, $0.value] })
       visit(cases.otherwise)
     case .metacode(let content): visit(content)
-    case .select(let query), .exists(let query), .quantified(_, let query): visit(query)
+    case .select(let query), .exists(let query), .quantified(_, let query):
+      hasSubquery = true
+      visit(query)
     case .columnRange: hasColumnRange = true
-    case .constant, .constants, .macroColumn, .defaultValue, .operatorFunction, .star, .embedded: return
+    case .embedded: if expression.embeddedFunction != nil { hasEmbeddedFunction = true }
+    case .constant, .constants, .macroColumn, .defaultValue, .operatorFunction, .star: return
     }
+  }
+
+  private mutating func visit(callee: Expression) {
+    if case .name(let name) = callee.kind { calledNames.insert(name.text) }
+    visit(callee)
   }
 
   private mutating func visit(_ clause: OverClause) {
@@ -80,7 +105,7 @@ package struct NameCollector {
   private mutating func visitArguments(_ arguments: [Argument]) { arguments.forEach { visit($0.value) } }
 
   private mutating func visit(_ definition: FunctionDefinition) {
-    if case .expression(let body) = definition.body { visit(body) }
+    if case .expression(let body) = definition.body { visit(body) } else { hasFunctionBody = true }
   }
 
   mutating func visit(_ query: SelectStatement) {

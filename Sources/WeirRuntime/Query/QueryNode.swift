@@ -11,18 +11,27 @@ final class QueryNode: Node {
   let commonTables: [CommonTableNode]
   /// The queries behind `union`, `except` and `intersect`, in the order of the text.
   private let others: [Node]
-  private let isCorrelated: Bool
-  private let plans: QueryPlans
+  let plans: QueryPlans
+  /// Whether the query has a join, a subquery as its table, or a subquery in its conditions.
+  let needsPlanner: Bool
+  /// The plans of the same items, grouped by `ownerColumn`: for the aggregate of a decorrelated subquery.
+  private(set) lazy var plansByOwner = plans.changed { statement in
+    let key = SelectItem(expression: Expression(.quotedColumn(QueryNode.ownerColumn), span: span), span: span)
+    statement.conditions = []
+    statement.grouping = [GroupingClause(kind: .group, keys: [key], span: span)]
+  }
+  /// No script can name a column like this.
+  static let ownerColumn = "\u{0}owner"
   /// The one table of a query that may ask for rows by key; empty for any other query.
   private let keyedTable: ChildList<Node>
   /// What may stand before the columns of that table.
   private let keyedName: String?
 
   /// - Parameters:
-  ///   - names: all words of the statement.
+  ///   - words: all words of the statement.
   ///   - outer: for a correlated subquery the row of the query around it.
   init(
-    _ statement: SelectStatement, source: QuerySource?, scope: Scope, names: Set<String>,
+    _ statement: SelectStatement, source: QuerySource?, scope: Scope, words: NameCollector,
     commonTables: [CommonTableNode],
     others: [Node], outer: OuterRow?
   ) {
@@ -31,9 +40,9 @@ final class QueryNode: Node {
     self.scope = scope
     self.commonTables = commonTables
     self.others = others
-    isCorrelated = outer != nil
-    plans = QueryPlans(statement, scope, names: names, outer: outer)
-    if case .table(let table, let name)? = source, outer == nil, commonTables.isEmpty, others.isEmpty,
+    plans = QueryPlans(statement, scope, names: words.names, outer: outer)
+    needsPlanner = source.map { QueryNode.needsPlanner(statement, $0, words) } ?? false
+    if case .table(let table, let name)? = source, !needsPlanner, commonTables.isEmpty, others.isEmpty,
       KeyLookup.canPlan(statement)
     {
       keyedTable = ChildList([table])
@@ -43,6 +52,43 @@ final class QueryNode: Node {
       keyedName = nil
     }
     super.init(span: statement.span)
+  }
+
+  private static func needsPlanner(_ statement: SelectStatement, _ source: QuerySource, _ words: NameCollector) -> Bool
+  {
+    guard case .table(let table, _) = source else { return true }
+    if table is QueryNode || table is CommonTableNode { return true }
+    // `map`, `partition` and `sample` are about the partitions of one table.
+    guard words.hasSubquery, !statement.isMap,
+      !statement.conditions.flatMap(\.conjuncts).contains(where: PartitionCondition.isChoice)
+    else { return false }
+    var collector = NameCollector()
+    for condition in statement.conditions { collector.visit(condition) }
+    return collector.hasSubquery
+  }
+
+  /// Whether it gives a table, and can be opened before it runs.
+  var isPlainTable: Bool { !statement.isExec && commonTables.isEmpty && !statement.hasHint("HINT_EXPLAIN") }
+
+  /// Whether its conditions can join it with the query around.
+  var canBeJoined: Bool {
+    commonTables.isEmpty && others.isEmpty && !statement.conditions.isEmpty && !statement.hasHint("HINT_EXPLAIN")
+  }
+
+  /// Does a part of the work of one run, in which uncorrelated subqueries are answered once.
+  /// - Parameter tables: the tables of `with` around the query; nil for the present ones.
+  func running<Value: ~Copyable>(
+    seeing tables: [String: CommonTableNode]? = nil, _ body: () throws -> Value
+  ) throws -> Value {
+    // Parts of a query may run on other threads than the statement.
+    try NestingLimit.checkStack("the recursion is too deep")
+    let around = scope.commonTables
+    defer { scope.commonTables = around }
+    if let tables { scope.commonTables = tables }
+    do {
+      guard let results = plans.subqueryResults else { return try body() }
+      return try results.inRun(body)
+    } catch { throw placed(error) }
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
@@ -66,21 +112,20 @@ final class QueryNode: Node {
 
   /// - Parameter table: what stands behind `from`, when that is known already.
   private func run(_ frame: Frame, from table: borrowing Cell) throws -> Cell {
-    // Parts of a query may run on other threads than the statement.
-    try NestingLimit.checkStack("the recursion is too deep")
-    let around = scope.commonTables
-    defer { scope.commonTables = around }
-    do {
+    try running {
       for table in commonTables {
-        try table.fill(frame)
+        try table.fill(frame, seeing: scope.commonTables)
         scope.commonTables[table.name] = table
       }
       let (result, plan) = try result(frame, from: table)
       try frame.session.checkCancellation()
       let names = plan.uniqueNames(result.names)
       guard !others.isEmpty else { return QueryNode.value(result, names, isExec: statement.isExec) }
-      return try combined(result.table(names), frame)
-    } catch { throw placed(error) }
+      let combined = result.table(names)
+      try combine(combined, frame)
+      let columns = combined.snapshot.columns
+      return statement.isExec && columns.count == 1 ? .vector(columns[0]) : .table(combined)
+    }
   }
 
   private func result(_ frame: Frame, from table: borrowing Cell) throws -> (QueryResult, QueryPlan) {
@@ -92,9 +137,13 @@ final class QueryNode: Node {
   }
 
   private func resultAtOnce(_ frame: Frame, from table: borrowing Cell) throws -> (QueryResult, QueryPlan) {
-    switch try source?.open(plans, frame, scope, from: table) ?? .rows(.none) {
+    if needsPlanner, let source {
+      let query = try OpenQuery(self, source, frame)
+      return (try query.result(), query.shape.plan)
+    }
+    switch try source?.open(plans, frame, from: table) ?? .rows(.none) {
     case .segments(let segments, let plan):
-      guard isCorrelated else { return (try SegmentExecution(plan, segments, frame).run(), plan) }
+      guard plans.outer?.isActive == true else { return (try SegmentExecution(plan, segments, frame).run(), plan) }
       return (try QueryExecution(plan, segments.rows(), frame).run(), plan)
     case .rows(let rows):
       let plan = try plans.plan(for: rows, frame.session)
@@ -115,11 +164,14 @@ final class QueryNode: Node {
     return .vector(result.columns[0])
   }
 
-  /// What `union` and its like make of the own rows and those of the other queries. Names and types stay those of the
-  /// own columns.
-  private func combined(_ result: Table, _ frame: Frame) throws -> Cell {
+  /// Applies `union` and its like to the own rows and those of the other queries. Names and types stay those of the own
+  /// columns.
+  /// - Parameter rows: gives the rows of another query; nil when it has to be evaluated.
+  func combine(
+    _ result: Table, _ frame: Frame, rows: (SetOperation, Node) throws -> TableSnapshot? = { _, _ in nil }
+  ) throws {
     for (operation, query) in zip(statement.setOperations, others) {
-      let other = try QuerySource.rows(of: try query.eval(frame), at: query.span)
+      let other = try rows(operation, query) ?? QuerySource.rows(of: try query.eval(frame), at: query.span)
       let own = result.snapshot
       guard other.columns.count == own.columns.count else {
         throw ScriptError(
@@ -141,15 +193,19 @@ final class QueryNode: Node {
         snapshot.rowCount = rows.count
       }
     }
-    let columns = result.snapshot.columns
-    return statement.isExec && columns.count == 1 ? .vector(columns[0]) : .table(result)
   }
 }
 
-/// A table of `with`: its query runs once, before the query that uses it.
+/// A table of `with`, or a subquery with names for its columns. Its query runs once.
 final class CommonTableNode: Node {
   let name: String
-  private let query: Node
+  let query: Node
+  /// How often it was lowered as a table.
+  var uses = 0
+  /// Whether its query runs where it is read, as a subquery after `from` does: for a table that is read in one place.
+  var isInline = false
+  /// The tables of `with` that an inline query sees; nil for those of the place where it is read.
+  private(set) var visibleTables: [String: CommonTableNode]?
   private let columns: [String]
   private var table: TableSnapshot?
 
@@ -160,16 +216,34 @@ final class CommonTableNode: Node {
     super.init(span: span)
   }
 
-  func fill(_ frame: Frame) throws {
-    let snapshot = try QuerySource.rows(of: try query.eval(frame), at: query.span)
-    guard columns.isEmpty || columns.count == snapshot.columns.count else {
-      throw ScriptError(
-        .shape, "\(columns.count) names for the \(snapshot.columns.count) columns of `\(name)`", at: span)
+  func fill(_ frame: Frame, seeing tables: [String: CommonTableNode]) throws {
+    if isInline { visibleTables = tables } else { table = try rows(frame) }
+  }
+
+  /// The names of the columns, given those of the query.
+  func names(for own: [String]) throws -> [String] {
+    guard !columns.isEmpty else { return own }
+    guard columns.count == own.count else {
+      throw ScriptError(.shape, "\(columns.count) names for the \(own.count) columns of `\(name)`", at: span)
     }
-    table = columns.isEmpty ? snapshot : try TableSnapshot(names: columns, columns: snapshot.columns)
+    let repeated = zip(columns, ColumnNames.unique(columns)).first { $0 != $1 }
+    if let repeated { throw ScriptError(.name, "`\(name)` has two columns called `\(repeated.0)`", at: span) }
+    return columns
+  }
+
+  private func rows(_ frame: Frame) throws -> TableSnapshot {
+    let value: Cell
+    if let visibleTables, let select = query as? QueryNode {
+      value = try select.running(seeing: visibleTables) { try select.eval(frame) }
+    } else {
+      value = try query.eval(frame)
+    }
+    let snapshot = try QuerySource.rows(of: value, at: query.span)
+    return columns.isEmpty ? snapshot : try TableSnapshot(names: names(for: snapshot.names), columns: snapshot.columns)
   }
 
   override func eval(_ frame: Frame) throws -> Cell {
+    if isInline { return .table(Table(try rows(frame))) }
     guard let table else { throw ScriptError(.name, "the table `\(name)` is not there yet", at: span) }
     return .table(Table(table))
   }

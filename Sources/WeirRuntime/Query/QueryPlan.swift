@@ -33,6 +33,16 @@ final class QueryPlan {
   var context: ContextPlan?
   var merging: MergePlan??
   var sorting: SortPlan?
+  /// The conjuncts of the conditions, for the planner.
+  private(set) lazy var terms = ConditionTerms(statement.conditions, scope, columns)
+  /// The same for a decorrelated subquery, where the columns of the query around follow the own ones.
+  private(set) lazy var termsJoiningOuter = ConditionTerms(statement.conditions, scope, columns.joiningOuter)
+  /// The only condition, in the plan of a `JoinFilter`.
+  var joinTerm: BoundTerm?
+  var aggregateUse: AggregateUse??
+  var resultColumns: ResultColumns??
+  /// The plans for the clauses that the planner leaves, by their first condition and their items.
+  fileprivate var remainders: [[Int]: QueryPlan] = [:]
   private var resultNames: (written: [String], unique: [String])?
 
   private var comparisons: ColumnConditions??
@@ -82,7 +92,7 @@ final class QueryPlan {
   }
 
   /// The same for a part of the clauses.
-  private init(_ whole: QueryPlan, _ change: (inout SelectStatement) -> Void) {
+  fileprivate init(_ whole: QueryPlan, _ change: (inout SelectStatement) -> Void) {
     var part = whole.statement
     change(&part)
     statement = part
@@ -152,6 +162,23 @@ final class QueryPlan {
   }
 }
 
+extension QueryExecution {
+  /// The plan for rows that the first conditions have left.
+  /// - Parameter items: the items to compute, by their index; nil for all.
+  func plan(conditionsFrom first: Int, items kept: [Int]?) throws -> QueryPlan {
+    if first == 0, kept == nil { return plan }
+    let key = [first] + (kept ?? [-1])
+    if let known = plan.remainders[key] { return known }
+    let made = QueryPlan(plan) { $0.conditions.removeFirst(first) }
+    if let kept {
+      let all = try items()
+      made.items = kept.map { all[$0] }
+    }
+    plan.remainders[key] = made
+    return made
+  }
+}
+
 /// The plans of one statement, for the shapes that its source had last.
 final class QueryPlans {
   let statement: SelectStatement
@@ -159,7 +186,9 @@ final class QueryPlans {
   /// All words of the statement.
   private let names: Set<String>
   /// For a correlated subquery the row of the query around it.
-  private let outer: OuterRow?
+  let outer: OuterRow?
+  /// Nil for a statement without subqueries.
+  let subqueryResults: SubqueryResults?
   private var known: [QueryPlan] = []
 
   /// A function that is called with tables of several shapes in turn keeps a plan for each.
@@ -170,6 +199,16 @@ final class QueryPlans {
     self.scope = scope
     self.names = names
     self.outer = outer
+    var words = NameCollector()
+    words.visit(statement)
+    subqueryResults = words.hasSubquery ? SubqueryResults() : nil
+  }
+
+  /// The plans of a statement that is made from this one, and has no other words.
+  func changed(_ change: (inout SelectStatement) -> Void) -> QueryPlans {
+    var other = statement
+    change(&other)
+    return QueryPlans(other, scope, names: names, outer: outer)
   }
 
   /// - Parameter isPartitioned: the source is read by partition.
@@ -181,6 +220,7 @@ final class QueryPlans {
     let meanings = NameMeanings(names, scope, session)
     let plan = try QueryPlan(statement, for: source, scope, isPartitioned: isPartitioned, meanings: meanings)
     plan.columns.outer = outer
+    plan.columns.subqueryResults = subqueryResults
     if known.count == QueryPlans.countMax { known.removeFirst() }
     known.append(plan)
     return plan

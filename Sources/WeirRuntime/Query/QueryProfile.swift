@@ -41,6 +41,15 @@ package final class QueryProfile {
     return try body()
   }
 
+  /// Runs a trial, and drops the steps that it has begun when it gives nil.
+  func trying<Result>(_ body: () throws -> Result?) rethrows -> Result? {
+    let parent = path[path.count - 1]
+    let count = parent.children.count
+    let result = try body()
+    if result == nil { parent.children.removeSubrange(count...) }
+    return result
+  }
+
   /// Adds to the rows that the present step gives on.
   func add(rows: Int) {
     let step = path[path.count - 1]

@@ -14,20 +14,27 @@ indirect enum QuerySource {
     case segments(SegmentSource, QueryPlan)
   }
 
-  func rows(_ frame: Frame, _ scope: Scope) throws -> SourceRows {
-    switch try open(QueryPlans(SelectStatement(), scope, names: []), frame, scope, from: .missing) {
-    case .rows(let rows): rows
-    case .segments(let segments, _): try segments.rows()
-    }
+  /// All rows, in the order in which the joins are written.
+  /// - Parameter numbersFirstTable: whether the first part has to count the rows of the whole first table, as `update`
+  ///   and `delete` need it. None of its partitions is left out then.
+  func rows(_ frame: Frame, numbersFirstTable: Bool = false) throws -> SourceRows {
+    var source = try OpenSource.open(self, frame)
+    if numbersFirstTable { source = try source.readingFirstTableWhole() }
+    do {
+      let plan = try LogicalPlan(source, frame).rewritten(where: [], reading: nil, frame)
+      return try PlanExecution(frame).rows(plan).sourceRows(source.layout, in: .rows, frame)
+    } catch { throw ScriptError(error, at: source.span) }
   }
 
+  /// Opens the one table of a query that needs no planner.
   /// - Parameters:
   ///   - plans: of the query; its conditions can exclude partitions.
   ///   - table: the evaluated table, when it is known already.
-  func open(_ plans: QueryPlans, _ frame: Frame, _ scope: Scope, from table: borrowing Cell) throws -> Opened {
-    guard let profile = frame.session.profile else { return try found(plans, frame, scope, from: table) }
-    return try profile.run(stepName) {
-      let opened = try found(plans, frame, scope, from: table)
+  func open(_ plans: QueryPlans, _ frame: Frame, from table: borrowing Cell) throws -> Opened {
+    guard case .table(let node, let name) = self else { preconditionFailure("a join needs the planner") }
+    guard let profile = frame.session.profile else { return try QuerySource.open(node, name, plans, frame, table) }
+    return try profile.run(QuerySource.stepName(name)) {
+      let opened = try QuerySource.open(node, name, plans, frame, table)
       switch opened {
       case .rows(let rows): profile.add(rows: rows.rowCount)
       case .segments(let segments, _): segments.describe(in: profile)
@@ -38,35 +45,28 @@ indirect enum QuerySource {
 
   static func stepName(_ table: String?) -> String { "from \(table ?? "a table")" }
 
-  private var stepName: String {
-    switch self {
-    case .table(_, let name): QuerySource.stepName(name)
-    case .join(let join): join.method == .cross ? "cross join" : "join \(join.method.rawValue)"
-    }
-  }
-
-  private func found(_ plans: QueryPlans, _ frame: Frame, _ scope: Scope, from table: borrowing Cell) throws -> Opened {
-    switch self {
-    case .table(let node, let name):
-      let value = table.isMissing ? try node.eval(frame) : table.copy()
-      do {
-        guard let segmented = value.segmentedTable else {
-          return .rows(try QuerySource.rows(value, name, at: node.span, frame))
-        }
-        try frame.session.requireAccess(.read, to: value)
-        let view = try segmented.partitions()
-        let shape = SourceRows(view.shape, name: name)
-        let plan = try plans.plan(for: shape, frame.session, isPartitioned: true)
-        return .segments(try SegmentSource(view, name: name, QueryExecution(plan, shape, frame)), plan)
-      } catch { throw ScriptError(error, at: node.span) }
-    case .join(let join):
-      do { return .rows(try prepared(frame).rows(where: plans.statement.conditions, frame, scope)) } catch {
-        throw ScriptError(error, at: join.span)
+  private static func open(
+    _ node: Node, _ name: String?, _ plans: QueryPlans, _ frame: Frame, _ table: borrowing Cell
+  ) throws -> Opened {
+    let value = table.isMissing ? try node.eval(frame) : table.copy()
+    do {
+      guard let view = try partitions(of: value, frame) else {
+        return .rows(try rows(value, name, at: node.span, frame))
       }
-    }
+      let shape = SourceRows(view.shape, name: name)
+      let plan = try plans.plan(for: shape, frame.session, isPartitioned: true)
+      return .segments(try SegmentSource(view, name: name, QueryExecution(plan, shape, frame)), plan)
+    } catch { throw ScriptError(error, at: node.span) }
   }
 
-  private static func rows(
+  /// The partitions of a table that a query reads; nil for a value that has none.
+  static func partitions(of value: borrowing Cell, _ frame: Frame) throws -> (any PartitionView)? {
+    guard let segmented = value.segmentedTable else { return nil }
+    try frame.session.requireAccess(.read, to: value)
+    return try segmented.partitions()
+  }
+
+  static func rows(
     _ value: borrowing Cell, _ name: String?, at span: SourceSpan, _ frame: Frame
   ) throws -> SourceRows {
     if let rows = try value.readableRows() { return SourceRows(rows, name: name) }
@@ -76,31 +76,6 @@ indirect enum QuerySource {
     var rows = SourceRows(snapshot, name: name)
     if table.kind.overwrites { rows.keyed = KeyedRows(table: table, snapshot: snapshot) }
     return rows
-  }
-
-  private func prepared(_ frame: Frame) throws -> PreparedSource {
-    switch self {
-    case .table(let node, let name):
-      let value = try node.eval(frame)
-      do {
-        if let segmented = value.segmentedTable {
-          try frame.session.requireAccess(.read, to: value)
-          return .segments(try segmented.partitions(), name: name)
-        }
-        guard let profile = frame.session.profile else {
-          return .rows(try QuerySource.rows(value, name, at: node.span, frame))
-        }
-        return try profile.run(stepName) {
-          let rows = try QuerySource.rows(value, name, at: node.span, frame)
-          profile.add(rows: rows.rowCount)
-          return .rows(rows)
-        }
-      } catch { throw ScriptError(error, at: node.span) }
-    case .join(let join):
-      do { return .join(join, try join.left.prepared(frame), try join.right.prepared(frame)) } catch {
-        throw ScriptError(error, at: join.span)
-      }
-    }
   }
 
   /// The table whose rows come first in a join.
@@ -176,6 +151,8 @@ final class JoinSource {
     let aggregates: Aggregates
     let columns: Node
     let rightColumns: Node?
+    /// The scope of the function that the aggregates stand in.
+    let scope: Scope
   }
 
   enum Aggregates {
@@ -205,46 +182,57 @@ final class JoinSource {
     self.span = span
   }
 
+  /// Whether the keys are shown once, with the values of the side that has them.
+  var mergesKeys: Bool {
+    guard case .using = condition else { return false }
+    return method == .right || method == .full
+  }
+
+  /// Whether the window of a left row begins at the left row before it, as `0:0` does.
+  func readsEarlierLeftRows(_ frame: Frame) throws -> Bool {
+    guard let ends = try window?.range.eval(frame).pair?.elements, ends.type != .duration else { return false }
+    return try ends.cell(at: 0).asInt64() == 0 && ends.cell(at: 1).asInt64() == 0
+  }
+
+  /// The columns of the join, from sides without rows.
+  func layout(_ left: SourceRows, _ right: SourceRows, _ terms: JoinTerms, _ frame: Frame) throws -> SourceRows {
+    guard window == nil, !mergesKeys else { return try joined(left, right, terms, frame).withoutRows }
+    var result = TableJoin(method: method, left: left, right: right, keys: terms.keys, session: frame.session)
+      .rows(of: .none)
+    if let alias { result.qualify(alias) }
+    return result
+  }
+
   /// The rows of both sides that belong together.
-  func joined(_ left: SourceRows, _ right: SourceRows, _ frame: Frame, _ scope: Scope) throws -> SourceRows {
-    var join = TableJoin(method: method, left: left, right: right, session: frame.session)
+  func joined(_ left: SourceRows, _ right: SourceRows, _ terms: JoinTerms, _ frame: Frame) throws -> SourceRows {
+    var join = TableJoin(
+      method: method == .equal && terms.isEmpty ? .cross : method, left: left, right: right, keys: terms.keys,
+      session: frame.session)
     var result: SourceRows
     if let window {
-      result = try WindowJoinExecution(window, join, frame, scope).rows()
+      result = try WindowJoinExecution(window, join, frame, window.scope).rows()
     } else {
-      switch condition {
-      case .none: result = try join.explainedRows()
-      case .using:
-        try match(&join, frame)
-        result = try join.explainedRows()
-        if method == .right || method == .full {
-          try result.mergeKeys(join.keys.map { ($0.left, $0.right + left.columns.count) })
+      join.leftMask = try JoinSource.mask(terms.left, of: left, frame)
+      join.rightMask = try JoinSource.mask(terms.right, of: right, frame)
+      for key in terms.computedKeys {
+        if let first = try key.left.column(of: left, frame), let second = try key.right.column(of: right, frame) {
+          join.computedKeys.append((first, second))
+        } else {
+          join.pairConditions.append(key.whole)
         }
-      case .on(let conditions): result = try JoinConditionExecution(join, frame).rows(on: conditions)
-      case .columns(_, _, let leftFilter, let rightFilter):
-        try match(&join, frame)
-        join.leftMask = try leftFilter?.mask(of: join.left, frame)
-        join.rightMask = try rightFilter?.mask(of: join.right, frame)
-        result = try join.explainedRows()
       }
+      join.pairConditions += terms.pairs
+      result = try join.explainedRows(frame)
+      if mergesKeys { try result.mergeKeys(join.keys.map { ($0.left, $0.right + left.columns.count) }) }
     }
     if let alias { result.qualify(alias) }
     return result
   }
 
-  private static func sharedNames(_ join: TableJoin) throws -> [String] {
-    let names = join.left.visible.map { join.left.names[$0] }.filter { join.right.index(of: $0) != nil }
-    guard !names.isEmpty else { throw KernelError(.name, "the tables of the natural join have no column in common") }
-    return names
-  }
-
-  /// Finds the key columns that are named.
-  func match(_ join: inout TableJoin, _ frame: Frame) throws {
-    switch condition {
-    case .using(let names): try join.match(names ?? JoinSource.sharedNames(join), nil)
-    case .columns(let left?, let right, _, _):
-      try join.match(try JoinSource.names(left, frame) ?? [], try right.flatMap { try JoinSource.names($0, frame) })
-    case .none, .on, .columns: break
+  private static func mask(_ filters: [JoinFilter], of side: SourceRows, _ frame: Frame) throws -> [Bool]? {
+    try filters.reduce(nil) { (before: [Bool]?, filter) in
+      let mask = try filter.mask(of: side, frame)
+      return before.map { zip($0, mask).map { $0 && $1 } } ?? mask
     }
   }
 

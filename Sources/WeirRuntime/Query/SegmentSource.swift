@@ -8,9 +8,13 @@ struct SegmentSource {
   let chosen: [Int]
   let name: String?
 
-  /// - Parameter query: over the columns of the partitions, without rows.
-  init(_ view: any PartitionView, name: String?, _ query: QueryExecution) throws {
-    let tests = try PartitionPruning.tests(view, query)
+  /// - Parameters:
+  ///   - query: over the columns of the partitions, without rows.
+  ///   - implied: tests that follow from a query around it.
+  init(
+    _ view: any PartitionView, name: String?, _ query: QueryExecution, also implied: [PartitionPruning.Test] = []
+  ) throws {
+    let tests = try PartitionPruning.tests(view, query) + implied
     self.view = try PartitionPruning.narrowed(view, tests)
     self.name = name
     chosen = try PartitionPruning.partitions(view, tests, query.session)
@@ -19,7 +23,7 @@ struct SegmentSource {
   }
 
   /// One of several tables of a query.
-  init(_ view: any PartitionView, name: String?, _ tests: [PreparedSource.Test], _ session: SessionContext) throws {
+  init(_ view: any PartitionView, name: String?, _ tests: [PartitionPruning.Test], _ session: SessionContext) throws {
     self.view = try PartitionPruning.narrowed(view, tests)
     self.name = name
     chosen = try PartitionPruning.partitions(view, tests, session)
@@ -30,8 +34,10 @@ struct SegmentSource {
   /// How much of the table is read.
   func describe(in profile: QueryProfile) {
     profile.add(rows: chosen.reduce(0) { $0 + view.rowCount(of: $1) })
-    profile.note("\(chosen.count) of \(view.count) partitions")
+    profile.note(share)
   }
+
+  var share: String { "\(chosen.count) of \(view.count) partitions" }
 
   /// All partitions.
   init(_ view: any PartitionView, name: String?) {

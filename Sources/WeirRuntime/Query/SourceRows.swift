@@ -71,6 +71,9 @@ struct SourceRows {
   var qualifiers = TableQualifiers()
   /// The table with a key that these are all rows of.
   var keyed: KeyedRows?
+  /// Row numbers by which the rows would have to be sorted to be in their written order; nil when they are in it. Only
+  /// a `group by` whose aggregates do not depend on the order gets such rows.
+  var writtenOrder: [[Int]]?
   /// The key of the one table that these columns are.
   var key: TableKey?
   /// What columns are prefixed with when this is the right side of a join and the left one has their names.

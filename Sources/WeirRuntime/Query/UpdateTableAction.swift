@@ -141,7 +141,7 @@ final class UpdateTableAction: Action {
     _ snapshot: inout TableSnapshot, _ keyed: Table?, _ conditions: Conditions, _ lists: ListRule, isPatched: Bool,
     _ frame: Frame
   ) throws -> RowPatch? {
-    var rows = try source?.rows(frame, scope) ?? SourceRows(snapshot, name: qualifier)
+    var rows = try source?.rows(frame, numbersFirstTable: true) ?? SourceRows(snapshot, name: qualifier)
     if source == nil { rows.keyed = keyed.map { KeyedRows(table: $0, snapshot: snapshot) } }
     let (columns, positions) = try computed(rows, snapshot, conditions, frame)
     frame.session.matchedRowCount = positions?.count ?? snapshot.rowCount

@@ -74,6 +74,8 @@ package struct Configuration: Sendable {
   package private(set) var hasStrictCalendars = false
   /// The time that the end of a workspace waits for a job or handler: `closeWaitSeconds`.
   package private(set) var closeWaitMilliseconds = 10_000
+  /// Whether the rules of the planner rewrite queries: `enableQueryPlanner`.
+  package private(set) var plansQueries = true
   /// The most memory that the process may hold, in GB: `maxMemSize`.
   package private(set) var memoryMax: Double?
   /// Names that may be misspelt.
@@ -126,6 +128,11 @@ package struct Configuration: Sendable {
           throw KernelError.value(place + "closeWaitSeconds is a number from 0 to 1e9, got `\(value)`")
         }
         closeWaitMilliseconds = Int(seconds * 1000)
+      case "enableQueryPlanner":
+        guard value == "true" || value == "false" else {
+          throw KernelError.value(place + "enableQueryPlanner is true or false, got `\(value)`")
+        }
+        plansQueries = value == "true"
       case "logLevel":
         guard let level = ProcessLog.Level.allCases.first(where: { $0.name == value }) else {
           throw KernelError.value(

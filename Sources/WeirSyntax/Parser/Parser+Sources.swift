@@ -57,7 +57,22 @@ extension Parser {
     let start = current.start
     let table = try parseTableReference()
     let alias = try parseSourceAlias()
-    return TableSource(.table(table), alias: alias, span: span(from: start))
+    var names: [Identifier] = []
+    if alias != nil, case .select = table.kind, !endsLine(current), isAt(.leftParenthesis) {
+      names = try parseColumnNames()
+    }
+    var source = TableSource(.table(table), alias: alias, span: span(from: start))
+    source.columnNames = names
+    return source
+  }
+
+  /// grammar: columnNames
+  private mutating func parseColumnNames() throws(SyntaxError) -> [Identifier] {
+    let opening = advance()
+    var names: [Identifier] = []
+    repeat { names.append(try parseIdentifier("a column")) } while take(.comma)
+    try expectClosing(.rightParenthesis, for: opening)
+    return names
   }
 
   /// A name, a call, a query in parentheses: what gives a table, without operators.

@@ -164,7 +164,8 @@ extension TreePrinter {
           + (source.reach.offsets.isEmpty ? "" : " window_offset(\(list(source.reach.offsets, separator: ", ")))")
           + (source.reach.limit.map { " jlimit \(text($0))" } ?? "")
       }
-    return plain + (source.alias.map { " as \($0.text)" } ?? "")
+    let names = source.columnNames.isEmpty ? "" : " (" + source.columnNames.map(\.text).joined(separator: ",") + ")"
+    return plain + (source.alias.map { " as \($0.text)" } ?? "") + names
   }
 
   private func tableText(_ table: Expression) -> String {

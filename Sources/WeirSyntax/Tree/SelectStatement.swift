@@ -108,6 +108,8 @@ package struct TableSource: Sendable {
 
   package var kind: Kind
   package var alias: Identifier?
+  /// `as t (a, b)`: new names for all columns of the table.
+  package var columnNames: [Identifier] = []
   /// `natural join`: by the columns that both sides have.
   package var isNatural = false
   /// Of a join by nearness in time.

@@ -1,0 +1,93 @@
+import WeirSyntax
+import WeirTables
+
+/// The source of a query after its tables were looked up, and before a partition is read or a join runs.
+final class OpenSource {
+  enum Kind {
+    case rows(SourceRows)
+    case segments(any PartitionView)
+    case subquery(DerivedTable)
+    case join(JoinSource, JoinTerms, OpenSource, OpenSource)
+  }
+
+  let kind: Kind
+  /// The columns, without rows.
+  let layout: SourceRows
+  /// The alias of a table, or the name of its variable.
+  let name: String?
+  let span: SourceSpan
+
+  init(_ kind: Kind, layout: SourceRows, name: String?, span: SourceSpan) {
+    self.kind = kind
+    self.layout = layout
+    self.name = name
+    self.span = span
+  }
+
+  convenience init(_ rows: SourceRows, name: String?, span: SourceSpan) {
+    self.init(.rows(rows), layout: rows.withoutRows, name: name, span: span)
+  }
+
+  /// - Parameter defersSubqueries: whether a subquery may wait for the conditions of the query around it.
+  static func open(_ source: QuerySource, defersSubqueries: Bool = true, _ frame: Frame) throws -> OpenSource {
+    try NestingLimit.checkStack("the joins are nested too deeply")
+    switch source {
+    case .table(let node, let name):
+      do {
+        if defersSubqueries, frame.session.plansQueries, let table = try DerivedTable.open(node, name: name, frame) {
+          return table
+        }
+        return try open(try node.eval(frame), name: name, at: node.span, frame)
+      } catch { throw ScriptError(error, at: node.span) }
+    case .join(let join):
+      // The columns of these joins are found by running them without rows, which needs the types of both sides.
+      let defers = defersSubqueries && join.window == nil && !join.mergesKeys
+      let left = try open(join.left, defersSubqueries: defers, frame)
+      let right = try open(join.right, defersSubqueries: defers, frame)
+      do {
+        let terms = try JoinTerms(join, left.layout, right.layout, frame)
+        let layout = try join.layout(left.layout, right.layout, terms, frame)
+        return OpenSource(.join(join, terms, left, right), layout: layout, name: join.alias, span: join.span)
+      } catch { throw ScriptError(error, at: join.span) }
+    }
+  }
+
+  private static func open(
+    _ value: borrowing Cell, name: String?, at span: SourceSpan, _ frame: Frame
+  ) throws -> OpenSource {
+    guard let view = try QuerySource.partitions(of: value, frame) else {
+      return OpenSource(try QuerySource.rows(value, name, at: span, frame), name: name, span: span)
+    }
+    return OpenSource(.segments(view), layout: SourceRows(view.shape, name: name), name: name, span: span)
+  }
+
+  /// The same source with all partitions of its first table as one table.
+  func readingFirstTableWhole() throws -> OpenSource {
+    switch kind {
+    case .rows, .subquery: self
+    case .segments(let view): OpenSource(try SegmentSource(view, name: name).rows(), name: name, span: span)
+    case .join(let join, let terms, let left, let right):
+      OpenSource(.join(join, terms, try left.readingFirstTableWhole(), right), layout: layout, name: name, span: span)
+    }
+  }
+
+  /// The rows of its largest table.
+  var tableRowsMax: Int {
+    switch kind {
+    case .rows(let rows): rows.rowCount
+    case .segments(let view): view.rowCount
+    case .subquery(let table): table.tableRowsMax
+    case .join(_, _, let left, let right): max(left.tableRowsMax, right.tableRowsMax)
+    }
+  }
+}
+
+extension SourceRows {
+  var withoutRows: SourceRows {
+    var rows = self
+    rows.parts = parts.map { _ in [] }
+    rows.rowCount = 0
+    rows.keyed = nil
+    return rows
+  }
+}

@@ -1,0 +1,118 @@
+import WeirSyntax
+import WeirTables
+
+/// A query inside an expression. An uncorrelated one runs once in each run of the query around it.
+final class Subquery {
+  /// The answer of a subquery for the present run of the query around it.
+  enum Resolution {
+    case constant(EmbeddedValue)
+    /// It depends on these columns of the query around.
+    case correlated([Int])
+  }
+
+  let query: Node
+  let span: SourceSpan
+  /// Whether the expression computes with the subquery's one value, and not with its list or its count of rows.
+  let isValue: Bool
+  /// Nil when no word of the subquery can be a column of the query around.
+  private let outer: OuterRow?
+  /// The columns of the query around that it names with their table.
+  private let qualified: [Int]
+  private let results: SubqueryResults?
+
+  init(
+    _ query: Node, isValue: Bool, outer: OuterRow? = nil, qualified: [Int] = [], results: SubqueryResults? = nil,
+    span: SourceSpan
+  ) {
+    self.query = query
+    self.isValue = isValue
+    self.outer = outer
+    self.qualified = qualified
+    self.results = results
+    self.span = span
+  }
+
+  private func resolution(_ frame: Frame) throws -> Resolution {
+    if let known = results?[self] { return known }
+    let found: Resolution
+    if !qualified.isEmpty {
+      found = .correlated(qualified)
+    } else if let outer {
+      let value = try outer.attempt(with: [], frame) { EmbeddedValue(try query.eval(frame)) }
+      found = value.map { .constant($0) } ?? .correlated(outer.named.sorted())
+    } else {
+      found = .constant(EmbeddedValue(try query.eval(frame)))
+    }
+    results?[self] = found
+    return found
+  }
+
+  /// The columns of the query around that it is known to read; none for an uncorrelated subquery.
+  func outerColumns(_ frame: Frame) throws -> [Int] {
+    if case .correlated(let columns) = try resolution(frame) { columns } else { [] }
+  }
+
+  /// Whether each row of the query around gets its own answer, or all get the same. Otherwise the subquery has several
+  /// rows, which an operator compares with those of the query by position.
+  func isOfOneRow(_ frame: Frame) throws -> Bool {
+    guard isValue, case .constant(let value) = try resolution(frame) else { return true }
+    return Subquery.value(value.cell, as: .single).isScalar
+  }
+
+  /// - Parameters:
+  ///   - constant: computes the expression from the result of an uncorrelated subquery.
+  ///   - correlated: computes it for each row of the query around.
+  func evaluate(
+    _ frame: Frame, constant: (borrowing Cell) throws -> Cell, correlated: (CorrelatedRun) throws -> Vector
+  ) throws -> Cell {
+    switch try resolution(frame) {
+    case .constant(let value): return try constant(value.cell)
+    case .correlated(var columns):
+      guard let outer else { preconditionFailure("a correlated subquery has no outer row") }
+      while true {
+        let run = try CorrelatedRun(self, outer, columns: columns, frame)
+        if let values = try outer.attempt(with: columns, frame, { try correlated(run) }) { return .vector(values) }
+        columns = outer.named.union(columns).sorted()
+        results?[self] = .correlated(columns)
+      }
+    }
+  }
+
+  enum Form {
+    /// One value as a scalar.
+    case plain
+    /// As `plain`, and no rows as a null: the operand of an operator.
+    case single
+    /// Always a vector, also for one value.
+    case list
+  }
+
+  /// The values of the only column of a result. A result of several columns stays a table.
+  static func value(_ result: borrowing Cell, as form: Form) -> Cell {
+    guard let columns = result.table.map({ $0.snapshot.columns }) ?? result.vector.map({ [$0] }), columns.count == 1
+    else { return result.copy() }
+    let values = columns[0]
+    if values.count == 0, form == .single { return .null(values.type, scale: values.scale) }
+    return values.count == 1 && form != .list && result.table != nil
+      ? values.cell(at: 0) : .vector(values.sharingHeader())
+  }
+}
+
+/// The answers of a query's subqueries in its present run.
+final class SubqueryResults {
+  /// Nil outside of a run: each evaluation then runs the subquery.
+  private var known: [ObjectIdentifier: (subquery: Subquery, resolution: Subquery.Resolution)]?
+
+  /// Runs `body` as one run. A query that calls itself gets its answers back afterwards.
+  func inRun<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
+    let before = known
+    known = [:]
+    defer { known = before }
+    return try body()
+  }
+
+  fileprivate subscript(subquery: Subquery) -> Subquery.Resolution? {
+    get { known?[ObjectIdentifier(subquery)]?.resolution }
+    set { known?[ObjectIdentifier(subquery)] = newValue.map { (subquery, $0) } }
+  }
+}
