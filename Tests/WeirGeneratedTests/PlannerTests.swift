@@ -1,0 +1,87 @@
+import Testing
+import WeirBuiltins
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The rules of the planner change no answer: not the rows, their order, or the names and types of the columns.
+@Suite struct PlannerTests {
+  @Test func randomQueriesGiveTheSameWithAndWithoutRules() throws {
+    var (answeredCount, filledCount) = (0, 0)
+    let (roundCount, queryCount) = (20 * Scale.factor, 40)
+    for round in 0..<UInt64(roundCount) {
+      var generator = RandomQueries(seed: Scale.seed &* 1_000_003 &+ round)
+      let tables = generator.tables()
+      let planned = try QueryRunner(tables, plansQueries: true)
+      let written = try QueryRunner(tables, plansQueries: false)
+      for _ in 0..<queryCount {
+        let query = generator.query()
+        let found = planned.answer(query)
+        // The rules may spare a condition the rows on which it fails.
+        guard let expected = written.answer(query) else { continue }
+        #expect(found == expected, "WEIR_TEST_SEED=\(Scale.seed), round \(round):\n\(tables)\n\(query)")
+        answeredCount += 1
+        if expected.contains(where: { $0.count > 1 }) { filledCount += 1 }
+      }
+    }
+    #expect(answeredCount > roundCount * queryCount * 8 / 10)
+    #expect(filledCount > answeredCount / 3)
+  }
+
+  /// A hash join stands for `==` only where both find the same pairs.
+  @Test func equalitiesOfAllTypesGiveTheSameWithAndWithoutRules() throws {
+    let columns = [
+      "[true, false, NULL]", "char([1, 0, NULL])", "short([1, -1, NULL])", "[1, 16777217, NULL]",
+      "[1l, 9007199254740993l, NULL]", "float([1, 16777216, -0.0, 1.1, NULL])",
+      "[1.0, 9007199254740992.0, 0.0, 1.1, NULL]", "decimal32([1, 1.1, NULL], 2)", "decimal64([1, 1.1, NULL], 2)",
+      "decimal64([1, 1.101, NULL], 3)", "[\"1\", \"a\", \"\"]", "symbol([\"1\", \"b\", \"\"])", "[2020.01M, NULL]",
+      "[2020.01.01, 9999.01.01, NULL]", "[2020.01.01T00:00:00.000, 2020.01.01T10:00:00.001, NULL]",
+      "[2020.01.01T00:00:00.000000000, NULL]", "[10:00:00, NULL]", "[10:00:00.000, 10:00:00.001, NULL]",
+    ]
+    let tables = columns.enumerated().map { "t\($0) = table(\($1) as k)" }.joined(separator: "\n")
+    let planned = try QueryRunner(tables, plansQueries: true)
+    let written = try QueryRunner(tables, plansQueries: false)
+    for (left, first) in columns.enumerated() {
+      for (right, second) in columns.enumerated() {
+        for query in [
+          "select * from t\(left) a, t\(right) b where a.k = b.k",
+          "select k from t\(left) a where exists (select * from t\(right) b where a.k = b.k)",
+          "select k from t\(left) a where k in (select k from t\(right) b where isNull(a.k) = isNull(b.k))",
+        ] {
+          guard let expected = written.answer(query) else { continue }
+          #expect(planned.answer(query) == expected, "\(first) and \(second): \(query)")
+        }
+      }
+    }
+  }
+}
+
+/// A session with some tables.
+private final class QueryRunner: OutputSink {
+  private static let catalog = FunctionCatalog(StandardCatalog.declarations)
+  private let configuration: Configuration
+  private lazy var session = SessionContext(
+    at: Site(on: .system, settings: SiteSettings(configuration: configuration)), catalog: Self.catalog, output: self)
+  private var columns: [[String]]?
+
+  init(_ tables: String, plansQueries: Bool) throws {
+    configuration = try Configuration("enableQueryPlanner=\(plansQueries)", path: "settings")
+    try session.run(tables, name: "tables")
+  }
+
+  /// For each column its name and type, and then its cells; nil after an error.
+  func answer(_ query: String) -> [[String]]? {
+    columns = nil
+    do { try session.run(query, name: "query") } catch { return nil }
+    return columns
+  }
+
+  func show(_ value: borrowing Cell, in session: SessionContext) {
+    guard let snapshot = value.table?.snapshot else { return }
+    columns = zip(snapshot.names, snapshot.columns).map { name, column in
+      ["\(name) \(column.type.name)"] + (0..<column.count).map { column.cell(at: $0).text }
+    }
+  }
+
+  func print(_ text: String, value: borrowing Cell, in session: SessionContext) {}
+}
