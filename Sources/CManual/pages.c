@@ -50,6 +50,9 @@ static const WeirManualPage pages[] = {
   {"dolphindb", (const unsigned char[]){
 #embed "../../docs/dolphindb.md" suffix(, 0)
   }},
+  {"queries", (const unsigned char[]){
+#embed "../../docs/queries.md" suffix(, 0)
+  }},
   {"functions", (const unsigned char[]){
 #embed "../../docs/functions.md" suffix(, 0)
   }},
