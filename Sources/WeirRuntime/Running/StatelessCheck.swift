@@ -1,6 +1,6 @@
 import WeirSyntax
 
-/// Finds where a function without `@state` applies an aggregate, or a function of earlier rows, to the rows of a stream.
+/// Finds where a function without `@state` applies an aggregate, or a function of earlier rows, to a stream's rows.
 ///
 /// An engine calls such a function once per batch, so its result would depend on the borders of batches. A variable
 /// holds rows when its value comes from an argument that does. `sum(w)` of a local constant is no finding, and neither

@@ -89,6 +89,8 @@ extension Parser {
   private mutating func salvagedBlock() -> [Statement]? {
     let outerNesting = nesting
     defer { nesting = outerNesting }
+    // The level of the broken statement, which has left it.
+    guard (try? enter()) != nil else { return nil }
     return try? parseBlock()
   }
 
