@@ -74,6 +74,9 @@ import WeirRuntime
     "concat(string(rows.a), repeat(\"x\", 120000))",
     "strReplace(repeat(\"x\", 40000), \"x\", repeat(\"y\", 40000))",
     "rollingPanel(rows, 6000)",
+    "adfuller(rows.v, 5900)",
+    "pca(sqlDS(<select * from table(flat)>))",
+    "table(flat)[take(0, n / 2)]",
     "tallSeries = setIndexedMatrix!(matrix(rows.v).rename!(1..n, [0]))\ntallSeries + transpose(tallSeries)",
   ]
 

@@ -38,6 +38,7 @@ package struct UnitRootTest: Sendable {
     let schwert = (12 * pow(Double(series.count) / 100, 0.25)).rounded(.up)
     let most = lagsMax ?? min(possible, Int(schwert))
     guard most <= possible else { throw KernelError.value("a series of this length allows at most \(possible) lags") }
+    try DenseMatrix.checkRoom(series.count - most, most, copies: 2)
     self.lagsMax = most
     let first = trend.count + 1
     guard choice != .maximum else {

@@ -7,6 +7,8 @@ import WeirHost
 package enum BufferPool {
   /// Below this, `malloc` keeps its own lists and is at least as good.
   private static let pooledBytesMin = 1 << 16
+  /// Smaller blocks are never refused for the limit of memory.
+  private static let watchedBytesMin = 1 << 12
   /// The maximum of idle bytes kept for reuse; further blocks are returned to the system.
   private static let idleBytesMax = 1 << 30
   /// From here on blocks are mapped as huge pages, and can grow without a copy.
@@ -43,6 +45,7 @@ package enum BufferPool {
   package static func allocate(_ bytes: Int, grows: Bool = false) throws -> (UnsafeMutableRawPointer, Int) {
     if AllocationFault.refusesNext() { throw outOfMemory(bytes) }
     guard bytes >= pooledBytesMin else {
+      if bytes >= watchedBytesMin { try MemoryWatch.checkSmallBlock() }
       let capacity = max(bytes, 16)
       guard let base = malloc(capacity) ?? withoutIdle({ malloc(capacity) }) else { throw outOfMemory(bytes) }
       return (base, capacity)

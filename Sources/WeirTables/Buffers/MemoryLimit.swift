@@ -36,6 +36,12 @@ package enum MemoryLimit {
   /// The bytes that were granted since the last measurement.
   private static let unmeasuredBytes = Atomic<Int>(0)
 
+  /// Whether the process holds half as much again as it may.
+  static var isFarExceeded: Bool {
+    let limit = bytes
+    return limit < .max && SystemMemory.usedBytes > limit + limit / 2
+  }
+
   /// Whether the process holds more than it may.
   static var isExceeded: Bool {
     let limit = bytes

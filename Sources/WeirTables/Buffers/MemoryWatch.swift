@@ -101,6 +101,15 @@ package enum MemoryWatch {
       : .memory("out of memory: less than \(BufferPool.spareBytes >> 20) MB are left")
   }
 
+  /// Stops a kernel that fills the memory with small blocks, before its statement can see the flag. The margin lets
+  /// ordinary work end in a process that is just over its limit.
+  /// - Throws: `.memory` when the process holds half as much again as `maxMemSize` allows.
+  static func checkSmallBlock() throws {
+    guard wasShort.load(ordering: .relaxed), MemoryLimit.isFarExceeded else { return }
+    BufferPool.giveBackIdle()
+    if MemoryLimit.isFarExceeded { throw shortage }
+  }
+
   /// Called by a session whose flag was raised.
   /// - Throws: `.memory` when hardly any is left; `.interrupted` while waiting for another statement to end.
   package static func checkShortage() throws {
