@@ -4,7 +4,7 @@ import Weir
 import WeirHost
 import WeirRuntime
 
-/// Functions and queries with long, tall and wide arguments under a small `maxMemSize`. Each gives a result or an error.
+/// Functions and queries with long, tall and wide arguments give a result or an error under a small `maxMemSize`.
 ///
 /// The arguments are small, but a matrix with their length on both sides is larger than the address space of the
 /// process. So a function that allocates one without a check ends the process. The sanitizers need more address space.
