@@ -19,7 +19,7 @@ import Testing
     #expect(try sandbox.weir(script, after: "ulimit -v 1500000;") == "made\n")
   }
 
-  /// Each turn would keep about 1 MB. Only an optimised build can fail here; see `OwnedElements`.
+  /// A leak of the windows keeps up to 1 MB in each turn. Only an optimised build can have it; see `OwnedElements`.
   @Test(arguments: [
     "engine = createReactiveStateEngine(`e, <mavg(v, 5)>, t, table(1:0, `k`m, [INT, DOUBLE]), `k)\n"
       + "engine.append!(t); dropStreamEngine(`e)",
