@@ -12,6 +12,7 @@ import dolphindb as ddb
 import pytest
 
 from conftest import Server
+from test_wire_bytes import Client, scram
 
 ANN = {"user": "ann", "password": "her-word"}
 BOB = {"user": "bob", "password": "his-word"}
@@ -33,8 +34,8 @@ def refused(server: Server, script: str, account: dict[str, str]) -> None:
     assert "<NoPrivilege>" in answer.get("desc", ""), (script, answer)
 
 
-def connect(server: Server, user: str, password: str, **options: bool) -> Any:
-    session = ddb.Session(**options)
+def connect(server: Server, user: str, password: str) -> Any:
+    session = ddb.Session()
     assert session.connect("127.0.0.1", server.port, user, password, reconnect=False)
     return session
 
@@ -53,7 +54,12 @@ def test_accounts_outlive_a_kill_without_their_passwords(server: Server) -> None
     for path in (server.directory / "home").rglob("*"):
         assert path.is_dir() or not any(word in path.read_bytes() for word in [b"her-word", b"his-word", b"secret"])
     assert server.sql("1", user="ann", password="his-word")["code"] == WRONG_PASSWORD
-    assert connect(server, **ANN, enableSCRAM=True).run(WAGE) == 100
+    client = Client(server)
+    with pytest.raises(RuntimeError, match="incorrect"):
+        scram(client, "ann", "his-word")
+    scram(client, "ann", "her-word")
+    assert client.run(WAGE) == 100
+    client.close()
     assert (rows(server, WAGE, ANN), rows(server, "select v from d.t", BOB)) == ([[100]], [[7]])
     assert server.sql("select v from d.t", **ANN)["code"] == NO_PRIVILEGE
     for script in [WAGE, "dropDatabase('dfs://pay')", "insert into d.t values (2, 8)"]:

@@ -38,7 +38,7 @@ import WeirRuntime
       refused: ["deleteRow", "dropWideTable", "putRow", "setChangelogHours", "size", "updateRow"]),
     Target(
       testDescription: "shared", value: "published", source: "published", database: "", table: "published",
-      refused: ["append!", "dropStreamTable", "share", "size", "subscribeTable", "sum", "undef"]),
+      refused: ["append!", "dropStreamTable", "share", "size", "subscribeTable", "sum"]),
   ]
 
   /// Every table has this value, and no output for the user may have it.
@@ -111,11 +111,13 @@ import WeirRuntime
   private static func calls(of builtin: Builtin, _ target: Target) -> Set<String> {
     let parameters = BuiltinFunction(builtin).parameters.list
     let example = ExampleCall(builtin).flatMap { $0.isWholeScript ? $0.arguments : nil } ?? []
-    let named = parameters.map { argument(named: $0.name, target) }
+    // Beside a database, `table` is the source of rows or the model of a new table.
+    let hasDatabase = parameters.first?.name == "dbHandle"
+    let named = parameters.map { hasDatabase && $0.name == "table" ? "rows" : argument(named: $0.name, target) }
     let required = parameters.indices.filter { !parameters[$0].isOptional }.map { index in
       named[index] ?? (index < example.count && !example[index].contains("'") ? example[index] : "rows")
     }
-    var lists = [required, required + named.dropFirst(required.count).map { $0 ?? "" }]
+    var lists = [required, required + named.dropFirst(required.count).map { $0 ?? "" }, named.map { $0 ?? "" }]
     for index in 0..<min(max(required.count, 1), parameters.count, 3) {
       lists.append(required.prefix(index) + [target.value] + required.dropFirst(index + 1))
     }
@@ -142,8 +144,9 @@ import WeirRuntime
     case "newTableName", "actionName", "Y": "\"other\""
     case "newCol": "1.5 2.5"
     case "colTypes": "INT"
-    case "columnComments", "columns": "{wage: \"0\"}"
+    case "columnComments", "cells": "{wage: \"0\"}"
     case "newValues", "key", "hours", "retentionHours": "3"
+    case "args": "rows"
     case "handler": "print"
     case "objType": "SHARED"
     default: nil
@@ -185,7 +188,7 @@ import WeirRuntime
     case "shared":
       return reading + changing + [
         "update published set wage = 0", "published.wage", "published[0]", "drop table published",
-        "share rows as published", "select * from objByName(`published)",
+        "undef(`published, SHARED)", "share rows as published", "select * from objByName(`published)",
       ]
     default: return reading
     }
