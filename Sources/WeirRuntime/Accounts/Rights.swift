@@ -78,10 +78,13 @@ package struct Rights: Sendable, Equatable {
     return joined
   }
 
-  /// Moves the rights to an object to its new name.
-  mutating func rename(_ object: String, to name: String) {
-    allowed = allowed.mapValues { Set($0.map { $0 == object ? name : $0 }) }
-    denied = denied.mapValues { Set($0.map { $0 == object ? name : $0 }) }
+  /// Moves the rights to a table or catalog to its new name. An object of another kind may have the same name.
+  mutating func rename(_ object: SecuredObject, to name: String) {
+    let prefix = object.kind == .catalog ? "CATALOG_" : "TABLE_"
+    for right in Set(allowed.keys).union(denied.keys) where right.hasPrefix(prefix) {
+      if allowed[right]?.remove(object.name) != nil { allowed[right]?.insert(name) }
+      if denied[right]?.remove(object.name) != nil { denied[right]?.insert(name) }
+    }
   }
 
   /// Removes the rights to an object and to the objects in it.

@@ -38,9 +38,11 @@ extension Cell {
   /// The tables in memory that hold the rows of this value.
   var tablesInMemory: [Table] { table.map { [$0] } ?? partitionedTable?.parts ?? [] }
 
+  var unreadableTable: UnreadableTable? { heapKind == .resource ? object as? UnreadableTable : nil }
+
   /// - Throws: `<NoPrivilege>` for a shared table that the user may neither read nor append to.
   func requireUsable() throws {
-    guard heapKind == .resource, let table = object as? UnreadableTable, try !table.takesRows else { return }
+    guard let table = unreadableTable, try !table.takesRows else { return }
     throw table.refusal
   }
 }

@@ -123,14 +123,17 @@ extension UserDirectory: AccessPolicy {
       state.accounts.owners[object.ownerKey] = nil
       guard object.table == nil else { return }
       state.accounts.owners = state.accounts.owners.filter { !$0.key.hasPrefix(tables) }
-      if object.kind == .partitioned { state.accounts.changeAllRights { $0.forget(object.name) } }
+      // A directory with a plain name may share it with a time-series database or a shared table.
+      if object.kind == .partitioned, object.name.contains("/") {
+        state.accounts.changeAllRights { $0.forget(object.name) }
+      }
     }
   }
 
   package func noteRenaming(of object: SecuredObject, to newObject: SecuredObject) throws {
     try change { state in
       state.accounts.owners[newObject.ownerKey] = state.accounts.owners.removeValue(forKey: object.ownerKey)
-      state.accounts.changeAllRights { $0.rename(object.name, to: newObject.name) }
+      state.accounts.changeAllRights { $0.rename(object, to: newObject.name) }
     }
   }
 }

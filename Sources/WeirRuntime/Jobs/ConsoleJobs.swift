@@ -72,6 +72,7 @@ package final class ConsoleJobs: SiteService {
 extension SessionContext {
   /// Whether this session may see and stop the requests and subscriptions of clients that `owner` is logged in at.
   package func controlsClients(of owner: String) -> Bool {
+    let user = principal.identity.name
     if user == owner || user == UserDirectory.administrator || user == "root" { return true }
     return user == RemoteLogins.guest && !site.logins.areRequired
   }

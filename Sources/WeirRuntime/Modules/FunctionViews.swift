@@ -290,7 +290,7 @@ private final class ViewAction: Action {
     }
     // The caller's own rights apply, so the code must be that of a user who has them all.
     guard !session.isLimited(viewOwner: owner) else {
-      throw placed(KernelError.value("<NoPrivilege>Not granted to execute view \(name)"))
+      throw KernelError.value("<NoPrivilege>Not granted to execute view \(name)")
     }
     return try body.run(frame)
   }

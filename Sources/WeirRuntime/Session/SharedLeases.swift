@@ -58,6 +58,8 @@ final class SharedLease {
   private let cell: UnsafeMutablePointer<Cell>
   /// Calls that look at the object now, without counting references to it.
   @exclusivity(unchecked) private var lookers = 0
+  /// Whether the object is an `UnreadableTable`, which only a full look-up may give out.
+  @exclusivity(unchecked) private var isUnreadable = false
 
   fileprivate init(_ name: String, _ objects: SharedObjects, _ held: SharedLeases.Held) {
     self.name = name
@@ -88,6 +90,7 @@ final class SharedLease {
     if lookers == 0 {
       if changes < 0 { held.leases.append(.passUnretained(self)) }
       changes = now
+      isUnreadable = AccessGate.isActive && value.unreadableTable != nil
       cell.pointee = value
     }
     return result
@@ -99,7 +102,7 @@ final class SharedLease {
   @inline(__always)
   func look(_ body: (RawCell) throws -> Cell?) rethrows -> Cell? {
     if changes != objects.changeCount, !isRenewed() { return nil }
-    guard !cell.pointee.isMissing else { return nil }
+    guard !cell.pointee.isMissing, !isUnreadable else { return nil }
     lookers &+= 1
     defer { lookers &-= 1 }
     return try body(cell.pointee.raw)

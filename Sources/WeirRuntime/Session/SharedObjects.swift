@@ -43,6 +43,9 @@ package final class SharedObjects: @unchecked Sendable {
     return value
   }
 
+  /// Whether a table is shared under a name, whatever the rights of the user.
+  func isTable(_ name: String) -> Bool { gate.read { cells[name]?.cell.isAnyTable ?? false } }
+
   /// Passes the gate for a name, also while nothing is shared under it.
   package func require(_ access: TableAccess, to name: String) throws {
     try AccessGate.require(access, to: secured(name))

@@ -126,7 +126,7 @@ final class DropTableAction: Action {
         frame.locals[slot] = .missing
       } else if session.globals.value(name)?.isAnyTable == true {
         session.globals.remove(name)
-      } else if session.shared.value(name)?.isAnyTable == true {
+      } else if session.shared.isTable(name) {
         do { try session.removeShared(name) } catch { throw placed(error) }
       } else if !ifExists {
         throw ScriptError(.name, "there is no table `\(name)` to drop", at: span)
