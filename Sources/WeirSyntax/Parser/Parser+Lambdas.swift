@@ -28,10 +28,11 @@ extension Parser {
     return false
   }
 
-  /// `tag->'name'` or `t.tag->'name'` in a query, outside of calls: operators behind it apply to the member.
+  /// `t.tag->'name'` in a query, or `tag->'name'` outside of its calls: operators behind it apply to the member.
   func isJSONMember() -> Bool {
-    guard mode.isQuery, !mode.isArgument else { return false }
+    guard mode.isQuery else { return false }
     let arrow = peek(1).kind == .dot && isName(peek(2)) ? 3 : 1
+    guard arrow == 3 || !mode.isArgument else { return false }
     return peek(arrow).kind == .arrow
       && (peek(arrow + 1).kind == .singleQuoted || peek(arrow + 1).kind == .doubleQuoted)
   }

@@ -7,6 +7,12 @@ extension Parser {
     }
     let token = current
     if endsLine(token) { return false }
+    // `tag->'name' match '^a'`
+    if case .lambda = base.kind, mode.isQuery, token.kind == .identifier,
+      Self.seriesOperators.contains(text(token).lowercased())
+    {
+      return false
+    }
     if isPrint(base), isAt(.less) || startsOperatorCall(0) { return true }
     switch token.kind {
     case .subtract: return startsOperand(0) && isKnownPrefix(base) && !subtracts(token, from: base)

@@ -31,9 +31,17 @@ extension TreePrinter {
       "\(text(condition, above: .or)) ? \(text(then, above: .or)) : \(text(otherwise, above: .or))"
     case .infix(let left, let function, let right): infix(left, function, right)
     case .prefix(let function, let operand): "\(functionText(function)) \(text(operand, above: .prefixCall))"
-    case .lambda(let definition): text(definition)
+    case .lambda(let definition): qualifiedMemberText(definition) ?? text(definition)
     default: callText(expression)
     }
+  }
+
+  /// `t.tag->'name'`, which cannot be written as a function; nil for any other function.
+  func qualifiedMemberText(_ definition: FunctionDefinition) -> String? {
+    guard let column = definition.parameters.first?.name.text, column.contains("."),
+      case .expression(let member) = definition.body
+    else { return nil }
+    return "\(column)->\(text(member))"
   }
 
   private func binary(_ operation: BinaryOperator, _ left: Expression, _ right: Expression) -> String {

@@ -52,7 +52,7 @@ package struct TreePrinter: Sendable {
     case .between: .predicate
     case .infix(_, let function, _): isPredicate(function) ? .predicate : infixLevel(function)
     case .conditional, .prefix, .select: .prefixCall
-    case .lambda: .prefixCall
+    case .lambda(let definition): qualifiedMemberText(definition) == nil ? .prefixCall : nil
     default: nil
     }
   }
