@@ -67,9 +67,28 @@ struct SourceReader {
   /// The rows that the conditions leave. Those of tables come table by table, in the order of their keys.
   /// - Parameter first: lets rows be left out that the query does not show.
   func rows(threads: any Threads = SerialThreads(), first: QueryBinding.FirstRows? = nil) throws -> SeriesSource.Rows {
-    var batches: [Batch] = []
+    var (pieces, tables) = (source.columns.map { _ in [Vector]() }, [Word]())
+    let capacity = filter == nil && first == nil ? parts.rowCount : 0
+    func take(_ batches: [Batch]) throws {
+      for batch in batches where batch.count > 0 {
+        for index in used {
+          // Strings are joined at the end, where those of one arena need no copy.
+          let values = batch.columns[index]
+          if values.storage == .string || parts.count == 1 {
+            pieces[index].append(values)
+          } else {
+            if pieces[index].isEmpty { pieces[index] = [try values.emptyLike(capacity: capacity)] }
+            try pieces[index][0].append(contentsOf: values)
+          }
+        }
+        try BufferPool.checkRoom(elements: batch.count)
+        for run in batch.runs { tables += repeatElement(Word(run.table), count: run.rows.count) }
+      }
+    }
+    try BufferPool.checkRoom(rowNumbers: capacity)
+    tables.reserveCapacity(capacity)
     if let first, first.choose == nil {
-      batches = try firstBatches(first.count, threads)
+      try take(firstBatches(first.count, threads))
     } else {
       try threads.mapInWaves(parts.count) { part in
         var batch = try batch(part)
@@ -78,18 +97,14 @@ struct SourceReader {
         }
         return batch
       } take: {
-        batches += $0.filter { $0.count > 0 }
+        try take($0)
       }
     }
-    let count = batches.reduce(0) { $0 + $1.count }
-    try BufferPool.checkRoom(elements: count)
     var rows = SeriesSource.Rows(
-      columns: try source.columns.indices.map { index in
-        guard used.contains(index) else { return try Vector.empty(.long) }
-        return try batches.isEmpty ? empty(index) : Vector.concatenated(batches.map { $0.columns[index] })
-      }, tables: [])
-    rows.tables.reserveCapacity(count)
-    for run in batches.lazy.flatMap(\.runs) { rows.tables += repeatElement(Word(run.table), count: run.rows.count) }
+      columns: try pieces.indices.map { index in
+        try !used.contains(index)
+          ? Vector.empty(.long) : tables.isEmpty ? empty(index) : Vector.concatenated(pieces[index])
+      }, tables: tables)
     guard (parts as? TableScan)?.store.isOrdered == false else { return rows }
     // The segments of a table mostly follow each other in time, so that the second sort has nothing to do.
     for keys in [[], source.orderingColumns] {
