@@ -52,13 +52,13 @@ extension ValueFunction {
 
   private static func bytes(
     _ counts: ClosedRange<Int>, _ takes: [DataType],
-    _ body: @escaping @Sendable (RowArguments, inout [UInt8]) throws -> Void
+    _ body: @escaping @Sendable (RowOperands, inout [UInt8]) throws -> Void
   ) -> ValueFunction {
     ValueFunction(counts, taking: takes) { .texts($0, .text, body) }
   }
 
   private static func number(
-    _ counts: ClosedRange<Int>, _ body: @escaping @Sendable (RowArguments) -> Int
+    _ counts: ClosedRange<Int>, _ body: @escaping @Sendable (RowOperands) -> Int
   ) -> ValueFunction {
     ValueFunction(counts, taking: [.text]) { .integers($0, .bigint) { Int64(body($0)) } }
   }

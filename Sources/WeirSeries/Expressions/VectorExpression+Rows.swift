@@ -2,7 +2,7 @@ import WeirHost
 import WeirTables
 
 /// The operands of a function in one row, read from their vectors without a copy. None of them is a decimal.
-struct RowArguments {
+struct RowOperands {
   fileprivate struct Column {
     let words: UnsafePointer<Word>
     /// 0 where one value stands for all rows, else 1.
@@ -27,7 +27,7 @@ struct RowArguments {
 
   @inline(__always)
   fileprivate static func forEach(
-    _ operands: [VectorExpression], _ batch: RowBatch, _ body: (RowArguments) throws -> Void
+    _ operands: [VectorExpression], _ batch: RowBatch, _ body: (RowOperands) throws -> Void
   ) throws {
     let vectors = try operands.map { try $0.compact(batch) }
     let columns = zip(operands, vectors).map { operand, values in
@@ -40,7 +40,7 @@ struct RowArguments {
       for row in 0..<batch.count {
         // A row with long strings takes up to a millisecond.
         if row & 63 == 0 { try Interruption.check() }
-        try body(RowArguments(columns: columns, row: row))
+        try body(RowOperands(columns: columns, row: row))
       }
     }
   }
@@ -48,7 +48,7 @@ struct RowArguments {
   /// The results of a function of a fixed width; null where an operand is null.
   @inline(__always)
   static func map<Element: VectorElement>(
-    _ operands: [VectorExpression], _ batch: RowBatch, to type: ElementType, _ body: (RowArguments) throws -> Element
+    _ operands: [VectorExpression], _ batch: RowBatch, to type: ElementType, _ body: (RowOperands) throws -> Element
   ) throws -> Vector {
     let result = try FixedVector(type, count: batch.count)
     let target = result.raw.assumingMemoryBound(to: Element.self)
@@ -71,32 +71,32 @@ extension VectorExpression {
 
   @inline(__always)
   static func reals(
-    _ operands: [VectorExpression], _ type: DataType = .double, _ body: @escaping (RowArguments) -> Double
+    _ operands: [VectorExpression], _ type: DataType = .double, _ body: @escaping (RowOperands) -> Double
   ) -> VectorExpression {
     VectorExpression(type, isConstant: operands.allSatisfy(\.isConstant)) { batch in
-      try RowArguments.map(operands, batch, to: .double) { body($0).orNull }
+      try RowOperands.map(operands, batch, to: .double) { body($0).orNull }
     }
   }
 
   @inline(__always)
   static func integers(
-    _ operands: [VectorExpression], _ type: DataType, _ body: @escaping (RowArguments) -> Int64
+    _ operands: [VectorExpression], _ type: DataType, _ body: @escaping (RowOperands) -> Int64
   ) -> VectorExpression {
     VectorExpression(type, isConstant: operands.allSatisfy(\.isConstant)) { batch in
-      try RowArguments.map(operands, batch, to: .long, body)
+      try RowOperands.map(operands, batch, to: .long, body)
     }
   }
 
   /// A function that writes the bytes of its result into an empty buffer.
   static func texts(
     _ operands: [VectorExpression], _ type: DataType = .text,
-    _ body: @escaping (RowArguments, inout [UInt8]) throws -> Void
+    _ body: @escaping (RowOperands, inout [UInt8]) throws -> Void
   ) -> VectorExpression {
     VectorExpression(type, isConstant: operands.allSatisfy(\.isConstant)) { batch in
       let (references, arena) = (try FixedVector(.long, count: batch.count), StringArena())
       let target = references.pointer(UInt64.self)
       var (bytes, checkedBytes) = ([UInt8](), 1 << 20)
-      try RowArguments.forEach(operands, batch) { arguments in
+      try RowOperands.forEach(operands, batch) { arguments in
         guard !arguments.hasNull else { return target[arguments.row] = 0 }
         bytes.removeAll(keepingCapacity: true)
         try body(arguments, &bytes)

@@ -18,7 +18,7 @@ extension VectorExpression {
     try RegexMatcher.validate(pattern)
     return .condition(of: [operand]) { batch in
       try RegexMatcher.with(pattern) { matcher in
-        try RowArguments.map([operand], batch, to: .bool) { row -> Int8 in
+        try RowOperands.map([operand], batch, to: .bool) { row -> Int8 in
           try matcher.occurs(inBytes: row.text(0)) != isNegated ? 1 : 0
         }
       }

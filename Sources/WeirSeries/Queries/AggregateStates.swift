@@ -120,15 +120,15 @@ struct AggregateStates {
   }
 
   /// A number for each row of some states; null where it is not finite.
-  private func computed(_ columns: [Vector], _ body: (RowArguments) -> Double) throws -> Vector {
+  private func computed(_ columns: [Vector], _ body: (RowOperands) -> Double) throws -> Vector {
     try computed(columns, .double) { body($0).orNull }
   }
 
   private func computed<Element: VectorElement>(
-    _ columns: [Vector], _ type: ElementType, _ body: (RowArguments) -> Element
+    _ columns: [Vector], _ type: ElementType, _ body: (RowOperands) -> Element
   ) throws -> Vector {
     let operands = columns.indices.map { VectorExpression.column($0, columns[$0].type == .double ? .double : .bigint) }
-    return try RowArguments.map(operands, RowBatch(columns, count: columns[0].count, now: 0), to: type, body)
+    return try RowOperands.map(operands, RowBatch(columns, count: columns[0].count, now: 0), to: type, body)
   }
 
   /// An input of the row that an aggregate has picked, else of the first row; nil for `top` and `bottom`.
