@@ -180,6 +180,16 @@ def test_connections_are_counted(server, count, options, password):
         time.sleep(0.01)
 
 
+def test_expressions_on_time_series_tables_end_with_their_time(server):
+    server.start("--time-limit", "2").rows(
+        "create database d; create table d.n (ts timestamp, s varchar(8));"
+        "insert into d.n select * from table(timestamp(1..100000) as ts, take(`a, 100000) as s); select 1"
+    )
+    refused(
+        server, "select count(*) from d.n where repeat(s, 2000) like concat('%', repeat('a', 999), 'c%')", "time limit"
+    )
+
+
 def test_endless_scripts_end_with_their_time_or_client(server):
     refused(server.start("--time-limit", "0.2"), "do {} while (true)", "time limit")
     server.stop()
