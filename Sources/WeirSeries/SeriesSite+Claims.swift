@@ -9,6 +9,8 @@ extension SeriesSite {
   /// Runs `body` with a claim on a database where that is safe, and otherwise under the lock.
   /// - Parameter body: touches no other database. After it, other statements may have changed this one.
   func claiming<Value>(_ database: SeriesDatabase, _ body: () throws -> Value) throws -> Value {
+    // The query of a stream may reach another database through a virtual table.
+    if database.readsOtherDatabases, !network.streams.isEmpty { return try body() }
     // Overlapping claims would put off a flush for ever.
     guard lock.admitsClaim, !isRepeating, journal?.isWritable != false, !(isFlushDue && lock.hasClaims),
       network.isSelfContained(database.name)

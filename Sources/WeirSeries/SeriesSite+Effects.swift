@@ -125,6 +125,7 @@ extension SeriesSite {
       if let store = found.ownStore { noteDrop(of: [store]) }
     case .alter(let path, let change): try alter(try existing(path), change)
     case .setTags(let path, let values): try setTags(of: path, to: values)
+    case .setOptions(let path, let options): try setOptions(of: try existing(path), to: options)
     case .insert(let rows):
       let part = try part(rows)
       let now = now
@@ -203,7 +204,6 @@ extension SeriesSite {
 
   private func alter(_ found: Found, _ change: SchemaChange) throws {
     let (index, column) = (change.index, change.column)
-    if let options = change.options { return try setOptions(of: found, to: options) }
     moveSources(of: found, for: change)
     if change.isTag, case .family(let family) = found {
       switch change.operation {

@@ -36,7 +36,9 @@ extension SeriesSite {
     case .alter(let path, let change): (change.operation == .drop ? .drop : .alter, secured(path))
     case .createChildren(let path, _), .addSegments(let path, _, _): (.insert, secured(path))
     case .insert(let rows): (.insert, secured(rows.path))
-    case .setTags(let path, _): (.update, secured(path))
+    // A table that is still missing is made by an earlier effect of the statement, which has passed the gate.
+    case .setOptions(let path, _): found(path).map { (.alter, $0.secured) }
+    case .setTags(let path, _): found(path).map { (.update, $0.secured) }
     case .delete(let path, _): (.delete, secured(path))
     case .dropTopic(let name): topics.first { $0.name == name }.map { (.drop, .series($0.database, $0.name)) }
     case .stream(let number, _): lostStreams.first { $0.number == number }.map { (.alter, .series($0.database ?? "")) }

@@ -65,6 +65,7 @@ extension SeriesSite: TimeSeriesStatements {
     _ query: SelectStatement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> (rows: SeriesResult, clock: SeriesClock) {
     let context = try withLock(on: scope(of: query.sourceNames, in: session)) {
+      try awaitSourcesOfVirtualTables()
       var context = QueryContext(self, session, variables, precision(of: query, in: session))
       context.sources = QuerySources(query, context)
       return context

@@ -36,8 +36,11 @@ extension SeriesEffect: SavedState {
       encoder.add(children)
     case .dropTable(let path): begin(.dropTable, path.database, path.name)
     case .alter(let path, let change):
-      begin(change.options == nil ? .alter : .setOptions, path.database, path.name)
-      if let options = change.options { options.save(&encoder) } else { change.save(&encoder) }
+      begin(.alter, path.database, path.name)
+      change.save(&encoder)
+    case .setOptions(let path, let options):
+      begin(.setOptions, path.database, path.name)
+      options.save(&encoder)
     case .setTags(let path, let values):
       begin(.setTags, path.database, path.name)
       encoder.add(scalars: values)

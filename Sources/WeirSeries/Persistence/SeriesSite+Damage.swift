@@ -43,6 +43,7 @@ extension SeriesSite {
     case .createChildren(let path, _), .dropTable(let path), .setTags(let path, _), .delete(let path, _),
       .alter(let path, _), .createTable(let path, _, _, _), .addSegments(let path, _, _):
       path.database
+    case .setOptions(let path, _): path.database
     case .addStream(let definition): network.stream(numbered: definition.number)?.sourceDatabase
     default: nil
     }

@@ -14,26 +14,20 @@ struct InsertRun {
   func run() throws {
     var parts: [InsertPart] = []
     for target in statement.targets { parts += try self.parts(target) }
-    let options = try newOptions()
-    try site.store(parts)
-    if !options.isEmpty {
-      // Other statements may have run while a large insert had its claim.
-      let present = options.filter { site.found($0.path) != nil }
-      try site.commit(present.map { .setOptions($0.path, $0.options) })
-      try site.finishRecord(parts.map { $0.database })
-    }
+    try site.store(parts, further: try newOptions())
     owner.session.matchedRowCount = parts.reduce(0) { $0 + $1.rows.count }
   }
 
   /// `ttl` and `comment` of the child tables that the statement makes.
-  private func newOptions() throws -> [(path: SeriesPath, options: TableOptions)] {
-    try statement.targets.compactMap { target in
+  private func newOptions() throws -> [SeriesEffect] {
+    try statement.targets.compactMap { target -> SeriesEffect? in
       guard let written = target.subtable?.options, !written.isEmpty, let name = target.table.tableName else {
         return nil
       }
       let database = try site.database(of: name, in: owner.session)
-      guard !database.hasTable(name.last.seriesText) else { return nil }
-      return (SeriesPath(database.name, name.last.seriesText), try owner.options(written, over: TableOptions()))
+      let child = name.last.seriesText
+      guard !database.hasTable(child) else { return nil }
+      return .setOptions(SeriesPath(database.name, child), try owner.options(written, over: TableOptions()))
     }
   }
 

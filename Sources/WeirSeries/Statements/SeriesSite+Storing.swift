@@ -3,14 +3,17 @@ import WeirTables
 
 extension SeriesSite {
   /// Stores rows that were checked, as one statement for streams.
-  func store(_ parts: [InsertPart]) throws {
+  /// - Parameter further: effects on the new children, for the same record.
+  func store(_ parts: [InsertPart], further: [SeriesEffect] = []) throws {
     let database = parts.allSatisfy { $0.database === parts[0].database } ? parts.first?.database : nil
-    try store(parts.reduce(0) { $0 + $1.rows.count }, in: database) { parts }
+    try store(parts.reduce(0) { $0 + $1.rows.count }, in: database, further: further) { parts }
   }
 
   /// Checks and stores rows, many of them with a claim on their database.
   /// - Parameter database: nil for rows of several databases.
-  func store(_ rowCount: Int, in database: SeriesDatabase?, _ checked: () throws -> [InsertPart]) throws {
+  func store(
+    _ rowCount: Int, in database: SeriesDatabase?, further: [SeriesEffect] = [], _ checked: () throws -> [InsertPart]
+  ) throws {
     try requireNoCall()
     var (hasFullHead, hasLoaded) = (false, false)
     func write() throws {
@@ -26,7 +29,8 @@ extension SeriesSite {
         try SeriesSite.whole { try network.publish(now: now) }
       }
       hasLoaded = try parts.count == 1 && isBulk(parts[0])
-      try commit(try (hasLoaded ? load(parts[0]) : nil) ?? parts.map { .insert(JournalRows($0)) })
+      let effects: [SeriesEffect] = try (hasLoaded ? load(parts[0]) : nil) ?? parts.map { .insert(JournalRows($0)) }
+      try commit(further.isEmpty ? effects : effects + further)
       WrittenRows.series.add(rowCount)
       try finishRecord(parts.map { $0.database })
       hasFullHead = try parts.contains { try self.hasFullHead($0.store) }

@@ -12,6 +12,8 @@ final class SeriesDatabase {
   var retention = Retention()
   /// The site in which its virtual tables find their sources.
   weak var site: SeriesSite?
+  /// Whether one of its virtual tables has had a source in another database.
+  var readsOtherDatabases = false
   /// Why the database is refused: see `SeriesSite+Damage`.
   var failure: (any Error)?
   /// Whether rows were inserted that had expired already. Queries then see the whole head until `flush database`, so

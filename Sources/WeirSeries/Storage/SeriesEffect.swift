@@ -14,6 +14,8 @@ enum SeriesEffect {
   case alter(SeriesPath, SchemaChange)
   /// The values of all tags of a child.
   case setTags(SeriesPath, [Scalar])
+  /// All options of a table or super table.
+  case setOptions(SeriesPath, TableOptions)
   case insert(JournalRows)
   /// Segments with rows behind all others of their tables, and by ordinal the last time of each table in them.
   case addSegments(SeriesPath, [Segment.Summary], lastTimes: [Int64])
@@ -52,7 +54,7 @@ struct SeriesPath: CustomStringConvertible {
   var description: String { "\(database).\(name)" }
 }
 
-/// A change of one column or tag of a normal table or a super table, or of the options of any table.
+/// A change of one column or tag of a normal table or a super table.
 struct SchemaChange {
   enum Operation: UInt8 { case add = 1, drop, rename, changeType }
 
@@ -62,15 +64,6 @@ struct SchemaChange {
   let index: Int
   /// The column after the change; the dropped one for `drop`.
   let column: SeriesColumn
-  /// All options of the table after the change. No column changes then, and the fields above do not count.
-  var options: TableOptions?
-}
-
-extension SeriesEffect {
-  static func setOptions(_ path: SeriesPath, _ options: TableOptions) -> SeriesEffect {
-    let none = SeriesColumn(name: "", type: .int)
-    return .alter(path, SchemaChange(operation: .add, isTag: false, index: 0, column: none, options: options))
-  }
 }
 
 /// All rows of one table from one key to another, both included.

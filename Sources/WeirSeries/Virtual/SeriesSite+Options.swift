@@ -17,6 +17,9 @@ extension SeriesSite {
     case .table(let table):
       let old = table.options
       table.options = options
+      if options.columnSources.values.contains(where: { $0.database != table.database.name }) {
+        table.database.readsOtherDatabases = true
+      }
       if options.ownTags != old.ownTags {
         table.tags = options.ownTags.map { tag in old.ownTags.index(of: tag.name).map { table.tags[$0] } ?? .null }
         table.store.noteNames()
@@ -26,6 +29,13 @@ extension SeriesSite {
       }
       if options.columnSources != old.columnSources { try network.virtualReaders.noteOtherSources(of: table, now: now) }
     }
+  }
+
+  /// Lets the streams of all databases write where a query may read their output through a virtual table.
+  func awaitSourcesOfVirtualTables() throws {
+    guard network.isOwing, depth == 1, listedDatabases.contains(where: \.readsOtherDatabases) else { return }
+    lock.wait(for: .all)
+    try letStreamsWrite(reads: true)
   }
 
   /// Keeps the sources of a virtual table with their columns and tags.
@@ -76,8 +86,7 @@ extension SeriesEffect {
   /// Whether the source of a virtual table may be another one afterwards, or be missing.
   var changesSchema: Bool {
     switch self {
-    case .dropDatabase, .dropTable: true
-    case .alter(_, let change): change.options == nil
+    case .dropDatabase, .dropTable, .alter: true
     default: false
     }
   }

@@ -26,15 +26,10 @@ extension StatementRun {
 
   private func virtualTable(_ show: ShowStatement) throws -> SeriesTable {
     guard let name = show.names.first else { throw KernelError.arguments("the name of a virtual table is missing") }
-    guard case .table(let table) = try virtualTable(name) else { throw Self.notVirtual(name) }
+    guard case .table(let table) = try site.tableOrFamily(name, in: session), table.isVirtual else {
+      throw Self.notVirtual(name)
+    }
     return table
-  }
-
-  /// The virtual table or virtual super table that a name means.
-  func virtualTable(_ name: QualifiedName) throws -> SeriesSite.Found {
-    let found = try site.tableOrFamily(name, in: session)
-    guard found.isVirtual else { throw Self.notVirtual(name) }
-    return found
   }
 
   static func notVirtual(_ name: QualifiedName) -> ScriptError {

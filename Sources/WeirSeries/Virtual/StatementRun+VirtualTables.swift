@@ -177,7 +177,8 @@ extension StatementRun {
   ) throws -> (path: ColumnPath, source: TableColumn) {
     do {
       let table = QualifiedName(parts: Array(name.qualifiers))
-      let home = try site.tableOrFamily(table, in: session).database
+      // Readers of the virtual table need no right on its sources, so its author has to have it.
+      let home = try site.tableOrFamily(table, in: session, for: .read).database
       let path = ColumnPath(database: home.name, table: table.last.seriesText, column: name.last.seriesText)
       return (path, try site.checkSource(path, for: target, of: owner, in: database, isTag: isTag))
     } catch { throw ScriptError(error, at: name.span) }
