@@ -22,8 +22,7 @@ extension Parser {
     case .bitAnd where isName(peek(1)) && peek(2).kind == .assign: return try parseAlias()
     case .identifier:
       if current.flags.contains(.lowerCase), let kind = try parseScriptStatement() { return kind }
-      if current.keyword != .none, let kind = try parseTableStatement() { return kind }
-      if startsKill() { return .expression(parseKill()) }
+      if current.keyword != .none || startsKill(), let kind = try parseTableStatement() { return kind }
       if let error = foreignAssignment() ?? foreignStatement() { throw error }
     default: break
     }
@@ -94,6 +93,7 @@ extension Parser {
     case .drop where isNext(.snode): return .placeNode(try parseNodePlacement())
     case .explain where isNext(.create) && peek(2).keyword == .stream: return try parseExplainedStream()
     case .use where isNextTable() && endsLine(peek(2)): return .use(try parseUse())
+    case .none where startsKill(): return .expression(parseKill())
     case .source where startsSource(): return .expression(parseSource())
     case .set where isNext(.timezone) && !endsLine(peek(2)) && startsConstant(2): return try parseTimeZone()
     default: return nil
