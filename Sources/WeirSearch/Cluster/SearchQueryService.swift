@@ -67,12 +67,12 @@ package final class SearchQueryService: Sendable {
     case .select(let select):
       rows = try limited(to: timeout, from: start, session) { try SearchSelectPlan(select, run).rows() }
     case .write(let write):
-      // A change that is in the log must not be reported as failed, so the time limit ends before it.
+      // A change that is in the log must not be reported as failed, so the time limit and all allocations come first.
       let (table, batch) = try limited(to: timeout, from: start, session) { try run.messages(of: write) }
-      try table.write(batch)
-      syncSoon(table.topic)
       rows = SearchRows(
         names: ["ROWCOUNT"], types: [SearchValueType(.int64)], columns: [try .ofSearchIntegers([Int64(batch.count)])])
+      try table.write(batch)
+      syncSoon(table.topic)
     }
     coverage = run.coverage
     return rows
