@@ -219,6 +219,13 @@ package final class SharedLog: @unchecked Sendable {
     } catch { failure = error }
   }
 
+  /// Gives the disk back the zeros that are reserved after the records. The next record reserves new ones.
+  /// - Throws: `.io`
+  package func trim() throws {
+    let end = LogFragment.roundedUp(byteCount)
+    try onDisk { if try file.size() > end { try file.truncate(to: end) } }
+  }
+
   /// Returns when all records have reached the disk.
   /// - Throws: `.io`; then nothing can be added any more.
   package func sync() throws {

@@ -55,6 +55,8 @@ package final class SeriesSite: @unchecked Sendable {
   var retriedDatabases: Set<String> = []
   /// Whether the user has been told that flushing fails. A flush that succeeds resets it.
   var hasReportedFlushFailure = false
+  /// About the bytes in the journal that belong to dropped tables.
+  var droppedHeadBytes = 0
   /// The time zone of the stored statement being bound; nil otherwise.
   var recordedZone: TimeZone?
   /// The version of the rules by which the present statement is read.

@@ -47,7 +47,7 @@ import WeirHost
     let sandbox = try Sandbox()
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/marks/home.tar.gz';"
     let (series, wide) = ("exec sum(v) from d.t", "size(loadWideTable(`inst, `t))")
-    #expect(try sandbox.weir("\(series); \(wide)", after: unpack) == "5050\n100\n")
+    #expect(try sandbox.weir("\(series); \(wide)", options: "--read-only", after: unpack) == "5050\n100\n")
     for (script, log) in [(series, "series/journal1.log"), (wide, "wide/inst/t/shard_00000001/0.log")] {
       let errors = try sandbox.weir(script, after: "truncate -s -512 home/\(log);")
       #expect(errors.contains("\(log)' is damaged"), "\(errors)")

@@ -98,6 +98,19 @@ import WeirHost
     #expect(try !disk.list("/home/series").contains { $0.hasSuffix(".dropped") })
   }
 
+  @Test func aDropMakesRoomInAJournalThatFillsTheDisk() throws {
+    let disk = MemoryDisk()
+    disk.inject(DiskFaults(capacityBytes: 200_000))
+    try {
+      let life = try StoredLife(disk)
+      try life.run("\(Self.table) create table d.big (ts timestamp, v int); insert into d.t values (1, 1);")
+      let inserts = "for (i in 0:10000) { insert into d.big values (i, 1) }"
+      #expect(life.failure(of: inserts)?.contains("No space") == true)
+      try life.run("drop table d.big; for (i in 2..1000) { insert into d.t values (i, 1) }")
+    }()
+    #expect(try StoredLife(disk).run("print(exec count(*) from d.t)") == ["1000"])
+  }
+
   @Test func aSimulatedClockRemovesNothingThatTheRealOneKeeps() throws {
     let (disk, today) = (MemoryDisk(), Host.system.clock.wallNanoseconds())
     let changes = "print(size(getWideTableChangelog(loadWideTable(`inst, `t))))"

@@ -150,7 +150,7 @@ import WeirRuntime
       let life = try Life(disk)
       let found = try life.shown("use d; exec sum(v) from st")
       #expect(found == "300007" || (found == "7" && !isDone), "step \(last)")
-      #expect(try disk.list("/home/series").count == (found == "7" ? 1 : 3), "step \(last)")
+      #expect(try disk.list("/home/series").count { $0.contains(".") } == (found == "7" ? 1 : 3), "step \(last)")
       guard isWhole else { continue }
       try life.run("insert into u1 values (1001, 10) (5, 0); delete from u2 where ts < 1006")
       #expect(try life.shown("[exec count(*) from st, exec sum(v) from st]") == "[299999,300007]")
@@ -164,7 +164,7 @@ import WeirRuntime
     try life.run(Self.family)
     disk.inject(DiskFaults(capacityBytes: disk.usedBytes + 10_000))
     #expect(throws: (any Error).self) { try life.run(Self.load) }
-    #expect(try disk.list("/home/series").count == 1)
+    #expect(try disk.list("/home/series").count { $0.contains(".") } == 1)
     #expect(try life.shown("exec count(*) from information_schema.ins_tables") == "1")
     disk.inject(DiskFaults())
     #expect(try life.shown("\(Self.load); exec sum(v) from st") == "300007")

@@ -147,7 +147,7 @@ import WeirRuntime
       let found = try life.shown("use d; show tables").contains("\nt") ? life.shown("exec v from t") : "none"
       #expect(expected[count...].prefix(2).contains(found), "step \(last): \(count) statements were done")
       try life.run("drop database d")
-      #expect(try disk.list("/home/series").count { $0 != "length" } == 1, "step \(last)")
+      #expect(try disk.list("/home/series").count { $0.contains(".") } == 1, "step \(last)")
       if isWhole { return }
     }
   }

@@ -17,8 +17,8 @@ final class SegmentDirectory {
   var inImage: Set<Int> = []
   /// The segments of dropped tables whose files are still there.
   private var dropped: Set<Int> = []
-  /// The segments that had been replaced by `N.dropped` when replay began.
-  private var removed: Set<Int> = []
+  /// The segments that have been replaced by `N.dropped`.
+  private(set) var removed: Set<Int> = []
 
   /// The segments that keep their file open. The others open it for each read.
   private let openNumbers = Mutex<Set<Int>>([])
@@ -29,7 +29,7 @@ final class SegmentDirectory {
   private static let suffix = ".segment"
   private static let droppedSuffix = ".dropped"
   private static let reserveName = "reserve"
-  private static let reserveBytes = 16 << 10
+  private static let reserveBytes = 64 << 10
 
   init(_ home: (directory: String, disk: any Disk)?, _ threads: any Threads) {
     (self.home, self.threads) = (home, threads)
@@ -109,7 +109,6 @@ final class SegmentDirectory {
   func sync(_ segments: [Segment]) throws {
     guard let home, !segments.isEmpty else { return }
     try onDisk { try home.disk.sync(segments.map { path($0.summary.number) } + [home.directory]) }
-    makeReserve()
   }
 
   /// Removes the files that neither the newest image, nor a store, nor a query has.
@@ -120,9 +119,8 @@ final class SegmentDirectory {
     dropped.formIntersection(used)
     do {
       for name in try home.disk.list(home.directory) {
-        let number = Self.number(name) ?? Self.number(name, before: Self.droppedSuffix)
-        let isUnused = number.map { !used.contains($0) } ?? (name == Self.reserveName && used.isEmpty)
-        if isUnused { try home.disk.remove(path(name)) }
+        guard let number = Self.number(name) ?? Self.number(name, before: Self.droppedSuffix) else { continue }
+        if !used.contains(number) { try home.disk.remove(path(name)) }
       }
     } catch {
       // The files only take room. The next flush or opening removes them.
@@ -145,8 +143,8 @@ final class SegmentDirectory {
     for number in numbers {
       try home.disk.removeTree(path(number))
       dropped.remove(number)
+      removed.insert(number)
     }
-    makeReserve()
   }
 
   /// Lists the segments that `removeDropped` has removed. Called before the journal is read, which then has their drop.
@@ -159,14 +157,14 @@ final class SegmentDirectory {
     nextNumber.withLock { $0 = max($0, (marked.max() ?? 0) + 1) }
   }
 
-  /// Takes some room on the disk, which `releaseReserve` gives to the record of a drop when the disk is full.
-  private func makeReserve() {
+  /// Takes some room on the disk, which `releaseReserve` gives to a drop when the disk is full.
+  func makeReserve() {
     guard let disk = home?.disk else { return }
     do {
       guard try disk.status(of: path(Self.reserveName))?.size != Self.reserveBytes else { return }
       try disk.write([UInt8](repeating: 0, count: Self.reserveBytes), to: path(Self.reserveName))
     } catch {
-      // The next flush tries again.
+      // The next drop, image or opening tries again.
     }
   }
 

@@ -276,6 +276,9 @@ final class SeriesJournal {
     mark = end
   }
 
+  /// Gives the disk back the room that is reserved for further records.
+  func trim() throws { try log.trim() }
+
   /// Whether a new image is due.
   var isLong: Bool {
     later == nil && log.byteCount - imageBytes > max(imageBytes, statementBytesMin) && log.byteCount >= retryBytes

@@ -124,6 +124,7 @@ extension SeriesSite {
 
   /// Notes that the segments of some stores can go once their drop is on the disk.
   func noteDrop(of stores: [RowStore]) {
+    droppedHeadBytes += stores.reduce(0) { $0 + $1.headBytes }
     // A stream outlives its source, and replay rebuilds its state from those rows.
     for store in stores where !network.streams.contains(where: { $0.source.store === store }) {
       segments.noteDropped(store.segments.map(\.segment.summary.number))
@@ -145,13 +146,31 @@ extension SeriesSite {
   /// Gives back the room of tables that a statement has dropped.
   func releaseDroppedSegments() {
     removeDroppedSegments()
-    guard let journal, !isRepeating, !journal.isRenewing, !lock.hasClaims, !segments.inImage.isEmpty,
-      !segments.inImage.isSubset(of: segmentNumbers)
-    else { return }
-    do { try renew(journal) } catch {
+    guard let journal, !isRepeating else { return }
+    defer { segments.makeReserve() }
+    guard !journal.isRenewing, !lock.hasClaims, needsImageAfterDrop else { return }
+    do {
+      do { try renew(journal) } catch let error as KernelError where error.isDiskFull {
+        _ = segments.releaseReserve()
+        try journal.trim()
+        try renew(journal)
+      }
+    } catch {
       // The drop is in the journal. The remaining files go with the next image.
       journal.abandonRenewal()
     }
+  }
+
+  /// Fewer bytes of dropped rows stay in the journal until the next flush.
+  private static let droppedHeadBytesMin = 16 << 10
+
+  /// Whether a new image frees segments or most of the journal. A small one also clears the marks of removed segments.
+  private var needsImageAfterDrop: Bool {
+    let unused = segments.inImage.isEmpty ? [] : segments.inImage.subtracting(segmentNumbers)
+    guard !unused.isEmpty || droppedHeadBytes >= Self.droppedHeadBytesMin else { return false }
+    guard unused.isSubset(of: segments.removed) else { return true }
+    let headBytes = databases.flatMap(\.stores).reduce(0) { $0 + $1.headBytes }
+    return headBytes <= droppedHeadBytes || (!unused.isEmpty && headBytes <= Self.waitingBytesMax)
   }
 
   /// Notes rows that are too old for their database, and says so once.

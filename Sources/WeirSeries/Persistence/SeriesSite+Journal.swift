@@ -50,6 +50,7 @@ extension SeriesSite {
       let new = try SeriesJournal.create(in: directory(home), on: home.disk)
       new.statementBytesMin = try headBytesMax()
       journal = new
+      segments.makeReserve()
       isRead = true
     }
     return journal
@@ -133,7 +134,7 @@ extension SeriesSite {
   // MARK: Images
 
   /// An image of more bytes is written while statements go on.
-  private static let waitingBytesMax = 4 << 20
+  static let waitingBytesMax = 4 << 20
 
   /// Lets all streams take in all rows and write their output.
   func settleStreams() throws {
@@ -183,9 +184,11 @@ extension SeriesSite {
 
   private func didRenew(_ journal: SeriesJournal, naming numbers: Set<Int>) {
     hasReportedFlushFailure = false
+    droppedHeadBytes = 0
     // Until its name is on the disk, a power failure brings the old image back.
     segments.inImage = journal.isNameDurable ? numbers : segments.inImage.union(numbers)
     segments.removeUnused(besides: segmentNumbers)
+    segments.makeReserve()
   }
 
   // MARK: Syncing and closing

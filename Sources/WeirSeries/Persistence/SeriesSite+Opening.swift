@@ -39,6 +39,7 @@ extension SeriesSite {
     if !awaitsFirstOutput { attempts?.end(.output) }
     segments.removeUnused(besides: [])
     removeDroppedSegments()
+    segments.makeReserve()
     findNextExpiry()
     guard let journal, !journal.isWritable else { return }
     do {
@@ -87,6 +88,7 @@ extension SeriesSite {
   private func forgetReading() {
     removeAll()
     hasRefusedDatabases = false
+    droppedHeadBytes = 0
     (reading, format2, locallyWritten) = (SeriesJournal.Reading(), Format2Replay(), [])
   }
 
