@@ -125,7 +125,8 @@ extension SeriesSite {
   /// Notes that the segments of some stores can go once their drop is on the disk.
   func noteDrop(of stores: [RowStore]) {
     droppedHeadBytes += stores.reduce(0) { $0 + $1.headBytes }
-    // A stream outlives its source, and replay rebuilds its state from those rows.
+    // A stream outlives its source, also that of a virtual table, and replay rebuilds its state from those rows.
+    guard network.virtualReaders.isEmpty else { return }
     for store in stores where !network.streams.contains(where: { $0.source.store === store }) {
       segments.noteDropped(store.segments.map(\.segment.summary.number))
       store.segments = []
