@@ -41,6 +41,8 @@ final class SeriesLock: @unchecked Sendable {
   @exclusivity(unchecked) private var claims: [String] = []
   /// The statements that wait to begin, in the order of their arrival.
   @exclusivity(unchecked) private var queue: [(ticket: Int, scope: Scope)] = []
+  /// The states of the tasks with a claim that have released the lock.
+  private var releasedHolders: [TaskID: Holder] = [:]
   private var nextTicket = 0
   @exclusivity(unchecked) private(set) var isLent = false
 
@@ -60,6 +62,15 @@ final class SeriesLock: @unchecked Sendable {
       wait(for: scope)
     } else {
       lock.take()
+      // A task that needs the lock within released work keeps its claim, and must not wait for it.
+      if !claims.isEmpty, let own = releasedHolders[.current] {
+        holder = own
+        defer {
+          _ = takeHolder()
+          lock.release()
+        }
+        return try withLock(on: .none, body)
+      }
       if isLent || !claims.isEmpty || !queue.isEmpty { waitInQueue(for: scope) }
     }
     holder.depth += 1
@@ -96,9 +107,11 @@ final class SeriesLock: @unchecked Sendable {
   func released<Value>(_ work: () throws -> Value) rethrows -> Value {
     guard holder.claim != nil else { return try work() }
     let own = takeHolder()
+    let outer = releasedHolders.updateValue(own, forKey: .current)
     lock.release()
     defer {
       lock.take()
+      releasedHolders[.current] = outer
       holder = own
     }
     return try work()

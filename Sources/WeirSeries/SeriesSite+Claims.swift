@@ -13,7 +13,8 @@ extension SeriesSite {
     if database.readsOtherDatabases, !network.streams.isEmpty { return try body() }
     // Overlapping claims would put off a flush for ever.
     guard lock.admitsClaim, !isRepeating, journal?.isWritable != false, !(isFlushDue && lock.hasClaims),
-      network.isSelfContained(database.name)
+      network.isIsolated(database.name),
+      !network.runsQueries(database.name) || !database.mayReadOthers
     else { return try body() }
     return try lock.claiming(database.name) {
       let result = Result { try body() }
@@ -21,6 +22,27 @@ extension SeriesSite {
       if lock.isLent { try SeriesSite.whole { try network.publish(now: now) } }
       return try result.get()
     }
+  }
+
+  /// Lets the streams write whose output a statement can see, each database under a claim where that is safe.
+  func publish(for scope: SeriesLock.Scope) throws {
+    let visible = visibleDatabases(in: scope)
+    func owing() -> [String] { network.owingDatabases.filter { visible?.contains($0) != false }.sorted() }
+    for name in owing() where lock.mayTouch(name) {
+      guard let database = listedDatabases.first(where: { $0.name == name }) else { continue }
+      try claiming(database) { try network.publish(now: now) }
+    }
+    // Rows may have come while the lock was released.
+    if !owing().isEmpty { try network.publish(now: now) }
+  }
+
+  /// The databases of a scope; nil where their views, virtual tables or streams may bring rows of others.
+  private func visibleDatabases(in scope: SeriesLock.Scope) -> [String]? {
+    guard case .databases(let names) = scope else { return nil }
+    let isClosed = listedDatabases.allSatisfy { database in
+      !names.contains(database.name) || (!database.mayReadOthers && network.isIsolated(database.name))
+    }
+    return isClosed ? names : nil
   }
 
   /// The databases of some tables.
@@ -63,6 +85,8 @@ extension SelectStatement {
         }
       }
     }
-    return (source.map(names) ?? []) + setOperations.flatMap { $0.query.sourceNames }
+    var all = (source.map(names) ?? []) + setOperations.flatMap { $0.query.sourceNames }
+    if case .external(let windows, _) = window { all += windows.sourceNames }
+    return all
   }
 }

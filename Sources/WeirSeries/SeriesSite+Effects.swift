@@ -102,7 +102,7 @@ extension SeriesSite {
     case .dropTable, .alter, .setView: schemaVersion += 1
     default: break
     }
-    try network.virtualReaders.note(effect, now: now)
+    network.virtualReaders.note(effect, now: now)
     switch effect {
     case .createDatabase(let name, let precision, let delay):
       add(SeriesDatabase(name, precision: precision, created: now, syncDelay: delay))
@@ -268,13 +268,16 @@ extension SeriesSite {
     switch command {
     case .drop: return network.remove(stream)
     case .pause: stream.pause()
-    case .resume(let ignoresUntreated): try stream.resume(ignoresUntreated: ignoresUntreated)
-    case .recalculate(let ticks): try stream.replayRecalculation(ticks, now: now)
+    case .resume(let ignoresUntreated): stream.resume(ignoresUntreated: ignoresUntreated)
+    case .recalculate(let ticks): stream.replayRecalculation(ticks, now: now)
     case .published: return try network.discardOutput(of: stream, now: now)
     case .checkpoint(let state):
       try network.discardOutput(of: stream, now: now)
-      try stream.restore(checkpoint: state, into: try unused(stream).core)
+      try stream.restore(checkpoint: state, into: try unused(stream).core, bytesMax: streamBytesMax, now: now)
       try limitLateRows(of: stream)
+    case .suspend(let reason, let unwrittenFrom):
+      stream.suspend(because: reason, now: now)
+      stream.unwrittenFrom = unwrittenFrom
     }
     network.findNeeds()
     network.note(stream)

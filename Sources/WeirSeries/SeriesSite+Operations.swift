@@ -49,7 +49,7 @@ extension SeriesSite {
         StreamLag(database: $0.database ?? $0.definition.database, name: $0.name, rows: 0, isRunning: false)
       }
       return streams.map {
-        StreamLag(database: $0.database, name: $0.name, rows: $0.lagRows, isRunning: !$0.isPaused && !$0.isHeld)
+        StreamLag(database: $0.database, name: $0.name, rows: $0.lagRows, isRunning: $0.status == "ready")
       } + lost
     }
   }

@@ -63,6 +63,8 @@ package final class SeriesSite: @unchecked Sendable {
   var rules = JournalStatement.currentRules
   var format2 = Format2Replay()
   var attempts: RecoveryAttempts?
+  /// While the journal is opened: streams with a larger state are suspended; all streams if it is negative.
+  var streamBytesMax = Int.max
   /// Whether streams have input from the journal for which they have written nothing yet.
   var awaitsFirstOutput = false
   /// With `--read-only`: the stores that streams of this process have written to.
@@ -87,6 +89,7 @@ package final class SeriesSite: @unchecked Sendable {
     syncing = JournalSyncing(session.host)
     images = ImageWriting(session.host)
     network.didPublish = { [unowned self] in recordOutput(of: $0, $1, childCount: $2) }
+    network.didSuspend = { [unowned self] in recordSuspension(of: $0) }
   }
 
   /// Those of the session's site, made when they are first asked for.
@@ -109,7 +112,7 @@ package final class SeriesSite: @unchecked Sendable {
       if isCalling { return try body() }
       try openJournal()
       now = site.host.clock.wallNanoseconds()
-      if network.nextWake <= now || (reads && network.isOwing) { try settle(reads: reads) }
+      if network.nextWake <= now || (reads && network.isOwing) { try settle(reads: reads, for: scope) }
       return try body()
     }
     // A handler of a subscription that the statement itself runs has to wait for its end.
@@ -117,22 +120,24 @@ package final class SeriesSite: @unchecked Sendable {
     return value
   }
 
-  private func settle(reads: Bool) throws {
-    guard awaitsFirstOutput else { return try letStreamsWrite(reads: reads) }
+  /// - Parameter scope: the databases of a statement that has not begun yet; nil in the middle of one.
+  private func settle(reads: Bool, for scope: SeriesLock.Scope? = nil) throws {
+    guard awaitsFirstOutput else { return try letStreamsWrite(reads: reads, for: scope) }
     attempts?.begin(.output)
     defer { attempts?.end(.output) }
     awaitsFirstOutput = !reads
-    try letStreamsWrite(reads: reads)
+    try letStreamsWrite(reads: reads, for: scope.map { _ in .all })
   }
 
-  func letStreamsWrite(reads: Bool) throws {
+  func letStreamsWrite(reads: Bool, for scope: SeriesLock.Scope? = nil) throws {
     try SeriesSite.whole {
       // What the clock owes in a home that is only read comes with the next statement of the other process.
       if network.nextWake <= now, isRepeating || !reading.hasBegun, lock.holder.claim == nil {
         recordApplied([.wake])
         try network.wake(now: now)
       }
-      if reads { try network.publish(now: now) }
+      guard reads else { return }
+      if let scope, depth == 1, !reading.hasBegun { try publish(for: scope) } else { try network.publish(now: now) }
     }
   }
 
@@ -281,6 +286,9 @@ package final class SeriesSite: @unchecked Sendable {
     try limitLateRows(of: stream)
     stream.isHeld = isRepeating && attempts?.holdsStreams == true
     holdIfUnreadable(stream)
+    if streamBytesMax < 0, stream.suspension == nil {
+      stream.suspend(because: "out of memory: its state does not fit beside the tables", now: now)
+    }
     try network.add(stream)
     network.note(stream)
   }

@@ -127,9 +127,28 @@ extension SeriesStream {
     core.save(&encoder)
   }
 
-  func restore(_ decoder: inout ByteDecoder) throws {
+  /// Restores the rest of its record in an image. A state that does not fit into memory suspends the stream.
+  func restore(image decoder: inout ByteDecoder, bytesMax: Int, now: Int64) throws {
+    var skipped = decoder
+    try restoreFlags(&skipped)
+    let state = try skipped.rest()
+    let isRestored = try restoring(bytes: state.count, bytesMax: bytesMax, now: now) {
+      try restore(&decoder)
+      restoreBacklog(try decoder.states())
+      evictedBefore = try decoder.word()
+    }
+    // The state may have had input without output. It ends with the length of an empty backlog and one more word.
+    if !isRestored, isPaused || state.dropLast(8).suffix(8).contains(where: { $0 != 0 }) { unwrittenFrom = .min }
+  }
+
+  private func restoreFlags(_ decoder: inout ByteDecoder) throws {
     let flags = try decoder.number(UInt8.self)
     (isPaused, deviations) = (flags & 1 == 1, Deviations(rawValue: flags >> 1))
+    hasDroppedRows = deviations.contains(.droppedTables)
+  }
+
+  func restore(_ decoder: inout ByteDecoder) throws {
+    try restoreFlags(&decoder)
     for _ in 0..<(try decoder.count()) {
       let time = try decoder.number(Int64.self)
       queue.append((try StreamInput(saved: &decoder), time))

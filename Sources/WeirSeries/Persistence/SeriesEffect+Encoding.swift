@@ -176,7 +176,7 @@ extension KeyRange: SavedState {
 }
 
 extension StreamCommand: SavedState {
-  private enum Kind: UInt8 { case drop = 1, pause, resume, recalculate, published, checkpoint }
+  private enum Kind: UInt8 { case drop = 1, pause, resume, recalculate, published, checkpoint, suspend }
 
   func save(_ encoder: inout ByteEncoder) {
     switch self {
@@ -192,6 +192,10 @@ extension StreamCommand: SavedState {
     case .checkpoint(let state):
       encoder.add(Kind.checkpoint.rawValue)
       encoder.add(counted: state)
+    case .suspend(let reason, let unwrittenFrom):
+      encoder.add(Kind.suspend.rawValue)
+      encoder.add(reason)
+      encoder.add(unwrittenFrom)
     }
   }
 
@@ -204,6 +208,7 @@ extension StreamCommand: SavedState {
     case .recalculate: self = .recalculate(try decoder.ticks())
     case .published: self = .published
     case .checkpoint: self = .checkpoint(try decoder.countedBytes())
+    case .suspend: self = .suspend(try decoder.text(), unwrittenFrom: try decoder.number())
     case nil: throw place.damaged("there is no such change of a stream")
     }
   }

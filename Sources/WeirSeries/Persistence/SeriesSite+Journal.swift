@@ -72,13 +72,13 @@ extension SeriesSite {
     if !isRepeating { journal?.appendOrQueue(JournalRecord.effects(effects(), now: now).encoded()) }
   }
 
-  /// Writes the output of a stream.
+  /// Writes one step of the output of a stream.
   /// - Parameter childCount: the members of the target before it.
   func recordOutput(of stream: SeriesStream, _ changes: [SeriesChange], childCount: Int) {
     if reading.hasBegun, !changes.isEmpty { locallyWritten.insert(ObjectIdentifier(stream.target.store)) }
     func effects() -> [SeriesEffect] {
       let path = SeriesPath(stream.targetDatabase, stream.targetName)
-      var effects: [SeriesEffect] = [.stream(stream.number, .published)]
+      var effects: [SeriesEffect] = stream.isWritten ? [.stream(stream.number, .published)] : []
       if case .family(let family) = stream.target.destination, family.members.count > childCount {
         let children = family.members[childCount...].compactMap { $0 }
         effects.append(.createChildren(path, children.map { InsertPart.NewChild(name: $0.name, tags: $0.tags) }))

@@ -24,10 +24,12 @@ extension SeriesSite {
     }
     isRead = true
     do {
-      try replaying(home) {
-        let journal = try SeriesJournal.open(in: directory(home), on: home.disk, replay)
-        journal.statementBytesMin = try headBytesMax()
-        self.journal = journal
+      try suspendingStreamsForRoom {
+        try replaying(home) {
+          let journal = try SeriesJournal.open(in: directory(home), on: home.disk, replay)
+          journal.statementBytesMin = try headBytesMax()
+          self.journal = journal
+        }
       }
     } catch {
       forgetJournal()
@@ -48,6 +50,22 @@ extension SeriesSite {
     } catch {
       // The old file has everything and can be read. The next write tries again, and reports the error.
     }
+  }
+
+  /// Repeats an opening that lacks memory: without the large states of streams, then without any.
+  private func suspendingStreamsForRoom(_ open: () throws -> Void) throws {
+    defer { streamBytesMax = .max }
+    for smaller in [1 << 20, -1] {
+      do { return try open() } catch {
+        guard ScriptError(error, at: .none).kind == .memory, streams.contains(where: { $0.suspension == nil }) else {
+          throw error
+        }
+      }
+      forgetReading()
+      BufferPool.giveBackIdle()
+      streamBytesMax = smaller
+    }
+    try open()
   }
 
   private static func refusal(_ error: any Error, of directory: String) -> any Error {

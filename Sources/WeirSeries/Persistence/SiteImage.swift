@@ -7,6 +7,8 @@ import WeirTables
 /// streams and the views.
 struct SiteImage {
   enum Part: UInt8 {
+    /// The suspension and the horizons of a stream.
+    case streamLimits = 32
     case database = 1, rows, lines, format2Stream, format2View, format2LostStream, stream, view, lostStream
     case retention, segments, topic, options
   }
@@ -22,6 +24,7 @@ struct SiteImage {
 
   /// - Precondition: streams have written everything that they owe.
   func snapshot() throws -> ImageSnapshot {
+    let limits: [[UInt8]] = site.streams.filter(\.hasLimits).map(limitsRecord)
     let stores = site.databases.flatMap { database in
       database.members.compactMap { member in
         member.ownStore.map { store in
@@ -36,7 +39,7 @@ struct SiteImage {
       segmentNumbers: site.segmentNumbers,
       others: try site.databases.flatMap(segmentRecords) + site.streams.map(record)
         + site.databases.flatMap(\.views).map(record)
-        + site.lostStreams.map(record) + site.topics.map(record))
+        + site.lostStreams.map(record) + site.topics.map(record) + limits)
   }
 
   private static func encoder(_ part: Part) -> ByteEncoder {
@@ -136,6 +139,13 @@ struct SiteImage {
     return encoder.bytes
   }
 
+  private func limitsRecord(of stream: SeriesStream) -> [UInt8] {
+    var encoder = SiteImage.encoder(.streamLimits)
+    encoder.add(UInt64(stream.number))
+    stream.saveLimits(&encoder)
+    return encoder.bytes
+  }
+
   private func record(of topic: SeriesTopic) -> [UInt8] {
     var encoder = SiteImage.encoder(.topic)
     topic.save(&encoder)
@@ -181,10 +191,9 @@ struct SiteImage {
     case .stream:
       let definition = try StreamDefinition(saved: &decoder)
       _ = try site.restoreStream(definition.stream, number: definition.number, try definition.bindings()) { stream in
-        try stream.restore(&decoder)
-        stream.restoreBacklog(try decoder.states())
-        stream.evictedBefore = try decoder.word()
+        try stream.restore(image: &decoder, bytesMax: site.streamBytesMax, now: site.site.host.clock.wallNanoseconds())
       }
+    case .streamLimits: try site.network.stream(numbered: try decoder.count())?.restoreLimits(&decoder)
     case .format2Stream:
       _ = try site.restoreStream(try SavedStream(saved: &decoder), number: site.nextStreamNumber, BindingResults()) {
         try $0.restore(&decoder)

@@ -15,16 +15,11 @@ extension SequenceBook {
     numbers = try PartitionNumbers(saved: &decoder)
     hasMovedRows = try decoder.truth()
     let count = try decoder.count()
-    var effect = PartitionLine.Effect()
     for _ in 0..<count {
+      try Interruption.check()
       var rows = TimeOrderedRows(inputCount: program.inputs.count)
       try rows.restore(&decoder)
-      var line = PartitionLine(program)
-      rows.forEach(from: rows.start) { row in
-        line.add(row, program, &effect)
-        return true
-      }
-      lines.append(line)
+      lines.append(PartitionLine(rows, program) { _ in true })
     }
   }
 }
@@ -51,6 +46,7 @@ extension IntervalBook {
     (knowsAllRows, hasMovedRows) = (try decoder.truth(), try decoder.truth())
     addLines()
     for partition in 0..<(try decoder.count()) where partition < lines.count {
+      try Interruption.check()
       let words = try decoder.words()
       words.withUnsafeBufferPointer { words in
         guard let start = words.baseAddress else { return }
@@ -59,7 +55,7 @@ extension IntervalBook {
         }
       }
     }
-    _ = takeChanges()
+    ignoreChanges()
   }
 }
 

@@ -161,7 +161,7 @@ struct InformationSchema {
     ]
     let rows = site.streams.map { stream -> [Scalar] in
       [
-        .text(stream.name), moment(stream.created), .text(stream.text), .text(stream.isPaused ? "paused" : "ready"),
+        .text(stream.name), moment(stream.created), .text(stream.text), .text(stream.status),
         .text(stream.sourceDatabase), .text(stream.targetDatabase), .text(stream.targetName),
         .integer(stream.options.watermark), .text(stream.options.trigger.name),
         stream.message.map { .text($0) } ?? .null,

@@ -35,7 +35,8 @@ extension SeriesSite {
       try finishRecord(parts.map { $0.database })
       hasFullHead = try parts.contains { try self.hasFullHead($0.store) }
     }
-    if let database, rowCount >= Self.claimedRowsMin {
+    // One row can start any number of queries.
+    if let database, rowCount >= Self.claimedRowsMin || network.runsQueries(database.name) {
       try journalForWriting()
       do { try claiming(database, write) } catch {
         if hasLoaded, journal?.isRenewing != true { segments.removeUnused(besides: segmentNumbers) }

@@ -63,7 +63,7 @@ extension StatementRun {
   /// The tables that streams with `delete_output_table` have made for a child.
   private func outputs(droppedWith table: SeriesTable) throws -> [SeriesTable] {
     try site.network.streams.flatMap { stream -> [SeriesTable] in
-      guard let core = stream.core as? EventStreamCore else { return [] }
+      guard stream.source.reads(table), let core = stream.core as? EventStreamCore else { return [] }
       if core.plan.options.dropsOutput { stream.catchUp() }
       return try core.keysToDrop(with: table).compactMap(stream.target.knownChild)
     }

@@ -30,20 +30,31 @@ extension StatementRun {
     // The journal gets the stream only after it has taken in the history without an error.
     try site.network.publish(now: site.now)
     if isNew { target.attach() }
-    do {
-      try site.add(stream)
-      if stream.options.fillsHistory { try stream.takeHistory(now: site.now) }
-      try site.record(
-        replaced.map { .stream($0, .drop) } + (isNew ? [target.creation] : []) + [
-          .addStream(try StreamDefinition(stream))
-        ])
-    } catch {
+    func takeBack() {
       site.network.remove(stream)
       if isNew { target.detach() }
+    }
+    do { try site.add(stream) } catch {
+      takeBack()
       throw error
     }
-    site.lostStreams.removeAll { replaced.contains($0.number) }
-    try publish(stream)
+    func start() throws {
+      do {
+        let now = site.now
+        if stream.options.fillsHistory { try site.lock.released { try stream.takeHistory(now: now) } }
+        try site.record(
+          replaced.map { .stream($0, .drop) } + (isNew ? [target.creation] : []) + [
+            .addStream(try StreamDefinition(stream))
+          ])
+      } catch {
+        takeBack()
+        throw error
+      }
+      site.lostStreams.removeAll { replaced.contains($0.number) }
+      try publish(stream)
+    }
+    guard stream.options.fillsHistory, let database = site.database(stream.sourceDatabase) else { return try start() }
+    try site.claiming(database, start)
   }
 
   private func publish(_ stream: SeriesStream) throws {
@@ -61,6 +72,9 @@ extension StatementRun {
     for name in [stream.sourceDatabase, stream.targetDatabase] { try site.database(name)?.requireReadable() }
     if !site.isRepeating { stream.release() }
     try site.commit([.stream(stream.number, .resume(ignoresUntreated: control.ignoreUntreated))])
+    if stream.suspension != nil, !site.isRepeating {
+      try site.rebuild(stream, ignoresUntreated: control.ignoreUntreated)
+    }
     try publish(stream)
   }
 

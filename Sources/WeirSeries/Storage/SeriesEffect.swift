@@ -83,6 +83,8 @@ enum StreamCommand {
   case published
   /// The saved state of its core, which replaces all input so far.
   case checkpoint([UInt8])
+  /// The stream has dropped its state, for this reason. Its output is missing from a tick on.
+  case suspend(String, unwrittenFrom: Int64)
 }
 
 extension RowStore {

@@ -65,6 +65,17 @@ struct EventPlan {
     return asSource(own)
   }
 
+  /// The rows of a partition in a range of ticks, as its windows know them.
+  func rowsBeforePendingSteps(_ key: [Scalar], _ times: ClosedRange<Int64>, now: Int64) throws -> [SeriesSource.Rows] {
+    try source.rowsBeforePendingSteps(times, of: child(key).map { [$0.ordinal] }).map { rows in
+      guard !keys.isEmpty, rows.count > 0 else { return rows }
+      let columns = try keyColumns(rows, now: now)
+      var own = rows
+      try own.keep((0..<rows.count).filter { row in columns.map { Scalar($0, at: row) } == key })
+      return own
+    }
+  }
+
   func asSource(_ rows: SeriesSource.Rows) -> SeriesSource {
     SeriesSource(source.source.columns, rows.columns, count: rows.count, clock.precision)
   }

@@ -30,6 +30,7 @@ final class EventStreamCore: StreamCore {
   var times: (last: Int64, next: Int64) = (0, .max)
   private var isHistory = false
   private var isReplaying = false
+  private var skipsGaps = false
   /// Replayed events whose output the journal has not shown yet.
   private var postponed: [(occasion: StreamOccasion, number: Int, rows: [SeriesSource.Rows], now: Int64)] = []
   private(set) var hasComputedOutput = false
@@ -41,9 +42,31 @@ final class EventStreamCore: StreamCore {
 
   /// The query reads the tables as they are after the statement that brought the event.
   var dependsOnStatements: Bool { true }
-  var needsOnlyRows: Bool { false }
+  var needsOnlyRows: Bool {
+    if case .period = plan.trigger { return false }
+    if case .maxDelay = plan.options.windows.trigger { return false }
+    return plan.query?.readsOnly(plan.source.database) != false
+  }
+
+  var windowCores: [WindowStreamCore] { groups.compactMap(\.windows) }
+  var rereadSource: StreamSource? { plan.source }
+  var byteCount: Int { windowCores.reduce(0) { $0 + $1.byteCount } }
 
   func reads(_ column: Int) -> Bool { true }
+
+  func emptied(now: Int64) -> any StreamCore { EventStreamCore(plan, now: now) }
+
+  func evictClosedWindows() {
+    for group in groups {
+      group.windows?.raiseHorizons()
+      guard let horizon = group.windows?.horizons[0] else { continue }
+      _ = group.opened.replace(after: .min, before: horizon.firstTick, with: [])
+    }
+  }
+
+  func forgetRows(of isDropped: (_ table: Word) -> Bool) {
+    for windows in windowCores { windows.forgetRows(of: isDropped) }
+  }
 
   /// The partitions whose output goes with a child of the trigger's table.
   func keysToDrop(with table: SeriesTable) -> [[Scalar]] {
@@ -54,7 +77,9 @@ final class EventStreamCore: StreamCore {
   func group(_ key: [Scalar], now: Int64) -> Int {
     if let known = numbers[key] { return known }
     numbers[key] = groups.count
-    groups.append(Group(key, plan.makeWindows(now: now)))
+    let (plan, windows) = (plan, plan.makeWindows(now: now))
+    windows?.readRows = { try plan.rowsBeforePendingSteps(key, $0, now: now) }
+    groups.append(Group(key, windows))
     return groups.count - 1
   }
 
@@ -122,15 +147,20 @@ final class EventStreamCore: StreamCore {
       if plan.readsRows { group.rows.append(try plan.counted(input.stored, now: now)) }
       return
     }
-    if let deleted = input.deleted, !plan.options.countsDeleted {
+    windows.skipGaps(skipsGaps)
+    defer { windows.skipGaps(false) }
+    let ignored = plan.options.countsDeleted ? nil : input.deleted
+    if ignored != nil { input.deleted = nil }
+    try windows.lowerHorizons(for: input, now: now)
+    if let ignored {
       // The windows are told of removed rows, which are no event.
       var none = input.inserted
       try none.keep([])
-      try windows.take(StreamInput(deleted: deleted, replaced: nil, inserted: none, stored: none), now: now)
-      _ = try windows.output(now: now)
-      input.deleted = nil
+      try windows.apply(StreamInput(deleted: ignored, replaced: nil, inserted: none, stored: none), now: now)
+      try windows.discardOutput(now: now)
+      if ignored.earliestTick < windows.safeTick { windows.doubtAnchor(in: 0) }
     }
-    try windows.take(input, now: now)
+    try windows.apply(input, now: now)
     try findEvents(of: group, number, now)
   }
 
@@ -155,8 +185,13 @@ final class EventStreamCore: StreamCore {
     guard let windows = group.windows else { return }
     windows.collectChanges()
     let (computes, tells) = (plan.options.events.contains(.open), plan.notice?.events.contains(.open) == true)
+    defer { windows.recalledStarts = [] }
     if computes || tells {
-      for start in (windows.changes[0] ?? []).sorted() where !group.opened.contains(start) {
+      if !windows.recalledStarts.isEmpty {
+        group.opened = SortedTimes(Set(group.opened.times + windows.recalledStarts).sorted())
+      }
+      let firstStart = windows.horizons[0]?.firstStart ?? .min
+      for start in (windows.changes[0] ?? []).sorted() where start >= firstStart && !group.opened.contains(start) {
         let place = windows.book.place(of: start, in: 0)
         guard place < windows.book.windowCount(of: 0), windows.book.window(place, of: 0).start == start,
           !windows.book.window(place, of: 0).isLeftOut
@@ -228,7 +263,10 @@ final class EventStreamCore: StreamCore {
 
   func postponeQueries(_ isReplaying: Bool) { self.isReplaying = isReplaying }
 
+  func skipGaps(_ skips: Bool) { skipsGaps = skips }
+
   private func run(_ occasion: StreamOccasion, _ number: Int, _ now: Int64) throws {
+    try Interruption.check()
     if isReplaying, plan.query != nil { return postponed.append((occasion, number, groups[number].rows, now)) }
     try runPostponed()
     try run(occasion, number, groups[number], now)
@@ -238,6 +276,7 @@ final class EventStreamCore: StreamCore {
     let events = postponed
     postponed = []
     for event in events {
+      try Interruption.check()
       let group = Group(groups[event.number].key, nil)
       group.rows = event.rows
       try run(event.occasion, event.number, group, event.now)
@@ -265,8 +304,10 @@ final class EventStreamCore: StreamCore {
         result = found
         failure = nil
       } catch {
+        let cause = ScriptError(error, at: .none)
+        if cause.kind == .memory || cause.kind == .interrupted { throw error }
         // The tables that it reads may be gone. Others go on, and `ins_streams` tells.
-        failure = ScriptError(error, at: .none).text
+        failure = cause.text
         return
       }
     }

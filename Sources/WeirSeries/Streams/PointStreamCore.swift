@@ -18,6 +18,7 @@ final class PointStreamCore: StreamCore {
   /// Whether rows may be in another partition than their present tags say.
   var hasMovedRows = false
   private(set) var unfilledGap: Int64?
+  private(set) var hasMoreOutput = false
 
   init(
     _ items: InterpolationItems, filter: VectorExpression?, step: Int64, _ clock: SeriesClock, isForced: Bool,
@@ -31,7 +32,28 @@ final class PointStreamCore: StreamCore {
   var dependsOnStatements: Bool { isForced }
   var needsOnlyRows: Bool { !isForced }
 
+  var followsTable: Bool { !isForced }
+  var byteCount: Int { lines.reduce(0) { $0 + $1.byteCount } + written.reduce(0) { $0 + $1.byteCount } }
+
+  func emptied(now: Int64) -> any StreamCore {
+    PointStreamCore(items, filter: filter, step: step, clock, isForced: isForced, now: now)
+  }
+
   func noteOtherTags() { hasMovedRows = true }
+
+  func forgetRows(of isDropped: (_ table: Word) -> Bool) {
+    for partition in lines.indices where lines[partition].hasRow(of: isDropped) {
+      let old = lines[partition]
+      lines[partition] = TimeOrderedRows(inputCount: items.encoder.inputs.count)
+      old.forEach(from: old.start) { row in
+        if !isDropped(row[1]) { lines[partition].insert(row) }
+        return true
+      }
+      // The points outside of the remaining rows stay in the target.
+      let (first, last) = (lines[partition].first?.time ?? .max, lines[partition].last?.time ?? .min)
+      written[partition] = SortedTimes(written[partition].times.filter { $0 >= first && $0 <= last })
+    }
+  }
 
   func take(_ input: StreamInput, now: Int64) throws {
     for rows in [input.deleted, input.replaced].compactMap({ $0 }) { try forEach(in: rows, remove) }
@@ -76,13 +98,19 @@ final class PointStreamCore: StreamCore {
   func output(now: Int64) throws -> [StreamOutput] {
     var points: [InterpolationItems.Point] = []
     var parts: [StreamTarget.Part] = []
+    hasMoreOutput = false
     for partition in isForced ? Array(lines.indices) : touched.keys.sorted() {
+      try Interruption.check()
+      hasMoreOutput = !isForced && points.count >= StreamOutput.stepRowsMax
+      if hasMoreOutput { break }
       let first = points.count
       var removed: [Int64] = []
       if isForced {
         points += passed.compactMap { items.point($0, partition: partition, lines[partition]) }
       } else {
-        for time in (touched[partition] ?? []).sorted() { removed += renew(around: time, partition, &points) }
+        for time in (touched.removeValue(forKey: partition) ?? []).sorted() {
+          removed += try renew(around: time, partition, &points)
+        }
       }
       guard points.count > first || !removed.isEmpty else { continue }
       parts.append(
@@ -90,9 +118,10 @@ final class PointStreamCore: StreamCore {
           partition: partition, key: key(partition), rows: first..<points.count,
           removed: removed.map { StreamTarget.RemovedRow(time: $0) }))
     }
-    touched.removeAll()
+    if isForced { touched.removeAll() }
     passed = []
     guard !parts.isEmpty else { return [] }
+    try BufferPool.checkRoom(bytes: points.count * StreamOutput.draftRowBytes)
     let tick = clock.precision.ticks(ofNanoseconds: now)
     return [StreamOutput(parts: parts, columns: try items.columns(of: points, keys: numbers.keys, now: tick))]
   }
@@ -104,7 +133,9 @@ final class PointStreamCore: StreamCore {
 
   /// Makes the points between the neighbours of a moment anew.
   /// - Returns: those that are no more.
-  private func renew(around time: Int64, _ partition: Int, _ points: inout [InterpolationItems.Point]) -> [Int64] {
+  private func renew(
+    around time: Int64, _ partition: Int, _ points: inout [InterpolationItems.Point]
+  ) throws -> [Int64] {
     let line = lines[partition]
     let borders = items.borders(of: time, line)
     let (before, after) = (borders.before?.time, borders.after?.time)
@@ -115,6 +146,7 @@ final class PointStreamCore: StreamCore {
       if point == before { point += step }
       point = pastLongGap(point, line)
       while point <= last, point < high {
+        try Interruption.check()
         if let made = items.point(point, partition: partition, line) { new.append(made) }
         point = pastLongGap(point + step, line)
       }

@@ -29,6 +29,11 @@ final class RowStreamCore: StreamCore {
 
   var dependsOnStatements: Bool { readsClock }
 
+  func emptied(now: Int64) -> any StreamCore {
+    RowStreamCore(
+      source, filter: filter, keys: keys, items: items, clock, readsClock: readsClock, isContested: contest != nil)
+  }
+
   func noteOtherTags() { contest?.hasMovedRows = true }
 
   func take(_ input: StreamInput, now: Int64) throws {

@@ -13,6 +13,7 @@ extension SeriesSite {
     if !stream.targetName.isEmpty { try require(.read, to: .series(stream.targetDatabase, stream.targetName)) }
     if stream.isHeld { throw KernelError.value(RecoveryAttempts.holdReason) }
     stream.catchUp()
+    if let reason = stream.holdReason { throw KernelError.value(reason) }
     return stream
   }
 

@@ -23,6 +23,18 @@ final class SeriesStream {
   var isReplaying = false
   /// Whether it waits for `resume stream`: see `RecoveryAttempts`.
   var isHeld = false
+  /// Why the stream has dropped its state; nil while it has one. See `SeriesStream+Suspension`.
+  var suspension: String?
+  /// Whether the journal has still to get the suspension.
+  var isSuspensionNew = false
+  /// The earliest tick of the input whose output is not written yet; `Int64.max` for none.
+  var unwrittenFrom = Int64.max
+  /// Whether `resume stream` is giving it the rows of its table.
+  private(set) var isRebuilding = false
+  /// The rows that came since the size of the state was checked.
+  var unmeasuredRowCount = 0
+  /// Whether the core may have rows of tables that were dropped.
+  var hasDroppedRows = false
   /// Steps that the core has not taken yet: see `SeriesStream+Steps`.
   var backlog: [StreamStep] = []
   /// Whether the core has changed since it was last saved.
@@ -45,14 +57,16 @@ final class SeriesStream {
     static let earlierRows = Deviations(rawValue: 1)
     /// Rows are counted under the tags that their table had when they came.
     static let oldTags = Deviations(rawValue: 2)
-    /// Rows of tables that were dropped are still counted.
+    /// Rows of tables that were dropped still count in the windows that were not written since.
     static let droppedTables = Deviations(rawValue: 4)
+    /// The state was rebuilt from the table, and only a part of the output with it.
+    static let rebuilt = Deviations(rawValue: 8)
   }
   /// Why something could not be computed the last time; nil when everything could.
   private(set) var failure: String?
   /// What `ins_streams` tells of the stream; nil where all is well.
   var message: String? {
-    if isHeld { return failure ?? RecoveryAttempts.holdReason }
+    if let holdReason { return holdReason }
     return (core as? EventStreamCore)?.failure ?? failure ?? target.loss
       ?? (core.unfilledGap == nil ? nil : StreamGap.reason)
   }
@@ -67,6 +81,7 @@ final class SeriesStream {
     if !options.fillsHistory, source.lastTime != nil { deviations.insert(.earlierRows) }
   }
 
+  var status: String { holdReason != nil ? "held" : isPaused ? "paused" : "ready" }
   var text: String { definition.text }
   var sourceDatabase: String { source.database }
   var targetDatabase: String { target.database.name }
@@ -107,30 +122,22 @@ final class SeriesStream {
   }
 
   /// A child table has got other tags, and its rows stay as they were counted.
-  func keepOldTags() throws {
-    try perform(StreamStep(.otherTags, now: 0))
+  func keepOldTags() {
+    perform(StreamStep(.otherTags, now: 0))
     if readsTags { deviations.insert(.oldTags) }
   }
 
   /// Takes in what happened to the source.
   /// - Parameter now: nanoseconds since 1970.
-  func take(_ change: StreamChange, now: Int64) throws {
-    let input = try input(of: change)
-    guard !isPaused else {
-      queue.append((input, now))
-      return
-    }
-    try perform(StreamStep(.input(input), now: now))
-    isDirty = true
-  }
+  func take(_ change: StreamChange, now: Int64) throws { take(aligned: try input(of: change), now: now) }
 
   func fail(_ error: any Error) { failure = ScriptError(error, at: .none).text }
 
-  /// Takes in a change of virtual tables, whose rows have no numbers.
-  func take(aligned input: StreamInput, now: Int64) throws {
-    guard !isPaused else { return queue.append((input, now)) }
+  /// Takes in a change as rows, which is the only form that virtual tables have.
+  func take(aligned input: StreamInput, now: Int64) {
+    guard !isPaused || suspension != nil else { return queue.append((input, now)) }
     isDirty = true
-    try perform(StreamStep(.input(input), now: now))
+    perform(StreamStep(.input(input), now: now))
   }
 
   private func input(of change: StreamChange) throws -> StreamInput {
@@ -151,63 +158,133 @@ final class SeriesStream {
       stored: stored.count == change.inserted.count ? inserted : try source.read(stored))
   }
 
+  /// - Throws: any error of the core, after which the stream must not be used.
   func takeHistory(now: Int64) throws {
     if isHeld { return try replayHistory(now: now) }
-    try core.takeHistory(try source.history(now: now), now: now)
-    (isDirty, needsCheckpoint) = (true, true)
+    let watch = StreamWatch(obeysStatement: true, hasGrace: false)
+    try watch.run { try core.takeHistory(try source.history(now: now), now: now) }
+    noteHistory()
+    needsCheckpoint = true
   }
 
   func replayHistory(now: Int64) throws {
-    try perform(StreamStep(.history(try source.history(now: now)), now: now))
+    noteHistory()
+    guard suspension == nil else { return }
+    do { perform(StreamStep(.history(try source.history(now: now)), now: now)) } catch {
+      guard ScriptError(error, at: .none).kind == .memory else { throw error }
+      handle(error, now: now)
+    }
+  }
+
+  private func noteHistory() {
+    unwrittenFrom = (core as? EventStreamCore)?.plan.options.historyStart ?? .min
     isDirty = true
   }
 
   func restoreBacklog(_ steps: [StreamStep]) { (backlog, isDirty) = (steps, !steps.isEmpty) }
 
-  var canPublish: Bool { isDirty && !isPaused && !isHeld }
+  var canPublish: Bool { isDirty && !isPaused && !isHeld && suspension == nil }
 
-  /// Writes what has changed.
+  /// Whether the target has the output for all input.
+  var isWritten: Bool { !isDirty && !isRebuilding && suspension == nil }
+
+  /// Writes one step of what has changed. The stream stays dirty until the last step.
   /// - Parameter thaw: moves rows of the target from segments to its head. It is called under the lock.
-  func publish(now: Int64, _ lock: SeriesLock, thaw: (RowStore.TimeRanges) throws -> Void) -> [SeriesChange] {
+  func publish(
+    now: Int64, _ lock: SeriesLock, _ watch: StreamWatch, thaw: (RowStore.TimeRanges) throws -> Void
+  ) -> [SeriesChange] {
     catchUp()
-    (isDirty, needsCheckpoint) = (false, true)
+    guard suspension == nil else { return [] }
+    needsCheckpoint = true
     var changes: [SeriesChange] = []
     do {
       try target.store.compactIfSparse()
-      let outputs = try lock.released { try core.output(now: now) }
+      let outputs = try lock.released { try watch.run { try core.output(now: now) } }
       try thaw(try target.sealedTimes(of: outputs))
       try lock.released {
         for output in outputs { try target.write(output.parts, output.columns, now: now, into: &changes) }
       }
-    } catch { fail(error) }
+    } catch { handle(error, now: now) }
+    isDirty = core.hasMoreOutput
+    if isWritten { unwrittenFrom = .max }
     return changes
   }
 
   /// Replays `publish`, whose rows the journal has.
-  func discardOutput(now: Int64) throws {
-    if isDirty, !isPaused { try perform(StreamStep(.output, now: now)) }
+  func discardOutput(now: Int64) {
+    if isDirty, !isPaused { perform(StreamStep(.output, now: now)) }
     isDirty = false
+    unwrittenFrom = .max
   }
 
   /// Lets the windows that begin in a range of ticks be written again.
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
-    if isHeld { throw KernelError.value(RecoveryAttempts.holdReason) }
     catchUp()
-    try core.recalculate(times, now: now)
+    if let holdReason { throw KernelError.value(holdReason) }
+    do { try run([StreamStep(.recalculate(times), now: now)] + queuedSteps[...], isReplayed: false) } catch {
+      if ScriptError(error, at: .none).kind != .unsupported { handle(error, now: now) }
+      throw (error as? IncompleteState)?.cause ?? error
+    }
     (failure, target.loss) = (nil, nil)
+    unwrittenFrom = min(unwrittenFrom, times.lowerBound)
     isDirty = true
   }
 
-  func replayRecalculation(_ times: ClosedRange<Int64>, now: Int64) throws {
-    try perform(StreamStep(.recalculate(times), now: now))
+  func replayRecalculation(_ times: ClosedRange<Int64>, now: Int64) {
     (failure, isDirty) = (nil, true)
+    unwrittenFrom = min(unwrittenFrom, times.lowerBound)
+    perform(StreamStep(.recalculate(times), now: now))
   }
 
   // MARK: The clock
 
-  func wake(now: Int64) throws {
-    try perform(StreamStep(.wake, now: now))
+  func wake(now: Int64) {
     isDirty = true
+    perform(StreamStep(.wake, now: now))
+  }
+
+  // MARK: Rebuilding
+
+  func beginRebuilding(now: Int64) {
+    core = core.emptied(now: now)
+    suspension = nil
+    failure = nil
+    deviations.insert(.rebuilt)
+    isDirty = false
+    isRebuilding = true
+  }
+
+  func endRebuilding() {
+    isRebuilding = false
+    if isWritten { unwrittenFrom = .max }
+  }
+
+  /// Takes in stored rows whose output the target has.
+  func takeWritten(_ rows: SeriesSource.Rows, now: Int64) throws {
+    // The next event of the clock is about the rows since the last one.
+    if case .period? = (core as? EventStreamCore)?.plan.trigger { return }
+    core.postponeQueries(true)
+    core.skipGaps(true)
+    defer {
+      core.postponeQueries(false)
+      core.skipGaps(false)
+    }
+    try core.take(StreamInput(deleted: nil, replaced: nil, inserted: rows, stored: rows), now: now)
+    try core.discardOutput(now: now)
+    try requireRoom(afterTaking: rows.count)
+  }
+
+  /// Lets the windows be written again that rows from a tick on may have belonged to.
+  func rewriteWindows(reaching tick: Int64) {
+    (core as? WindowStreamCore)?.markWindows(reaching: tick)
+    isDirty = true
+  }
+
+  /// Takes in stored rows whose output is still to be written.
+  func takeUnwritten(_ rows: SeriesSource.Rows, now: Int64) throws {
+    isDirty = true
+    try core.take(StreamInput(deleted: nil, replaced: nil, inserted: rows, stored: rows), now: now)
+    try requireRoom(afterTaking: rows.count)
   }
 
   // MARK: Pauses
@@ -218,19 +295,21 @@ final class SeriesStream {
   func release() { if isHeld { (isHeld, isDirty) = (false, true) } }
 
   /// - Parameter ignoresUntreated: forgets what happened during the pause.
-  func resume(ignoresUntreated: Bool) throws {
+  func resume(ignoresUntreated: Bool) {
     guard isPaused else { return }
     isPaused = false
-    let waiting = queue
-    queue = []
-    for (input, time) in waiting {
-      if ignoresUntreated { try forget(input, time) } else { try perform(StreamStep(.input(input), now: time)) }
-    }
     isDirty = true
+    if ignoresUntreated { for (input, time) in queue { noteUntreated(input, time) } }
+    let steps = ignoresUntreated ? queue.map { StreamStep(.missingRows, now: $0.time) } : queuedSteps
+    queue = []
+    hasDroppedRows = deviations.contains(.droppedTables)
+    perform(steps)
   }
 
-  private func forget(_ input: StreamInput, _ time: Int64) throws {
-    try perform(StreamStep(.missingRows, now: time))
+  /// The input of the present pause.
+  var queuedSteps: [StreamStep] { queue.map { StreamStep(.input($0.input), now: $0.time) } }
+
+  private func noteUntreated(_ input: StreamInput, _ time: Int64) {
     guard let column = source.source.timeColumn else { return }
     for row in 0..<input.inserted.count {
       untreated.add(Scalar(input.inserted.columns[column], at: row).tick, by: 0, now: time, .untreated)

@@ -5,6 +5,8 @@ struct SortedTimes {
 
   init(_ times: [Int64] = []) { self.times = times }
 
+  var byteCount: Int { times.count * MemoryLayout<Int64>.size }
+
   func contains(_ time: Int64) -> Bool {
     let place = place(of: time)
     return place < times.count && times[place] == time

@@ -27,12 +27,19 @@ struct StreamInput {
   var inserted: SeriesSource.Rows
   /// Of several rows with one key the last one.
   var stored: SeriesSource.Rows
+
+  var allRows: [SeriesSource.Rows] { [deleted, replaced, inserted].compactMap { $0 } }
 }
 
 /// Rows that a stream writes: output columns, and which of their rows belong to which partition.
 struct StreamOutput {
   var parts: [StreamTarget.Part] = []
   var columns: [Vector] = []
+
+  /// A step of output ends with the partition that brings it to so many rows.
+  static let stepRowsMax = 1 << 16
+  /// An estimate of the memory that a row takes while it is computed.
+  static let draftRowBytes = 192
 }
 
 /// The computation of a stream.
@@ -41,7 +48,7 @@ protocol StreamCore: AnyObject {
   /// several statements are handed on together.
   var dependsOnStatements: Bool { get }
 
-  /// Whether it neither waits for the clock nor queries tables.
+  /// Whether it neither waits for the clock nor queries tables of other databases.
   var needsOnlyRows: Bool { get }
 
   /// - Parameter now: nanoseconds since 1970.
@@ -69,8 +76,34 @@ protocol StreamCore: AnyObject {
   /// - Throws: `.unsupported` for a stream without windows.
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws
 
-  /// What has to be written because of everything taken in since the last call, in this order.
+  /// What has to be written because of everything taken in since the last call, in this order. Large output comes in
+  /// several steps: see `hasMoreOutput`.
   func output(now: Int64) throws -> [StreamOutput]
+
+  /// Whether the last call of `output` has left partitions for the next one.
+  var hasMoreOutput: Bool { get }
+
+  /// A core of the same stream without rows, which counts all rows that it is given.
+  func emptied(now: Int64) -> any StreamCore
+
+  /// An estimate of the memory of its state.
+  var byteCount: Int { get }
+
+  /// Whether the output for a range of time can be computed again from the rows of the table.
+  var followsTable: Bool { get }
+
+  /// The windows of the stream, or those of each partition of its trigger.
+  var windowCores: [WindowStreamCore] { get }
+
+  /// The source from which it reads windows back; nil if it reads none.
+  var rereadSource: StreamSource? { get }
+
+  /// Lets closed windows leave memory, where the table can give them again.
+  /// - Precondition: the output has been written.
+  func evictClosedWindows()
+
+  /// Removes the rows of dropped tables from its state. That causes no output.
+  func forgetRows(of isDropped: (_ table: Word) -> Bool)
 
   /// The first tick of a gap that is too long to be filled; nil where all gaps are.
   var unfilledGap: Int64? { get }
@@ -88,6 +121,9 @@ protocol StreamCore: AnyObject {
   /// replayed, too.
   func postponeQueries(_ isReplaying: Bool)
 
+  /// While its output is discarded, a core need not fill gaps.
+  func skipGaps(_ skips: Bool)
+
   func save(_ encoder: inout ByteEncoder)
   /// - Precondition: it has taken in nothing yet.
   func restore(_ decoder: inout ByteDecoder) throws
@@ -98,8 +134,25 @@ extension StreamCore {
     try take(StreamInput(deleted: nil, replaced: nil, inserted: rows, stored: rows), now: now)
   }
 
+  /// The output of all steps.
+  func wholeOutput(now: Int64) throws -> [StreamOutput] {
+    var outputs: [StreamOutput] = []
+    repeat { outputs += try output(now: now) } while hasMoreOutput
+    return outputs
+  }
+
+  func discardOutput(now: Int64) throws { repeat { _ = try output(now: now) } while hasMoreOutput }
+
+  var hasMoreOutput: Bool { false }
+  var byteCount: Int { 0 }
+  var followsTable: Bool { false }
+  var windowCores: [WindowStreamCore] { [] }
+  var rereadSource: StreamSource? { nil }
+  func evictClosedWindows() {}
+  func forgetRows(of isDropped: (_ table: Word) -> Bool) {}
   var hasComputedOutput: Bool { false }
   func postponeQueries(_ isReplaying: Bool) {}
+  func skipGaps(_ skips: Bool) {}
   var needsOnlyRows: Bool { true }
   var countsRowsAgain: Bool { false }
   var firstMovedTick: Int64? { nil }

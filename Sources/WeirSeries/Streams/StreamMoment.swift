@@ -52,6 +52,13 @@ struct EventQuery {
     return collector.names.contains { $0.lowercased() == placeholder }
   }
 
+  /// Whether all tables that it names are in one database.
+  func readsOnly(_ database: String) -> Bool {
+    statement.sourceNames.allSatisfy { name in
+      name.last.text.hasPrefix("%%") || (name.parts.count == 2 ? name.parts[0].seriesText : owner.database) == database
+    }
+  }
+
   private func context(_ moment: StreamMoment, now: Int64) -> QueryContext {
     var context = QueryContext(site, owner, variables, clock, now: now)
     context.moment = moment

@@ -33,6 +33,12 @@ final class StreamNetwork {
   }
   /// Called with the changes that a stream has made, and the number of children that its target had before.
   var didPublish: (SeriesStream, [SeriesChange], Int) -> Void = { _, _, _ in }
+  /// Called once for a stream that was suspended.
+  var didSuspend: (SeriesStream) -> Void = { _ in }
+  /// The answers of `isSelfContained`, by database.
+  private var selfContained: [String: Bool] = [:]
+  /// The number of streams with a trigger of their own, by the database of their source.
+  private var queryCounts: [String: Int] = [:]
 
   /// Rows are handed on when there are as many, or as many for each stream that reads a child of its own: what it costs
   /// to call a stream is shared by its rows.
@@ -70,6 +76,17 @@ final class StreamNetwork {
       }
   }
 
+  /// `isSelfContained`, which is computed once until a stream or topic comes or goes.
+  func isIsolated(_ database: String) -> Bool {
+    if let known = selfContained[database] { return known }
+    let answer = isSelfContained(database)
+    selfContained[database] = answer
+    return answer
+  }
+
+  /// Whether a stream runs queries for the rows of a database.
+  func runsQueries(_ database: String) -> Bool { !queryCounts.isEmpty && queryCounts[database] != nil }
+
   func add(_ stream: SeriesStream) throws {
     let store = stream.source.store
     // Earlier rows are not for this one.
@@ -90,6 +107,8 @@ final class StreamNetwork {
     }
     virtualReaders.add(stream)
     noteWake(stream)
+    if stream.core is EventStreamCore { queryCounts[store.database, default: 0] += 1 }
+    selfContained = [:]
   }
 
   func stream(numbered number: Int) -> SeriesStream? { numbered[number] }
@@ -98,6 +117,10 @@ final class StreamNetwork {
     guard streams.contains(where: { $0 === stream }) else { return }
     streams.removeAll { $0 === stream }
     numbered[stream.number] = nil
+    if stream.core is EventStreamCore, let count = queryCounts[stream.source.store.database] {
+      queryCounts[stream.source.store.database] = count > 1 ? count - 1 : nil
+    }
+    selfContained = [:]
     waiting.removeAll { $0 === stream }
     let others = writers[ObjectIdentifier(stream.target.store)]?.filter { $0 !== stream } ?? []
     writers[ObjectIdentifier(stream.target.store)] = others.isEmpty ? nil : others
@@ -118,6 +141,7 @@ final class StreamNetwork {
     try announceRows(of: store, now: now)
     store.announcedCount = store.count
     feeds.append(feed)
+    selfContained = [:]
     update(ObjectIdentifier(store)) { $0.feeds.append(feed) }
     noteNeed(of: ObjectIdentifier(store))
   }
@@ -127,6 +151,7 @@ final class StreamNetwork {
       update(ObjectIdentifier(feed.source.store)) { $0.feeds.removeAll { $0 === feed } }
     }
     feeds.removeAll { $0.topic == name }
+    selfContained = [:]
     findNeeds()
   }
 
@@ -179,6 +204,11 @@ final class StreamNetwork {
   /// Whether there is something to hand on or to write.
   var isOwing: Bool { !unannounced.isEmpty || !waiting.isEmpty }
 
+  /// The databases whose rows have something to hand on or to write.
+  var owingDatabases: Set<String> {
+    Set(unannounced.lazy.map(\.database)).union(waiting.lazy.map(\.source.store.database))
+  }
+
   // MARK: Changes
 
   /// Hands on what a statement did.
@@ -199,9 +229,12 @@ final class StreamNetwork {
       if change.isPlain {
         changed += try announceRows(of: store, now: now)
       } else {
-        changed += try announceRows(of: store, before: change.inserted.lowerBound, now: now)
+        // The rows that have waited go along, so that the table is not ahead of what the streams are given.
+        let inserted = min(store.announcedCount, change.inserted.lowerBound)..<store.count
+        let whole = SeriesChange(store: store, inserted: inserted, replaced: change.replaced, deleted: change.deleted)
+        forgetNote(of: store)
         store.announcedCount = store.count
-        changed += try announce(change, to: known, now: now)
+        changed += try announce(whole, to: known, now: now)
       }
     }
     for stream in changed where writesAtOnce(stream) { try publish(stream, now: now) }
@@ -214,14 +247,17 @@ final class StreamNetwork {
     try announce([SeriesChange(store: store, inserted: store.count - 1..<store.count)], now: now)
   }
 
-  /// Tells subscribers that the rows of a table go with it. Streams keep what they have counted.
+  /// Tells subscribers that the rows of a table go with it. Streams keep their output, and forget the rows.
   func announceDrop(of table: SeriesTable, now: Int64) throws {
     guard let known = readers[ObjectIdentifier(table.store)] else { return }
     try announceRows(of: table.store, now: now)
     guard table.lastTick != nil else { return }
     if known.feeds.contains(where: { $0.hasRemoved && $0.source.reads(table) }) { try thaw(table, now: now) }
     let rows = table.rowNumbers()
-    for stream in known.all where stream.source.reads(table) { stream.deviations.insert(.droppedTables) }
+    for stream in known.all where stream.source.reads(table) {
+      stream.deviations.insert(.droppedTables)
+      stream.hasDroppedRows = true
+    }
     for feed in known.feeds where feed.source.reads(table) {
       deliver(try feed.rows(of: StreamChange(deleted: rows.map { $0 }), now: now), to: feed)
     }
@@ -241,7 +277,7 @@ final class StreamNetwork {
       return rows
     }
     for (stream, rows) in zip(moving, rows) where !rows.isEmpty {
-      try stream.take(StreamChange(deleted: rows.map { $0 }), now: now)
+      stream.receive(StreamChange(deleted: rows.map { $0 }), now: now)
     }
     let all = table.rowNumbers()
     let subscribed = feeds.filter { $0.hasRemoved && $0.source.family != nil && $0.source.reads(table) }
@@ -250,9 +286,9 @@ final class StreamNetwork {
     for (feed, old) in zip(subscribed, old) {
       deliver(try old.followed(by: try feed.rows(of: StreamChange(inserted: all), now: now)), to: feed)
     }
-    for stream in reading where !stream.movesRows { try stream.keepOldTags() }
+    for stream in reading where !stream.movesRows { stream.keepOldTags() }
     for (stream, rows) in zip(moving, rows) where !rows.isEmpty {
-      try stream.take(StreamChange(inserted: rows), now: now)
+      stream.receive(StreamChange(inserted: rows), now: now)
       note(stream)
       if writesAtOnce(stream) { try publish(stream, now: now) }
     }
@@ -264,14 +300,17 @@ final class StreamNetwork {
     unannounced.append(store)
   }
 
+  private func forgetNote(of store: RowStore) {
+    guard store.isNoted else { return }
+    store.isNoted = false
+    unannounced.removeAll { $0 === store }
+  }
+
   /// Hands on rows that came behind the others and are still there.
   @discardableResult
-  private func announceRows(of store: RowStore, before end: Int? = nil, now: Int64) throws -> [SeriesStream] {
-    let rows = store.announcedCount..<(end ?? store.count)
-    if store.isNoted {
-      store.isNoted = false
-      unannounced.removeAll { $0 === store }
-    }
+  private func announceRows(of store: RowStore, now: Int64) throws -> [SeriesStream] {
+    let rows = store.announcedCount..<store.count
+    forgetNote(of: store)
     guard !rows.isEmpty, let known = readers[ObjectIdentifier(store)] else { return [] }
     store.announcedCount = rows.upperBound
     return try announce(SeriesChange(store: store, inserted: rows), to: known, now: now)
@@ -280,18 +319,18 @@ final class StreamNetwork {
   private func announce(_ change: SeriesChange, to known: StoreReaders, now: Int64) throws -> [SeriesStream] {
     var told: [SeriesStream] = []
     let repeated = change.replaced.isEmpty ? [] : lock.released(change.repeatedRows)
-    func tell(_ stream: SeriesStream, _ part: StreamChange) throws {
+    func tell(_ stream: SeriesStream, _ part: StreamChange) {
       // Where updates are ignored each row counts, also one that is there already.
       let part = stream.options.ignoresUpdates ? part : part.without(repeated)
       if part.isNothing { return }
-      try lock.released { try stream.take(part, now: now) }
+      lock.released { stream.receive(part, now: now) }
       told.append(stream)
     }
-    for stream in known.whole { try tell(stream, change.whole) }
+    for stream in known.whole { tell(stream, change.whole) }
     for feed in known.feeds { self.tell(feed, change, repeated, now: now) }
     if !known.ofChild.isEmpty {
       for (table, part) in lock.released({ change.parts { known.ofChild[$0] != nil } }) {
-        for stream in known.ofChild[table] ?? [] { try tell(stream, part) }
+        for stream in known.ofChild[table] ?? [] { tell(stream, part) }
       }
     }
     for stream in told { note(stream) }
@@ -315,6 +354,10 @@ final class StreamNetwork {
 
   /// Notes that a stream may have something to write.
   func note(_ stream: SeriesStream) {
+    if stream.isSuspensionNew {
+      stream.isSuspensionNew = false
+      didSuspend(stream)
+    }
     if stream.isDirty, !stream.isWaiting {
       stream.isWaiting = true
       waiting.append(stream)
@@ -343,17 +386,31 @@ final class StreamNetwork {
   func publish(_ stream: SeriesStream, now: Int64) throws {
     try prepareOutput(of: stream, now: now)
     guard stream.canPublish else { return }
-    let childCount = stream.target.store.lines.count
-    let changes = stream.publish(now: now, lock) { try thaw($0, of: stream.target.store, now: now) }
-    didPublish(stream, changes, childCount)
-    noteWake(stream)
-    try announce(changes, now: now)
+    try publish(stream, now: now, StreamWatch(obeysStatement: true), firstBytes: nil)
+  }
+
+  /// Writes the output of a stream step by step.
+  /// - Parameter firstBytes: the size of the target's head when the work began; nil for its present size.
+  func publish(_ stream: SeriesStream, now: Int64, _ watch: StreamWatch, firstBytes: Int?) throws {
+    let store = stream.target.store
+    let firstBytes = firstBytes ?? store.headBytes
+    defer { note(stream) }
+    while stream.canPublish {
+      // The rows of earlier steps need room for their flush, and for their replay in the next process.
+      do { try BufferPool.checkRoom(bytes: 4 * (store.headBytes - firstBytes)) } catch {
+        return stream.handle(error, now: now)
+      }
+      let childCount = store.lines.count
+      let changes = stream.publish(now: now, lock, watch) { try thaw($0, of: store, now: now) }
+      didPublish(stream, changes, childCount)
+      try announce(changes, now: now)
+    }
   }
 
   /// Replays `publish` of a stream, without its rows.
   func discardOutput(of stream: SeriesStream, now: Int64) throws {
     try prepareOutput(of: stream, now: now)
-    try stream.discardOutput(now: now)
+    stream.discardOutput(now: now)
   }
 
   /// Lets all streams take in all rows, and write what they owe.
@@ -376,7 +433,7 @@ final class StreamNetwork {
   func wake(now: Int64) throws {
     for store in unannounced where lock.mayTouch(store.database) { try announceRows(of: store, now: now) }
     for stream in streams where mayTouch(stream) && stream.wakeTime <= now {
-      try stream.wake(now: now)
+      stream.wake(now: now)
       note(stream)
     }
     nextWake = streams.filter(mayTouch).map(\.wakeTime).min() ?? .max

@@ -93,7 +93,7 @@ struct StreamReferee {
     try referee.takeHistory(rows, now: now)
     referee.lastHistoryStart = core.lastHistoryStart
     if core.clockRule.isForced { referee.wake(now: now) }
-    return try referee.output(now: now)
+    return try referee.wholeOutput(now: now)
   }
 
   /// - Parameter core: one that has taken in nothing yet.
@@ -101,7 +101,7 @@ struct StreamReferee {
     of core: any StreamCore, _ rows: SeriesSource.Rows, now: Int64
   ) throws -> [StreamOutput] {
     try core.takeHistory(rows, now: now)
-    return try core.output(now: now)
+    return try core.wholeOutput(now: now)
   }
 
   /// - Parameter isShared: whether other partitions write to the same table.
@@ -200,6 +200,7 @@ struct StreamReferee {
     }
     if stream.untreated.mayHave(reach) { return "rows of a pause were not treated" }
     if let end = windows?.historyEnd, reach.lowerBound <= end { return "rows came before the stream" }
+    if stream.deviations.contains(.rebuilt) { return "the stream was held, and has not written this window again" }
     if let failure = stream.failure { return "the stream could not compute something: \(failure)" }
     if stream.isPaused { return "the stream is paused" }
     if stream.core is PointStreamCore, stream.deviations.contains(.earlierRows) { return "rows came before the stream" }

@@ -10,6 +10,8 @@ final class StreamSource {
   let family: SuperTable?
   let table: SeriesTable?
   let store: RowStore
+  /// The step that the core is taking, and later ones, whose changes the table has already.
+  var pendingSteps: ArraySlice<StreamStep> = []
   private var columns: [SeriesSnapshot.Column] = []
   /// The version of the store that `columns` belongs to.
   private var version = -1
@@ -80,6 +82,52 @@ final class StreamSource {
     try source.read(used, range, tables: tables)
   }
 
+  /// The rows in a range of ticks as the core knows them: without the changes that it has not taken yet.
+  /// - Parameter tables: as for `storedRows`. The result may also have rows of other tables.
+  func rowsBeforePendingSteps(_ range: ClosedRange<Int64>, of tables: [Int]?) throws -> [SeriesSource.Rows] {
+    var changed: Set<RowID> = []
+    var batches: [SeriesSource.Rows] = []
+    /// The rows in the range that no earlier step has changed.
+    func firstChanged(_ rows: SeriesSource.Rows) -> [Int] {
+      (0..<rows.count).filter { range.contains(rows.tick(at: $0)) && changed.insert(id(of: $0, in: rows)).inserted }
+    }
+    for step in pendingSteps {
+      guard case .input(let input) = step.work else { continue }
+      for case var old? in [input.deleted, input.replaced] {
+        try old.keep(firstChanged(old))
+        batches.append(old)
+      }
+      _ = firstChanged(input.inserted)
+    }
+    let unannounced = (store.announcedCount..<store.count).filter { row in
+      table?.family == nil || Int(store.owners[row]) == table?.ordinal
+    }
+    if !unannounced.isEmpty { _ = firstChanged(try read(RowNumbers(unannounced))) }
+    var stored = try storedRows(range, of: tables)
+    if !changed.isEmpty { try stored.keep((0..<stored.count).filter { !changed.contains(id(of: $0, in: stored)) }) }
+    return [stored] + batches
+  }
+
+  private struct RowID: Hashable {
+    let table: Word
+    let key: RowKey
+  }
+
+  private func id(of row: Int, in rows: SeriesSource.Rows) -> RowID {
+    let second = store.hasSecondKey ? Scalar(rows.columns[1], at: row) : .null
+    return RowID(table: rows.tables[row], key: RowKey(time: rows.tick(at: row), second: second))
+  }
+
+  /// The time of the earliest row that a change touches, in ticks.
+  func earliestTick(of change: StreamChange) -> Int64 {
+    let column = store.columns[0]
+    let times = column.pointer(Int64.self)
+    var earliest = Int64.max
+    for index in 0..<change.inserted.count { earliest = min(earliest, times[change.inserted[index]]) }
+    for row in change.deleted { earliest = min(earliest, times[row]) }
+    return earliest == .max ? .max : earliest / source.precision.stored(Int64(1))
+  }
+
   /// All rows that a query would see.
   func history(now: Int64) throws -> SeriesSource.Rows {
     try source.frozen(now: now).read(used, .min ... .max)
@@ -87,4 +135,18 @@ final class StreamSource {
 
   /// The first tick that has not expired.
   func firstTick(now: Int64) -> Int64 { source.database?.firstTick(now: now) ?? .min }
+}
+
+// The first column of a stored table is its timestamp.
+extension SeriesSource.Rows {
+  fileprivate func tick(at row: Int) -> Int64 { columns[0].pointer(Int64.self)[row] }
+
+  /// `Int64.max` without rows, and `Int64.min` where the timestamps were not read.
+  var earliestTick: Int64 {
+    let column = columns[0]
+    guard column.count == count else { return .min }
+    return withExtendedLifetime(column) {
+      UnsafeBufferPointer(start: column.pointer(Int64.self), count: count).min() ?? .max
+    }
+  }
 }

@@ -6,9 +6,9 @@ struct TouchedPartitions {
 
   subscript(partition: Int) -> PartitionLine.Effect { effects[partition].effect }
 
-  mutating func change(_ partition: Int, _ body: (inout PartitionLine.Effect) -> Void) {
+  mutating func change(_ partition: Int, _ body: (inout PartitionLine.Effect) throws -> Void) rethrows {
     while effects.count <= partition { effects.append((PartitionLine.Effect(), false)) }
-    body(&effects[partition].effect)
+    try body(&effects[partition].effect)
     guard !effects[partition].isListed, !effects[partition].effect.isNothing else { return }
     effects[partition].isListed = true
     numbers.append(partition)

@@ -11,23 +11,32 @@ extension WindowStreamCore {
     return intervals
   }
 
-  /// - Precondition: the output has been written.
   func evictClosedWindows() {
+    if options.ignoresExpired || query.fill != nil || !query.program.rule.isInterval { return raiseHorizons() }
     guard let old = evictable, let limit = threshold, limit > 0, changes.isEmpty,
       let firstOpen = old.rule.starts(over: limit).last, firstOpen > evictedBefore ?? .min
     else { return }
-    let kept = emptyBook(like: old)
-    for (partition, line) in old.lines.enumerated() {
-      for slice in line.slices[line.place(of: firstOpen)...] {
-        for number in old.entries(of: slice) { kept.restoreEntry(old.rows[number], in: partition) }
-      }
-    }
-    _ = kept.takeChanges()
+    let kept = copy(of: old, from: { _ in firstOpen }, of: { _ in true })
     // Only of windows that began before the stream is it unknown whether they were written.
     for partition in written.indices {
       _ = written[partition].replace(after: historyEnd ?? .min, before: firstOpen, with: [])
     }
     (book, evictedBefore) = (kept, firstOpen)
+  }
+
+  /// A book with the rows of some tables, in each partition from the start of a slice on.
+  func copy(of old: IntervalBook, from firstTick: (Int) -> Int64, of isKept: (_ table: Word) -> Bool) -> IntervalBook {
+    let kept = emptyBook(like: old)
+    kept.hasMovedRows = old.hasMovedRows
+    for (partition, line) in old.lines.enumerated() {
+      for slice in line.slices[line.place(of: firstTick(partition))...] {
+        for number in old.entries(of: slice) where isKept(old.rows[number][1]) {
+          kept.restoreEntry(old.rows[number], in: partition)
+        }
+      }
+    }
+    kept.ignoreChanges()
+    return kept
   }
 
   /// A book without rows that numbers the partitions alike.
@@ -60,8 +69,11 @@ extension WindowStreamCore {
       let time = evictedColumn.pointer(Int64.self)[row]
       let slice = intervals.sliceRule.start(before: time)
       if let last, last == (partition, slice) { continue }
+      try Interruption.check()
+      // The windows that also cover the previous slice are marked.
+      let known = last.flatMap { $0.partition == partition && $0.slice < slice ? $0.slice : nil } ?? .min
       last = (partition, slice)
-      for start in intervals.rule.starts(over: time)
+      for start in intervals.rule.starts(over: time, after: known)
       where !isRemoved || start > historyEnd ?? .min || written[partition].contains(start) {
         changes[partition, default: []].insert(start)
       }
@@ -90,6 +102,7 @@ extension WindowStreamCore {
     let tables = try intervals.finder.tablesOfPartitions()
     var (outputs, rest): ([StreamOutput], ArraySlice<Int64>) = ([], changed.keys.sorted()[...])
     while let first = rest.first {
+      try Interruption.check()
       var (windows, partitions, last): ([WindowID], Set<Int>, Int64) = ([], [], first)
       var (startCount, tableCount) = (0, tables == nil ? source.source.ordinals.count : 0)
       while let start = rest.first, start <= intervals.rule.next(after: last),
@@ -141,9 +154,9 @@ extension SeriesStream {
 
   /// Lets closed windows leave memory, where the table can give them again.
   func evictClosedWindows() {
-    guard !isPaused, !isHeld, !isDirty, backlog.isEmpty, untreated.count == 0, failure == nil, source.isAttached,
-      !deviations.contains(.droppedTables)
+    guard !isPaused, !isHeld, !isDirty, backlog.isEmpty, untreated.count == 0, failure == nil, source.isAttached
     else { return }
-    (core as? WindowStreamCore)?.evictClosedWindows()
+    forgetDroppedTables()
+    core.evictClosedWindows()
   }
 }

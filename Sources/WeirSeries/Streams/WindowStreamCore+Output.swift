@@ -45,15 +45,22 @@ extension WindowStreamCore {
   func wake(now: Int64) { clockRule.wake(now: now) }
 
   func output(now: Int64) throws -> [StreamOutput] {
+    let continues = hasMoreOutput
+    hasMoreOutput = false
     collectChanges()
     if clockRule.isForced { return try forcedOutput(now) }
     guard let limit = threshold else { return [] }
-    let due = clockRule.takeDue()
-    for window in due { changes[window.partition, default: []].insert(window.start) }
+    if !continues { dueWindows = clockRule.takeDue() }
+    for window in dueWindows where !continues { changes[window.partition, default: []].insert(window.start) }
     while let entry = closing.pop(before: limit) { changes[entry.partition, default: []].insert(entry.start) }
     let evicted = try evictedOutput(now: now)
-    let drafts = changes.keys.sorted().map { draft($0, changes[$0] ?? [], limit, due) }
-    changes = [:]
+    var (drafts, lineCount): ([Draft], Int) = ([], 0)
+    for partition in changes.keys.sorted() where lineCount < StreamOutput.stepRowsMax {
+      let draft = try draft(partition, changes.removeValue(forKey: partition) ?? [], limit, dueWindows)
+      drafts.append(draft)
+      lineCount += draft.lines.count
+    }
+    hasMoreOutput = !changes.isEmpty
     return try evicted + finished(drafts, now)
   }
 
@@ -65,7 +72,7 @@ extension WindowStreamCore {
     return place < book.windowCount(of: partition) && book.window(place, of: partition).start == start ? place : nil
   }
 
-  private func isClosed(_ place: Int, _ partition: Int, _ limit: Int64) -> Bool {
+  func isClosed(_ place: Int, _ partition: Int, _ limit: Int64) -> Bool {
     query.program.isClosed(
       book.window(place, of: partition), isLast: place == book.windowCount(of: partition) - 1, limit)
   }
@@ -77,7 +84,7 @@ extension WindowStreamCore {
 
   // MARK: Windows that changed
 
-  private func draft(_ partition: Int, _ starts: Set<Int64>, _ limit: Int64, _ due: Set<WindowID>) -> Draft {
+  private func draft(_ partition: Int, _ starts: Set<Int64>, _ limit: Int64, _ due: Set<WindowID>) throws -> Draft {
     var starts = starts
     if query.program.rule.isState, options.trigger != .atOnce {
       // A new run closes the one before it.
@@ -87,12 +94,14 @@ extension WindowStreamCore {
       }
     }
     var draft = Draft(partition: partition)
-    let sorted = starts.sorted()
+    let firstStart = horizons[partition]?.firstStart ?? .min
+    let sorted = try starts.lazy.filter { $0 >= firstStart }.sortedRows(by: <)
     if query.fill != nil {
-      fill(&draft, sorted, limit, due)
+      try fill(&draft, sorted, limit, due)
       return draft
     }
     for start in sorted {
+      try Interruption.check()
       let place = place(of: start, in: partition)
       switch place.map({ visibility($0, partition, limit, due) }) ?? .hidden {
       case .shown:
@@ -121,7 +130,7 @@ extension WindowStreamCore {
   // MARK: Windows without rows
 
   /// Makes the rows between the windows that are written anew, wherever one of them changed.
-  private func fill(_ draft: inout Draft, _ starts: [Int64], _ limit: Int64, _ due: Set<WindowID>) {
+  private func fill(_ draft: inout Draft, _ starts: [Int64], _ limit: Int64, _ due: Set<WindowID>) throws {
     guard case .interval(let rule) = query.program.rule else { return }
     let partition = draft.partition
     let count = book.windowCount(of: partition)
@@ -135,6 +144,7 @@ extension WindowStreamCore {
     }
     var done = Int64.min
     for changed in starts where changed > done {
+      try Interruption.check()
       var before = book.place(of: changed, in: partition) - 1
       while before >= 0, !isShown(before) { before -= 1 }
       var after = before + 1
@@ -150,8 +160,10 @@ extension WindowStreamCore {
       let high = after < count ? start(after) : .max
       let first = draft.lines.count
       if let gap = unfilledGap, gap > low, gap < high { unfilledGap = nil }
-      append(shown.map { row($0, partition) }, rule, &draft) { $0 > low && $0 < high }
-      if fillsTail, high == .max, let last = shown.last { fillTail(behind: last, partition, limit, rule, &draft) }
+      try append(shown.map { row($0, partition) }, rule, &draft) { $0 > low && $0 < high }
+      if fillsTail, !skipsGaps, high == .max, let last = shown.last {
+        fillTail(behind: last, partition, limit, rule, &draft)
+      }
       draft.runs.append(first..<draft.lines.count)
       let new = draft.lines[first...].filter(\.isWritten).map(\.row.start)
       draft.removed += written[partition].replace(after: low, before: high, with: new)
@@ -177,22 +189,27 @@ extension WindowStreamCore {
 
   private func append(
     _ rows: [WindowedQuery.Row], _ rule: IntervalRule, _ draft: inout Draft, isWritten: (Int64) -> Bool
-  ) {
+  ) throws {
     for (index, row) in rows.enumerated() {
       draft.lines.append(Line(row: row, isWritten: isWritten(row.start)))
       guard index + 1 < rows.count else { break }
       var start = rule.next(after: row.start)
-      let most = fillsTail ? StreamGap.eventsMax : StreamGap.pointsMax
-      if rule.stepCount(from: row.start, to: rows[index + 1].start) > most {
-        unfilledGap = start
-        continue
+      let count = rule.stepCount(from: row.start, to: rows[index + 1].start)
+      if count > gapMax { unfilledGap = start }
+      if count > gapMax || skipsGaps { continue }
+      if count > StreamOutput.stepRowsMax {
+        try BufferPool.checkRoom(bytes: (draft.lines.count + Int(count)) * StreamOutput.draftRowBytes)
       }
       while start < rows[index + 1].start {
+        try Interruption.check(atRow: draft.lines.count)
         draft.lines.append(Line(row: emptyRow(start, row.partition, rule), isWritten: true))
         start = rule.next(after: start)
       }
     }
   }
+
+  /// The number of windows in the longest gap that is filled.
+  var gapMax: Int64 { fillsTail ? StreamGap.eventsMax : StreamGap.pointsMax }
 
   private func emptyRow(_ start: Int64, _ partition: Int, _ rule: IntervalRule) -> WindowedQuery.Row {
     WindowedQuery.Row(partition: partition, start: start, end: rule.end(of: start), place: nil)
@@ -204,7 +221,8 @@ extension WindowStreamCore {
     changes = [:]
     let passed = clockRule.takePassed()
     guard !passed.isEmpty, case .interval(let rule) = query.program.rule else { return [] }
-    let drafts = book.keys.indices.map { partition -> Draft in
+    let drafts = try book.keys.indices.map { partition -> Draft in
+      try Interruption.check()
       var draft = Draft(partition: partition)
       if query.fill != nil, let first = passed.first {
         // The window before gives its values to those that are empty.
@@ -228,6 +246,9 @@ extension WindowStreamCore {
   // MARK: Values
 
   private func finished(_ drafts: [Draft], _ now: Int64) throws -> [StreamOutput] {
+    // The journal has the values of replayed output.
+    if isReplaying { return [] }
+    try BufferPool.checkRoom(bytes: drafts.reduce(0) { $0 + $1.lines.count } * StreamOutput.draftRowBytes)
     let all = drafts.flatMap(\.lines)
     guard !all.isEmpty || drafts.contains(where: { !$0.removed.isEmpty }) else { return [] }
     var columns = try query.columns(of: all.map(\.row), book, now: clock.precision.ticks(ofNanoseconds: now))

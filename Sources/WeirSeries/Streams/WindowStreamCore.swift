@@ -9,7 +9,20 @@ final class WindowStreamCore: StreamCore {
   var book: any WindowBook
   /// Windows that start before it are not in `book`: see `WindowStreamCore+Eviction`.
   var evictedBefore: Int64?
+  /// By partition: see `WindowStreamCore+Horizons`.
+  var horizons: [Int: WindowHorizon] = [:]
+  /// The latest `safeTick` of all horizons.
+  var safeTick = Int64.min
+  /// For the windows of a trigger: reads the stored rows of their partition in a range of ticks.
+  var readRows: ((ClosedRange<Int64>) throws -> [SeriesSource.Rows])?
+  /// For the windows of a trigger: the starts of those that were read back.
+  var recalledStarts: [Int64] = []
   private(set) var isReplaying = false
+  var hasMoreOutput = false
+  /// Open windows whose `max_delay` has passed, until all steps of the output are taken.
+  var dueWindows: Set<WindowID> = []
+  /// Whether output that is discarded leaves out the windows without rows.
+  private(set) var skipsGaps = false
   /// The latest time that any row had.
   var latest: Int64?
   var copyCount: Word = 0
@@ -31,7 +44,7 @@ final class WindowStreamCore: StreamCore {
   /// Whether closed windows without rows are written before there is one with rows behind them.
   var fillsTail = false
   /// Whether the query asks for the time of the statement.
-  private let readsClock: Bool
+  let readsClock: Bool
 
   init(
     _ query: WindowedQuery, _ source: StreamSource, _ options: StreamOptions, _ clock: SeriesClock, readsClock: Bool,
@@ -57,7 +70,22 @@ final class WindowStreamCore: StreamCore {
   }
   var firstMovedTick: Int64? { historyEnd.map { $0 + 1 } }
 
+  var followsTable: Bool { !clockRule.isForced }
+  var windowCores: [WindowStreamCore] { [self] }
+  var rereadSource: StreamSource? { source }
+  var byteCount: Int { written.reduce(book.byteCount) { $0 + $1.byteCount } }
+
+  func emptied(now: Int64) -> any StreamCore {
+    var options = options
+    options.fillsHistory = true
+    let core = WindowStreamCore(query, source, options, clock, readsClock: readsClock, now: now)
+    core.lateRows = lateRows
+    return core
+  }
+
   func postponeQueries(_ isReplaying: Bool) { self.isReplaying = isReplaying }
+
+  func skipGaps(_ skips: Bool) { skipsGaps = skips }
 
   func noteMissingRows() { (book as? IntervalBook)?.knowsAllRows = false }
 
@@ -94,6 +122,12 @@ final class WindowStreamCore: StreamCore {
   }
 
   func take(_ input: StreamInput, now: Int64) throws {
+    try lowerHorizons(for: input, now: now)
+    try apply(input, now: now)
+  }
+
+  /// Changes the windows that are in memory.
+  func apply(_ input: StreamInput, now: Int64) throws {
     // Rows of one statement do not make each other late.
     var intake = Intake(limit: threshold, now: clock.precision.ticks(ofNanoseconds: now))
     intake.hasSpreadKeys =
@@ -106,7 +140,7 @@ final class WindowStreamCore: StreamCore {
     let times = input.inserted.columns[query.encoder.timeColumn]
     let ticks = times.pointer(Int64.self)
     for row in 0..<times.count { latest = max(latest ?? .min, ticks[row]) }
-    book.settle()
+    try book.settle()
     if case .maxDelay = options.trigger { noteDelays(now) }
   }
 
@@ -156,12 +190,28 @@ final class WindowStreamCore: StreamCore {
       let rows = try source.storedRows(times.lowerBound...min(times.upperBound, evictedBefore))
       _ = try withoutEvicted(rows, isRemoved: false, now: clock.precision.ticks(ofNanoseconds: now))
     }
+    try lowerHorizons(
+      before: horizons.filter { $0.value.safeTick > times.lowerBound }.mapValues { _ in times.lowerBound },
+      now: clock.precision.ticks(ofNanoseconds: now))
     collectChanges()
     for partition in book.keys.indices {
       var place = book.place(of: times.lowerBound, in: partition)
       while place < book.windowCount(of: partition), times.contains(book.window(place, of: partition).start) {
         changes[partition, default: []].insert(book.window(place, of: partition).start)
         place += 1
+      }
+    }
+  }
+
+  /// Marks as changed the last window of each partition, and the others that reach a tick.
+  func markWindows(reaching tick: Int64) {
+    collectChanges()
+    for partition in book.keys.indices {
+      let count = book.windowCount(of: partition)
+      for place in (0..<count).reversed() {
+        let window = book.window(place, of: partition)
+        guard place == count - 1 || window.end >= tick else { break }
+        changes[partition, default: []].insert(window.start)
       }
     }
   }
@@ -177,6 +227,7 @@ final class WindowStreamCore: StreamCore {
     guard !late.isEmpty else { return }
     let partitions = try intervals.finder.partitions(of: rows, now: intake.now)
     for row in late {
+      try Interruption.check()
       for start in intervals.rule.starts(over: times[row]) where start <= historyEnd {
         let window = WindowID(partition: partitions[row], start: start)
         if recalled.insert(window).inserted { try recall(window, intervals, intake) }

@@ -11,7 +11,10 @@ struct TagFollowers {
 extension SeriesSite {
   /// Applies `SeriesEffect.setOptions`.
   func setOptions(of found: Found, to options: TableOptions) throws {
-    if options.isVirtual { found.ownStore?.isVirtual = true }
+    if options.isVirtual {
+      found.ownStore?.isVirtual = true
+      found.database.hasHadVirtualTables = true
+    }
     switch found {
     case .family(let family): family.options = options
     case .table(let table):
@@ -27,7 +30,7 @@ extension SeriesSite {
       if !options.tagSources.isEmpty, tagFollowers.known.insert(ObjectIdentifier(table)).inserted {
         tagFollowers.tables.append(table)
       }
-      if options.columnSources != old.columnSources { try network.virtualReaders.noteOtherSources(of: table, now: now) }
+      if options.columnSources != old.columnSources { network.virtualReaders.noteOtherSources(of: table, now: now) }
     }
   }
 

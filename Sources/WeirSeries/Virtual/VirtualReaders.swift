@@ -48,18 +48,18 @@ final class VirtualReaders {
   func reads(_ store: RowStore) -> Bool { !isEmpty && links().stores.contains(ObjectIdentifier(store)) }
 
   /// Takes note of an effect before it is applied.
-  func note(_ effect: SeriesEffect, now: Int64) throws {
+  func note(_ effect: SeriesEffect, now: Int64) {
     guard !isEmpty else { return }
     if effect.changesSchema || effect.createsTables && known?.lacksSources != false { known = nil }
     // A source that comes back has other rows than the streams have counted.
-    if effect.changesSchema { for stream in streams { try stream.perform(StreamStep(.missingRows, now: now)) } }
+    if effect.changesSchema { for stream in streams { stream.perform(StreamStep(.missingRows, now: now)) } }
   }
 
   /// Takes note of a virtual table that is new or has other sources. Their present rows are not counted.
-  func noteOtherSources(of table: SeriesTable, now: Int64) throws {
+  func noteOtherSources(of table: SeriesTable, now: Int64) {
     known = nil
     for stream in streams {
-      try stream.perform(StreamStep(.missingRows, now: now))
+      stream.perform(StreamStep(.missingRows, now: now))
       if stream.source.reads(table), table.lastTick != nil { stream.deviations.insert(.earlierRows) }
     }
   }
@@ -112,7 +112,7 @@ final class VirtualReaders {
       let input = StreamInput(
         deleted: try SeriesSource.Rows.joined(inputs.compactMap(\.deleted)),
         replaced: try SeriesSource.Rows.joined(inputs.compactMap(\.replaced)), inserted: rows, stored: rows)
-      try stream.take(aligned: input, now: now)
+      stream.take(aligned: input, now: now)
       told.append(stream)
     }
     return told

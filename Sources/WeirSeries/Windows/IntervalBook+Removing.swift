@@ -15,6 +15,7 @@ extension IntervalBook {
       let numbers = rows.extend(old.count - done)
       write(old, inputs, done..<done + numbers.count, to: rows[numbers.lowerBound], floor, nil)
       for number in numbers {
+        try Interruption.check()
         let isSpared = intake.ignoresExpired && isExpired(rows[number][0], floor)
         let partition = partitions[done]
         done += 1

@@ -44,6 +44,7 @@ extension IntervalBook {
     var merger = SliceMerger(self, aggregate)
     return try rows.map { row in
       guard row.place != nil else { return .null }
+      try Interruption.check()
       if case .whole(let function) = wanted.function {
         let values = self.values(
           of: wanted.input, in: merger.slices(of: row), for: row.end, isOneAtATime: function.readsOneRowAtATime)
@@ -116,7 +117,7 @@ extension IntervalBook {
   /// The first row of a window.
   private func first(of row: WindowedQuery.Row) -> Int? {
     let slices = SliceMerger.slices(of: row, in: self)
-    if slices.contains(where: { self.slices[$0].pointee.hasFloors }) {
+    if hasFloors, slices.contains(where: { self.slices[$0].pointee.hasFloors }) {
       return orderedRows(of: slices, for: row.end).first
     }
     guard let index = slices.first else { return nil }
@@ -155,7 +156,9 @@ private struct SliceMerger {
   /// What is known of the rows in a window.
   mutating func state(of row: WindowedQuery.Row) -> AggregateAccumulator {
     let slices = slices(of: row)
-    if slices.contains(where: { book.slices[$0].pointee.hasFloors }) { return computed(slices, for: row.end) }
+    if book.hasFloors, slices.contains(where: { book.slices[$0].pointee.hasFloors }) {
+      return computed(slices, for: row.end)
+    }
     let state = book.rule.isTumbling ? state(ofSlice: slices[slices.startIndex]) : merged(slices, in: row.partition)
     let isOrdered = slices.count == 1 && !book.slices[slices[slices.startIndex]].pointee.isDisordered
     return state.hasCancelled || (!isOrdered && state.dependsOnOrder) ? computed(slices, for: .max) : state

@@ -104,6 +104,17 @@ final class IntervalBook: WindowBook {
   }
 
   var keys: [[Word]] { finder.numbers.keys }
+  var partitionNumbers: PartitionNumbers { finder.numbers }
+
+  var byteCount: Int {
+    let sliceBytes = MemoryLayout<Slice>.stride + steps.count * MemoryLayout<AggregateAccumulator>.stride
+    let words = rows.count * width + lines.reduce(0) { $0 + $1.windowStarts.count }
+    return words * MemoryLayout<Word>.size + slices.count * sliceBytes
+  }
+
+  func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool {
+    partition < lines.count && lines[partition].slices.contains { entries(of: $0).contains { isWanted(rows[$0][1]) } }
+  }
 
   // MARK: Rows
 
@@ -130,6 +141,11 @@ final class IntervalBook: WindowBook {
       done += numbers.count
     }
     return late
+  }
+
+  func prepend(_ batches: [SeriesSource.Rows], now: Int64) throws {
+    for batch in batches { _ = try add(batch, Intake(now: now)) }
+    ignoreChanges()
   }
 
   /// Gives new partitions their lines.
@@ -254,7 +270,10 @@ final class IntervalBook: WindowBook {
       lines[partition].slices.insert(index, at: place)
       lines[partition].sliceStarts.insert(start, at: place)
     }
-    if !rule.isTumbling { for window in rule.starts(over: start) { lines[partition].addWindow(window) } }
+    guard !rule.isTumbling else { return index }
+    // The windows that also cover the previous slice are known.
+    let known = place > 0 ? lines[partition].sliceStarts[place - 1] : .min
+    for window in rule.starts(over: start, after: known).reversed() { lines[partition].addWindow(window) }
     return index
   }
 
@@ -282,19 +301,30 @@ final class IntervalBook: WindowBook {
 
   func takeChanges() -> [Int: Set<Int64>] {
     var changes: [Int: Set<Int64>] = [:]
+    if rule.isTumbling {
+      for index in touched { changes[slices[index].pointee.partition, default: []].insert(slices[index].pointee.start) }
+    } else {
+      // In this order each window is listed once, however many of its slices have changed.
+      var previous = (partition: -1, start: Int64.min)
+      for slice in touched.map({ (slices[$0].pointee.partition, slices[$0].pointee.start) }).sorted(by: <) {
+        let known = slice.0 == previous.partition ? previous.start : .min
+        changes[slice.0, default: []].formUnion(rule.starts(over: slice.1, after: known))
+        previous = slice
+      }
+    }
+    ignoreChanges()
+    return changes
+  }
+
+  /// Forgets which slices have changed.
+  func ignoreChanges() {
     for index in touched {
       let slice = slices[index]
       slice.pointee.isTouched = false
-      if rule.isTumbling {
-        changes[slice.pointee.partition, default: []].insert(slice.pointee.start)
-      } else {
-        changes[slice.pointee.partition, default: []].formUnion(rule.starts(over: slice.pointee.start))
-      }
       // One with floors may have rows that closed windows still count: it stays in its partition.
       if slice.pointee.rowCount == 0, !slice.pointee.hasFloors { free.append(index) }
     }
     touched.removeAll(keepingCapacity: true)
-    return changes
   }
 }
 

@@ -1,3 +1,5 @@
+import WeirTables
+
 /// The rows of one partition, and the windows that follow from them, in the order of their start. Intervals have an
 /// `IntervalBook` instead.
 ///
@@ -12,6 +14,21 @@ struct PartitionLine {
   private var hasNullRows = false
 
   init(_ program: PartitionProgram) { rows = TimeOrderedRows(inputCount: program.inputs.count) }
+
+  /// The windows of some rows.
+  init(_ rows: TimeOrderedRows, _ program: PartitionProgram, keeping isKept: (UnsafePointer<Word>) -> Bool) {
+    self.init(program)
+    var effect = Effect(isIgnored: true)
+    rows.forEach(from: rows.start) { row in
+      if isKept(row) { add(row, program, &effect) }
+      return true
+    }
+  }
+
+  /// Whether no row before a window has the timestamp of its first row.
+  func beginsTimestamp(window index: Int) -> Bool {
+    rows.position(of: RowStamp(time: windows[index].first.time)) == rows.position(of: windows[index].first)
+  }
 
   /// The starts of windows that are new, have changed, or are no more.
   struct Effect {
@@ -58,11 +75,14 @@ struct PartitionLine {
   }
 
   /// Brings the windows up to date.
-  mutating func settle(_ program: PartitionProgram, _ effect: inout Effect) {
+  mutating func settle(_ program: PartitionProgram, _ effect: inout Effect) throws {
     let changes = self.changes.sorted { $0.stamp < $1.stamp }
     self.changes = []
     var next = 0
-    while next < changes.count { next = rebuild(changes, from: next, program, &effect) }
+    while next < changes.count {
+      try Interruption.check()
+      next = rebuild(changes, from: next, program, &effect)
+    }
   }
 
   /// The place of the first window that starts at a moment or later.

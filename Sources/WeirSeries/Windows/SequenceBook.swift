@@ -13,6 +13,16 @@ final class SequenceBook: WindowBook {
   init(_ program: PartitionProgram, _ encoder: RowEncoder) { (self.program, self.encoder) = (program, encoder) }
 
   var keys: [[Word]] { numbers.keys }
+  var partitionNumbers: PartitionNumbers { numbers }
+
+  var byteCount: Int {
+    let windowBytes = MemoryLayout<Window>.stride + program.aggregates.count * MemoryLayout<AggregateAccumulator>.stride
+    return lines.reduce(0) { $0 + $1.rows.byteCount + $1.windows.count * windowBytes }
+  }
+
+  func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool {
+    lines[partition].rows.hasRow(of: isWanted)
+  }
 
   func windowCount(of partition: Int) -> Int { lines[partition].windows.count }
 
@@ -47,10 +57,36 @@ final class SequenceBook: WindowBook {
     return late
   }
 
+  func prepend(_ batches: [SeriesSource.Rows], now: Int64) throws {
+    var earlier: [Int: TimeOrderedRows] = [:]
+    let none = TimeOrderedRows(inputCount: program.inputs.count)
+    for rows in batches where rows.count > 0 {
+      try encoder.encode(RowBatch(rows.columns, count: rows.count, now: now), tables: rows.tables).forEach { row, key in
+        try Interruption.check()
+        if let partition = numbers.knownNumber(of: key) { earlier[partition, default: none].insert(row) }
+      }
+    }
+    while let (partition, added) = earlier.popFirst() {
+      var (rows, surplus) = (added, 0)
+      // Rows that the stream ignored must not move the borders of later count windows.
+      if case .count(_, let step) = program.rule { surplus = rows.count % step }
+      let later = lines[partition].rows
+      later.forEach(from: later.start) { row in
+        rows.insert(row)
+        return true
+      }
+      lines[partition] = PartitionLine(rows, program) { _ in
+        surplus -= 1
+        return surplus < 0
+      }
+    }
+  }
+
   func remove(_ rows: SeriesSource.Rows, _ intake: Intake) throws {
     let encoded = try encoder.encode(
       RowBatch(rows.columns, count: rows.count, now: intake.now), tables: rows.tables)
-    encoded.forEach { row, key in
+    try encoded.forEach { row, key in
+      try Interruption.check()
       if intake.hasSpreadKeys {
         for partition in lines.indices { _ = remove(row, from: partition, intake) }
         return
@@ -97,10 +133,10 @@ final class SequenceBook: WindowBook {
     return time >= window.start && (time <= window.end || window.isOpen)
   }
 
-  func settle() {
+  func settle() throws {
     for partition in touched.numbers {
-      touched.change(partition) { effect in
-        lines[partition].settle(program, &effect)
+      try touched.change(partition) { effect in
+        try lines[partition].settle(program, &effect)
         effect.isPending = false
       }
     }
@@ -117,6 +153,7 @@ final class SequenceBook: WindowBook {
 
   func values(of aggregate: Int, in rows: [WindowedQuery.Row]) throws -> [Scalar] {
     try rows.map { row in
+      try Interruption.check()
       guard let place = row.place else { return .null }
       return try value(of: aggregate, lines[row.partition].windows[place], lines[row.partition])
     }

@@ -113,6 +113,12 @@ struct TimeOrderedRows {
 
   // MARK: Reading
 
+  var byteCount: Int { count * width * MemoryLayout<Word>.size }
+
+  func hasRow(of isWanted: (_ table: Word) -> Bool) -> Bool {
+    chunks.contains { words in stride(from: 1, to: words.count, by: width).contains { isWanted(words[$0]) } }
+  }
+
   /// Goes through the rows from a position on, until `body` returns false.
   func forEach(from position: Position, _ body: (UnsafePointer<Word>) throws -> Bool) rethrows {
     var row = position.row

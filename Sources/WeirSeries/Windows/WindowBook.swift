@@ -35,6 +35,11 @@ struct Intake {
 protocol WindowBook: AnyObject {
   /// The words of each partition's key.
   var keys: [[Word]] { get }
+  var partitionNumbers: PartitionNumbers { get }
+  /// An estimate of the memory of its rows and windows.
+  var byteCount: Int { get }
+
+  func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool
 
   func windowCount(of partition: Int) -> Int
   /// - Precondition: `place` is below the number of windows.
@@ -50,12 +55,15 @@ protocol WindowBook: AnyObject {
   /// Adds rows that the conditions have left.
   /// - Returns: the times of those that came too late to count.
   func add(_ rows: SeriesSource.Rows, _ intake: Intake) throws -> [Int64]
+  /// Adds rows that are earlier than all rows of their partitions. `takeChanges` does not give their windows.
+  /// - Precondition: the partitions are known, and the changes have been taken.
+  func prepend(_ batches: [SeriesSource.Rows], now: Int64) throws
   /// Removes rows, as far as they are known.
   func remove(_ rows: SeriesSource.Rows, _ intake: Intake) throws
   /// Rows that are removed from now on may be in another partition than the one that their values say.
   func noteMovedRows()
   /// Finds the windows anew that rows since the last call have changed.
-  func settle()
+  func settle() throws
 
   /// The starts of windows that are new, have changed, or are no more, by partition; each is given once.
   func takeChanges() -> [Int: Set<Int64>]

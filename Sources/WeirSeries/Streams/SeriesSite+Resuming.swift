@@ -1,0 +1,117 @@
+import WeirTables
+
+// `resume stream` gives a suspended stream the rows of its table in batches, in the order of their time. The output for
+// the rows before `unwrittenFrom` is in the target, and is discarded. The rest is written.
+extension SeriesSite {
+  /// Journals the suspension of a stream.
+  func recordSuspension(of stream: SeriesStream) {
+    guard let reason = stream.suspension else { return }
+    tell("the stream `\(stream.name)` is held: \(reason)")
+    recordApplied([.stream(stream.number, .suspend(reason, unwrittenFrom: stream.unwrittenFrom))])
+  }
+
+  /// - Parameter ignoresUntreated: writes nothing for the rows that came while the stream was suspended.
+  /// - Throws: `.value` when the stream is suspended again. The next call goes on after the batches that were written.
+  func rebuild(_ stream: SeriesStream, ignoresUntreated: Bool) throws {
+    guard let database = database(stream.sourceDatabase) else { return }
+    try claiming(database) {
+      try SeriesSite.whole {
+        try network.publish(now: now)
+        let first = max(0, stream.source.firstTick(now: now))
+        stream.unwrittenFrom = ignoresUntreated ? .max : max(first, stream.unwrittenFrom)
+        try commit(stream.outdatedOutput())
+        try feedTable(to: stream, from: first)
+        guard stream.suspension == nil, journal != nil else { return }
+        recordApplied([.stream(stream.number, .checkpoint(stream.checkpoint()))])
+      }
+    }
+    guard let reason = stream.suspension else { return }
+    try flushIfDue()
+    throw KernelError.value("the stream `\(stream.name)` is held again: \(reason)")
+  }
+
+  private func feedTable(to stream: SeriesStream, from first: Int64) throws {
+    let (now, boundary, last) = (now, stream.unwrittenFrom, stream.source.lastTime ?? -1)
+    let (watch, firstBytes) = (StreamWatch(obeysStatement: true), stream.target.store.headBytes)
+    stream.beginRebuilding(now: now)
+    defer {
+      stream.endRebuilding()
+      network.note(stream)
+    }
+    func forEachBatch(_ first: Int64, _ last: Int64, _ body: (Int64, SeriesSource.Rows) throws -> Void) throws {
+      var batches = TimeBatches(stream.source, from: first, through: last)
+      while stream.suspension == nil, let batch = try lock.released({ try watch.run { try batches.next() } }) {
+        try body(batch.first, batch.rows)
+        lock.released { stream.evictClosedWindows() }
+      }
+    }
+    do {
+      try forEachBatch(first, min(boundary - 1, last)) { _, rows in
+        try lock.released { try watch.run { try stream.takeWritten(rows, now: now) } }
+      }
+      if boundary != .max { stream.rewriteWindows(reaching: boundary) }
+      try forEachBatch(boundary, last) { first, rows in
+        stream.unwrittenFrom = first
+        try lock.released { try watch.run { try stream.takeUnwritten(rows, now: now) } }
+        try network.publish(stream, now: now, watch, firstBytes: firstBytes)
+      }
+      try network.publish(stream, now: now, watch, firstBytes: firstBytes)
+    } catch { stream.handle(IncompleteState(cause: error), now: now) }
+  }
+}
+
+extension SeriesStream {
+  /// The effect that deletes the windows from `unwrittenFrom` on, some of which may have lost their rows.
+  fileprivate func outdatedOutput() -> [SeriesEffect] {
+    // The table cannot give the windows of dropped tables again.
+    guard core.followsTable, unwrittenFrom != .max, !deviations.contains(.droppedTables), source.isAttached,
+      target.destination.isAttached
+    else { return [] }
+    let (path, tables): (SeriesPath, [SeriesTable]) =
+      switch target.destination {
+      case .family(let family): (SeriesPath(family), family.children)
+      case .table(let table): (table.family.map(SeriesPath.init) ?? SeriesPath(table), [table])
+      }
+    let first = RowKey(time: target.database.precision.stored(target.tick(unwrittenFrom)))
+    let ranges = tables.filter { target.store.lines[$0.ordinal].lastTime >= first.time }.map {
+      KeyRange(table: $0.ordinal, first: first, last: RowKey(time: .max))
+    }
+    return ranges.isEmpty ? [] : [.delete(path, ranges)]
+  }
+}
+
+/// The stored rows of a source in consecutive ranges of time, each with a bounded number of rows.
+private struct TimeBatches {
+  private let source: StreamSource
+  private var first: Int64
+  private let last: Int64
+  /// The ticks of the next range, less one.
+  private var span: Int64
+
+  private static let rowsMax = 1 << 16
+
+  /// - Precondition: `first` is not negative.
+  init(_ source: StreamSource, from first: Int64, through last: Int64) {
+    self.source = source
+    self.first = first
+    self.last = last
+    span = first <= last ? last - first : 0
+  }
+
+  mutating func next() throws -> (first: Int64, rows: SeriesSource.Rows)? {
+    while first <= last {
+      try Interruption.check()
+      span = min(span, last - first)
+      let ticks = first...first + span
+      let count = try source.source.parts(source.used, ticks: ticks).rowCount
+      if count > Self.rowsMax, span > 0 {
+        span /= 2
+        continue
+      }
+      first = ticks.upperBound + 1
+      if count < Self.rowsMax / 2, span < last / 2 { span = 2 * span + 1 }
+      if count > 0 { return (ticks.lowerBound, try source.storedRows(ticks)) }
+    }
+    return nil
+  }
+}

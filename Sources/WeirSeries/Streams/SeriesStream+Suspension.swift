@@ -1,0 +1,122 @@
+import WeirLog
+import WeirRuntime
+import WeirTables
+
+/// An error after which the state of a stream lacks rows, whatever the kind of its cause.
+struct IncompleteState: Error {
+  let cause: any Error
+}
+
+// A stream whose work was stopped, or found no memory, is suspended: it drops its state, and notes only the earliest
+// timestamp of further input. `resume stream` rebuilds the state from the table (`SeriesSite+Resuming`). Users see such
+// a stream as held.
+extension SeriesStream {
+  /// Why the stream waits for `resume stream`; nil if it does not.
+  var holdReason: String? {
+    if isHeld { return failure ?? RecoveryAttempts.holdReason }
+    return suspension.map { "\($0); the stream waits for `resume stream` or `drop stream`" }
+  }
+
+  /// Takes in a change of the source. A suspended stream reads only its timestamps.
+  func receive(_ change: StreamChange, now: Int64) {
+    if suspension == nil {
+      do { return try take(change, now: now) } catch { handle(IncompleteState(cause: error), now: now) }
+    }
+    unwrittenFrom = min(unwrittenFrom, source.earliestTick(of: change))
+  }
+
+  /// Suspends the stream after an error that leaves its state incomplete. Other errors only set its message.
+  func handle(_ error: any Error, now: Int64) {
+    let cause = ScriptError((error as? IncompleteState)?.cause ?? error, at: .none)
+    guard error is IncompleteState || cause.kind == .memory || cause.kind == .interrupted else { return fail(error) }
+    let stopped = "its work went on after the statement had exceeded its time limit or was interrupted"
+    suspend(because: cause.kind == .interrupted ? stopped : cause.text, now: now)
+  }
+
+  func suspend(because reason: String, now: Int64) {
+    for step in backlog + queuedSteps { unwrittenFrom = min(unwrittenFrom, step.earliestTick) }
+    suspension = reason
+    isSuspensionNew = true
+    core = core.emptied(now: now)
+    queue = []
+    restoreBacklog([])
+    needsCheckpoint = false
+    BufferPool.giveBackIdle()
+  }
+
+  /// Rows between two measurements of the state.
+  private static let measuredRowsMin = 1 << 14
+
+  /// - Throws: `.memory` when the state has grown so large that an image of it would not fit.
+  func requireRoom(afterTaking rowCount: Int) throws {
+    unmeasuredRowCount += rowCount
+    guard unmeasuredRowCount >= Self.measuredRowsMin else { return }
+    unmeasuredRowCount = 0
+    let bytes = core.byteCount
+    if bytes > min(MemoryLimit.bytes / 16, 64 << 20) { try BufferPool.checkRoom(bytes: bytes) }
+  }
+
+  /// Restores a saved state, or suspends the stream where that does not fit.
+  /// - Parameter bytesMax: a larger state is not tried.
+  /// - Returns: whether the state was restored.
+  func restoring(bytes: Int, bytesMax: Int, now: Int64, _ restore: () throws -> Void) throws -> Bool {
+    do {
+      guard bytes <= bytesMax else {
+        throw KernelError.memory("out of memory: its state does not fit beside the tables")
+      }
+      // The state is decoded into arrays, from which the windows are built.
+      try BufferPool.checkRoom(bytes: 2 * bytes)
+      try StreamWatch(obeysStatement: false).run(restore)
+      return true
+    } catch {
+      guard ScriptError(error, at: .none).kind == .memory else { throw error }
+      handle(error, now: now)
+      return false
+    }
+  }
+
+  // MARK: Saving
+
+  /// Whether the stream has state that `saveLimits` stores.
+  var hasLimits: Bool { suspension != nil || core.windowCores.contains { !$0.horizons.isEmpty } }
+
+  /// Saves the suspension and the horizons, which follow the state of the core.
+  func saveLimits(_ encoder: inout ByteEncoder) {
+    encoder.add(suspension ?? "")
+    encoder.add(unwrittenFrom)
+    encoder.add(UInt64(core.windowCores.count))
+    for windows in core.windowCores {
+      let horizons = windows.horizons.sorted { $0.key < $1.key }
+      encoder.add(words: horizons.flatMap { [Int64($0), $1.firstTick, $1.firstStart, $1.safeTick] })
+    }
+  }
+
+  func restoreLimits(_ decoder: inout ByteDecoder) throws {
+    let reason = try decoder.text()
+    unwrittenFrom = min(unwrittenFrom, try decoder.number())
+    if !reason.isEmpty { suspension = reason }
+    guard suspension == nil else { return }
+    let (place, cores) = (decoder.next, core.windowCores)
+    guard try decoder.count() == cores.count else { throw place.damaged("horizons belong to another stream") }
+    for windows in cores {
+      let words = try decoder.words()
+      for first in stride(from: 0, to: words.count - words.count % 4, by: 4) {
+        windows.horizons[Int(words[first])] = WindowHorizon(
+          firstTick: words[first + 1], firstStart: words[first + 2], safeTick: words[first + 3])
+      }
+      windows.findSafeTick()
+    }
+  }
+}
+
+extension StreamStep {
+  /// The earliest timestamp whose output the step can change; `Int64.max` for none.
+  var earliestTick: Int64 {
+    switch work {
+    case .input(let input): input.allRows.map(\.earliestTick).min() ?? .max
+    case .history(let rows): rows.earliestTick
+    case .recalculate(let ticks): ticks.lowerBound
+    case .wake, .output, .otherTags, .missingRows: .max
+    }
+  }
+}
