@@ -29,6 +29,16 @@ import WeirHost
     #expect(try sandbox.run("diff '\(Self.samples)/\(format)/expected.txt' found.txt") == "")
   }
 
+  @Test func heldStreamsAndHorizonsOpen() throws {
+    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/streams/home.tar.gz';"
+    let script = """
+      use d; insert into t values (1500, 10); resume stream ignore untreated s4;
+      [exec v from o1, exec v from o2, exec v from o3, exec status from information_schema.ins_streams]
+      """
+    let found = try Sandbox().weir(script, after: unpack)
+    #expect(found.contains(#"([11,2,3,4,5],[11,2,3,4,5],[11,2,3,4],["ready","ready","ready","ready","held"])"#))
+  }
+
   @Test func segmentsThatOnlyARecordNamesOpenWhole() throws {
     let sandbox = try Sandbox()
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/bulk/home.tar.gz';"
