@@ -64,7 +64,15 @@ package final class DatabaseHome: Sendable {
   static func take(_ directory: String, _ disk: any Disk) throws -> any FileLock {
     try onDisk {
       try disk.makeDurableDirectories(directory)
-      switch try disk.lock(FilePath.join(directory, "lock")) {
+      let path = FilePath.join(directory, "lock")
+      var attempt = try disk.lock(path)
+      // A thread of a workspace that has just ended may still be releasing its tables.
+      for _ in 0..<100 {
+        guard case .refused(let holder) = attempt, holder == SystemProcess.id else { break }
+        disk.waitForOthers(milliseconds: 10)
+        attempt = try disk.lock(path)
+      }
+      switch attempt {
       case .taken(let lock):
         try BackupFolder(directory, on: disk).complete()
         return lock
