@@ -156,10 +156,11 @@ def test_signed_zeros_and_large_integers(tmp_path):
       count(l + 1) as n, max(i * c - h) as m, min(c + c) as w from t group by id
     create database p; use p;
     create table u (ts timestamp, c tinyint, h smallint, i int, l bigint, f float, d double, id int);
-    series = select count(*), max(l % 4611686018427387905) from u where f != 0 or d in (0.0, 1.5) group by d * 0, f;"""
+    series = select count(*) from u where f != 0 or d in (0.0, 1.5) group by d * 0, f;
+    rounded = select max(l % 4611686018427387905) a, min(l % i) b, max(c % l) r, min(l % (-3)) q from u group by id;"""
     (tmp_path / "t.csv").write_text(flink_definitions.end_rows(random.Random(1), 400))
     status, output, errors = finish(tmp_path, start(tmp_path, script, "--input", "t=t.csv", "u=t.csv", "--verify"))
-    assert (status, output.count(" rows, equal")) == (0, 3), output + errors
+    assert (status, output.count(" rows, equal")) == (0, 4), output + errors
 
 
 def test_all_types_come_back(tmp_path):

@@ -167,6 +167,7 @@ extension FlinkTranslator {
     let areIntegers = !left.type.isFloating && !right.type.isFloating
     if operation == .modulo || !type.isFloating {
       guard areIntegers else { throw refusal }
+      if !isScript, left.type == .long || right.type == .long { return roundedRemainder(left, right) }
       if operation != .modulo, operation != .divide { return wrapping(operation, left, right, as: type) }
       return integers(operation, left.cast(to: .long).sql, right.cast(to: .long).sql).cast(to: type)
     }
@@ -174,6 +175,18 @@ extension FlinkTranslator {
     let isQuotient = operation == .divide || operation == .ratio
     let sql = isQuotient ? "(\(first) / NULLIF(\(second), 0E0))" : "(\(first) \(operation.rawValue) \(second))"
     return FlinkTerm(sql: sql, type: .double).cast(to: type)
+  }
+
+  /// The remainder of time-series tables, which first round both integers to DOUBLE. Flink has `MOD` only for exact
+  /// numbers, and the greatest integers round to 2^63, which needs a DECIMAL.
+  private func roundedRemainder(_ left: FlinkTerm, _ right: FlinkTerm) -> FlinkTerm {
+    let operands = [left, right].map { term -> String in
+      if case .integer(let number)? = term.constant { return "CAST(\(Int128(Double(number))) AS DECIMAL(20, 0))" }
+      // The cast to BIGINT gives 2^63 - 1 for 2^63.
+      let rounded = "CAST(CAST(\(term.cast(to: .double).sql) AS BIGINT) AS DECIMAL(19, 0))"
+      return "(\(rounded) + CASE WHEN \(term.cast(to: .long).sql) >= \(Int64.max - 511) THEN 1 ELSE 0 END)"
+    }
+    return FlinkTerm(sql: "CAST(MOD(\(operands[0]), NULLIF(\(operands[1]), 0)) AS DOUBLE)", type: .double)
   }
 
   /// A sum, difference or product of integers. It wraps around, and the least value of its type is Weir's null.
