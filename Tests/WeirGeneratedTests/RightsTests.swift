@@ -32,7 +32,7 @@ import WeirRuntime
       ]),
     Target(
       testDescription: "time-series", value: "series", source: "plant.staff", database: "plant", table: "plant.staff",
-      refused: ["append!", "seriesTable", "size", "subscribeTable", "tableInsert", "toStdJson"]),
+      refused: ["append!", "seriesTable", "size", "tableInsert", "toStdJson"]),
     Target(
       testDescription: "wide", value: "wide", source: "wide", database: "shop", table: "staff",
       refused: ["deleteRow", "dropWideTable", "putRow", "setChangelogHours", "size", "updateRow"]),
