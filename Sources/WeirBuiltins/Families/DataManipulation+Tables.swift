@@ -196,8 +196,12 @@ enum Layout {
       for (index, column) in other.columns.enumerated() {
         let place = byName ? names.firstIndex(of: other.names[index]) : index
         if let place {
-          // A query without rows gives these types where only a call of a function could tell the right one.
-          if rows == 0, !column.isEmpty, [.double, .any, .void].contains(columns[place].type) {
+          let all = others.lazy.filter { $0.rowCount > 0 }.compactMap { table in
+            (byName ? table.names.firstIndex(of: other.names[index]) : index).flatMap {
+              $0 < table.columns.count ? table.columns[$0].type : nil
+            }
+          }
+          if rows == 0, !column.isEmpty, givesWay(columns[place].type, to: Array(all)) {
             columns[place] = column.sharingHeader()
           } else if !column.isEmpty {
             try columns[place].append(contentsOf: column)
@@ -215,6 +219,18 @@ enum Layout {
       }
     }
     return try TableSnapshot(names: names, columns: columns)
+  }
+
+  /// Whether a column without rows takes the type of the first column with rows. A query without rows gives DOUBLE, ANY
+  /// or VOID where only a call of a function could tell the right type. A type that holds differing columns stays.
+  private static func givesWay(_ own: ElementType, to types: [ElementType]) -> Bool {
+    let agree = types.allSatisfy { $0 == types[0] }
+    return switch own {
+    case .void: true
+    case .any: agree
+    case .double: agree || !types.allSatisfy { [.integral, .floating, .decimal].contains($0.category) }
+    default: false
+    }
   }
 
   static func panel(_ call: borrowing Call) throws -> Cell {
