@@ -123,7 +123,15 @@ extension Lowerer {
       return statement
     }
     var query = statement
-    let (span, name) = (statement.span, Identifier("value", span: statement.span))
+    let span = statement.span
+    // `having` and `order by` may use the item's own name. A key of that name would hide the item.
+    let keys = statement.grouping.flatMap(\.keys)
+    var words = NameCollector()
+    for key in keys { words.visit(key.expression) }
+    let taken = (keys.flatMap(\.aliases).map(\.text) + words.members.map(\.column) + words.names)
+      .map { $0.lowercased() }
+    let own = statement.items[0].aliases.first { !taken.contains($0.text.lowercased()) }
+    let name = own ?? Identifier("value", span: span)
     query.items[0].aliases = [name]
     var column = SelectStatement(span: span)
     column.isExec = true

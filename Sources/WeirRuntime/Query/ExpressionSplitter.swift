@@ -80,7 +80,7 @@ final class ExpressionSplitter<Part> {
       return variable
     case .select:
       let bound = try binder.bind(expression)
-      guard bound.ownColumns.isEmpty else { return nil }
+      guard bound.ownColumns.isEmpty, !bound.subqueries.contains(where: \.namesOuterTable) else { return nil }
       subqueries += bound.subqueries
       scalars.append(bound.node)
       return bound.node

@@ -189,9 +189,12 @@ final class GroupExecution {
     }
     guard groups.groupCount > 0 else { return try query.columnOfNoGroups(expression) }
     let values = AnyVector(capacity: groups.groupCount)
-    try groups.forEachGroup(try expression.bound(query)) { group, value in
+    let bound = try expression.bound(query)
+    // Only a run tells which words of a subquery are columns of this query, so it may read nothing but keys.
+    let mayRepeat = isOfKeys || (set == nil && !bound.subqueries.isEmpty)
+    try groups.forEachGroup(bound) { group, value in
       if let vector = value.vector, vector.storage != .array,
-        try vector.count == 1 || isOfKeys && isRepetition(vector, groups.range(group).count)
+        try vector.count == 1 || mayRepeat && isRepetition(vector, groups.range(group).count)
       {
         values.push(vector.cell(at: 0))
       } else {

@@ -32,10 +32,13 @@ final class Subquery {
     self.span = span
   }
 
+  /// Whether it names a column of the query around with its table, and so is correlated in every run.
+  var namesOuterTable: Bool { !qualified.isEmpty }
+
   private func resolution(_ frame: Frame) throws -> Resolution {
     if let known = results?[self] { return known }
     let found: Resolution
-    if !qualified.isEmpty {
+    if namesOuterTable {
       found = .correlated(qualified)
     } else if let outer {
       let value = try outer.attempt(with: [], frame) { EmbeddedValue(try query.eval(frame)) }
