@@ -130,7 +130,7 @@ struct InnerJoinExecution {
     return try frame.session.step(own.isEmpty ? "cross join \(labels)" : "hash join \(labels)") {
       let probe = try RowFilter.apply(keyFilters(from: small) { large.rows.has([$0]) }, to: large.rows, frame)
       keys.removeAll(where: isBetween)
-      let joined = try RowSet(probe, small.rows, try pairs(probe, small.rows, by: own))
+      let joined = try joinedRows(probe, small.rows, by: own)
       let ready = filters.filter { joined.has($0.columns) }
       filters.removeAll { joined.has($0.columns) }
       let rows = try RowFilter.apply(ready, to: joined, frame)
@@ -140,7 +140,7 @@ struct InnerJoinExecution {
   }
 
   /// The pairs with equal keys. An equality that cannot be a key goes back to `filters`.
-  private mutating func pairs(_ probe: RowSet, _ build: RowSet, by own: [JoinKey]) throws -> JoinedRows {
+  private mutating func joinedRows(_ probe: RowSet, _ build: RowSet, by own: [JoinKey]) throws -> RowSet {
     let frame = frame
     var used: [(key: JoinKey, probe: Vector, build: Vector)] = []
     for key in own {
@@ -166,11 +166,11 @@ struct InnerJoinExecution {
         threads: probe.threads)
       let strict = used.filter { !$0.key.matchesNulls }
       if !strict.isEmpty { ids.separateNulls(left: strict.map(\.probe), right: strict.map(\.build)) }
-      return try EquiJoin.pairs(ids, keep: .matched, pairsMax: execution.pairsMax)
+      return try RowSet(probe, build, try EquiJoin.pairs(ids, keep: .matched, pairsMax: execution.pairsMax))
     } catch { throw ScriptError(error, at: span) }
   }
 
-  private func allPairs(_ first: RowSet, _ second: RowSet) throws -> JoinedRows {
+  private func allPairs(_ first: RowSet, _ second: RowSet) throws -> RowSet {
     frame.session.profile?.note("each row with each")
     // In the written order, which then needs no sort.
     let isSwapped = first.members[0].firstColumn > second.members[0].firstColumn
@@ -185,8 +185,7 @@ struct InnerJoinExecution {
     do {
       // The pairs, the row numbers of each table, and one column.
       try BufferPool.checkRoom(rowNumbers: Int(count) * (left.members.count + right.members.count + 1))
-      let pairs = try EquiJoin.allPairs(left.rowCount, right.rowCount)
-      return isSwapped ? pairs.swapped : pairs
+      return try RowSet(left, right, try EquiJoin.allPairs(left.rowCount, right.rowCount))
     } catch let error as KernelError where error.kind == .memory {
       throw refusal
     }

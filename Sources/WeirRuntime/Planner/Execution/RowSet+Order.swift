@@ -5,7 +5,7 @@ import WeirTables
 extension RowSet {
   /// The row numbers to sort by; nil when the rows are in the written order anyway.
   private var rowNumbers: [[Int]]? {
-    guard members.count > 1, members[0].rows != nil, rowCount > 1 else { return nil }
+    guard !isOrdered, members[0].rows != nil, rowCount > 1 else { return nil }
     return members.map { $0.rows ?? Array(0..<rowCount) }
   }
 
@@ -14,7 +14,7 @@ extension RowSet {
     return try frame.session.step("restore the order of rows") {
       let order = try RowNumbers.order(by: lists, threads)
       if order == nil { frame.session.profile?.note("they are in order") }
-      return try rows(at: order)
+      return try rows(at: order, sorts: true)
     }
   }
 

@@ -17,10 +17,13 @@ final class RowSet {
   /// In the order of their columns.
   let members: [Member]
   let rowCount: Int
+  /// Whether the rows are known to be in the order of the written joins.
+  let isOrdered: Bool
   let threads: any Threads
   private var gathered: [Int: Vector] = [:]
 
-  init(_ members: [Member], rowCount: Int, _ threads: any Threads) {
+  private init(_ members: [Member], rowCount: Int, isOrdered: Bool, _ threads: any Threads) {
+    self.isOrdered = isOrdered
     self.members = members.sorted { $0.firstColumn < $1.firstColumn }
     self.rowCount = rowCount
     self.threads = threads
@@ -29,13 +32,16 @@ final class RowSet {
   /// All rows of a source.
   convenience init(_ source: SourceRows, firstColumn: Int, label: String, _ threads: any Threads) {
     let member = Member(source: source, firstColumn: firstColumn, rows: nil, label: label)
-    self.init([member], rowCount: source.rowCount, threads)
+    self.init([member], rowCount: source.rowCount, isOrdered: true, threads)
   }
 
   /// The pairs of rows of two sets.
+  /// - Precondition: the pairs are sorted by their left rows, then by their right rows.
   convenience init(_ left: RowSet, _ right: RowSet, _ pairs: JoinedRows) throws {
+    let isWrittenFirst = left.members.allSatisfy { $0.firstColumn < right.members[0].firstColumn }
     self.init(
-      try left.members(at: pairs.left) + right.members(at: pairs.right), rowCount: pairs.right.count, left.threads)
+      try left.members(at: pairs.left) + right.members(at: pairs.right), rowCount: pairs.right.count,
+      isOrdered: isWrittenFirst && left.isOrdered && right.isOrdered, left.threads)
   }
 
   /// The names of the tables.
@@ -53,9 +59,10 @@ final class RowSet {
   }
 
   /// The rows at these positions; nil stands for all.
-  func rows(at positions: [Int]?) throws -> RowSet {
+  /// - Parameter sorts: whether the positions put the rows in the written order. Otherwise they ascend.
+  func rows(at positions: [Int]?, sorts: Bool = false) throws -> RowSet {
     guard let positions else { return self }
-    return RowSet(try members(at: positions), rowCount: positions.count, threads)
+    return RowSet(try members(at: positions), rowCount: positions.count, isOrdered: isOrdered || sorts, threads)
   }
 
   /// At most `count` rows, from all over the set.
