@@ -79,10 +79,10 @@ final class GroupExecution {
   /// The groups in the order of the result; nil for that of their numbers.
   private func groupOrder() throws -> [Int]? {
     guard interval == nil, groupCount > 1 else { return nil }
-    let written = try query.source.writtenOrder.flatMap { try RowNumbers.order(of: groups.grouping, by: $0) }
+    let written = try query.source.writtenOrder.flatMap { try RowPositions.order(of: groups.grouping, by: $0) }
     guard let key = keys.first, key.type.isTemporal else { return written }
-    let byTime = try RowNumbers.order(byTime: try written.map { try key.gather($0) } ?? key, query.session.host.threads)
-    return SourceRows.compose(written, byTime)
+    let times = try written.map { try key.gather($0) } ?? key
+    return SourceRows.compose(written, try RowPositions.order(byTime: times, query.session.host.threads))
   }
 
   // MARK: Groups

@@ -81,7 +81,7 @@ struct SegmentExecution {
       var result = try QueryResult.joined(
         try units.map { try execution(plan.ofPartitions, pieces(of: $0)).run() }, frame.session)
       if let key = plan.ofPartitions.groups?.firstKeyColumn.map({ result.columns[$0] }), key.type.isTemporal,
-        let order = try RowNumbers.order(byTime: key, frame.session.host.threads)
+        let order = try RowPositions.order(byTime: key, frame.session.host.threads)
       {
         try result.gather(order, frame.session.host.threads)
       }

@@ -12,7 +12,7 @@ extension RowSet {
   func inWrittenOrder(_ frame: Frame) throws -> RowSet {
     guard let lists = rowNumbers else { return self }
     return try frame.session.step("restore the order of rows") {
-      let order = try RowNumbers.order(by: lists, threads)
+      let order = try RowPositions.order(by: lists, threads)
       if order == nil { frame.session.profile?.note("they are in order") }
       return try rows(at: order, sorts: true)
     }
@@ -32,7 +32,7 @@ extension RowSet {
         moved.part += result.parts.count
         return moved
       }
-      result.parts += try member.source.parts.map { try RowNumbers.select($0, at: member.rows, threads) }
+      result.parts += try member.source.parts.map { try RowPositions.select($0, at: member.rows, threads) }
     }
     if order == .groups { result.writtenOrder = rowNumbers }
     if members.count == 1, members[0].rows == nil { result.keyed = members[0].source.keyed }

@@ -53,7 +53,7 @@ final class RowSet {
 
   private func members(at positions: [Int]?) throws -> [Member] {
     try members.map { member in
-      let rows = try RowNumbers.select(member.rows, at: positions, threads)
+      let rows = try RowPositions.select(member.rows, at: positions, threads)
       return Member(source: member.source, firstColumn: member.firstColumn, rows: rows, label: member.label)
     }
   }
@@ -91,7 +91,7 @@ final class RowSet {
     if let known = gathered[index] { return known }
     let member = member(of: index)
     let column = member.source.columns[index - member.firstColumn]
-    let rows = try RowNumbers.select(member.source.parts[column.part], at: member.rows, threads)
+    let rows = try RowPositions.select(member.source.parts[column.part], at: member.rows, threads)
     let whole = try column.vector()
     let vector = try rows.map { try whole.gather($0, threads) } ?? whole.sharingHeader()
     gathered[index] = vector

@@ -107,8 +107,8 @@ extension CorrelatedRun {
       let result = try QueryExecution(plan, keyed, frame).run()
       guard result.columns.count == 2, !result.columns[1].storage.isNested else { return nil }
       var positions = [Int](repeating: result.rowCount, count: batch.groups.count)
-      let found = result.columns[0].pointer(Int32.self)
-      for row in 0..<result.rowCount { positions[Int(found[row])] = row }
+      let found = result.columns[0]
+      for row in 0..<found.count { positions[Int(found.pointer(Int32.self)[row])] = row }
       guard result.rowCount < batch.groups.count else { return try result.columns[1].gather(positions) }
       let none = try onlyValue(try matches.result(of: rows, at: []))
       return try CorrelatedRun.appending(none, to: result.columns[1]).gather(positions)

@@ -1,7 +1,7 @@
 import WeirHost
 
 /// Kernels on the lists of row numbers that joins hand on in place of columns.
-package enum RowNumbers {
+package enum RowPositions {
   /// The elements of `rows` at `positions`. Nil stands for all rows in order.
   /// - Precondition: each position is an index of `rows`.
   package static func select(_ rows: [Int]?, at positions: [Int]?, _ threads: any Threads) throws -> [Int]? {
