@@ -11,6 +11,8 @@ extension SeriesSite {
   func claiming<Value>(_ database: SeriesDatabase, _ body: () throws -> Value) throws -> Value {
     // The query of a stream may reach another database through a virtual table.
     if database.readsOtherDatabases, !network.streams.isEmpty { return try body() }
+    // A record may need the journal converted, and an image needs all databases.
+    if journal?.hasEarlierFormat == true { return try body() }
     // Overlapping claims would put off a flush for ever.
     guard lock.admitsClaim, !isRepeating, journal?.isWritable != false, !(isFlushDue && lock.hasClaims),
       network.isIsolated(database.name),

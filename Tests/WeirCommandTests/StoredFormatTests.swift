@@ -53,6 +53,20 @@ import WeirHost
       try sandbox.weir("exec v from d.t; exec v from k.t", options: options, after: unpack) == "[1,5,7]\n[42,43]\n")
   }
 
+  @Test func aJournalThatCannotBeConvertedTakesRowsAndDrops() throws {
+    let sandbox = try Sandbox()
+    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/replaced-row/home.tar.gz'; rm home/series/1.segment;"
+    let written = try sandbox.weir("insert into k.t values (2, 43); exec v from k.t", after: unpack)
+    #expect(written.contains("[42,43]"), "\(written)")
+    let option = "alter table k.t comment 'kept'"
+    let refused = try sandbox.weir(option)
+    #expect(refused.contains("1.segment"), "\(refused)")
+    let dropped = try sandbox.weir("drop database d; \(option); exec v from k.t")
+    #expect(dropped.contains("[42,43]"), "\(dropped)")
+    let shown = try sandbox.weir("show create table k.t", options: "--mode tsv")
+    #expect(shown.contains("kept"), "\(shown)")
+  }
+
   @Test func endMarksAndDroppedSegmentsAreRead() throws {
     let sandbox = try Sandbox()
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/marks/home.tar.gz';"

@@ -35,6 +35,8 @@ final class SeriesJournal {
 
   /// The mark of the file is `weirmap3` for format 4, `weirmap2` for format 3, and `weirmap1` for format 2.
   private static let version = 3
+  /// The first version whose records are effects.
+  private static let effectsVersion = 2
   private static let identity: UInt64 = 0x7365_7269_6573
   /// There may be so many bytes of statements, however small the image is: `timeSeriesJournalSize`.
   var statementBytesMin = 64 << 20
@@ -202,7 +204,11 @@ final class SeriesJournal {
   // MARK: Records
 
   /// False for a file of format 2, an outdated one, and one whose state on the disk is unknown. `renew` replaces it.
-  var isWritable: Bool { log.version == SeriesJournal.version && !needsRepair }
+  var isWritable: Bool { log.version >= SeriesJournal.effectsVersion && !needsRepair }
+
+  /// Whether an earlier release began the file. One of format 3 takes all effects except the options of tables, so a
+  /// full disk or a damaged segment, which prevents a new image, does not prevent the drop that removes the cause.
+  var hasEarlierFormat: Bool { log.version < SeriesJournal.version }
 
   /// Whether the file may differ from the databases, because a write or a statement has failed.
   var needsRepair: Bool { log.isBroken || isOutdated }

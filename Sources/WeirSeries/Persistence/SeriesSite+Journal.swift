@@ -62,6 +62,10 @@ extension SeriesSite {
   func record(_ effects: @autoclosure () throws -> [SeriesEffect]) throws -> Int {
     if AccessGate.isActive, !isRepeating { try requireRights(for: try effects()) }
     guard let journal = try journalForWriting() else { return 0 }
+    if journal.hasEarlierFormat, try effects().contains(where: \.setsOptions) {
+      guard !journal.isRenewing else { throw KernelError(.io, "the journal is being converted: try again") }
+      try rewrite(journal)
+    }
     let record = JournalRecord.effects(try effects(), now: now)
     try journal.append(lock.released(record.encoded))
     return journal.recordCount

@@ -43,12 +43,12 @@ extension SeriesSite {
     removeDroppedSegments()
     segments.makeReserve()
     findNextExpiry()
-    guard let journal, !journal.isWritable else { return }
+    guard let journal, !journal.isWritable || journal.hasEarlierFormat else { return }
     do {
       try flushHeads(.routine)
       try rewrite(journal)
     } catch {
-      // The old file has everything and can be read. The next write tries again, and reports the error.
+      // The old file has everything and can be read. A write that needs a new one tries again, and reports the error.
     }
   }
 

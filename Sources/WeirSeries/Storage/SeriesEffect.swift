@@ -31,6 +31,8 @@ enum SeriesEffect {
   /// The clock has reached the wake time of some streams.
   case wake
 
+  var setsOptions: Bool { if case .setOptions = self { true } else { false } }
+
   /// Whether the effect drops a table or a database.
   var isDrop: Bool {
     switch self {
