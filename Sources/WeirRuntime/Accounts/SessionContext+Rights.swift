@@ -1,5 +1,4 @@
 import WeirHost
-import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -33,11 +32,6 @@ extension SessionContext {
     stored.isRemote = present.isRemote
     stored.author = site.users.isLimited(present) ? present.name : nil
     return stored
-  }
-
-  /// Passes the gate for a table on disk before a query opens it.
-  func requireAccess(_ access: TableAccess, to value: borrowing Cell) throws {
-    if AccessGate.isActive, let table = value.databaseTable { try AccessGate.require(access, to: table.secured) }
   }
 
   package var isAdministrator: Bool { site.users.isAdministrator(principal.identity) }

@@ -55,7 +55,7 @@ final class OpenSource {
   private static func open(
     _ value: borrowing Cell, name: String?, at span: SourceSpan, _ frame: Frame
   ) throws -> OpenSource {
-    guard let view = try QuerySource.partitions(of: value, frame) else {
+    guard let view = try value.segmentedTable?.partitions() else {
       return OpenSource(try QuerySource.rows(value, name, at: span, frame), name: name, span: span)
     }
     return OpenSource(.segments(view), layout: SourceRows(view.shape, name: name), name: name, span: span)

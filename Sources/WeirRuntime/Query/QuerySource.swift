@@ -50,20 +50,13 @@ indirect enum QuerySource {
   ) throws -> Opened {
     let value = table.isMissing ? try node.eval(frame) : table.copy()
     do {
-      guard let view = try partitions(of: value, frame) else {
+      guard let view = try value.segmentedTable?.partitions() else {
         return .rows(try rows(value, name, at: node.span, frame))
       }
       let shape = SourceRows(view.shape, name: name)
       let plan = try plans.plan(for: shape, frame.session, isPartitioned: true)
       return .segments(try SegmentSource(view, name: name, QueryExecution(plan, shape, frame)), plan)
     } catch { throw ScriptError(error, at: node.span) }
-  }
-
-  /// The partitions of a table that a query reads; nil for a value that has none.
-  static func partitions(of value: borrowing Cell, _ frame: Frame) throws -> (any PartitionView)? {
-    guard let segmented = value.segmentedTable else { return nil }
-    try frame.session.requireAccess(.read, to: value)
-    return try segmented.partitions()
   }
 
   static func rows(
