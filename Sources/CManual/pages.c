@@ -8,6 +8,9 @@ static const WeirManualPage pages[] = {
   {"start", (const unsigned char[]){
 #embed "../../docs/start.md" suffix(, 0)
   }},
+  {"language", (const unsigned char[]){
+#embed "../../docs/language.md" suffix(, 0)
+  }},
   {"files", (const unsigned char[]){
 #embed "../../docs/files.md" suffix(, 0)
   }},
