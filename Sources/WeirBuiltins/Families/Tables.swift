@@ -100,6 +100,7 @@ extension StandardCatalog {
     let rows = try rowCount(call, first)
     var names: [String] = []
     var columns: [Vector] = []
+    var indexed: [Int] = []
     for index in first..<call.count {
       guard call.has(index) else { throw KernelError.arguments("\(call.name): argument \(index + 1) is missing") }
       if let snapshot = call[index].table?.snapshot {
@@ -116,9 +117,14 @@ extension StandardCatalog {
           columns.append(part.sharingHeader())
         }
       } else {
+        if call.hasIndexedName(index), call[index].vector?.label == nil { indexed.append(names.count) }
         names.append(columnName(call, index) ?? "col\(names.count)")
         columns.append(try column(call, index, rows: rows))
       }
+    }
+    // `table(t[name], u[name])`: where names clash, such columns are named by their positions.
+    if !indexed.isEmpty, Set(names.map { $0.lowercased() }).count < names.count {
+      for position in indexed { names[position] = "col\(position)" }
     }
     return try Table(names: names, columns: columns)
   }

@@ -8,15 +8,19 @@ package final class ArgumentNames: Sendable {
   private let elementNames: [[String]?]
   /// Which names are aliases, `x as name`, and not those of variables.
   private let aliased: Set<Int>
+  /// Which names are those of columns that are taken as `t[name]`.
+  fileprivate let indexed: Set<Int>
 
-  package init(_ names: [String?], elements: [[String]?], aliased: Set<Int>) {
+  package init(_ names: [String?], elements: [[String]?], aliased: Set<Int>, indexed: Set<Int> = []) {
+    self.indexed = indexed
     self.names = names
     self.aliased = aliased
     elementNames = elements
   }
 
   func replacingNames(with names: [String?]) -> ArgumentNames {
-    ArgumentNames(names, elements: elementNames, aliased: aliased)
+    let indexed = names.indices.filter { names[$0] != nil && name($0) == nil }
+    return ArgumentNames(names, elements: elementNames, aliased: aliased, indexed: Set(indexed))
   }
 
   package func elements(_ index: Int) -> [String]? { index < elementNames.count ? elementNames[index] : nil }
@@ -67,6 +71,11 @@ package struct Call: ~Copyable {
 
   /// Whether the name of an argument is an alias.
   package func hasAlias(_ index: Int) -> Bool { argumentNames?._withUnsafeGuaranteedRef { $0.isAlias(index) } ?? false }
+
+  /// Whether an argument has its name from `t[name]`.
+  package func hasIndexedName(_ index: Int) -> Bool {
+    argumentNames?._withUnsafeGuaranteedRef { $0.indexed.contains(index) } ?? false
+  }
 
   /// The names in an argument that is a list of names, `(x1, x2)`; otherwise as `argumentName`.
   package func elementNames(_ index: Int) -> [String]? {
