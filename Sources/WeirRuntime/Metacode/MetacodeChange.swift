@@ -80,6 +80,7 @@ package enum MetacodeChange {
     _ values: borrowing Cell, _ count: Int, _ assembly: inout CodeAssembly
   ) throws -> [Expression] {
     guard let vector = values.vector, count > 1 || vector.storage == .any else {
+      if count == 1 { return try columnValue(values, &assembly) }
       let expressions = try assembly.expressions(values)
       // `<[a, b]>` for two columns.
       if count > 1, expressions.count == 1, let members = expressions[0].members, members.count == count {
@@ -87,7 +88,16 @@ package enum MetacodeChange {
       }
       return expressions
     }
-    return try (0..<vector.count).flatMap { try assembly.expressions(vector.cell(at: $0)) }
+    return try (0..<vector.count).flatMap { index -> [Expression] in
+      if vector.count == count { return try columnValue(vector.cell(at: index), &assembly) }
+      return try assembly.expressions(vector.cell(at: index))
+    }
+  }
+
+  /// The expressions of the value for one column. There `parseExpr("[a, b]")` is a vector, not a list.
+  private static func columnValue(_ value: borrowing Cell, _ assembly: inout CodeAssembly) throws -> [Expression] {
+    guard case .expression? = value.code?.content else { return try assembly.expressions(value) }
+    return [try assembly.expression(value)]
   }
 
   private static func conditions(_ condition: borrowing Cell, _ assembly: inout CodeAssembly) throws -> [Expression] {
