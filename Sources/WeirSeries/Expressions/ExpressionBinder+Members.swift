@@ -49,8 +49,13 @@ extension ExpressionBinder {
     do { return try scope.column(name, of: table) != nil } catch { return true }
   }
 
-  /// Many known values are looked up, those of each type at once; everything else is compared one by one.
   func isMember(_ value: VectorExpression, of members: [VectorExpression]) throws -> VectorExpression {
+    if value.known != nil || value.column != nil { return try membership(value, members) }
+    return try .sharing([value] + members) { try membership($0[0], Array($0.dropFirst())) }
+  }
+
+  /// Many known values are looked up, those of each type at once; everything else is compared one by one.
+  private func membership(_ value: VectorExpression, _ members: [VectorExpression]) throws -> VectorExpression {
     guard members.count > 8, value.type != .jsonMember else {
       return joined(try members.map { try comparison(.equal, value, $0) }, by: .or)
     }

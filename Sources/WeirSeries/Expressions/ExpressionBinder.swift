@@ -217,15 +217,18 @@ struct ExpressionBinder {
   }
 
   private func bindChain(_ first: Expression, _ links: [ComparisonLink]) throws -> VectorExpression {
-    let operands = try ([first] + links.map(\.operand)).map(bindKeepingKind)
-    return joined(
-      try links.indices.map { try comparison(links[$0].comparison, operands[$0], operands[$0 + 1]) }, by: .and)
+    try .sharing(try ([first] + links.map(\.operand)).map(bindKeepingKind)) { operands in
+      joined(
+        try links.indices.map { try comparison(links[$0].comparison, operands[$0], operands[$0 + 1]) }, by: .and)
+    }
   }
 
   private func bindBetween(
     _ value: VectorExpression, _ low: VectorExpression, _ high: VectorExpression
   ) throws -> VectorExpression {
-    joined([try comparison(.greaterOrEqual, value, low), try comparison(.lessOrEqual, value, high)], by: .and)
+    try .sharing([value, low, high]) {
+      joined([try comparison(.greaterOrEqual, $0[0], $0[1]), try comparison(.lessOrEqual, $0[0], $0[2])], by: .and)
+    }
   }
 
   // MARK: Words between operands
@@ -253,16 +256,18 @@ struct ExpressionBinder {
 
   private func bindCase(_ cases: CaseExpression) throws -> VectorExpression {
     let subject = try cases.subject.map { try bind($0) }
-    let conditions = try cases.branches.map { branch in
-      let test = try bind(branch.condition)
-      return try subject.map { try comparison(.equal, $0, test) } ?? condition(test)
-    }
+    let tests = try cases.branches.map { try bind($0.condition) }
     let results =
       try cases.branches.map { try bind($0.value) } + [
         cases.otherwise.map { try bind($0) } ?? .constant(.null, .bigint)
       ]
     let type = SeriesFunctions.commonType(results)
-    return .choice(conditions, results.map { $0.converted(to: type, clock) })
+    let values = results.map { $0.converted(to: type, clock) }
+    guard let subject else { return .choice(tests.map(condition), values) }
+    return try .sharing([subject] + tests + values) { operands in
+      let conditions = try tests.indices.map { try comparison(.equal, operands[0], operands[$0 + 1]) }
+      return .choice(conditions, Array(operands.suffix(values.count)))
+    }
   }
 
   // MARK: Calls

@@ -7,8 +7,10 @@ extension SeriesFunctions {
     case "isnull", "isnotnull": return arguments[0].nullTest(isNegated: name == "isnotnull")
     case "nullif":
       let type = commonType(arguments)
-      let compared = arguments.map { $0.converted(to: type, clock) }
-      return .scalars([arguments[0]] + compared, arguments[0].type) { $0[1] == $0[2] ? .null : $0[0] }
+      return .sharing(arguments) { values in
+        let compared = values.map { $0.converted(to: type, clock) }
+        return .scalars([values[0]] + compared, values[0].type) { $0[1] == $0[2] ? .null : $0[0] }
+      }
     case "if", "nvl2":
       let type = commonType(Array(arguments[1...]))
       let condition = name == "if" ? arguments[0].converted(to: .bool, clock) : arguments[0].nullTest(isNegated: true)

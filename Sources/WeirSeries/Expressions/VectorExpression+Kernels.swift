@@ -80,11 +80,26 @@ extension VectorExpression {
 
   /// An expression that names its operands several times, though each is computed once.
   static func sharing(
-    _ operands: [VectorExpression], _ make: ([VectorExpression]) -> VectorExpression
-  ) -> VectorExpression {
-    let inner = make(operands.enumerated().map { $1.known == nil ? .column($0, $1.type) : $1 })
-    return VectorExpression(inner.type, isConstant: operands.allSatisfy(\.isConstant)) { batch in
-      try inner.values(RowBatch(try operands.map { try $0.compact(batch) }, count: batch.count, now: batch.now))
+    _ operands: [VectorExpression], _ make: ([VectorExpression]) throws -> VectorExpression
+  ) rethrows -> VectorExpression {
+    guard operands.contains(where: { $0.known == nil && $0.column == nil }) else { return try make(operands) }
+    var shared: [VectorExpression] = []
+    let inner = try make(
+      operands.map { operand in
+        guard operand.known == nil else { return operand }
+        let index = shared.count
+        shared.append(operand)
+        // The binder asks for the value of a constant without a batch.
+        return VectorExpression(operand.type, isConstant: operand.isConstant) { batch in
+          batch.columns.isEmpty ? try operand.values(batch) : batch.columns[index]
+        }
+      })
+    let computed = { [shared] (batch: RowBatch) in
+      RowBatch(try shared.map { try $0.values(batch) }, count: batch.count, now: batch.now)
+    }
+    if inner.type == .bool { return .condition(of: operands) { try inner.flags(try computed($0)) } }
+    return VectorExpression(inner.type, isConstant: operands.allSatisfy(\.isConstant)) {
+      try inner.values(try computed($0))
     }
   }
 }
