@@ -27,8 +27,7 @@ enum StandardJSON {
   }
 
   private static func members(_ vector: Vector) throws -> [String] {
-    try (0..<vector.count).map { row in
-      try Interruption.check(atRow: row)
+    try checkedTexts(count: vector.count) { row in
       guard vector.storage == .any || vector.storage == .array || !vector.isNull(at: row) || vector.type.isLiteral
       else { return "null" }
       return try text(vector.cell(at: row))
@@ -36,9 +35,8 @@ enum StandardJSON {
   }
 
   private static func object(_ keys: Vector, _ values: Vector, _ members: [String]) throws -> String {
-    let pairs = try (0..<keys.count).map {
-      try Interruption.check(atRow: $0)
-      return JSONDisplay.string(JSONMoment.text(keys.cell(at: $0))) + ": " + members[$0]
+    let pairs = try checkedTexts(count: keys.count) {
+      JSONDisplay.string(JSONMoment.text(keys.cell(at: $0))) + ": " + members[$0]
     }
     return "{" + pairs.joined(separator: ",") + "}"
   }
@@ -46,9 +44,8 @@ enum StandardJSON {
   private static func records(_ table: TableSnapshot) throws -> String {
     let names = table.names.map { JSONDisplay.string($0) + ": " }
     let columns = try table.columns.map(members)
-    let rows = try (0..<table.rowCount).map { row in
-      try Interruption.check(atRow: row)
-      return "{" + zip(names, columns).map { $0 + $1[row] }.joined(separator: ",") + "}"
+    let rows = try checkedTexts(count: table.rowCount) { row in
+      "{" + zip(names, columns).map { $0 + $1[row] }.joined(separator: ",") + "}"
     }
     return "[" + rows.joined(separator: ",") + "]"
   }

@@ -48,15 +48,17 @@ struct TypedJSON {
     guard elements.storage == .any || elements.storage == .array else {
       return record(
         name, form, typeName, elements.count,
-        list((0..<elements.count).map { JSONDisplay.element(elements.cell(at: $0)) }))
+        list(try checkedTexts(count: elements.count) { JSONDisplay.element(elements.cell(at: $0)) }))
     }
-    let parts = try (0..<elements.count).map { try text(elements.cell(at: $0), name: "") }
+    let parts = try checkedTexts(count: elements.count) { try text(elements.cell(at: $0), name: "") }
     return record(name, form, elements.storage == .array ? typeName + "[]" : typeName, elements.count, list(parts))
   }
 
   private func table(_ table: TableSnapshot, _ name: String) throws -> String {
     let rows = min(table.rowCount, rowsMax)
-    let columns = try zip(table.names, table.columns).map { try vector($1.slice(0, rows), form: "vector", $0) }
+    let columns = try checkedTexts(count: table.columns.count) {
+      try vector(table.columns[$0].slice(0, rows), form: "vector", table.names[$0])
+    }
     return record(name, "table", nil, rows, list(columns))
   }
 
