@@ -105,8 +105,9 @@ extension Parser {
   ) throws(SyntaxError) -> Expression {
     let sign = advance()
     if let error = increment(by: sign) ?? dashComment(by: sign) { throw error }
-    // No level of nesting: each such recursion takes a higher precedence, so it ends.
-    var right = try parseOperators(levelAbove(operation.level))
+    // A recursion to a higher precedence ends, so it is no level of nesting. Nothing is higher than `@`.
+    let above = levelAbove(operation.level)
+    var right = try above > operation.level ? parseOperators(above) : parseNested(above)
     // `v @ 1:3` takes the pair, though a pair binds less tightly than `@`.
     if operation == .at, case .pair? = infixHere(after: right) { right = try parsePair(after: right) }
     return Expression(.binary(operation, left, right), span: left.span.through(right.span))
