@@ -9,7 +9,8 @@ extension Parser {
 
   func startsShow() -> Bool {
     if endsLine(peek(1)) { return false }
-    if isShowWord(peek(1)) { return !isFollowedByOperator(2) }
+    // A database may be called like a list: `show accounts.tables`.
+    if isShowWord(peek(1)), peek(2).kind != .dot { return !isFollowedByOperator(2) }
     return (isName(peek(1)) || peek(1).kind == .closedWord) && peek(2).kind == .dot
       && isShowWord(peek(3))
       && (endsLine(peek(4)) || isNext(.like, 4) || peek(4).kind == .rightBrace)
