@@ -54,6 +54,9 @@ extension Lexer {
     let after = byte(2)
     let hasBlankAfter = isBlank(after) || after == UInt8(ascii: "\n") || position + 2 >= bytes.count
     if let sql {
+      // A comment at `set v = v--1 where …` would take the condition away.
+      let isTight = !hasBlankAfter && !flags.contains(.blankBefore) && !flags.contains(.newlineBefore)
+      if sql.isUpdate, !isSQLFile, isTight, tokens.last?.kind != .comma { return false }
       if isSQLFile || sql.isTimeSeries || (sql.kind != nil && sql.kind != .query) { return true }
       if sql.kind == .query, flags.contains(.blankBefore), hasBlankAfter { return true }
       let isBetweenStatements = tokens.last.map { last in

@@ -16,6 +16,8 @@ struct SQLTracker {
   private(set) var kind: Kind?
   /// Whether the current SQL statement is one on time-series tables.
   private(set) var isTimeSeries = false
+  /// Whether it is an `update`. Its table may also be a parameter, or be shared later in the same text.
+  private(set) var isUpdate = false
   private var names: TimeSeriesNames
   private var variables: Set<String> = []
   private var databases: Set<String> = []
@@ -73,6 +75,7 @@ struct SQLTracker {
     minuses.removeAll(keepingCapacity: true)
     kind = nil
     isTimeSeries = false
+    isUpdate = false
     joinsTimeSeries = false
   }
 
@@ -106,6 +109,7 @@ struct SQLTracker {
     else { return }
     kind = .query
     statementDepth = bracketDepth
+    isUpdate = true
     (isTimeSeries, hasTable) = (true, true)
   }
 
