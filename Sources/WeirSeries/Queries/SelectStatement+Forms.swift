@@ -23,7 +23,7 @@ extension SelectStatement {
       try !computedExpressions.contains(where: context.namesAggregate)
     {
       let aliases = query.aliases
-      let rewriter = TreeRewriter(replace: { $0.seriesName.flatMap { aliases[$0.seriesText] } })
+      let rewriter = TreeRewriter(replace: { $0.isQuery ? $0 : $0.seriesName.flatMap { aliases[$0.seriesText] } })
       query.conditions.append(try rewriter.rewrite(having))
       query.having = nil
     }

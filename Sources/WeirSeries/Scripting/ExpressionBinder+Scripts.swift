@@ -50,12 +50,15 @@ extension ExpressionBinder {
 }
 
 extension QueryContext {
-  /// Whether an expression calls an aggregate by its name, before it is known what it is computed from.
+  /// Whether an expression calls an aggregate by its name, before it is known what it is computed from. The
+  /// aggregates of its subqueries do not count.
   func namesAggregate(_ expression: Expression) throws -> Bool {
     if expression.hasAggregate { return true }
     guard let caller, !expression.isOwn else { return false }
     let session = try caller.session
-    return expression.calledNames.contains { session.function(named: $0)?.isAggregate == true }
+    let outer = try TreeRewriter(replace: { $0.isQuery ? Expression(.constant(.null), span: $0.span) : nil })
+      .rewrite(expression)
+    return outer.calledNames.contains { session.function(named: $0)?.isAggregate == true }
   }
 }
 
