@@ -100,6 +100,25 @@ def test_resume_writes_what_a_held_stream_missed(server: Server, tmp_path: Path,
     assert server.rows("select w, v from o", "/d") == server.rows(query.replace("slow(v)", "v"), "/d")
 
 
+def test_resume_writes_what_a_stream_over_a_virtual_table_missed(server: Server, tmp_path: Path) -> None:
+    options = ["--time-limit", "1", "--allow-files", str(tmp_path)]
+    query = "select _wstart w, sum(slow(p)) p, sum(q) q from m interval(10s)"
+    server.start(*options).rows(
+        "create database d; create table d.a (ts timestamp, v int); create table d.b (ts timestamp, v int);"
+        "create vtable d.m (ts timestamp, p int from d.a.v, q int from d.b.v)"
+    )
+    server.rows(f"{SLOW}; create stream s into o as {query}", "/d")
+    server.rows("insert into a values (1000, 1) (12000, 2) (31000, 4) (52000, 5); select * from o", "/d")
+    server.sql("insert into a values (53000, 99); select * from o", "/d")
+    assert server.rows(STATE)[0][0] == "held"
+    server.rows("insert into b values (2000, 7) (75000, 6); delete from a where ts = 31000", "/d")
+    server.stop(9)
+    (tmp_path / "go").touch()
+    server.start(*options).rows("resume stream s", "/d")
+    assert server.rows(STATE) == [["ready", None]]
+    assert server.rows("select w, p, q from o", "/d") == server.rows(query.replace("slow(p)", "p"), "/d")
+
+
 def test_a_home_opens_without_the_state_that_does_not_fit(tmp_path: Path) -> None:
     def run(script: str, *options: str) -> list[str]:
         command = [BINARY, "--home", tmp_path / "home", *options, "-c", script]
