@@ -222,12 +222,21 @@ struct SearchSelectPlan {
       try second.map { try fixKeys(of: sources[0], by: sources[1].joinConditions, from: $0) }
     }
     var left = try scan(sources[0])
+    // Inner joins that follow each other go into one statement, so that the planner orders them.
+    var waiting: [(Relation, SearchSource)] = []
     for source in sources.dropFirst() {
-      left = try filtered(left)
+      if source.isSummary || source.isLeftJoined {
+        left = try join(try filtered(left), waiting)
+        waiting = []
+      }
       if source.isSummary { try fixKeys(of: source, by: source.joinConditions, from: left) }
-      left = try join(left, try second.take() ?? filtered(try scan(source)), source)
+      waiting.append((try second.take() ?? filtered(try scan(source)), source))
+      if source.isLeftJoined {
+        left = try join(left, waiting)
+        waiting = []
+      }
     }
-    return left
+    return waiting.isEmpty ? left : try join(try filtered(left), waiting)
   }
 
   /// Lets the scan of a summary table look up the keys that the other side of its join has.
@@ -269,21 +278,24 @@ struct SearchSelectPlan {
     }
   }
 
-  private func join(_ left: Relation, _ right: Relation, _ source: SearchSource) throws -> Relation {
-    let rightItems = source.engineColumns.map { name, type in
-      let column = SearchTree.column(name)
-      return (name, source.isLeftJoined ? SearchTree.call("filled", column, SearchTree.value(type.zero())) : column)
+  /// - Precondition: only the last join can be a left join, whose nulls are filled after it.
+  private func join(_ left: Relation, _ others: [(rows: Relation, source: SearchSource)]) throws -> Relation {
+    guard !others.isEmpty else { return left }
+    var items = Self.kept(left.columns)
+    var tables = TableSource(.table(left.table), alias: Identifier("l", span: .none), span: .none)
+    for (right, source) in others {
+      items += source.engineColumns.map { name, type in
+        let column = SearchTree.column(name)
+        return (name, source.isLeftJoined ? SearchTree.call("filled", column, SearchTree.value(type.zero())) : column)
+      }
+      let table = TableSource(.table(right.table), alias: Identifier("r\(source.number)", span: .none), span: .none)
+      let conditions = source.joinConditions.map { $0.column(beside: source.anchor) }
+      let always = SearchTree.call("spread", SearchTree.value(.bool(true)), SearchTree.column(source.anchor))
+      let on = conditions.isEmpty ? always : SearchTree.joined(.and, conditions[...])
+      tables = TableSource(.join(source.isLeftJoined ? .left : .inner, tables, table, on: on, using: []), span: .none)
     }
-    var statement = statement(Self.kept(left.columns) + rightItems, from: left)
-    let (first, second) = (
-      TableSource(.table(left.table), alias: Identifier("l", span: .none), span: .none),
-      TableSource(.table(right.table), alias: Identifier("r", span: .none), span: .none)
-    )
-    let conditions = source.joinConditions.map { $0.column(beside: source.anchor) }
-    let always = SearchTree.call("spread", SearchTree.value(.bool(true)), SearchTree.column(source.anchor))
-    let on = conditions.isEmpty ? always : SearchTree.joined(.and, conditions[...])
-    statement.source = TableSource(
-      .join(source.isLeftJoined ? .left : .inner, first, second, on: on, using: []), span: .none)
+    var statement = statement(items, from: left)
+    statement.source = tables
     return try relation(of: statement)
   }
 }
