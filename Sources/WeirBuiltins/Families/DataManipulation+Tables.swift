@@ -201,7 +201,7 @@ enum Layout {
               $0 < table.columns.count ? table.columns[$0].type : nil
             }
           }
-          if rows == 0, !column.isEmpty, givesWay(columns[place].type, to: Array(all)) {
+          if rows == 0, !column.isEmpty, try givesWay(columns[place], to: Array(all)) {
             columns[place] = column.sharingHeader()
           } else if !column.isEmpty {
             try columns[place].append(contentsOf: column)
@@ -222,13 +222,16 @@ enum Layout {
   }
 
   /// Whether a column without rows takes the type of the first column with rows. A query without rows gives DOUBLE, ANY
-  /// or VOID where only a call of a function could tell the right type. A type that holds differing columns stays.
-  private static func givesWay(_ own: ElementType, to types: [ElementType]) -> Bool {
+  /// or VOID where only a call of a function could tell the right type. A type that holds differing columns stays, and
+  /// so does a declared DOUBLE that holds the numbers.
+  private static func givesWay(_ own: Vector, to types: [ElementType]) throws -> Bool {
     let agree = types.allSatisfy { $0 == types[0] }
-    return switch own {
+    return switch own.type {
     case .void: true
     case .any: agree
-    case .double: agree || !types.allSatisfy { [.integral, .floating, .decimal].contains($0.category) }
+    case .double:
+      try (agree && GuessedColumn.isOne(own))
+        || !types.allSatisfy { [.logical, .integral, .floating, .decimal].contains($0.category) }
     default: false
     }
   }

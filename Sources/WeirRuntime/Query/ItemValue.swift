@@ -159,5 +159,5 @@ struct ColumnBuilder {
     vector = widened
   }
 
-  func finish() throws -> Vector { try vector ?? Vector.empty(.double) }
+  func finish() throws -> Vector { try vector ?? GuessedColumn.make() }
 }

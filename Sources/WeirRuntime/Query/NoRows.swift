@@ -1,13 +1,23 @@
 import WeirSyntax
 import WeirTables
 
+/// The empty DOUBLE column that a query gives where only a call of a function could tell the type. All such columns
+/// share one address, which tells them from a column that was declared DOUBLE.
+package enum GuessedColumn {
+  private static let storage = Result { try FixedVector(.double, count: 1) }
+
+  static func make() throws -> Vector { try storage.get().slice(0, 0) }
+
+  package static func isOne(_ column: Vector) throws -> Bool { try column.isEmpty && column.raw == storage.get().raw }
+}
+
 extension QueryExecution {
   /// What an expression gives for groups when there are none: an empty column of the type that it has for a row of
   /// nulls, so that what works on the result of a query does not depend on the data. DOUBLE where that is not known.
   func columnOfNoGroups(_ expression: PlannedExpression) throws -> Vector {
     let bound = try expression.bound(self)
-    guard binder.isWithoutEffects(expression.expression) else { return try Vector.empty(.double) }
-    return try emptyColumn(like: bound) ?? Vector.empty(.double)
+    guard binder.isWithoutEffects(expression.expression) else { return try GuessedColumn.make() }
+    return try emptyColumn(like: bound) ?? GuessedColumn.make()
   }
 
   /// The value of an item over no rows, with the type that it has over rows where built-in functions decide that.
