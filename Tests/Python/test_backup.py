@@ -166,6 +166,24 @@ def test_verify_names_each_damaged_or_missing_file(home: Path, tmp_path: Path) -
         succeed("verify", root)
 
 
+def test_search_tables_are_copied_and_verified(tmp_path: Path) -> None:
+    cluster, home, copy = Path(__file__).parents[2] / "examples/search_cluster", tmp_path / "home", tmp_path / "copy"
+    start = f'started = hape("start havenask", "{cluster}")\n'
+    write = f"""made = hape("create table -t articles -s {cluster}/articles.json")
+    searchSql("insert into articles (id, title, hits) values (1, 'river', 7)")"""
+    succeed("--home", home, "-c", start + write)
+    succeed("backup", copy, "--home", home)
+    assert succeed("--home", copy, "-c", start + 'searchSql("select hits from articles").hits[0]') == "7\n"
+    for name in ("manifest", "partition-0.log"):
+        path = home / "search/example/swift-topics/articles" / name
+        whole = path.read_bytes()
+        path.unlink()
+        done = weir("verify", home)
+        assert done.returncode == 1 and f"'{path}' is missing" in done.stderr
+        path.write_bytes(whole)
+    succeed("verify", home)
+
+
 @pytest.mark.parametrize("sample", sorted(Path(__file__).parents[1].glob("StoredFormats/*/home.tar.gz")), ids=str)
 def test_homes_of_each_format_verify_unchanged(sample: Path, tmp_path: Path) -> None:
     def contents() -> dict[Path, bytes]:

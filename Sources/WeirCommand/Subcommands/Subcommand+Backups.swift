@@ -1,5 +1,6 @@
 import WeirHost
 import WeirRuntime
+import WeirSearch
 import WeirSeries
 import WeirStorage
 import WeirStreams
@@ -75,6 +76,7 @@ extension CommandLineTool {
       let check = HomeCheck(FilePath.normalized(request.folder), on: host.disk)
       try check.checkFiles { [host] in try StreamHub.verifyOffset(in: $0, on: host.disk) }
       try WideCheck.verifyFiles(check)
+      try SearchCheck.verifyFiles(check)
       var reader = self
       reader.site.home = request.folder
       reader.site.isReadOnly = true

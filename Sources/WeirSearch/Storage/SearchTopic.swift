@@ -41,11 +41,32 @@ final class SearchTopic: @unchecked Sendable {
     return topic
   }
 
-  static func open(_ directory: String, on disk: any Disk) throws -> SearchTopic {
-    let topic = try ManifestFile.read("\(directory)/\(manifestName)", kind: mark, on: disk) { decoder in
+  /// A topic without open logs.
+  private static func readManifest(in directory: String, on disk: any Disk) throws -> SearchTopic {
+    try ManifestFile.read("\(directory)/\(manifestName)", kind: mark, on: disk) { decoder in
       let partitions = Int(try decoder.number(UInt16.self))
       return SearchTopic(directory, keyName: try decoder.text(), partitions: partitions, on: disk)
     }
+  }
+
+  /// Checks that the manifest and the log of each partition are there, and changes nothing.
+  /// - Throws: `.io` that names the missing file.
+  static func requireFiles(in directory: String, on disk: any Disk) throws {
+    let files = ManifestDirectory(directory, manifestName: manifestName, on: disk)
+    // A crash while a topic is made leaves logs without records.
+    let isLost = try files.hasLostManifest { name in
+      try name.hasSuffix(".log") && RecordLog.hasRecords("\(directory)/\(name)", on: disk)
+    }
+    if isLost { throw files.lostManifestError }
+    guard try disk.exists("\(directory)/\(manifestName)") else { return }
+    let topic = try readManifest(in: directory, on: disk)
+    for path in (0..<topic.partitionCount).map(topic.path) where try !disk.exists(path) {
+      throw KernelError(.io, "the file '\(path)' is missing")
+    }
+  }
+
+  static func open(_ directory: String, on disk: any Disk) throws -> SearchTopic {
+    let topic = try readManifest(in: directory, on: disk)
     topic.logs = try (0..<topic.partitionCount).map { partition in
       let mark = try onDisk { try LogEndMark.read(topic.markPath(partition), on: disk) }
       topic.marks[partition] = mark
