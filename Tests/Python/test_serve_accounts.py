@@ -53,6 +53,7 @@ def test_accounts_outlive_a_kill_without_their_passwords(server: Server) -> None
     restart(server)
     for path in (server.directory / "home").rglob("*"):
         assert path.is_dir() or not any(word in path.read_bytes() for word in [b"her-word", b"his-word", b"secret"])
+    assert (server.directory / "home/accounts").stat().st_mode & 0o077 == 0
     assert server.sql("1", user="ann", password="his-word")["code"] == WRONG_PASSWORD
     client = Client(server)
     with pytest.raises(RuntimeError, match="incorrect"):
