@@ -12,6 +12,38 @@ extension SeriesSite {
     if AccessGate.isActive, !isRepeating { try AccessGate.require(access, to: object(), for: principal) }
   }
 
+  /// Passes the gate for a table, or for a super table and each child: its rows are those of its children.
+  func require(_ access: TableAccess, toAllOf found: Found, for principal: Principal? = nil) throws {
+    try require(access, to: found.secured, for: principal)
+    // An insert asks only for the children that get rows.
+    guard access != .describe, access != .insert, case .family(let family) = found,
+      let isNamed = namedChildren(of: family, for: principal)
+    else { return }
+    for case let child? in family.members where isNamed(child.name) {
+      try require(access, to: Found.table(child).secured, for: principal)
+    }
+  }
+
+  /// Passes the gate for the target of rows, and for each child that gets some.
+  func requireInsert(of part: InsertPart) throws {
+    try require(.insert, to: part.secured)
+    guard let family = part.family, let isNamed = namedChildren(of: family, for: nil) else { return }
+    let present = Set(part.tables).filter { $0 >= 0 }.compactMap { family.members[Int($0)]?.name }
+    for name in present.sorted() + part.newChildren.map(\.name) where isNamed(name) {
+      var child = SecuredObject.series(family.database.name, name)
+      child.superTable = family.name
+      try require(.insert, to: child)
+    }
+  }
+
+  /// Nil when all children have the rights of their super table, or the user has all rights.
+  private func namedChildren(of family: SuperTable, for principal: Principal?) -> ((String) -> Bool)? {
+    guard AccessGate.isActive, !isRepeating, let principal = principal ?? Principal.current,
+      site.users.isLimited(principal.identity)
+    else { return nil }
+    return site.users.namedChildren(of: family.name, in: family.database.name) { family.database.superTable($0) != nil }
+  }
+
   /// Checks all effects of a statement before any of them is written, and makes the user the owner of new databases.
   func requireRights(for effects: [SeriesEffect]) throws {
     // The creator of a database or table may also set it up in the same statement.
@@ -19,6 +51,7 @@ extension SeriesSite {
     for effect in effects {
       guard let (access, object) = requirement(of: effect), !created.contains(object.database ?? "") else { continue }
       try require(access, to: object)
+      if case .alter(let path, _) = effect, let table = found(path) { try require(access, toAllOf: table) }
       if case .createDatabase(let name, _, _) = effect { created.insert(name) }
     }
     // The owner is recorded first, so that no crash leaves a new database with the owner of an earlier one.
@@ -62,8 +95,8 @@ extension SeriesSite {
 
   func requireSource(of stream: SeriesStream) throws {
     // A stream that only a clock triggers has a hidden table without a name.
-    guard let source = stream.source.source.secured, source.table != "" else { return }
-    try require(.read, to: source)
+    guard let source = stream.source.source.found, !source.name.isEmpty else { return }
+    try require(.read, toAllOf: source)
   }
 }
 
@@ -83,13 +116,15 @@ extension SeriesSite.Found {
 
 extension SeriesSource {
   /// Nil for the rows of a query.
-  var secured: SecuredObject? {
+  var found: SeriesSite.Found? {
     switch kind {
-    case .table(let table): SeriesSite.Found.table(table).secured
-    case .family(let family): SeriesSite.Found.family(family).secured
+    case .table(let table): .table(table)
+    case .family(let family): .family(family)
     case .rows: nil
     }
   }
+
+  var secured: SecuredObject? { found?.secured }
 }
 
 extension InsertPart {

@@ -127,12 +127,12 @@ extension SeriesSite: TimeSeriesStatements {
       let source =
         database?.table(last.text).map { SeriesSource($0, name: nil) }
         ?? database?.superTable(last.text).map { SeriesSource($0, name: nil) }
-      guard let source, let object = source.secured else {
+      guard let source, let found = source.found else {
         return try feedTable(ofTopic: name, hasRemoved: hasRemoved, zone(of: session))
       }
-      try require(.read, to: object)
+      try require(.read, toAllOf: found)
       let table = try feedTable(source, hasRemoved: hasRemoved, zone(of: session))
-      table.secure(as: object)
+      table.secure(as: found.secured)
       return table
     }
   }

@@ -255,7 +255,7 @@ package final class SeriesSite: @unchecked Sendable {
     _ name: QualifiedName, in session: SessionContext, for access: TableAccess = .read
   ) throws -> Found {
     let found = try tableOrFamily(name, in: session.timeSeriesDatabase)
-    try require(access, to: found.secured)
+    try require(access, toAllOf: found)
     return found
   }
 

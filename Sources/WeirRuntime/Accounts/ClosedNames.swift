@@ -80,6 +80,14 @@ struct ClosedNames: Sendable {
     }
   }
 
+  /// The names in `grant` and `deny` that may mean tables of a time-series database, without the database.
+  func seriesTables(in database: String) -> (names: Set<String>, prefixes: [String]) {
+    guard let patterns = tables[.series] else { return ([], []) }
+    let start = SecuredObject.Kind.series.normalized(database) + "."
+    let inside = { (name: String) in name.hasPrefix(start) ? String(name.dropFirst(start.count)) : nil }
+    return (Set(patterns.names.compactMap(inside)), patterns.prefixes.compactMap(inside))
+  }
+
   /// A database counts as closed when one of its tables is: dropping it would remove that table.
   func contains(_ object: SecuredObject) -> Bool {
     let kind = object.kind

@@ -84,6 +84,23 @@ extension UserDirectory: AccessPolicy {
     return KernelError.value("<NoPrivilege>Not granted to \(Self.action(access, object))")
   }
 
+  /// A test for the children of a super table that have rights of their own, by their names.
+  /// - Parameter isSuperTable: whether a name is that of a super table of the same database.
+  /// - Returns: nil when no `grant` or `deny` can mean one of the children alone.
+  package func namedChildren(
+    of superTable: String, in database: String, isSuperTable: (String) -> Bool
+  ) -> ((String) -> Bool)? {
+    let named = state.withLock { $0.closed }.seriesTables(in: database)
+    let own = SecuredObject.Kind.series.normalized(superTable)
+    let names = named.names.filter { $0 != own && !isSuperTable($0) }
+    let prefixes = named.prefixes.filter { !own.hasPrefix($0) }
+    guard !names.isEmpty || !prefixes.isEmpty else { return nil }
+    return { child in
+      let name = SecuredObject.Kind.series.normalized(child)
+      return names.contains(name) || prefixes.contains { name.hasPrefix($0) }
+    }
+  }
+
   private func isOpen(_ object: SecuredObject, in state: State) -> Bool {
     guard object.kind.startsOpen, !state.closed.contains(object) else { return false }
     return object.kind == .shared || (!settings.requiresGrants && damage == nil)

@@ -78,7 +78,7 @@ final class QuerySources {
       return .view(view)
     }
     let found = try site.tableOrFamily(name, in: used)
-    try site.require(.read, to: found.secured, for: context.owner.principal)
+    try site.require(.read, toAllOf: found, for: context.owner.principal)
     let source =
       switch found {
       case .table(let table): SeriesSource(table, name: nil)

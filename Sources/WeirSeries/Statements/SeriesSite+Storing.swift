@@ -19,7 +19,7 @@ extension SeriesSite {
     func write() throws {
       let parts = try checked()
       // A large insert writes its segments before its effects are recorded.
-      for part in parts { try require(.insert, to: part.secured) }
+      for part in parts { try requireInsert(of: part) }
       for part in parts { try part.requireKeys() }
       if let part = parts.first(where: { $0.store.isVirtual }) {
         throw KernelError.virtualTable(JournalRows(part).path.name, "stores no rows")

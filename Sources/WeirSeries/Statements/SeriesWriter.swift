@@ -96,6 +96,9 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
       case .family(let family):
         guard count == family.columns.count + 1, values[0].elementType == .string else { return nil }
         guard let child = try family.ordinal(of: values[0].text) else { return nil }
+        if AccessGate.isActive, let table = family.members[child] {
+          try site.require(.insert, to: SeriesSite.Found.table(table).secured)
+        }
         prepare(family.store, family.database.name, family.name)
         return try site.store(row: values + 1, in: family.store, of: child, family.database, &record) ? 1 : nil
       }

@@ -73,6 +73,7 @@ extension SeriesSite {
     guard let topic = topics.first(where: { $0.name == name || $0.name == name.lowercased() }) else { return nil }
     if let known = network.feeds.first(where: { $0.topic == topic.name && $0.hasRemoved == hasRemoved }) {
       try known.table.require(.read)
+      if let source = known.source.source.found { try require(.read, toAllOf: source) }
       return known.table
     }
     return try binding(topic.definition) { run, statement in
