@@ -92,6 +92,39 @@ import WeirRuntime
     }
   }
 
+  private static func insert(_ seconds: some Sequence<Int>) -> String {
+    "insert into t values \(seconds.map { "(\($0 * 1000), \($0))" }.joined(separator: " "));"
+  }
+
+  /// Checks the sums that a stream writes to `o`, with and without a flush between two scripts.
+  private func expectSums(_ sums: String, _ first: String, then second: String) throws {
+    for flush in ["", "flush database d;"] {
+      let life = try Life(MemoryDisk())
+      try life.run("create database d; use d; create table t (ts timestamp, v int); \(first) \(flush) \(second)")
+      #expect(try life.shown("exec s from o") == sums, "\(first) \(flush) \(second)")
+    }
+  }
+
+  @Test func rowsFromBeforeAStreamAreNotReadBack() throws {
+    let stream = "create stream s into o as select _wstart, sum(v) s from t"
+    let sessions = "\(Self.insert([1, 2])) \(stream) session(ts, 2s);"
+    try expectSums("[7,10,20,30,40]", sessions + Self.insert([3, 10, 20, 30, 40]), then: Self.insert([4]))
+    try expectSums(
+      "[0,10,20,30,40]", sessions + Self.insert([0, 10, 20, 30, 40]), then: "delete from t where ts = 1000")
+    let filled = "\(Self.insert([1, 6])) \(stream) interval(5s) fill(prev); \(Self.insert([20, 25, 30, 35]))"
+    try expectSums("[41,25,30,35]", filled, then: Self.insert([21]))
+    try expectSums("[25,30,35]", filled, then: "delete from t where ts = 20000")
+  }
+
+  @Test func aFlushMovesNoCountWindow() throws {
+    let stream = "create stream s count_window(3) from t into o as select _twstart, sum(v) s from %%trows;"
+    try expectSums(
+      "[6,15,24,36,45]", stream + Self.insert(1...10), then: "delete from t where ts = 2000;" + Self.insert(11...16))
+    try expectSums(
+      "[12,30,48,83,102]", stream + Self.insert(stride(from: 2, through: 20, by: 2)) + Self.insert([3]),
+      then: "delete from t where ts = 3000;" + Self.insert(31...36))
+  }
+
   @Test func anImageHasOnlyRecentWindows() throws {
     let disk = MemoryDisk()
     let life = try Life(disk)

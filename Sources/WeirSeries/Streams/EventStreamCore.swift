@@ -150,9 +150,10 @@ final class EventStreamCore: StreamCore {
     windows.skipGaps(skipsGaps)
     defer { windows.skipGaps(false) }
     let ignored = plan.options.countsDeleted ? nil : input.deleted
-    if ignored != nil { input.deleted = nil }
+    if let ignored, !windows.movesBorders(removing: ignored) { input.deleted = nil }
     try windows.lowerHorizons(for: input, now: now)
     if let ignored {
+      input.deleted = nil
       // The windows are told of removed rows, which are no event.
       var none = input.inserted
       try none.keep([])

@@ -58,6 +58,8 @@ extension WindowStreamCore {
   }
 
   private func lastHorizon(in partition: Int, _ limit: Int64) -> WindowHorizon? {
+    // The table cannot tell such a row from those that came before the stream.
+    if let historyEnd, book.hasRow(in: partition, through: historyEnd) { return nil }
     let known = horizons[partition]?.firstTick ?? .min
     for place in (0..<book.windowCount(of: partition)).dropFirst().reversed() {
       guard book.window(place, of: partition).start > known else { return nil }
@@ -127,6 +129,13 @@ extension WindowStreamCore {
 
   // MARK: Reading windows back
 
+  /// Whether removing some rows moves the borders of all later windows. Rows that came too late were never counted.
+  func movesBorders(removing rows: SeriesSource.Rows) -> Bool {
+    guard !horizons.isEmpty, case .count(_, let step) = query.program.rule, step > 1 else { return false }
+    let (late, column) = (Set(lateRows.newest.lazy.map(\.time)), rows.columns[query.encoder.timeColumn])
+    return (0..<rows.count).contains { !late.contains(column.pointer(Int64.self)[$0]) }
+  }
+
   /// Brings the windows into memory that an input changes.
   func lowerHorizons(for input: StreamInput, now: Int64) throws {
     guard !horizons.isEmpty else { return }
@@ -186,21 +195,27 @@ extension WindowStreamCore {
     return false
   }
 
-  /// Adds the stored rows of some partitions from a tick up to their horizons. That counts as no change.
+  /// Adds the stored rows of some partitions from a tick up to their horizons, except those from before the stream.
+  /// That counts as no change.
   private func readBack(_ partitions: Set<Int>, from first: Int64, now: Int64) throws {
     let finder = makeFinder()
     let ends = horizons.filter { partitions.contains($0.key) }.mapValues(\.firstTick)
-    let ticks = first...(ends.values.max() ?? .max) - 1
+    let (last, uncounted) = ((ends.values.max() ?? .max) - 1, historyEnd ?? .min)
+    let ticks = max(first, min(uncounted, last))...last
     let tables = try finder.tablesOfPartitions().map { tables in partitions.flatMap { tables[$0] ?? [] }.sorted() }
     let batches = try (readRows?(ticks) ?? source.rowsBeforePendingSteps(ticks, of: tables)).map { batch in
       var rows = try filtered(batch, now)
       let (column, numbers) = (rows.columns[query.encoder.timeColumn], try finder.partitions(of: rows, now: now))
-      try rows.keep(numbers.indices.filter { column.pointer(Int64.self)[$0] < ends[numbers[$0]] ?? .min })
+      try rows.keep(
+        numbers.indices.filter { row in
+          let time = column.pointer(Int64.self)[row]
+          return time > uncounted && time < ends[numbers[row]] ?? .min
+        })
       return rows
     }
     try BufferPool.checkRoom(bytes: batches.reduce(0) { $0 + $1.count } * Self.readRowBytes)
     try book.prepend(batches, now: now)
-    for partition in partitions { horizons[partition]?.firstTick = first }
+    for partition in partitions { horizons[partition]?.firstTick = first > uncounted ? first : .min }
   }
 
   /// An estimate of the memory that a row takes while it is added to a book.

@@ -116,6 +116,12 @@ final class IntervalBook: WindowBook {
     partition < lines.count && lines[partition].slices.contains { entries(of: $0).contains { isWanted(rows[$0][1]) } }
   }
 
+  func hasRow(in partition: Int, through tick: Int64) -> Bool {
+    guard partition < lines.count else { return false }
+    let slices = lines[partition].slices[..<lines[partition].place(of: tick + 1)]
+    return slices.contains { entries(of: $0).contains { rows[$0][0] <= tick } }
+  }
+
   // MARK: Rows
 
   func add(_ new: SeriesSource.Rows, _ intake: Intake) throws -> [Int64] {

@@ -24,6 +24,10 @@ final class SequenceBook: WindowBook {
     lines[partition].rows.hasRow(of: isWanted)
   }
 
+  func hasRow(in partition: Int, through tick: Int64) -> Bool {
+    lines[partition].rows.first.map { $0.time <= tick } ?? false
+  }
+
   func windowCount(of partition: Int) -> Int { lines[partition].windows.count }
 
   func window(_ place: Int, of partition: Int) -> SeriesWindow { lines[partition].windows[place].span }

@@ -40,6 +40,8 @@ protocol WindowBook: AnyObject {
   var byteCount: Int { get }
 
   func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool
+  /// Whether a partition has a row at a tick or before it.
+  func hasRow(in partition: Int, through tick: Int64) -> Bool
 
   func windowCount(of partition: Int) -> Int
   /// - Precondition: `place` is below the number of windows.
