@@ -14,9 +14,8 @@ final class SeriesDatabase {
   weak var site: SeriesSite?
   /// Whether one of its virtual tables has had a source in another database.
   var readsOtherDatabases = false
-  var hasHadVirtualTables = false
   /// Whether a query that names only its tables may read those of other databases.
-  var mayReadOthers: Bool { hasHadVirtualTables || !viewsByName.isEmpty }
+  var mayReadOthers: Bool { readsOtherDatabases || !viewsByName.isEmpty }
   /// Why the database is refused: see `SeriesSite+Damage`.
   var failure: (any Error)?
   /// Whether rows were inserted that had expired already. Queries then see the whole head until `flush database`, so

@@ -11,10 +11,7 @@ struct TagFollowers {
 extension SeriesSite {
   /// Applies `SeriesEffect.setOptions`.
   func setOptions(of found: Found, to options: TableOptions) throws {
-    if options.isVirtual {
-      found.ownStore?.isVirtual = true
-      found.database.hasHadVirtualTables = true
-    }
+    if options.isVirtual { found.ownStore?.isVirtual = true }
     switch found {
     case .family(let family): family.options = options
     case .table(let table):
