@@ -119,6 +119,22 @@ def test_resume_writes_what_a_stream_over_a_virtual_table_missed(server: Server,
     assert server.rows("select w, p, q from o", "/d") == server.rows(query.replace("slow(p)", "p"), "/d")
 
 
+def test_resume_keeps_the_rows_of_other_children(server: Server, tmp_path: Path) -> None:
+    server.start("--time-limit", "1", "--allow-files", str(tmp_path)).rows(TABLES)
+    server.rows(
+        f"""{SLOW}; create stable o (w timestamp, v bigint) tags (k varchar(20));
+        create stream s into o tags(k) as select _wstart w, sum(slow(v)) v from m partition by tbname k interval(10s);
+        insert into mine using o tags ('mine') values (90000, 7);
+        insert into a using m tags (1) values (1000, 1) (12000, 2); select * from o""",
+        "/d",
+    )
+    server.sql("insert into a values (22000, 99); select * from o", "/d")
+    assert server.rows(STATE)[0][0] == "held"
+    (tmp_path / "go").touch()
+    server.rows("delete from a where ts = 12000; resume stream s", "/d")
+    assert server.rows("select k, v from o order by w", "/d") == [["a", 1], ["a", 99], ["mine", 7]]
+
+
 def test_a_home_opens_without_the_state_that_does_not_fit(tmp_path: Path) -> None:
     def run(script: str, *options: str) -> list[str]:
         command = [BINARY, "--home", tmp_path / "home", *options, "-c", script]

@@ -69,7 +69,7 @@ extension SeriesStream {
     else { return [] }
     let (path, tables): (SeriesPath, [SeriesTable]) =
       switch target.destination {
-      case .family(let family): (SeriesPath(family), family.children)
+      case .family(let family): (SeriesPath(family), family.children.filter(target.mayHaveNamed))
       case .table(let table): (table.family.map(SeriesPath.init) ?? SeriesPath(table), [table])
       }
     let first = RowKey(time: target.database.precision.stored(target.tick(unwrittenFrom)))

@@ -22,7 +22,18 @@ extension SeriesStream {
     if suspension == nil {
       do { return try take(change, now: now) } catch { handle(IncompleteState(cause: error), now: now) }
     }
-    unwrittenFrom = min(unwrittenFrom, source.earliestTick(of: change))
+    let tick = source.earliestTick(of: change)
+    let removesRows = !change.deleted.isEmpty || !change.replaced.isEmpty
+    unwrittenFrom = min(unwrittenFrom, removesRows ? firstIntervalStart(over: tick) : tick)
+  }
+
+  /// The start of the earliest `interval` window over a tick; else the tick. Such a window may lose all its rows from
+  /// that tick on, and its output then has to go although it has an earlier time.
+  func firstIntervalStart(over tick: Int64) -> Int64 {
+    guard tick > 0, tick != .max, case .interval(let rule)? = (core as? WindowStreamCore)?.query.program.rule else {
+      return tick
+    }
+    return rule.starts(over: tick).min() ?? tick
   }
 
   /// Suspends the stream after an error that leaves its state incomplete. Other errors only set its message.
@@ -35,6 +46,8 @@ extension SeriesStream {
 
   func suspend(because reason: String, now: Int64) {
     for step in backlog + queuedSteps { unwrittenFrom = min(unwrittenFrom, step.earliestTick) }
+    // A rebuild removes no rows, and has to go on where it was stopped.
+    if !isRebuilding { unwrittenFrom = firstIntervalStart(over: unwrittenFrom) }
     suspension = reason
     isSuspensionNew = true
     core = core.emptied(now: now)

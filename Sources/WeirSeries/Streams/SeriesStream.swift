@@ -137,6 +137,11 @@ final class SeriesStream {
   func take(aligned input: StreamInput, now: Int64) {
     guard !isPaused || suspension != nil else { return queue.append((input, now)) }
     isDirty = true
+    if suspension != nil {
+      for case let rows? in [input.deleted, input.replaced] {
+        unwrittenFrom = min(unwrittenFrom, firstIntervalStart(over: rows.earliestTick))
+      }
+    }
     perform(StreamStep(.input(input), now: now))
   }
 

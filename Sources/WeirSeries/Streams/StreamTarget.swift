@@ -210,6 +210,14 @@ final class StreamTarget {
     return name ?? automaticName(key.isEmpty ? 0 : StreamTarget.groupNumber(key))
   }
 
+  /// Whether a child has a name that the stream may have given to a partition. `subtable` can give any.
+  func mayHaveNamed(_ child: SeriesTable) -> Bool {
+    childName != nil || child.name.hasPrefix("t_") && child.name.utf8.count == Self.automaticNameLength
+  }
+
+  /// `t_` and the 32 digits of a digest.
+  private static let automaticNameLength = 34
+
   /// The child of a partition, made when its first row is written.
   /// - Returns: nil where there is nothing to write, or the name belongs to another table: that write fails.
   private func child(of part: Part, _ now: Int64) throws -> SeriesTable? {
