@@ -77,7 +77,7 @@ package struct FlinkRun {
       }
     }
     guard errors.isEmpty else { throw UnitErrors(errors) }
-    for note in collector.notes { notify("\(location(note.span)): note: \(note.text)") }
+    for note in collector.notes + collector.refusals.notes { notify("\(location(note.span)): note: \(note.text)") }
     return collector.jobs
   }
 

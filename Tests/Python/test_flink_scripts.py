@@ -153,3 +153,16 @@ def test_a_dropped_stream_is_not_refused(tmp_path: Path) -> None:
 def test_an_engine_that_is_replaced_is_no_job(tmp_path: Path) -> None:
     run = plan(tmp_path, f"{SALES}{ENGINE}; dropStreamEngine(`e)\n{ENGINE}; dropStreamEngine(`e)")
     assert jobs(run) == [("e", "3")] and "s.dos:2: note: the engine `e` is replaced later" in run.stderr
+
+
+@pytest.mark.parametrize(
+    ("step", "levels", "is_exact"),
+    [("{} % 7", 40, True), ("({} * 31 + units) % 1009", 5, True), ("({} * 31 + units) % 1009", 20, False)],
+)
+def test_nested_integer_arithmetic_is_translated(tmp_path: Path, step: str, levels: int, is_exact: bool) -> None:
+    value = "units"
+    for _ in range(levels):
+        value = step.format(value)
+    run = plan(tmp_path, SALES + f"r = select sum({value}) as total from sales group by shop")
+    assert jobs(run) == [("r", "2")]
+    assert run.stderr.count("s.dos:2: note: an expression is too long for exact SQL") == (0 if is_exact else 1)

@@ -10,6 +10,11 @@ final class FlinkRefusals {
   /// The location of refusals that have none of their own.
   var statement = SourceSpan.none
 
+  /// The list of the whole script; nil for that list itself.
+  private var whole: FlinkRefusals?
+  /// The expressions that are translated although their results may differ.
+  private(set) var notes: [ScriptError] = []
+
   /// In the order of the script.
   var errors: [ScriptError] { found.sorted { ($0.span.file, $0.span.start) < ($1.span.file, $1.span.start) } }
 
@@ -17,7 +22,15 @@ final class FlinkRefusals {
   func forDefinition() -> FlinkRefusals {
     let own = FlinkRefusals()
     (own.statement, own.scriptFunctions) = (statement, scriptFunctions)
+    own.whole = whole ?? self
     return own
+  }
+
+  /// Adds a note to the list of the whole script, once for each statement.
+  func note(_ text: String) {
+    let list = whole ?? self
+    guard !list.notes.contains(where: { $0.span == statement && $0.text == text }) else { return }
+    list.notes.append(ScriptError(.unsupported, text, at: statement))
   }
 
   func add(_ subject: String, at span: SourceSpan, hint: String? = nil) {

@@ -64,6 +64,21 @@ struct FlinkTerm {
     "(MOD(\(value), \(divisor)) + CASE WHEN \(roundsUp(value, divisor)) THEN \(divisor) ELSE 0 END)"
   }
 
+  /// A form of `floorRemainder` that names the value once. It may overflow for a divisor beyond ±2^62.
+  static func shortRemainder(_ value: String, _ divisor: String) -> String {
+    "MOD(MOD(\(value), \(divisor)) + \(divisor), \(divisor))"
+  }
+
+  /// A shorter form of `floorQuotient`. It may overflow at the ends of LONG.
+  static func shortQuotient(_ value: String, _ divisor: String) -> String {
+    "((\(value) - \(shortRemainder(value, divisor))) / \(divisor))"
+  }
+
+  /// Whether twice the value of an integer is known to be a LONG.
+  var canBeDoubled: Bool {
+    if case .integer(let number)? = constant { number.magnitude < 1 << 62 } else { type != .long }
+  }
+
   static func floorQuotient(_ value: String, _ divisor: String) -> String {
     "(\(value) / \(divisor) - CASE WHEN \(roundsUp(value, divisor)) THEN 1 ELSE 0 END)"
   }

@@ -168,8 +168,11 @@ extension FlinkTranslator {
     if operation == .modulo || !type.isFloating {
       guard areIntegers else { throw refusal }
       if !isScript, left.type == .long || right.type == .long { return roundedRemainder(left, right) }
-      if operation != .modulo, operation != .divide { return wrapping(operation, left, right, as: type) }
-      return integers(operation, left.cast(to: .long).sql, right.cast(to: .long).sql).cast(to: type)
+      if operation != .modulo, operation != .divide, !usesShortForms {
+        return wrapping(operation, left, right, as: type)
+      }
+      let isShort = usesShortForms || operation == .modulo && right.canBeDoubled
+      return integers(operation, left.cast(to: .long).sql, right.cast(to: .long).sql, isShort: isShort).cast(to: type)
     }
     let (first, second) = (left.cast(to: type).sql, right.cast(to: type).sql)
     let isQuotient = operation == .divide || operation == .ratio
@@ -206,10 +209,14 @@ extension FlinkTranslator {
     return FlinkTerm(sql: sql, type: type, wrapped: (value, conditions))
   }
 
-  private func integers(_ operation: BinaryOperator, _ left: String, _ right: String) -> FlinkTerm {
+  private func integers(
+    _ operation: BinaryOperator, _ left: String, _ right: String, isShort: Bool = false
+  ) -> FlinkTerm {
     let divisor = "NULLIF(\(right), 0)"
     let sql =
       switch operation {
+      case .divide where isShort: FlinkTerm.shortQuotient(left, divisor)
+      case .modulo where isShort && isScript: FlinkTerm.shortRemainder(left, divisor)
       case .divide: FlinkTerm.floorQuotient(left, divisor)
       case .modulo: isScript ? FlinkTerm.floorRemainder(left, divisor) : "MOD(\(left), \(divisor))"
       default: "(\(left) \(operation.rawValue) \(right))"

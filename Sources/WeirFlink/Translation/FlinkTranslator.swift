@@ -26,6 +26,8 @@ final class FlinkTranslator {
   private(set) var values: [String] = []
   private(set) var aggregates: [String] = []
   var items: [(name: String, term: FlinkTerm)] = []
+  /// Whether integer arithmetic takes its short forms, which may differ from Weir at the ends of the types.
+  private(set) var usesShortForms = false
 
   /// The limit of one expression in bytes. Rules for nulls repeat their operands, so nested ones grow exponentially.
   private static let termBytesMax = 1 << 18
@@ -42,13 +44,25 @@ final class FlinkTranslator {
   func term(_ expression: Expression, _ level: Level) -> FlinkTerm {
     do {
       try NestingLimit.checkStack()
-      let term = try resolved(expression, level)
+      let before = (values, aggregates)
+      var term = try resolved(expression, level)
+      if term.sql.utf8.count > Self.termBytesMax, !usesShortForms {
+        (values, aggregates) = before
+        term = try shortened(expression, level)
+      }
       guard term.sql.utf8.count <= Self.termBytesMax else { throw KernelError.unsupported("an expression this long") }
       return term
     } catch {
       refusals.add(error, at: expression.span)
       return .refused
     }
+  }
+
+  private func shortened(_ expression: Expression, _ level: Level) throws -> FlinkTerm {
+    usesShortForms = true
+    defer { usesShortForms = false }
+    refusals.note("an expression is too long for exact SQL: results may differ where integers overflow")
+    return try resolved(expression, level)
   }
 
   func condition(_ expression: Expression, _ level: Level) -> FlinkTerm {
