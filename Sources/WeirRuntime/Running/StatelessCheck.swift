@@ -15,7 +15,7 @@ final class StatelessCheck {
   /// The body that is being checked.
   private struct Body {
     let function: ScriptFunction
-    let variables: Set<String>
+    var variables: Set<String>
     /// The variables that may hold rows.
     var rowNames: Set<String>
     /// Whether all names count as rows: in a lambda, and in a query on a table that holds rows.
@@ -45,14 +45,31 @@ final class StatelessCheck {
     return finding
   }
 
+  /// A function that gets no rows is checked too, because it may return a function that does.
   private func schedule(_ function: ScriptFunction, rowNames: Set<String>) {
-    guard !rowNames.isEmpty, checked[ObjectIdentifier(function), default: []].insert(rowNames).inserted else { return }
-    if function.isAggregate { finding = finding ?? .aggregate(function) } else { waiting.append((function, rowNames)) }
+    guard checked[ObjectIdentifier(function), default: []].insert(rowNames).inserted else { return }
+    if function.isAggregate, !rowNames.isEmpty { finding = finding ?? .aggregate(function) }
+    waiting.append((function, rowNames))
   }
 
   private func check(_ function: ScriptFunction, rowNames: Set<String>) throws {
     var body = Body(function: function, variables: Set(function.code.variableNames), rowNames: rowNames)
     let statements = StatelessCheck.simpleStatements(of: function.definition.body)
+    spreadRows(statements, &body)
+    for statement in statements { try check(statement, body) }
+  }
+
+  /// A function inside of another may get rows for all its parameters.
+  private func check(inner definition: FunctionDefinition, _ outer: Body) throws {
+    var body = outer
+    let parameters = definition.parameters.map(\.name.text)
+    let statements = StatelessCheck.simpleStatements(of: definition.body)
+    body.variables.formUnion(parameters)
+    body.rowNames.formUnion(parameters)
+    for statement in statements {
+      guard case .assignment(let assignment) = statement.kind else { continue }
+      body.variables.formUnion(assignment.targets.compactMap(\.plainName))
+    }
     spreadRows(statements, &body)
     for statement in statements { try check(statement, body) }
   }
@@ -125,6 +142,7 @@ final class StatelessCheck {
     case .assignment(let assignment): try check(assignment.targets + [assignment.value], body)
     case .returnValues(let values): try check(values, body)
     case .expression(let value): try check([value], body)
+    case .function(let definition): try check(inner: definition, body)
     default:
       let names = StatelessCheck.names { $0.visit(statement) }
       if !names.isDisjoint(with: body.rowNames) { for name in names.sorted() { checkMention(name, body) } }
@@ -152,9 +170,13 @@ final class StatelessCheck {
     case .infix(let left, let callee, let right):
       try checkCall(callee, [Argument(value: left), Argument(value: right)], body)
     case .lambda(let definition):
+      guard case .expression(let value) = definition.body else {
+        try check(inner: definition, body)
+        break
+      }
       var inner = body
       inner.hasOnlyRows = true
-      if case .expression(let value) = definition.body { try check([value], inner) }
+      try check([value], inner)
     case .select(let query), .exists(let query), .quantified(_, let query):
       var inner = body
       inner.hasOnlyRows =
@@ -167,18 +189,18 @@ final class StatelessCheck {
 
   private func checkCall(_ callee: Expression, _ arguments: [Argument], _ body: Body) throws {
     let hasRows = arguments.map { body.holdsRows($0.value) }
-    guard hasRows.contains(true) || body.holdsRows(callee) else { return }
     try check(arguments.compactMap(\.value), body)
     guard case .name(let name) = callee.kind else { return try check([callee], body) }
-    guard hasRows.contains(true), !body.variables.contains(name.text), let called = function(name.text) else { return }
+    guard !body.variables.contains(name.text), let called = function(name.text) else { return }
     if let script = called as? ScriptFunction {
       let parameters = script.definition.parameters.map(\.name.text)
       let rowNames = arguments.indices.filter { hasRows[$0] }.compactMap { index in
         arguments[index].keyword?.text ?? parameters.dropFirst(index).first
       }
       schedule(script, rowNames: Set(rowNames))
-    } else if let builtin = called as? BuiltinFunction, arguments.count < builtin.declaration.rowwiseFrom ?? .max {
-      checkUse(of: builtin, as: name.text, body)
+    } else if let builtin = called as? BuiltinFunction, hasRows.contains(true) {
+      let givenCount = arguments.compactMap(\.value).count
+      if givenCount < builtin.declaration.rowwiseFrom ?? .max { checkUse(of: builtin, as: name.text, body) }
     }
   }
 
