@@ -56,9 +56,18 @@ package struct TextInput: Sendable {
     if line.endIndex == TextInput.probeBytes { return line.dropFirst().first { $0 > 32 } == UInt8(ascii: "[") }
     // An array that goes on in the next line is closed here.
     let opened = Array(line.reversed().drop { $0 <= 32 || $0 == UInt8(ascii: ",") }.reversed())
-    return ["", "]", "]]"].contains { end in
+    let end = ["", "]", "]]"].first { end in
       (try? JSONParser.documents(opened + Array(end.utf8), path: path))?.count == 1
     }
+    guard let end else { return false }
+    // The further lines have to be JSON too, as far as the probe holds whole values.
+    if body.endIndex < TextInput.probeBytes { return areArrays(Array(body)) }
+    return !end.isEmpty || areArrays(Array(body[..<(body.lastIndex(of: 10) ?? body.endIndex)]))
+  }
+
+  private func areArrays(_ bytes: [UInt8]) -> Bool {
+    guard let documents = try? JSONParser.documents(ForeignBytes.escaped(bytes), path: path) else { return false }
+    return documents.allSatisfy { $0.elements != nil }
   }
 
   /// Whether the name of the file has this extension, alone or before `.gz`.
