@@ -91,12 +91,14 @@ extension StandardCatalog {
     "cdfZipf": ("10, 0.5, 3", "0.454981"),
   ]
 
+  private static func parameter(_ call: borrowing Call, _ index: Int) throws -> Double {
+    let value = try call.double(index)
+    guard value.isFinite, !value.isNull else { throw call.invalid(index, "must be a number") }
+    return value
+  }
+
   private static func distribution(_ family: Family, _ call: borrowing Call) throws -> Distribution {
-    let parameters = try family.parameters.indices.map { index -> Double in
-      let value = try call.double(index)
-      guard value.isFinite, !value.isNull else { throw call.invalid(index, "must be a number") }
-      return value
-    }
+    let parameters = try family.parameters.indices.map { try parameter(call, $0) }
     guard let distribution = family.make(parameters) else {
       throw KernelError.value(
         "\(call.name): \(family.parameters.map { "`\($0)`" }.joined(separator: " and ")) make no distribution")
@@ -150,7 +152,7 @@ extension StandardCatalog {
       let count = try sampleCount(call, family.parameters.count)
       // A deviation of 0 has samples, but no density.
       if family.name == "Normal", try call.double(1) == 0 {
-        return .vector(try Vector.repeating(.double(try call.double(0)), count: count))
+        return .vector(try Vector.repeating(.double(try parameter(call, 0)), count: count))
       }
       return .vector(try fill(call.session, Sampler(try distribution(family, call), count: count), count))
     }
