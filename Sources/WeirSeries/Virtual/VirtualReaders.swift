@@ -91,7 +91,7 @@ final class VirtualReaders {
   // MARK: Changes
 
   /// Hands the changes of one statement to the streams.
-  /// - Returns: the streams that have got rows.
+  /// - Returns: the streams that have got rows, or are suspended.
   func announce(_ changes: [SeriesChange], now: Int64) throws -> [SeriesStream] {
     guard !isEmpty else { return [] }
     let changed = Self.byTable(SeriesChange.joined(changes.filter { reads($0.store) }))
@@ -100,22 +100,44 @@ final class VirtualReaders {
     for links in links().links where links.stream.source.isAttached {
       let (stream, tables) = (links.stream, Set(changed.keys.flatMap { links.readers[$0] ?? [] }).sorted())
       guard !tables.isEmpty else { continue }
-      let snapshot = try SeriesSnapshot(stream.source.source, tables: tables)
-      var inputs: [StreamInput] = []
-      for table in tables {
-        do { inputs += try input(of: table, in: snapshot, for: stream, changed).map { [$0] } ?? [] } catch {
-          if stream.isReplaying, ScriptError(error, at: .none).kind == .memory { throw error }
-          stream.fail(error)
+      do {
+        if stream.suspension == nil, let input = try input(of: tables, for: stream, changed) {
+          stream.take(aligned: input, now: now)
+          told.append(stream)
+          continue
         }
+      } catch {
+        if stream.isReplaying, ScriptError(error, at: .none).kind == .memory { throw error }
+        stream.handle(IncompleteState(cause: error), now: now)
       }
-      guard let rows = try SeriesSource.Rows.joined(inputs.map(\.inserted)) else { continue }
-      let input = StreamInput(
-        deleted: try SeriesSource.Rows.joined(inputs.compactMap(\.deleted)),
-        replaced: try SeriesSource.Rows.joined(inputs.compactMap(\.replaced)), inserted: rows, stored: rows)
-      stream.take(aligned: input, now: now)
+      guard stream.suspension != nil else { continue }
+      // A suspended stream notes only where `resume stream` has to begin.
+      if let earliest = changed.filter({ links.readers[$0.key] != nil }).compactMap({ $0.value.times.min() }).min() {
+        stream.unwrittenFrom = min(stream.unwrittenFrom, earliest / stream.source.source.precision.stored(Int64(1)))
+      }
       told.append(stream)
     }
     return told
+  }
+
+  /// The change of some virtual tables; nil where they show the same rows as before.
+  /// - Throws: errors for which the stream is suspended. A table that cannot be read only sets its message.
+  private func input(
+    of tables: [Int], for stream: SeriesStream, _ changed: [StoredTable: TableChange]
+  ) throws -> StreamInput? {
+    let snapshot = try SeriesSnapshot(stream.source.source, tables: tables)
+    var inputs: [StreamInput] = []
+    for table in tables {
+      do { inputs += try input(of: table, in: snapshot, for: stream, changed).map { [$0] } ?? [] } catch {
+        let kind = ScriptError(error, at: .none).kind
+        if kind == .memory || kind == .interrupted { throw error }
+        stream.fail(error)
+      }
+    }
+    guard let rows = try SeriesSource.Rows.joined(inputs.map(\.inserted)) else { return nil }
+    return StreamInput(
+      deleted: try SeriesSource.Rows.joined(inputs.compactMap(\.deleted)),
+      replaced: try SeriesSource.Rows.joined(inputs.compactMap(\.replaced)), inserted: rows, stored: rows)
   }
 
   private static func byTable(_ changes: [SeriesChange]) -> [StoredTable: TableChange] {
