@@ -56,6 +56,9 @@ extension ExpressionBinder {
 
   /// Many known values are looked up, those of each type at once; everything else is compared one by one.
   private func membership(_ value: VectorExpression, _ members: [VectorExpression]) throws -> VectorExpression {
+    for member in members where refusesTicks && !member.isNull {
+      try requireNoTicks(between: [value.type, member.type])
+    }
     guard members.count > 8, value.type != .jsonMember else {
       return joined(try members.map { try comparison(.equal, value, $0) }, by: .or)
     }

@@ -81,6 +81,7 @@ extension ExpressionBinder {
     {
       throw KernelError.value("`\(text)` is no timestamp")
     }
+    if !operand.isNull { try requireNoTicks(between: [operand.type, .timestamp]) }
     return operand.converted(to: .timestamp, clock)
   }
 

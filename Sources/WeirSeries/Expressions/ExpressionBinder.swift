@@ -45,12 +45,20 @@ struct ExpressionBinder {
   var caller: ScriptCaller?
   /// Whether a number that is compared with a FLOAT is rounded to a FLOAT first.
   var comparesFloatsAsStored = true
+  /// Whether numbers that count ticks are refused: a statement changes a table, and counts finer than that does.
+  var refusesTicks = false
+  /// The places of the expressions whose values an integer column gets.
+  var storedIntegers: [SourceSpan] = []
+  /// Whether the binder is within one of `storedIntegers`.
+  var isExact = false
 
   func bind(_ expression: Expression) throws -> VectorExpression { try bindKeepingKind(expression).plain }
 
   /// Binds an expression that is compared, grouped or sorted: a member of a JSON tag keeps its kind.
   func bindKeepingKind(_ expression: Expression) throws -> VectorExpression {
-    do { return try bound(expression) } catch { throw ScriptError(error, at: expression.span) }
+    var binder = self
+    binder.isExact = isExact || storedIntegers.contains(expression.span)
+    do { return try binder.bound(expression) } catch { throw ScriptError(error, at: expression.span) }
   }
 
   private func bound(_ expression: Expression) throws -> VectorExpression {
@@ -72,8 +80,11 @@ struct ExpressionBinder {
     case .isNull(let operand, let isNegated): return try bindKeepingKind(operand).nullTest(isNegated: isNegated)
     case .infix(let left, let function, let right) where expression.isOwnOperation:
       return try bindInfix(left, function.seriesName?.text.lowercased() ?? "", right)
-    case .caseWhen(let cases): return try bindCase(cases)
-    case .cast(let operand, let type): return try cast(bind(operand), to: DataType(type))
+    case .caseWhen(let cases): return exact(try bindCase(cases), of: [])
+    case .cast(let operand, let type):
+      let (value, type) = (try bind(operand), try DataType(type))
+      try requireNoTicks(between: [value.type, type])
+      return exact(cast(value, to: type), of: [value])
     case .lambda(let function):
       guard let (table, column, member) = function.jsonMember else { break }
       return .jsonMember(member, of: try bindName(column, of: table))
@@ -198,7 +209,12 @@ struct ExpressionBinder {
       // `1656668180503+1s` and `'2022-07-01'+1s` are moments, as `now+1s` is.
       let isMoment = right.isDuration && (first.type.form == .integer || first.type.form == .text)
       let isLength = left.isDuration && second.type.form == .text
-      return try arithmetic(operation, isMoment ? moment(first) : first, isLength ? moment(second) : second)
+      if !left.isDuration, !right.isDuration, first.type.form == .time || second.type.form == .time {
+        try requireNoTicks()
+      }
+      if let whole = exactArithmetic(operation, first, second), !isMoment { return whole }
+      let result = try arithmetic(operation, isMoment ? moment(first) : first, isLength ? moment(second) : second)
+      return exact(result, of: [first, second])
     case .bitAnd:
       return .integers([first.converted(to: .bigint, clock), second.converted(to: .bigint, clock)], .bigint) {
         $0[0] & $0[1]
@@ -261,6 +277,7 @@ struct ExpressionBinder {
       try cases.branches.map { try bind($0.value) } + [
         cases.otherwise.map { try bind($0) } ?? .constant(.null, .bigint)
       ]
+    try requireNoTicks(between: results.filter { !$0.isNull }.map(\.type))
     let type = SeriesFunctions.commonType(results)
     let values = results.map { $0.converted(to: type, clock) }
     guard let subject else { return .choice(tests.map(condition), values) }
@@ -290,7 +307,12 @@ struct ExpressionBinder {
     let bound = try arguments.enumerated().map { index, argument in
       SeriesFunctions.takesUnit(name, at: index) ? try unit(argument) : try bind(argument)
     }
-    return try SeriesFunctions.call(name, bound, clock)
+    let result = try SeriesFunctions.call(name, bound, clock)
+    if refusesTicks {
+      let values = bound.indices.filter { !SeriesFunctions.takesUnit(name, at: $0) && !bound[$0].isNull }
+      try requireNoTicks(between: values.map { bound[$0].type } + [result.type])
+    }
+    return exact(result, of: bound)
   }
 
   /// `rand()`, `rand(seed)`: a number from 0 to 1 for each row.

@@ -23,6 +23,10 @@ struct QueryContext {
   var openViews: OpenViews?
   /// Whether the query is only checked, so that views may stand in with their columns and no rows.
   var takesShapes = false
+  /// See `ExpressionBinder.refusesTicks`.
+  var refusesTicks = false
+  /// See `ExpressionBinder.storedIntegers`.
+  var storedIntegers: [SourceSpan] = []
 
   init(_ site: SeriesSite, _ session: SessionContext, _ variables: CapturedVariables, _ precision: TimePrecision) {
     self.init(
@@ -72,7 +76,7 @@ struct QueryContext {
     return ExpressionBinder(
       clock: clock, variables: variables, scope: scope, placeholders: moment?.values ?? [:],
       random: { entropy.makeRandom(for: "time-series rand") }, system: SystemFunctions(owner: owner), caller: caller,
-      comparesFloatsAsStored: !owner.isFormat2)
+      comparesFloatsAsStored: !owner.isFormat2, refusesTicks: refusesTicks, storedIntegers: storedIntegers)
   }
 
   /// The value of an expression without columns, as a timestamp; nil for null.

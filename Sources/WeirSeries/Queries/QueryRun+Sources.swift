@@ -42,7 +42,8 @@ extension QueryRun {
     _ left: TableSource, _ right: TableSource, _ statement: SelectStatement
   ) throws -> (SeriesSource, SeriesSource, QueryContext) {
     let (left, right) = (try source(left, statement), try source(right, statement))
-    let own = try context.counting(in: max(left.precision, right.precision))
+    let operands = try context.precisionOfOperands(in: statement)
+    let own = try context.counting(in: max(left.precision, right.precision, operands))
     return (try left.counting(in: own.clock.precision), try right.counting(in: own.clock.precision), own)
   }
 

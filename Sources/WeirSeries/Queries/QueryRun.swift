@@ -51,13 +51,14 @@ struct QueryRun {
     }
   }
 
-  /// A query without set operations. It counts time in the finest precision among its sources.
+  /// A query without set operations. It counts time in the finest precision among its sources and subqueries.
   private func single(_ statement: SelectStatement) throws -> SeriesResult {
     try QueryClauses.check(statement)
     let source = try statement.source.map { try self.source($0, statement, where: statement.conditions) }
-    let own = QueryRun(context: try context.counting(in: source?.precision ?? context.clock.precision))
+    let finest = max(source?.precision ?? context.clock.precision, try context.precisionOfOperands(in: statement))
+    let own = QueryRun(context: try context.counting(in: finest))
     let precision = own.context.clock.precision
-    var result = try source.map { try own.rows(statement, of: $0.counting(in: precision)) } ?? constants(statement)
+    var result = try source.map { try own.rows(statement, of: $0.counting(in: precision)) } ?? own.constants(statement)
     result.precision = max(result.precision, precision)
     result.partitions = []
     return result

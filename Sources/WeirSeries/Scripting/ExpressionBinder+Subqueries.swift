@@ -73,6 +73,8 @@ extension ExpressionBinder {
     _ body: @escaping (ExpressionBinder, Expression, VectorExpression) throws -> VectorExpression
   ) throws -> VectorExpression {
     let outer = OuterColumns(scope, firstVariable: variables.count)
+    // A stream stores what its subqueries gave by their text.
+    if caller?.isLasting != true { outer.precision = clock.precision }
     let query = try outer.rewritten(query)
     let columns = outer.columns
     guard !columns.isEmpty else { return try body(self, query, operand) }
@@ -108,12 +110,18 @@ private final class OuterColumns {
   private let scope: any ExpressionScope
   private let firstVariable: Int
   private var texts: [String] = []
+  static let prefix = "outer column "
+  var precision = TimePrecision.milliseconds
   private(set) var columns: [VectorExpression] = []
 
   /// - Parameter firstVariable: the number of the first variable. Queries within queries have different ones.
   init(_ scope: any ExpressionScope, firstVariable: Int) { (self.scope, self.firstVariable) = (scope, firstVariable) }
 
-  func variable(_ index: Int) -> String { "outer column \(firstVariable + index)" }
+  /// The name of a time tells its precision, unless that is the coarsest.
+  func variable(_ index: Int) -> String {
+    let name = "\(Self.prefix)\(firstVariable + index)"
+    return columns[index].type.form == .time && precision > .milliseconds ? "\(name) \(precision.rawValue)" : name
+  }
 
   /// - Parameter tables: those of the queries between, which hide tables of the same name.
   func rewritten(_ query: Expression, hiddenBy tables: Set<String> = []) throws -> Expression {
@@ -143,6 +151,14 @@ private final class OuterColumns {
     }
     let index = texts.firstIndex(of: text) ?? 0
     return Expression(.name(Name(variable(index))), span: part.span)
+  }
+}
+
+extension TimePrecision {
+  /// The precision that the name of a variable of `OuterColumns` tells; nil for any other name.
+  init?(ofOuterColumn name: String) {
+    guard name.hasPrefix(OuterColumns.prefix) else { return nil }
+    self.init(rawValue: String(name.suffix(2)))
   }
 }
 

@@ -18,11 +18,12 @@ extension StatementRun {
     case .family(let family): (source, tables) = (SeriesSource(family, name: nil), family.children)
     }
     if found.isVirtual { throw KernelError.virtualTable(found.name, "stores no rows") }
-    let context = context(source.precision)
+    let context = try context(source.precision).counting(operands: statement.conditions)
     let scope = DeletionScope(source)
     let binder = context.binder(scope)
     let conditions = try statement.conditions.map { binder.condition(try binder.bind($0)) }
-    let times = try TimeBounds(statement.conditions, source, context).range
+    let isFiner = context.clock.precision > source.precision
+    let times = try (isFiner ? TimeBounds() : TimeBounds(statement.conditions, source, context)).range
     func delete() throws {
       var count = 0
       let gone = try site.lock.released {
@@ -43,7 +44,10 @@ extension StatementRun {
   ) throws -> [KeyRange] {
     let source = SeriesSource(table, name: nil)
     let rows = try source.read(used, times)
-    let batch = RowBatch(rows.columns, count: rows.count, now: context.now)
+    var batch = RowBatch(rows.columns, count: rows.count, now: context.now)
+    for index in used where source.columns[index].type.form == .time {
+      batch.columns[index] = try context.clock.precision.ticks(rows.columns[index], of: source.precision)
+    }
     let masks = try conditions.map { try $0.values(batch) }
     var runs: [Range<Int>] = []
     for row in 0..<rows.count where masks.allSatisfy({ mask in mask.pointer(Int64.self)[row] == 1 }) {

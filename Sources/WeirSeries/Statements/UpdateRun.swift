@@ -37,7 +37,11 @@ struct UpdateRun {
     case .table(let table): source = SeriesSource(table, name: nil)
     case .family(let family): source = SeriesSource(family, name: nil)
     }
-    context = run.context(source.precision)
+    var context = run.context(source.precision)
+    let integers = source.columns.filter { $0.type.form == .integer }.map(\.name)
+    context.storedIntegers = statement.settings
+      .filter { integers.contains($0.column.tableName?.last.seriesText ?? "") }.map(\.value.span)
+    self.context = context
   }
 
   func run() throws {
@@ -94,8 +98,15 @@ struct UpdateRun {
     query.source = TableSource(.table(name.expression), span: name.span)
     query.conditions = statement.conditions
     query.readsTags = readsTags
+    let context = try context.counting(operands: statement.conditions + computed)
+    if context.refusesTicks {
+      // A scan does not bind the conditions that its bounds stand for.
+      let binder = context.binder(RowScope(source, hasWindow: false))
+      for condition in statement.conditions { _ = try binder.bind(condition) }
+    }
     let run = QueryRun(context: context)
     var result = try context.caller?.whileLearning { try run.run(query) } ?? run.run(query)
+    try result.convertTimes(to: source.precision)
     for (offset, setting) in settings.enumerated() {
       guard let constant = setting.constant else { continue }
       let column = column(setting.index)

@@ -1,0 +1,77 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+extension QueryContext {
+  /// The finest precision among the subqueries in the expressions of a query, and the times that it takes from a query
+  /// around it. Milliseconds without any.
+  func precisionOfOperands(in query: SelectStatement) throws -> TimePrecision {
+    guard !owner.isFormat2 else { return .milliseconds }
+    var own = query
+    own.conditions += query.source?.joinConditions ?? []
+    (own.source, own.setOperations) = (nil, [])
+    let search = PrecisionSearch(site)
+    try search.visitOperands(of: own, in: owner.database)
+    return search.finest
+  }
+
+  /// The context of the conditions of `delete` and the query of `update`, which count no coarser than their subqueries.
+  func counting(operands: [Expression]) throws -> QueryContext {
+    var query = SelectStatement()
+    query.conditions = operands
+    let precision = try precisionOfOperands(in: query)
+    guard precision > clock.precision else { return self }
+    var own = try counting(in: precision)
+    own.refusesTicks = true
+    return own
+  }
+}
+
+/// Finds the finest precision among the tables of subqueries, also through views.
+private final class PrecisionSearch {
+  private let site: SeriesSite
+  private var views: Set<ObjectIdentifier> = []
+  private(set) var finest = TimePrecision.milliseconds
+
+  init(_ site: SeriesSite) { self.site = site }
+
+  /// - Parameter used: the name of the database in use.
+  func visitOperands(of query: SelectStatement, in used: String?) throws {
+    _ = try TreeRewriter(replace: { part in
+      switch part.kind {
+      case .select(let inner), .exists(let inner), .quantified(_, let inner):
+        try self.visit(inner, in: used)
+        return part
+      case .name(let name):
+        if let precision = TimePrecision(ofOuterColumn: name.text) { self.finest = max(self.finest, precision) }
+        return part
+      default: return nil
+      }
+    }).rewrite(query)
+  }
+
+  private func visit(_ query: SelectStatement, in used: String?) throws {
+    // The query reports views that are nested too deeply, and names that mean nothing.
+    guard !NestingLimit.isNearStackEnd else { return }
+    for name in query.sourceNames {
+      guard let home = name.parts.count == 2 ? name.parts[0].seriesText : used else { continue }
+      let view = site.lock.withLock(on: .databases([home])) { () -> SeriesView? in
+        guard let database = site.database(home) else { return nil }
+        if database.hasTable(name.last.seriesText) { finest = max(finest, database.precision) }
+        return database.readView(name.last.seriesText)
+      }
+      if let view, views.insert(ObjectIdentifier(view)).inserted { try visit(view.query, in: view.owner.database) }
+    }
+    try visitOperands(of: query, in: used)
+  }
+}
+
+extension TableSource {
+  fileprivate var joinConditions: [Expression] {
+    switch kind {
+    case .table: []
+    case .product(let left, let right): left.joinConditions + right.joinConditions
+    case .join(_, let left, let right, let on, _): left.joinConditions + right.joinConditions + (on.map { [$0] } ?? [])
+    }
+  }
+}
