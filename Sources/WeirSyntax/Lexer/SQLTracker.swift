@@ -20,6 +20,9 @@ struct SQLTracker {
   private(set) var isUpdate = false
   private var names: TimeSeriesNames
   private var variables: Set<String> = []
+  private var parameters = ParameterScopes()
+  /// Whether the first table of the current statement is a parameter, so that `abs -x` is a call.
+  private var isOnParameter = false
   private var databases: Set<String> = []
   private var bracketDepth = 0
   /// The bracket depth at which the current SQL statement began.
@@ -44,6 +47,7 @@ struct SQLTracker {
       return String(decoding: bytes[Int(token.start) + quotes..<Int(token.end) - quotes], as: UTF8.self)
     }
     if kind != nil, let previous, ends(at: token, after: previous, text) { endStatement() }
+    parameters.note(tokens, depth: bracketDepth, isInSQL: kind != nil, text)
     switch token.kind {
     case .leftParenthesis, .leftBracket, .leftBrace: bracketDepth += 1
     case .rightParenthesis, .rightBracket, .rightBrace: bracketDepth -= 1
@@ -71,17 +75,18 @@ struct SQLTracker {
   }
 
   mutating func endStatement() {
-    if isTimeSeries || joinsTimeSeries { timeSeriesMinuses += minuses }
+    if isTimeSeries && !isOnParameter || joinsTimeSeries { timeSeriesMinuses += minuses }
     minuses.removeAll(keepingCapacity: true)
     kind = nil
     isTimeSeries = false
     isUpdate = false
+    isOnParameter = false
     joinsTimeSeries = false
   }
 
   private mutating func noteLaterSource(_ name: String, isQualifier: Bool) {
     guard !variables.contains(name), !names.isVariable(name) else { return }
-    if isQualifier ? isDatabase(name) : names.isDatabaseInUse { joinsTimeSeries = true }
+    if isQualifier ? isDatabase(name) : names.isDatabaseInUse && !parameters.contains(name) { joinsTimeSeries = true }
   }
 
   private mutating func begin(at token: Token, after previous: Token?) {
@@ -110,12 +115,15 @@ struct SQLTracker {
     kind = .query
     statementDepth = bracketDepth
     isUpdate = true
+    isOnParameter = !isQualifier && parameters.contains(name)
     (isTimeSeries, hasTable) = (true, true)
   }
 
   /// The first table of a statement decides its dialect.
   private mutating func noteWord(_ token: Token, _ name: String, after keyword: Keyword, isQualifier: Bool) {
-    if hasTable, !isTimeSeries, keyword == .join || keyword == .from { noteLaterSource(name, isQualifier: isQualifier) }
+    if hasTable, !isTimeSeries || isOnParameter, keyword == .join || keyword == .from {
+      noteLaterSource(name, isQualifier: isQualifier)
+    }
     guard kind != .storedDefinition, !hasTable, token.keyword != .if, token.keyword != .select else { return }
     switch keyword {
     case .database, .exists, .from, .into, .table: hasTable = keyword != .exists || kind == .definition
@@ -127,6 +135,8 @@ struct SQLTracker {
       isTimeSeries = isDatabase(name)
     } else if kind == .definition, keyword != .table {
       databases.insert(name.lowercased())
+    } else if kind == .query {
+      isOnParameter = parameters.contains(name)
     }
   }
 
