@@ -109,6 +109,18 @@ import WeirHost
     #expect(count >= 60)
   }
 
+  @Test func aSimulatedClockRemovesNoCheckpoint() throws {
+    let box = try Sandbox()
+    try box.disk.write(Array(Self.printing.utf8), to: box.path + "/job.json")
+    let (future, hour) = (7_000_000_000_000, 3_600_000)
+    try box.weir(Self.create, options: "--simulate-at \(future)")
+    for start in [future + hour, future + 40 * 24 * hour] {
+      try box.run("weir --simulate-at \(start + 2 * hour) datax -p '-Dstart=\(start) -Dend=\(start + hour)' job.json")
+    }
+    // Each of the two jobs has five cells.
+    #expect(try box.weir("exec count(*) from loadWideTable(`inst, `status)") == "10\n")
+  }
+
   @Test func aKilledJobThatRunsAgainMissesNoLine() throws {
     let writer = #"{"name": "txtfilewriter", "parameter": {"path": "out", "fileName": "p", "writeMode": "truncate"}}"#
     let box = try Self.sandbox(job: Self.job(writer))

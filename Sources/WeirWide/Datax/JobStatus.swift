@@ -122,7 +122,7 @@ struct JobStatus {
   }
 
   private func expiredKeys() throws -> [[String]] {
-    let limit = session.host.clock.wallMicroseconds() / 1000 - Self.keptMilliseconds
+    let limit = Expiry.removalTime(at: session.host.clock.wallNanoseconds()) / 1_000_000 - Self.keptMilliseconds
     return try rows([]).flatMap { rows -> [[String]] in
       let versions = try rows.column(4)
       return try (0..<rows.rowCount).filter { versions.cell(at: $0).rawInteger < limit }.compactMap { row in
