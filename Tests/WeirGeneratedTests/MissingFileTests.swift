@@ -59,7 +59,8 @@ import WeirHost
   }
 
   /// After an orderly end each log loses its last sectors, or one sector becomes zeros.
-  @Test(arguments: [StoredKind.series, .wide, .search]) func eachLogIsCutAtEachSector(kind: StoredKind) throws {
+  @Test(arguments: [StoredKind.series, .wide, .search, .mvcc])
+  func eachLogIsCutAtEachSector(kind: StoredKind) throws {
     var history = StoredHistory(kind, seed: Scale.seed)
     var (sample, rows) = try history.sampleHome()
     try {

@@ -50,6 +50,8 @@ extension TableFiles {
       identity: identity, version: 0, nextNumber: 1, logNumber: 0, symbolCount: 1, columns: columns)
     try onDisk { try disk.makeDurableDirectories(place.folder) }
     let lock = try lock(place, on: disk)
+    // The mark of a table that was removed by hand.
+    try onDisk { if try disk.exists(place.endMark) { try disk.remove(place.endMark) } }
     let symbols = try SymbolFile.create(place.symbols, on: disk, identity: identity)
     for (index, column) in table.columns.enumerated() where table.rowCount > 0 {
       let number = manifest.nextNumber
@@ -93,13 +95,21 @@ extension TableFiles {
     let symbols = try SymbolFile.open(place.symbols, on: disk, identity: manifest.identity, count: manifest.symbolCount)
     var replay = LogReplay(
       try manifest.columns.map { try read($0, place, disk, symbols.symbols) }, decisions: manifest.decisions)
-    let log = try RecordLog.open(place.log(manifest.logNumber), on: disk, identity: manifest.logIdentity) {
+    let mark = try endMark(of: manifest, place, disk)
+    let log = try RecordLog.open(place.log(manifest.logNumber), on: disk, identity: manifest.logIdentity, mark: mark) {
       try replay.take($0, at: $1)
     }
     if let (prepared, start) = replay.prepared {
       if try !DecisionSearch(disk).isMade(
         prepared.batch, for: place, TableFiles.participant(manifest.identity, place), among: others)
       {
+        // The mark covers the record only if the coordinator was restored from an older copy.
+        if mark?.byteCount == log.byteCount {
+          try onDisk {
+            try disk.remove(place.endMark)
+            try disk.sync([place.folder])
+          }
+        }
         try log.removeLast()
         replay.drop()
       } else if case .manifest(let next) = prepared.change {
@@ -117,6 +127,12 @@ extension TableFiles {
     try removeLeftovers(place, manifest, disk)
     let table = try TableSnapshot(names: manifest.columns.map(\.name), columns: replay.columns)
     return (TableFiles(place, lock, on: disk, manifest, log, symbols, limits, replay), table, manifest.columns)
+  }
+
+  /// Nil when there is no mark, or only that of an earlier log.
+  private static func endMark(of manifest: TableManifest, _ place: TablePlace, _ disk: any Disk) throws -> LogEndMark? {
+    let mark = try onDisk { try LogEndMark.read(place.endMark, on: disk) }
+    return mark?.fileNumber == Int64(truncatingIfNeeded: manifest.logNumber) ? mark : nil
   }
 
   /// Replaces the manifest by a prepared one. It names another log, which has no prepared records.

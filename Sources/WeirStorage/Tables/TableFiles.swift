@@ -124,10 +124,13 @@ final class TableFiles: @unchecked Sendable {
     }
   }
 
-  /// Counts a record that is in the log.
+  /// Counts a record that is in the log for good, and marks the end of the log.
   func adopt(_ record: LogChange) {
     changeCount += record.statementCount
     patched.formUnion(record.patched)
+    guard isCertain else { return }
+    LogEndMark(place.endMark, fileNumber: Int64(truncatingIfNeeded: manifest.logNumber), byteCount: log.byteCount)
+      .write(on: disk)
   }
 
   /// How the difference between two snapshots is best written.

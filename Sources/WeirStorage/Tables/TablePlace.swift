@@ -23,6 +23,9 @@ struct TablePlace: Sendable, Equatable {
   /// The lock file: the process that holds its lock may use the table.
   var lock: String { FilePath.join(folder, "lock") }
 
+  /// The `LogEndMark` of the log.
+  var endMark: String { FilePath.join(folder, "log.end") }
+
   func column(_ number: UInt64) -> String { FilePath.join(folder, "\(number).col") }
   func log(_ number: UInt64) -> String { FilePath.join(folder, "\(number).log") }
 
