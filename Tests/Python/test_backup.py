@@ -140,6 +140,16 @@ def test_a_full_disk_leaves_the_earlier_copy(home: Path, tmp_path: Path) -> None
     assert done.stdout == "3\nno damage\nfiles\nsource\n" and "No space left on device" in done.stderr
 
 
+def test_a_damaged_home_leaves_the_earlier_copy(home: Path, tmp_path: Path) -> None:
+    succeed("backup", tmp_path / "copy", "--home", home)
+    succeed("--home", home, "-c", "".join(f"insert into d.t values ({n}, {n});" for n in range(4, 100)))
+    (journal,) = home.glob("series/*.log")
+    os.truncate(journal, 2048)
+    done = weir("backup", tmp_path / "copy", "--home", home)
+    assert done.returncode == 1 and str(journal) in done.stderr
+    assert counts(tmp_path / "copy") == [3, 3, 3, 3]
+
+
 def test_verify_names_each_damaged_or_missing_file(home: Path, tmp_path: Path) -> None:
     succeed("backup", tmp_path / "copy", "--home", home)
     patterns = [

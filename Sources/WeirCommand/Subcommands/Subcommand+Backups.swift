@@ -30,7 +30,8 @@ private struct FolderRequest {
 
     'backup' writes a consistent copy of the home into DIR. If 'weir serve' has the home, the server writes the copy,
     and its clients go on. A later backup into DIR copies only new and changed files; if it fails or is killed, the
-    earlier copy stays whole. To restore a copy, use it as a home.
+    earlier copy stays whole. To restore a copy, use it as a home. A home that no process has is verified first, and
+    is not copied if it is damaged.
 
     'verify' checks every checksum of a home or a copy, and names each damaged or missing file.
 
@@ -63,6 +64,10 @@ extension CommandLineTool {
     let request = try FolderRequest("backup", parsing: words)
     return carryOut(request) {
       let home = DatabaseHome(FilePath.normalized(request.home ?? site.directory), on: host.disk, isReadOnly: true)
+      if try BackupRequest.isFree(home), try !reportDamage(in: home.directory).failures.isEmpty {
+        streams.report("weir: the home is damaged, so no backup is made; '\(request.folder)' is unchanged")
+        return .scriptError
+      }
       let report = try BackupRequest.backUp(home, to: request.folder, identity: .random(in: 0...UInt64.max))
       streams.output.writeLine(
         "copied \(report.copiedFiles) of \(report.files) files, \(report.copiedBytes) of \(report.bytes) bytes")
@@ -73,19 +78,25 @@ extension CommandLineTool {
   fileprivate func verify(_ words: [String]) throws(UsageError) -> ExitCode {
     let request = try FolderRequest("verify", parsing: words)
     return carryOut(request) {
-      let check = HomeCheck(FilePath.normalized(request.folder), on: host.disk)
-      try check.checkFiles { [host] in try StreamHub.verifyOffset(in: $0, on: host.disk) }
-      try WideCheck.verifyFiles(check)
-      try SearchCheck.verifyFiles(check)
-      var reader = self
-      reader.site.home = request.folder
-      reader.site.isReadOnly = true
-      if let engine = reader.engine() as? SessionEngine { try SeriesSite.of(engine.session).verifyFiles(check) }
-      for failure in check.failures { streams.report("weir: \(failure)") }
+      let check = try reportDamage(in: request.folder)
       guard check.failures.isEmpty else { return .scriptError }
       streams.output.writeLine("no damage in \(check.fileCount) files, \(check.byteCount) bytes")
       return .success
     }
+  }
+
+  /// Checks a home or a copy, and prints each failure.
+  private func reportDamage(in folder: String) throws -> HomeCheck {
+    let check = HomeCheck(FilePath.normalized(folder), on: host.disk)
+    try check.checkFiles { [host] in try StreamHub.verifyOffset(in: $0, on: host.disk) }
+    try WideCheck.verifyFiles(check)
+    try SearchCheck.verifyFiles(check)
+    var reader = self
+    reader.site.home = folder
+    reader.site.isReadOnly = true
+    if let engine = reader.engine() as? SessionEngine { try SeriesSite.of(engine.session).verifyFiles(check) }
+    for failure in check.failures { streams.report("weir: \(failure)") }
+    return check
   }
 
   private func carryOut(_ request: FolderRequest, _ work: () throws -> ExitCode) -> ExitCode {

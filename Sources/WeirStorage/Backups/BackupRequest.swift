@@ -36,6 +36,11 @@ package struct BackupRequest: Sendable {
     }
   }
 
+  /// Whether a home exists, and no process has it.
+  package static func isFree(_ home: DatabaseHome) throws -> Bool {
+    try onDisk { try home.exists() && holder(of: FilePath.join(home.directory, "lock"), home) == nil }
+  }
+
   /// The process that holds a lock, 0 when its id is unknown; nil for a free lock.
   private static func holder(of path: String, _ home: DatabaseHome) throws -> Int? {
     guard try home.disk.exists(path), case .refused(let holder) = try home.disk.lock(path) else { return nil }
