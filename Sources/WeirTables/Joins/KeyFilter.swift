@@ -28,9 +28,10 @@ package struct KeyFilter {
         self.lowest = lowest
         end = width + 1
       } else {
-        // With 16 to 32 bits for each key, one in 16 other values is admitted at most.
-        let bitCount = UInt64(Int.bitWidth - (count * 16).leadingZeroBitCount)
-        factor = 0x9E37_79B9_7F4A_7C15
+        // With at least 16 bits for each key, one in 16 other values is admitted at most.
+        let bitCount = UInt64(Int.bitWidth - max(count * 16, 1 << 14).leadingZeroBitCount)
+        // Not the factor of `KeyHash`: the admitted values would all collide in the hash table of the join.
+        factor = 0xD6E8_FEB8_6659_FD93
         shift = 64 - bitCount
         end = 1 << bitCount
       }
