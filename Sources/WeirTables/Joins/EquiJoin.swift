@@ -27,13 +27,24 @@ package struct JoinedRows {
   /// The pairs in the order of the left rows, each of which is there at least once.
   /// - Parameter firstOnly: each left row has its first match only.
   package func completed(leftCount: Int, firstOnly: Bool = false) -> JoinedRows {
-    var matches = [[Int]](repeating: [], count: leftCount)
-    for (place, row) in (left ?? Array(right.indices)).enumerated() where !firstOnly || matches[row].isEmpty {
-      matches[row].append(right[place])
+    var counts = [Int](repeating: 0, count: leftCount)
+    for place in right.indices { counts[left?[place] ?? place] += 1 }
+    var rows: [Int] = []
+    var next = [Int](repeating: 0, count: leftCount)
+    for row in 0..<leftCount {
+      next[row] = rows.count
+      if firstOnly { counts[row] = min(counts[row], 1) }
+      rows.append(contentsOf: repeatElement(row, count: max(counts[row], 1)))
     }
-    return JoinedRows(
-      left: matches.enumerated().flatMap { Array(repeating: $0, count: max($1.count, 1)) },
-      right: matches.flatMap { $0.isEmpty ? [-1] : $0 })
+    var matches = [Int](repeating: -1, count: rows.count)
+    for place in right.indices {
+      let row = left?[place] ?? place
+      guard counts[row] > 0 else { continue }
+      matches[next[row]] = right[place]
+      next[row] += 1
+      counts[row] -= 1
+    }
+    return JoinedRows(left: rows, right: matches)
   }
 
   /// The pairs and, behind them, the right rows that have none.
