@@ -9,6 +9,8 @@ struct AggregateCall {
   /// A function with a grouped kernel, and its arguments, which can be computed for all rows at once; nil when there is
   /// none.
   fileprivate let kernel: (function: BuiltinFunction, arguments: [PlannedExpression])?
+  /// `count(distinct x)`: the argument of the kernel is `x`.
+  fileprivate var countsDistinct = false
   /// Of `filter (where …)`: the rows that count.
   fileprivate let condition: PlannedExpression?
 
@@ -17,6 +19,14 @@ struct AggregateCall {
     isRowCount = PlainCall.isRowCount(expression)
     let (function, filter) = expression.withoutFilter
     condition = filter.map { PlannedExpression($0) }
+    if let plain = PlainCall(function), plain.name == "count", plain.arguments.count == 1, filter == nil,
+      let values = plain.arguments[0].distinctOperand, binder.column(values) != nil,
+      let count = binder.lowerer.function(named: plain.name) as? BuiltinFunction
+    {
+      kernel = (count, [PlannedExpression(values)])
+      countsDistinct = true
+      return
+    }
     guard !isRowCount, let plain = PlainCall(function), filter.map(binder.isRowwise) ?? true,
       let function = binder.lowerer.function(named: plain.name) as? BuiltinFunction,
       function.declaration.grouped != nil, binder.hasRowwiseArguments(plain)
@@ -30,7 +40,7 @@ struct AggregateCall {
   /// One value for each group, in the order in which the groups come, over its sorted rows.
   /// - Returns: nil when the call has to be evaluated group by group.
   func values(ofSorted groups: QueryGroups) throws -> Vector? {
-    guard condition == nil, let kernel, let windowed = kernel.function.declaration.windowed,
+    guard condition == nil, !countsDistinct, let kernel, let windowed = kernel.function.declaration.windowed,
       let arguments = try groups.arguments(of: kernel.arguments)
     else { return nil }
     let offsets = groups.offsets
@@ -62,6 +72,10 @@ extension QueryGroups {
     else { return nil }
     let condition = try call.condition.map { try query.value(of: $0) }
     do {
+      if call.countsDistinct {
+        return arguments[0].storage.isNested
+          ? nil : try Aggregate.distinctCount(ignoreNull: true).byGroup(arguments, grouping)
+      }
       if let condition, case .positions(let rows) = try SelectionVector(condition, count: grouping.rowCount) {
         return try grouped(try arguments.map { try $0.gather(rows) }, try grouping.keeping(rows))
       }

@@ -169,6 +169,12 @@ extension QueryBinder {
     call.arguments.allSatisfy { isRowwise($0) && (call.name == "count" || !$0.isStar) }
   }
 
+  /// Whether an expression tests the value of each row against a constant, as `name like "a%"` does.
+  private func testsConstant(_ expression: Expression) -> Bool {
+    guard let call = PlainCall(expression), elementTest(call) != nil else { return false }
+    return call.arguments[1].isConstant && isRowwise(call.arguments[0])
+  }
+
   /// Whether the value of a row depends on that row alone.
   func isRowwise(_ expression: Expression) -> Bool {
     switch expression.kind {
@@ -183,6 +189,7 @@ extension QueryBinder {
     case .binary(let operation, let left, let right):
       return operation.isElementwise && isRowwise(left) && isRowwise(right)
     case .comparisons(let first, let links): return isRowwise(first) && links.allSatisfy { isRowwise($0.operand) }
+    case .caseWhen(let cases): return cases.expressions.allSatisfy { isRowwise($0) || testsConstant($0) }
     default:
       guard let call = PlainCall(expression), elementwiseFunction(call.name) != nil else { return false }
       return call.arguments.allSatisfy(isRowwise)
