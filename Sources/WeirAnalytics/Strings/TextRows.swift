@@ -82,10 +82,7 @@ package enum TextRows {
     let target = result.pointer(Int8.self)
     let pieces = strings.count < patternRowsMin ? 1 : threads.parallelism
     try threads.forEachParallel(pieces) { piece in
-      for row in RowPieces.range(piece, of: pieces, rows: strings.count) {
-        try Interruption.check(atRow: row)
-        target[row] = ForeignBytes.withBytes(of: strings.bytes(at: row), pattern.matches) ? 1 : 0
-      }
+      try pattern.match(strings, RowPieces.range(piece, of: pieces, rows: strings.count), into: target)
     }
     return result
   }

@@ -8,6 +8,44 @@ package struct WildcardPattern: Sendable {
   /// The index of the first token after the last wildcard.
   private let tailStart: Int
   private let ignoresCase: Bool
+  private let probe: Probe?
+
+  /// Three bytes of the longest part between two `%`. Most strings that lack the part lack these bytes too.
+  private struct Probe {
+    let first: UInt64
+    let middle: UInt64
+    let last: UInt64
+    /// The offset of the last byte in the part.
+    let reach: Int
+
+    private static var ones: UInt64 { 0x0101_0101_0101_0101 }
+
+    init?(_ tokens: [Int16]) {
+      let parts = tokens.split(omittingEmptySubsequences: false) { $0 < 0 }.dropFirst().dropLast()
+      guard let part = parts.max(by: { $0.count < $1.count }).map(Array.init), part.count >= 3 else { return nil }
+      reach = part.count - 1
+      first = Probe.ones &* UInt64(part[0])
+      middle = Probe.ones &* UInt64(part[reach / 2])
+      last = Probe.ones &* UInt64(part[reach])
+    }
+
+    /// False only where the string lacks the part. It tests eight offsets at a time.
+    @inline(__always)
+    func mayOccur(in text: TextBytes) -> Bool {
+      let end = text.count &- reach &- 8
+      guard end >= 0, let base = UnsafeRawPointer(text.baseAddress) else { return text.count > reach }
+      var offset = 0
+      while true {
+        let word = base + min(offset, end)
+        let differences =
+          (word.loadUnaligned(as: UInt64.self) ^ first) | ((word + reach / 2).loadUnaligned(as: UInt64.self) ^ middle)
+          | ((word + reach).loadUnaligned(as: UInt64.self) ^ last)
+        if (differences &- Probe.ones) & ~differences & (Probe.ones &<< 7) != 0 { return true }
+        if offset >= end { return false }
+        offset &+= 8
+      }
+    }
+  }
 
   private static var any: Int16 { -1 }
   private static var one: Int16 { -2 }
@@ -32,6 +70,7 @@ package struct WildcardPattern: Sendable {
     }
     self.tokens = tokens
     self.ignoresCase = ignoresCase
+    probe = ignoresCase ? nil : Probe(tokens)
     tailStart = tokens.lastIndex { $0 < 0 }.map { $0 + 1 } ?? 0
   }
 
@@ -51,9 +90,22 @@ package struct WildcardPattern: Sendable {
     return withExtendedLifetime(strings) { result }
   }
 
+  /// Writes 1 or 0 for some rows. A null is the empty string, and foreign bytes are matched as they were read.
+  func match(_ strings: StringVector, _ rows: Range<Int>, into flags: UnsafeMutablePointer<Int8>) throws {
+    let (references, arena) = (strings.pointer(UInt64.self), strings.arena)
+    try tokens.withUnsafeBufferPointer { tokens in
+      for row in rows {
+        try Interruption.check(atRow: row)
+        let text = arena.bytes(StringReference(bits: references[row]))
+        flags[row] = ForeignBytes.withBytes(of: text) { matches(tokens, $0) } ? 1 : 0
+      }
+    }
+  }
+
   /// Goes back to the last `%` only, so the time is at most the product of both lengths.
   @inline(__always)
   private func matches(_ tokens: UnsafeBufferPointer<Int16>, _ text: TextBytes) -> Bool {
+    if let probe, !probe.mayOccur(in: text) { return false }
     var (index, position) = (0, 0)
     // The token after the last `%`, and the offset at which it was tried.
     var (retryIndex, retryPosition) = (-1, 0)
