@@ -41,7 +41,9 @@ def compile_library(root: Path) -> Path:
             "Install it from https://www.swift.org/install/, or install a wheel of weirdb, which needs no Swift."
         )
     if not all(Path("/usr/include", header).exists() for header in ("histedit.h", "zlib.h", "openssl/ssl.h")):
-        raise SystemExit("Building Weir needs libedit, zlib and OpenSSL: apt-get install libedit-dev zlib1g-dev libssl-dev")
+        raise SystemExit(
+            "Building Weir needs libedit, zlib and OpenSSL: apt-get install libedit-dev zlib1g-dev libssl-dev"
+        )
     command = ["swift", "build", "-c", "release", "--product", "weir-shared", "-Xswiftc", "-gnone"]
     subprocess.run(command, cwd=root, env=os.environ | {"WEIR_SHARED": "1"}, check=True)
     return root / ".build" / "release" / "libweir-shared.so"

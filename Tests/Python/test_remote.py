@@ -154,7 +154,9 @@ def test_refusals(server, start):
         "c{'a\\nb', 1}": "must be one line",
         "subscribeTable{c, 't', 'a', -1, print}": "subscribeTable: a connection to another process",
         f"xdb{{'127.0.0.1', {port}, 'admin', 'wrong'}}": "The user name or password is incorrect.",
-        f"xdb{{'127.0.0.1', {port}, 'admin', '123456', true}}": "the server closed the connection before the TLS handshake",
+        f"xdb{{'127.0.0.1', {port}, 'admin', '123456', true}}": (
+            "the server closed the connection before the TLS handshake"
+        ),
         "xdb{'127.0.0.1', 70000}": "must be from 1 to 65535",
         f"c{{'xdb(\"127.0.0.1\", {server.rest_port})'}}": "a remote session cannot connect to another address",
         "c{'1 + 1'}": "2",
