@@ -23,7 +23,7 @@ extension StandardCatalog {
       "backupHome(dir)",
       summary:
         "Writes a consistent copy of the whole home while others go on writing; only new files if `dir` has an earlier copy. Gives the numbers of files and bytes.",
-      example: example("backupHome(\"/tmp/weirExampleHome\").copiedFiles > 0", gives: "true")
+      example: example("backupHome(getHomeDir() + \"-copy\").copiedFiles > 0", gives: "true")
     ) { call in
       let session = call.session
       try session.requireAdministrator("backupHome")
