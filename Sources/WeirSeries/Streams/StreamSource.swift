@@ -139,7 +139,10 @@ final class StreamSource {
 
 // The first column of a stored table is its timestamp.
 extension SeriesSource.Rows {
-  fileprivate func tick(at row: Int) -> Int64 { columns[0].pointer(Int64.self)[row] }
+  fileprivate func tick(at row: Int) -> Int64 {
+    let times = columns[0]
+    return times.pointer(Int64.self)[row]
+  }
 
   /// `Int64.max` without rows, and `Int64.min` where the timestamps were not read.
   var earliestTick: Int64 {
