@@ -46,10 +46,10 @@ def test_zones_and_rows_as_objects(server):
     server.start(zone="America/New_York").rows("create database d")
     server.rows("create stable d.s (ts timestamp, v int) tags (j json)")
     # The clocks of New York show the same time at both instants.
-    server.rows("insert into d.t using d.s tags ('{\"a\": [1]}') values (1730611800000, 1) (1730615400000, 2)")
+    server.rows("insert into d.t using d.s tags ('{\"a\": 1}') values (1730611800000, 1) (1730615400000, 2)")
     assert server.rows("select ts from d.t") == [["2024-11-03T05:30:00.000Z"], ["2024-11-03T06:30:00.000Z"]]
     assert server.rows("select ts, j from d.s limit 1", "?tz=Asia/Kolkata&row_with_meta=true") == [
-        {"ts": "2024-11-03T11:00:00.000+05:30", "j": {"a": [1]}}
+        {"ts": "2024-11-03T11:00:00.000+05:30", "j": {"a": 1}}
     ]
     assert server.rows("select v from d.t where ts = '2024-11-03 14:30:00'", "?conn_tz=Asia/Shanghai") == [[2]]
     assert server.request("/rest/sql?tz=Nowhere", "select 1").status == 400
