@@ -6,6 +6,8 @@ import WeirTables
 final class BoundTerm {
   let expression: Expression
   let bound: BoundExpression
+  /// The number of cells that it may look at. A subquery may ask for any column of the source while it runs.
+  let cellCount: Int
   /// Equal for two terms that compute the same; the sides of an equality may be exchanged.
   let signature: String
   /// The form that can exclude partitions.
@@ -22,6 +24,7 @@ final class BoundTerm {
   init(_ expression: Expression, _ binder: QueryBinder, splitsBranches: Bool = true) throws {
     self.expression = expression
     bound = try binder.bind(expression)
+    cellCount = max((bound.columns.last ?? 0) + 1, bound.subqueries.isEmpty ? 0 : binder.columns.names.count)
     let dependence = try RowDependence(expression, binder)
     let variables = dependence.scalars.filter { if case .constant = $0.kind { false } else { true } }
     blocker = dependence.blocker ?? (variables + dependence.wholes).first { !binder.isRepeatable($0) }
@@ -64,7 +67,7 @@ final class BoundTerm {
   func value(from firstColumn: Int, correlated: [Int] = []) -> PlanValue {
     if let column = bound.node as? ColumnNode { return .column(firstColumn + column.index) }
     let cells = Set(bound.ownColumns + correlated).sorted()
-    return .computed(bound.node, cells.map { PlanValue.Input(cell: $0, value: .column(firstColumn + $0)) })
+    return .computed(self, cells.map { PlanValue.Input(cell: $0, value: .column(firstColumn + $0)) })
   }
 }
 

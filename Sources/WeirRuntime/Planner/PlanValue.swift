@@ -1,8 +1,8 @@
 /// A value for each row, computed from the columns of a plan. Columns are numbered across all tables of the query.
 indirect enum PlanValue {
   case column(Int)
-  /// A lowered expression, with the value of each cell that it reads.
-  case computed(Node, [Input])
+  /// A bound expression, with the value of each cell that it reads.
+  case computed(BoundTerm, [Input])
   /// Whether all conditions of one of the branches hold.
   case anyOf([[PlanValue]])
 
@@ -26,11 +26,11 @@ indirect enum PlanValue {
   func replacingColumns(_ replacement: (Int) -> PlanValue?) -> PlanValue? {
     switch self {
     case .column(let index): return replacement(index)
-    case .computed(let node, let inputs):
+    case .computed(let term, let inputs):
       let replaced = inputs.compactMap { input in
         input.value.replacingColumns(replacement).map { Input(cell: input.cell, value: $0) }
       }
-      return replaced.count == inputs.count ? .computed(node, replaced) : nil
+      return replaced.count == inputs.count ? .computed(term, replaced) : nil
     case .anyOf(let branches):
       let replaced = branches.map { $0.compactMap { $0.replacingColumns(replacement) } }
       return replaced.joined().count == branches.joined().count ? .anyOf(replaced) : nil

@@ -102,13 +102,12 @@ final class RowSet {
     try frame.session.checkCancellation()
     switch value {
     case .column(let index): return .vector(try column(index))
-    case .computed(let node, let inputs):
-      let count = (inputs.map(\.cell).max() ?? 0) + 1
-      let cells = ArgumentList(capacity: count)
-      for _ in 0..<count { cells.push(.missing) }
+    case .computed(let term, let inputs):
+      let cells = ArgumentList(capacity: term.cellCount)
+      for _ in 0..<term.cellCount { cells.push(.missing) }
       defer { withExtendedLifetime(cells) {} }
       for input in inputs { cells.base[input.cell] = .vector(try vector(input.value, frame)) }
-      return try frame.evaluate(node, over: cells.base)
+      return try frame.evaluate(term.bound.node, over: cells.base)
     case .anyOf(let branches):
       var any = Cell.bool(false)
       for branch in branches {
