@@ -20,6 +20,9 @@ from websockets.sync.client import connect as open_websocket
 HOST = "127.0.0.1"
 STREAMING = 131072
 
+# The address sanitizer keeps freed memory, to notice its later use.
+SIZES_TELL_LEAKS = os.environ.get("WEIR_SANITIZE") != "address"
+
 
 def request(body, *objects, flags=32):
     body = body.encode()
@@ -181,7 +184,8 @@ def test_a_thousand_connections_leave_nothing(server):
             assert client.run("def f(x) { return size(x) }; big = take(1l, 20000); f(big)") == 20000
             client.close()
         sizes.append(resident_megabytes(server))
-    assert sizes[1] - sizes[0] < 20
+    if SIZES_TELL_LEAKS:
+        assert sizes[1] - sizes[0] < 20
     assert len(list(Path(f"/proc/{server.process.pid}/fd").iterdir())) < 50
 
 
@@ -213,7 +217,8 @@ def test_two_hundred_sessions_lose_no_row(server):
         early = resident_megabytes(server)
         count = sum(results)
     print(f"{count} rounds; {early:.0f} MB after a third, {resident_megabytes(server):.0f} MB at the end")
-    assert resident_megabytes(server) < 1.5 * early + 50
+    if SIZES_TELL_LEAKS:
+        assert resident_megabytes(server) < 1.5 * early + 50
     wait_for(first, "exec n from total", [count])
     assert server.stop() == 0
 
