@@ -38,7 +38,8 @@ class Server:
             self.process = subprocess.Popen(
                 command,
                 cwd=self.directory,
-                env={**os.environ, "TZ": zone},
+                # A server with the address sanitizer linked in refuses the runtime that Python has preloaded.
+                env={**os.environ, "TZ": zone, "LD_PRELOAD": ""},
                 text=True,
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
