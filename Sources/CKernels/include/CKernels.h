@@ -29,7 +29,7 @@ static inline void weir_set_release_limit(uintptr_t address) { weir_release_limi
 /// null, for those that have none and for infinity.
 void weir_natural_log(const double *values, double *results, size_t count);
 
-/// The same for one number, with the same bits.
+/// The natural logarithm of one number, bit for bit as in a vector.
 double weir_natural_log_of(double value);
 
 /// The rows of a panel in `weir_multiply_panel`.

@@ -26,7 +26,7 @@ package enum ElementMath {
     }
   }
 
-  /// The same with a kernel for blocks of rows.
+  /// A function of each element, computed by a kernel for blocks of rows.
   package static func map(_ value: borrowing Cell, _ function: String, by kernel: ElementFunction) throws -> Cell {
     try OperatorKernel.mapElements(value, function) { vector in
       let source = try doubles(vector, function)

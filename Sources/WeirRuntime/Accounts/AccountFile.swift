@@ -47,7 +47,7 @@ struct AccountFile: Sendable {
     }
     encoder.add(names: databases)
     encoder.add(names: tables)
-    // Whoever reads the keys can try passwords against them. The draft passes its permissions on to the file.
+    // The keys let a reader try passwords against them. The draft passes its permissions on to the file.
     _ = try onDisk { try home.disk.open(try home.disk.followingLinks(path) + ".tmp", .ownerOnly) }
     try ManifestFile.replace(path, kind: Self.mark, with: encoder.bytes, on: home.disk)
   }

@@ -38,7 +38,7 @@ final class QueryColumns {
     self.qualifiers = qualifiers
   }
 
-  /// The same columns, followed by those of the query around.
+  /// The query's columns, followed by those of the query around.
   var joiningOuter: QueryColumns {
     let joined = QueryColumns(
       names: names, qualifiers: qualifiers, renamedTables: renamedTables, texts: texts, lists: lists)

@@ -42,7 +42,7 @@ struct LogicalPlan {
   /// The columns of a subquery that nobody reads, from 0.
   var unreadColumns: Set<Int> = []
 
-  /// The same plan with `transform` applied to the inputs of its step.
+  /// A copy of the plan with `transform` applied to the inputs of its step.
   func mappingInputs(_ transform: (LogicalPlan) throws -> LogicalPlan) rethrows -> LogicalPlan {
     var plan = self
     switch step {

@@ -61,7 +61,7 @@ final class OpenSource {
     return OpenSource(.segments(view), layout: SourceRows(view.shape, name: name), name: name, span: span)
   }
 
-  /// The same source with all partitions of its first table as one table.
+  /// A copy of the source with all partitions of its first table as one table.
   func readingFirstTableWhole() throws -> OpenSource {
     switch kind {
     case .rows, .subquery: self

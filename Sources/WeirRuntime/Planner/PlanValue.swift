@@ -22,7 +22,7 @@ indirect enum PlanValue {
     }
   }
 
-  /// The same value with each column replaced; nil when one has no replacement.
+  /// A copy of the value with each column replaced; nil when one has no replacement.
   func replacingColumns(_ replacement: (Int) -> PlanValue?) -> PlanValue? {
     switch self {
     case .column(let index): return replacement(index)

@@ -35,7 +35,7 @@ final class QueryPlan {
   var sorting: SortPlan?
   /// The conjuncts of the conditions, for the planner.
   private(set) lazy var terms = ConditionTerms(statement.conditions, scope, columns)
-  /// The same for a decorrelated subquery, where the columns of the query around follow the own ones.
+  /// The terms of a decorrelated subquery, where the columns of the query around follow the own ones.
   private(set) lazy var termsJoiningOuter = ConditionTerms(statement.conditions, scope, columns.joiningOuter)
   /// The only condition, in the plan of a `JoinFilter`.
   var joinTerm: BoundTerm?

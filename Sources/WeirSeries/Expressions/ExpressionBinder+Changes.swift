@@ -1,7 +1,7 @@
 import WeirSyntax
 import WeirTables
 
-// What `update` and `delete` compute exactly or refuse, because a table keeps the result.
+// Expressions that `update` and `delete` compute exactly or refuse, because a table keeps the result.
 extension ExpressionBinder {
   /// The first integer that a DOUBLE cannot tell from the next.
   private static let roundedMin: Int64 = 1 << 53

@@ -3,7 +3,7 @@ import WeirSyntax
 
 // Other ways in which dashboards write a query.
 extension SelectStatement {
-  /// The same query in the form that binding expects.
+  /// The query in the form that binding expects.
   func inPlainForm(_ context: QueryContext) throws -> SelectStatement {
     var query = self
     // `select distinct(a), b` is `select distinct a, b`.

@@ -113,7 +113,7 @@ struct SeriesSource {
       + [Column(name: tableName, table: table, type: .text, isListed: false)]
   }
 
-  /// The same rows with their times in another precision.
+  /// The source's rows with their times in another precision.
   /// - Precondition: a table has its snapshot, and its precision is no finer.
   func counting(in wanted: TimePrecision) throws -> SeriesSource {
     guard wanted != precision else { return self }

@@ -51,7 +51,7 @@ struct VirtualSnapshot {
     sources = try zip(sources, ordinals).map { try $0.frozen(tables: $1.sorted(), now: now) }
   }
 
-  /// The same tables with their times in a finer precision.
+  /// The tables with their times in a finer precision.
   func counting(in precision: TimePrecision) throws -> VirtualSnapshot {
     var snapshot = self
     snapshot.sources = try sources.map { try $0.counting(in: precision) }

@@ -119,7 +119,7 @@ final class RowSet {
     }
   }
 
-  /// The same with one element for each row.
+  /// The value as a vector with one element for each row.
   func vector(_ value: PlanValue, _ frame: Frame) throws -> Vector {
     let cell = try self.value(value, frame)
     if cell.isScalar { return try Vector.repeating(cell, count: rowCount) }

@@ -6,7 +6,7 @@ import WeirTables
 struct ResultColumns {
   struct Column {
     let name: String
-    /// The same value over the columns of the source; nil for an aggregate.
+    /// The result's value over the columns of the source; nil for an aggregate.
     let value: PlanValue?
     /// The index of its item; nil for a key that no item shows.
     let item: Int?
