@@ -125,6 +125,37 @@ import WeirHost
     }
   }
 
+  /// The system can hold up a thread for any time while it has a lock.
+  @Test func aLockOfAThreadFromOutsideCostsNoTime() throws {
+    let world = Simulation(seed: 1)
+    let (monitor, notes) = (Monitor(), Notes())
+    let outsider = try Host.system.threads.start(name: "outside", stackBytes: 1 << 20) {
+      monitor.withLock {
+        notes.add("held")
+        while notes.all.count < 2 { Host.system.clock.sleep(nanoseconds: 1_000_000) }
+        Host.system.clock.sleep(nanoseconds: 50_000_000)
+      }
+    }
+    while notes.all.isEmpty { Host.system.clock.sleep(nanoseconds: 1_000_000) }
+    let task = try Self.start("task", in: world) {
+      notes.add("wanted")
+      monitor.withLock { notes.add("taken at \(Self.milliseconds(world))") }
+    }
+    world.sleep(nanoseconds: 100_000_000)
+    #expect(notes.all == ["held", "wanted", "taken at 0"])
+    task.join()
+    outsider.join()
+  }
+
+  @Test func aThreadFromOutsideGetsTheLockOfATaskThatWaits() throws {
+    let world = Simulation(seed: 1)
+    let monitor = Monitor()
+    let task = try Self.start("task", in: world) { monitor.withLock { world.sleep(nanoseconds: 30_000_000) } }
+    world.sleep(nanoseconds: 10_000_000)
+    #expect(monitor.withLock(amongTasksOf: world) { Self.milliseconds(world) } == 30)
+    task.join()
+  }
+
   /// Where all tasks wait for each other, the last one hears it, and what the others wait for.
   @Test func aDeadlockIsAnError() throws {
     let world = Simulation(seed: 1)

@@ -33,6 +33,11 @@ final class EventLoop: @unchecked Sendable {
 
   private var now: Int64 { host.clock.monotonicNanoseconds() - start }
 
+  /// Takes the monitor for a script. An event keeps it while it waits, for a subscriber's table for example.
+  private func locked<Value>(_ body: () throws -> Value) rethrows -> Value {
+    try monitor.withLock(amongTasksOf: host.threads, body)
+  }
+
   /// - Throws: `.io` when the system refuses the thread.
   func begin() throws {
     do {
@@ -44,7 +49,7 @@ final class EventLoop: @unchecked Sendable {
 
   /// Ends the thread. Later events do not take place.
   func close() {
-    monitor.withLock {
+    locked {
       isClosed = true
       monitor.wakeAll()
     }
@@ -100,7 +105,7 @@ final class EventLoop: @unchecked Sendable {
   /// into it.
   func perform<Value>(_ body: () throws -> Value) rethrows -> Value {
     if Self.held.value === self { return try body() }
-    return try monitor.withLock {
+    return try locked {
       time = max(time, now)
       defer { monitor.wakeAll() }
       return try Self.held.withValue(self) { try StopFlag.watching(nil, body) }
@@ -113,7 +118,7 @@ final class EventLoop: @unchecked Sendable {
   /// - Throws: `.interrupted`, and what `body` throws.
   func wait<Value>(for purpose: String, atMost nanoseconds: Int64, _ body: () throws -> Value?) throws -> Value? {
     let deadline = Deadline(after: nanoseconds)
-    return try monitor.withLock {
+    return try locked {
       while true {
         if let value = try body() { return value }
         if deadline.isOver { return nil }
@@ -129,14 +134,14 @@ final class EventLoop: @unchecked Sendable {
   /// Lets exactly `count` events happen, or all that are planned when these are fewer.
   /// - Throws: `.interrupted`
   func step(_ count: Int) throws {
-    let end = monitor.withLock {
+    let end = locked {
       let end = eventCount + count
       stop = end
       monitor.wakeAll()
       return end
     }
     defer {
-      monitor.withLock {
+      locked {
         stop = nil
         monitor.wakeAll()
       }
@@ -147,5 +152,5 @@ final class EventLoop: @unchecked Sendable {
   }
 
   /// The last lines of the trace.
-  func lastLines(_ count: Int) -> [String] { monitor.withLock { Array(trace.lines.suffix(count)) } }
+  func lastLines(_ count: Int) -> [String] { locked { Array(trace.lines.suffix(count)) } }
 }

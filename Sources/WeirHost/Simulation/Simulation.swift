@@ -164,6 +164,10 @@ package final class Simulation: @unchecked Sendable {
 
   // MARK: Tasks
 
+  func hasTask(_ id: TaskID) -> Bool {
+    gate.withLock { id.address != 0 && tasks.contains { UInt(bitPattern: $0.context) == id.address } }
+  }
+
   /// The task is due at once. One that waited for nothing would look as if it could never go on.
   /// - Precondition: the gate is held.
   private func add(_ name: String, isVisitor: Bool, step: Step? = nil) -> SimulatedTask {

@@ -11,6 +11,8 @@ package final class Monitor: Sendable {
   private let sleeperCount = Atomic(0)
   /// How often `wakeAll` was called.
   private let wakeCount = Atomic(0)
+  /// The address of the `TaskID` that took the lock; 0 once that task has left it.
+  private let holder = Atomic<UInt>(0)
 
   /// Short against the tenth of a second in which a task that waits has to notice that it is to stop.
   static let stepMilliseconds = 20
@@ -21,22 +23,49 @@ package final class Monitor: Sendable {
 
   package func withLock<Value, Failure: Error>(_ body: () throws(Failure) -> Value) throws(Failure) -> Value {
     take()
-    defer { lock.unlock() }
+    defer { release() }
+    return try body()
+  }
+
+  /// Runs `body` with a lock that tasks of `threads` can hold while they wait. A simulation stands still without a
+  /// thread from outside, so the caller takes part in it until the lock is free.
+  package func withLock<Value>(amongTasksOf threads: any Threads, _ body: () throws -> Value) rethrows -> Value {
+    if !lock.tryLock() { threads.asTask(waitForLock) }
+    noteHolder()
+    defer { release() }
     return try body()
   }
 
   private func take() {
-    if lock.tryLock() { return }
-    guard let task = SimulatedTask.current else { return lock.lock() }
-    // A thread outside of the simulation holds a lock for a moment only. A task that has it and waits keeps it.
-    for _ in 0..<Monitor.outsideAttempts {
-      SystemClock.pause(nanoseconds: 50_000)
-      if lock.tryLock() { return }
-    }
-    while !lock.tryLock() { task.wait(Wait(purpose: "a lock", lock: lock)) }
+    if !lock.tryLock() { waitForLock() }
+    noteHolder()
   }
 
-  private static let outsideAttempts = 10
+  private func noteHolder() { holder.store(TaskID.current.address, ordering: .relaxed) }
+
+  private func release() {
+    holder.store(0, ordering: .relaxed)
+    lock.unlock()
+  }
+
+  /// A task of a simulation gives its turn away only to another task. For a thread from outside it waits in real time,
+  /// so that the speed of that thread does not decide the run.
+  private func waitForLock() {
+    guard let task = SimulatedTask.current else { return lock.lock() }
+    var attempts = 0
+    while !lock.tryLock() {
+      attempts += 1
+      let other = TaskID(address: holder.load(ordering: .relaxed))
+      if task.simulation.hasTask(other) || attempts > Monitor.outsideAttempts {
+        task.wait(Wait(purpose: "a lock", lock: lock))
+      } else {
+        SystemClock.pause(nanoseconds: 50_000)
+      }
+    }
+  }
+
+  /// Five seconds or more: after them the holder probably waits for the simulation.
+  private static let outsideAttempts = 100_000
 
   /// Waits for `wakeAll`; spurious returns are possible.
   /// - Precondition: the lock is held.
@@ -104,7 +133,7 @@ package final class Monitor: Sendable {
     task.prepare(wait)
     sleepers.withLock { $0.append(task) }
     sleeperCount.add(1, ordering: .sequentiallyConsistent)
-    lock.unlock()
+    release()
     task.pause()
     sleepers.withLock { $0.removeAll { $0 === task } }
     sleeperCount.subtract(1, ordering: .sequentiallyConsistent)
