@@ -3,6 +3,9 @@
 #include <float.h>
 #include <string.h>
 
+// Fused multiply-add halves the steps of the series. Both entries are cloned, so one processor gives one result.
+#pragma STDC FP_CONTRACT ON
+
 static inline __attribute__((always_inline)) uint64_t bits_of(double value) {
   uint64_t bits;
   memcpy(&bits, &value, sizeof bits);
@@ -48,6 +51,7 @@ static inline __attribute__((always_inline)) double natural_log(double x) {
   return x > 0.0 && x <= DBL_MAX ? log_m : -DBL_MAX;
 }
 
+WEIR_CLONES
 double weir_natural_log_of(double value) { return natural_log(value); }
 
 WEIR_CLONES

@@ -3,6 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+// Fused multiply-add saves a third of the time. As with BLAS, the last bits then depend on the processor.
+#pragma STDC FP_CONTRACT ON
+
 enum { panel_rows = 16, group_columns = 4 };
 
 typedef double eight __attribute__((vector_size(64), aligned(8)));
