@@ -137,11 +137,7 @@ package final class DiskSnapshot: @unchecked Sendable {
   /// - Parameter pins: whether the entry may lose its name.
   func keepEntry(_ path: String, pins: Bool) {
     // Without a readable parent, the change fails or lies outside of every tree that can be walked.
-    let parent: LocalFile
-    do { parent = try LocalFile(FilePath.parent(of: path), flags: O_RDONLY | O_DIRECTORY) } catch {
-      if error.code == EMFILE || error.code == ENFILE { keeping { (_) throws(HostError) in throw error } }
-      return
-    }
+    guard let parent = openToKeep(FilePath.parent(of: path), flags: O_RDONLY | O_DIRECTORY) else { return }
     let name = path.split(separator: "/").last.map(String.init) ?? ""
     keeping { (state) throws(HostError) in
       let identity = try Self.record(directory: parent, in: &state)
@@ -151,6 +147,20 @@ package final class DiskSnapshot: @unchecked Sendable {
       state.pinCount += 1
       guard state.pinCount <= pinsMax else { throw HostError("keep the removed file", path: path, code: EMFILE) }
       state.directories[identity]?.pinned[name] = file
+    }
+  }
+
+  /// Called before a file is emptied.
+  func keepContents(of path: String) {
+    if let file = openToKeep(path, flags: O_RDONLY) { keepBytes(0..<Int.max, of: file) }
+  }
+
+  /// - Returns: nil for a path that the reader cannot open either. Any other error ends the snapshot.
+  private func openToKeep(_ path: String, flags: Int32) -> LocalFile? {
+    do { return try LocalFile(path, flags: flags) } catch {
+      let lasting = [ENOENT, ENOTDIR, EISDIR, EACCES, ELOOP, ENAMETOOLONG, ENXIO]
+      if !lasting.contains(error.code) { keeping { (_) throws(HostError) in throw error } }
+      return nil
     }
   }
 

@@ -10,8 +10,7 @@ package final class LocalDisk: Disk {
     guard flags & O_CREAT != 0 else { return try LocalFile(path, flags: flags) }
     func keep(_ snapshot: DiskSnapshot) {
       snapshot.keepEntry(path, pins: false)
-      guard mode == .truncate, let old = try? LocalFile(path, flags: O_RDONLY) else { return }
-      snapshot.keepBytes(0..<Int.max, of: old)
+      if mode == .truncate { snapshot.keepContents(of: path) }
     }
     return try DiskSnapshot.changing(keep: keep) { () throws(HostError) in
       try LocalFile(path, flags: flags, isPrivate: mode == .ownerOnly)
