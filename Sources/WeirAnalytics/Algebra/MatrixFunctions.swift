@@ -92,17 +92,6 @@ package enum MatrixFunctions {
     return try matrix.withValues(values)
   }
 
-  /// A vector as the diagonal of a square matrix of its type, zeros elsewhere.
-  package static func diagonalMatrix(_ vector: Vector) throws -> MatrixObject {
-    let size = vector.count
-    let (count, overflow) = size.multipliedReportingOverflow(by: size)
-    guard !overflow else { throw KernelError.memory("out of memory: a matrix of \(size) rows and columns") }
-    let zero = try Cell.int(0).castScalar(to: vector.type, scale: vector.scale)
-    let values = try Vector.repeating(zero, count: count)
-    for index in 0..<size { try values.set(index * size + index, vector.cell(at: index)) }
-    return try MatrixObject(values: values, rows: size, columns: size)
-  }
-
   /// Repeats the matrix `rowCount` times vertically and `columnCount` times horizontally.
   package static func repeated(
     _ matrix: MatrixObject, rows rowCount: Int, columns columnCount: Int

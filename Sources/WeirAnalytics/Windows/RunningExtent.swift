@@ -1,4 +1,3 @@
-import CKernels
 import WeirTables
 
 /// The extent of the windows of an incremental function.
@@ -157,10 +156,6 @@ struct RecentRows<Row: BitwiseCopyable>: ~Copyable {
   subscript(number: Int) -> Row { ring.unsafelyUnwrapped[number & mask] }
 
   var last: Row? { end > first ? self[end - 1] : nil }
-
-  /// Asks for the memory that the next row goes to.
-  @inline(__always)
-  func prefetchNext() { if let ring { weir_prefetch(ring + (end & mask)) } }
 
   /// Lets later rows take the memory of the rows before `number`.
   @inline(__always)
