@@ -12,6 +12,11 @@ extension CommandLineTool {
     InterruptSignal.handle()
     BufferPool.keepFreedMemory()
     allowSearchPorts()
+    #if DEBUG
+      if Streams.process().errors.isTerminal {
+        Streams.process().report("weir: this build is not optimised and runs many times slower; use `-c release`")
+      }
+    #endif
     do {
       try SessionStack.run(on: Host.system.threads) {
         var tool = CommandLineTool(
