@@ -10,7 +10,7 @@ void weir_keep_freed_memory(size_t bytes_max) {
 #if defined(__GLIBC__)
   mallopt(M_MMAP_MAX, 0);
   mallopt(M_TRIM_THRESHOLD, bytes_max > 0x7fffffff ? 0x7fffffff : (int)bytes_max);
-  mallopt(M_TOP_PAD, 64 << 20);
+  mallopt(M_TOP_PAD, bytes_max / 4 < 64 << 20 ? (int)(bytes_max / 4) : 64 << 20);
 #else
   (void)bytes_max;
 #endif

@@ -125,6 +125,7 @@ extension CommandLineTool {
       settings.moduleDirectories.isEmpty ? usualModuleDirectories(request.script) : settings.moduleDirectories
     site.remote.files = try options.fileRules(site, modules: modules, on: host.disk)
 
+    BufferPool.trimRegularly()
     let tls = try options.tlsContext(on: host.disk)
     let log: @Sendable (String) -> Void = { [streams] in streams.errors.writeLine($0) }
     let resources = ServerResources(

@@ -105,6 +105,17 @@ package enum BufferPool {
     if gigabytes < 16 { weir_limit_arenas(Int32(max(gigabytes, 1))) } else { weir_keep_freed_memory(idleBytesMax) }
   }
 
+  /// Makes `malloc` return freed memory every few seconds. A server's requests run on many threads, and the arena of
+  /// each would stay as large as the largest request that it ever served.
+  package static func trimRegularly() {
+    isTrimming.store(true, ordering: .relaxed)
+    if AddressSpace.bytesMax >> 30 >= 16 { weir_keep_freed_memory(4 << 20) }
+  }
+
+  private static let isTrimming = Atomic(false)
+  private static let lookCount = Atomic(0)
+  private static let looksBetweenTrims = 5
+
   /// Returns idle blocks to the system. Called after work that needed far more memory than its result.
   package static func giveBackIdle() {
     let blocks = idle.withLock { state -> [Int: [UInt]] in
@@ -119,6 +130,9 @@ package enum BufferPool {
 
   /// Returns idle blocks to the system when none was used or freed for a while. Called now and then.
   static func giveBackForgotten() {
+    if isTrimming.load(ordering: .relaxed), lookCount.add(1, ordering: .relaxed).newValue % looksBetweenTrims == 0 {
+      weir_give_back_freed_memory()
+    }
     let turnover = idle.withLock { state -> (count: Int, bytes: Int) in (state.turnover, state.bytes) }
     let last = lastTurnover.exchange(turnover.count, ordering: .relaxed)
     guard last == turnover.count else { return quietLooks.store(0, ordering: .relaxed) }
