@@ -51,7 +51,9 @@ extension SeriesSite {
         {
           grown.append(GrownFamily(family: family, memberCount: family.members.count, effectIndex: index))
         }
+        let meta = metaMessages(of: effects[index])
         try apply(effects[index], &changes)
+        for (log, messages) in meta { log.add(messages, now: now) }
         count += 1
       }
     } catch {
@@ -66,7 +68,7 @@ extension SeriesSite {
       try announce(changes)
       throw error
     }
-    if !changes.isEmpty { try announce(changes) }
+    if changes.isEmpty { topicLogs.flush() } else { try announce(changes) }
     try followTags(after: effects)
   }
 
@@ -114,6 +116,7 @@ extension SeriesSite {
     case .dropDatabase(let name):
       guard let database = database(name) else { return }
       let stores = database.stores
+      removeLogs { $0.database == name }
       remove(database)
       noteDrop(of: stores)
     case .createTable(let path, let columns, let tags, let hasSecondKey):
@@ -151,7 +154,9 @@ extension SeriesSite {
       network.note(stream)
     case .stream(let number, let command): try apply(command, to: number)
     case .addTopic(let topic): topics.append(topic)
-    case .dropTopic(let name): removeTopics { $0.name == name }
+    case .dropTopic(let name):
+      removeLogs { $0.name == name }
+      removeTopics { $0.name == name }
     case .wake: try network.wake(now: now)
     }
   }

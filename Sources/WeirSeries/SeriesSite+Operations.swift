@@ -8,10 +8,17 @@ extension SeriesSite {
   /// - Throws: the error that every statement would get.
   package func open() throws { try lock.withLock(on: .all) { try openJournal() } }
 
+  /// The database that a URL or a login means: the one with this very name, or else the name in small letters.
+  package func databaseName(_ written: String) -> String {
+    let small = written.lowercased()
+    return small == written || isKnown(written) ? written : small
+  }
+
   /// Reads the journal, and every block of the segments that it names.
   /// - Precondition: the site only reads its home.
   package func verifyFiles(_ check: HomeCheck) throws {
     guard let home, try home.disk.exists(directory(home)) else { return }
+    try TopicLogs.verify(in: home, check)
     var named: [Segment] = []
     try check.attempt {
       let hasSegments = try home.disk.list(directory(home)).contains { $0.hasSuffix(".segment") }

@@ -89,6 +89,7 @@ package final class SeriesSite: @unchecked Sendable {
     syncing = JournalSyncing(session.host)
     images = ImageWriting(session.host)
     network.didPublish = { [unowned self] in recordOutput(of: $0, $1, childCount: $2) }
+    network.didChange = { [unowned self] in try logRows(of: $0) }
     network.didSuspend = { [unowned self] in recordSuspension(of: $0) }
   }
 

@@ -15,6 +15,15 @@ package final class DeclaredColumns {
     /// The ticks of a timestamp since 1970 UTC; nil for other types.
     package let instants: Vector?
     package let ticksPerSecond: Int64
+
+    init(_ column: SeriesColumn, values: Vector, _ precision: TimePrecision) {
+      let type = column.type
+      name = column.name
+      typeName = type.isBlob ? "BLOB" : type.sessionElement == nil ? type.name : nil
+      length = type.length == DataType.lengthMax ? nil : type.size
+      instants = type.kind == .timestamp ? values : nil
+      ticksPerSecond = precision.ticksPerSecond
+    }
   }
 
   private static let ofTask = TaskLocal<DeclaredColumns>()
@@ -38,13 +47,7 @@ package final class DeclaredColumns {
 
   static func record(_ result: SeriesResult, _ precision: TimePrecision, shownAs shown: TableSnapshot) {
     guard let recorder = ofTask.value else { return }
-    let columns = zip(result.columns, result.values).map { column, values in
-      let type = column.type
-      return Column(
-        name: column.name, typeName: type.sessionElement == nil ? type.name : nil,
-        length: type.length == DataType.lengthMax ? nil : type.size, instants: type.kind == .timestamp ? values : nil,
-        ticksPerSecond: precision.ticksPerSecond)
-    }
+    let columns = zip(result.columns, result.values).map { Column($0, values: $1, precision) }
     recorder.last = (columns, shown)
   }
 }

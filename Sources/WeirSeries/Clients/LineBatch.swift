@@ -1,13 +1,18 @@
 import WeirAnalytics
 import WeirTables
 
-/// The points of one request in InfluxDB's line protocol, as columns.
+/// The points of one request in InfluxDB's line protocol, or of OpenTSDB or Prometheus, as columns.
 package struct LineBatch {
   var measurements: [LineMeasurement] = []
+  /// The first column of new super tables.
+  var timeColumn = "_ts"
+  /// The tag whose value names the child table; nil for names from a digest.
+  package var tableNameKey: String?
+  /// The `ttl` of new child tables.
+  package var ttlDays: Int64 = 0
 
   package var pointCount: Int { measurements.reduce(0) { $0 + $1.times.count } }
 
-  static let timeColumn = "_ts"
   /// The tag of a line without tags.
   static let nullTag = "_tag_null"
   /// The limits of TDengine.
@@ -72,18 +77,34 @@ final class LineField {
   func append(bits: Int64) throws { try numbers?.extend(1).storeBytes(of: bits, as: Int64.self) }
 }
 
+/// A tag of a series.
+struct LineTag {
+  let name: String
+  /// A number or truth value is in digits.
+  let value: String
+  var kind = DataType.Kind.nchar
+
+  var scalar: Scalar {
+    switch DataType(kind).form {
+    case .text: .text(value)
+    case .real: Double(value).map { DataType(kind).stored(.real($0)) } ?? .null
+    default: Int64(value).map { .integer($0) } ?? .null
+    }
+  }
+}
+
 /// A measurement with one set of tags: a child table.
 final class LineSeries {
   /// The start of a line, up to the blank before its fields.
   let key: [UInt8]
   let measurement: String
   /// Sorted by the bytes of their names.
-  let tags: [(name: String, value: String)]
+  let tags: [LineTag]
   let tableName: String
   /// The batch that has used the series last, and the indices of the measurement and the series there.
   @exclusivity(unchecked) var use = (batch: 0, measurement: 0, series: Int32(0))
 
-  init(key: [UInt8], measurement: String, tags: [(name: String, value: String)]) {
+  init(key: [UInt8], measurement: String, tags: [LineTag]) {
     (self.key, self.measurement, self.tags) = (key, measurement, tags)
     var digest = MD5()
     // With the escapes, no two sets of tags have the same text.
@@ -95,12 +116,23 @@ final class LineSeries {
       }
     }
     add(measurement, after: "")
-    for (name, value) in tags {
-      add(name, after: ",")
-      add(value, after: "=")
+    for tag in tags {
+      add(tag.name, after: ",")
+      add(tag.value, after: "=")
     }
     let sum = digest.finish()
     let halves = [sum.high, sum.low].map { String($0, radix: 16) }
     tableName = "t_" + halves.map { String(repeating: "0", count: 16 - $0.utf8.count) + $0 }.joined()
+  }
+
+  /// The name of the child table.
+  /// - Parameter key: see `LineBatch.tableNameKey`.
+  func tableName(key: String?) -> String {
+    guard let key, let tag = tags.first(where: { $0.name == key }) else { return tableName }
+    return Self.withoutDots(tag.value)
+  }
+
+  static func withoutDots(_ name: String) -> String {
+    String(decoding: name.utf8.map { $0 == UInt8(ascii: ".") ? UInt8(ascii: "_") : $0 }, as: UTF8.self)
   }
 }

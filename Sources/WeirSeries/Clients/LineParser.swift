@@ -83,13 +83,13 @@ package final class LineParser {
       $0 == UInt8(ascii: ".") ? UInt8(ascii: "_") : $0
     }
     guard !name.isEmpty else { throw scanner.error("a measurement is expected") }
-    var tags: [(name: String, value: String)] = []
+    var tags: [LineTag] = []
     while parts.take(",") {
       let name = try parts.name(of: parts.word(endsAtEquals: true), "tag")
       let value = parts.take("=") ? LineScanner.unescaped(parts.word(endsAtEquals: false), escaping: ", =") : []
       guard !value.isEmpty else { throw scanner.error("the tag `\(name)` has no value") }
       guard tags.count < LineBatch.tagsMax else { throw scanner.error("a line has \(LineBatch.tagsMax) tags at most") }
-      tags.append((name, ForeignBytes.text(value)))
+      tags.append(LineTag(name: name, value: ForeignBytes.text(value)))
     }
     tags.sort { $0.name.bytesPrecede($1.name) }
     for (first, second) in zip(tags, tags.dropFirst()) where first.name == second.name {

@@ -22,12 +22,13 @@ struct LineScanner {
   static let backslash = UInt8(ascii: "\\")
 
   /// - Precondition: the last byte is a newline.
-  static func scanning(_ text: [UInt8], _ body: (inout LineScanner) throws -> Void) rethrows {
+  static func scanning(_ text: [UInt8], line: Int = 0, _ body: (inout LineScanner) throws -> Void) rethrows {
     try text.withUnsafeBufferPointer { text in
       try NumberScan.powersOfTen.withUnsafeBufferPointer { powers in
         guard let start = text.baseAddress, let powers = powers.baseAddress else { return }
         let hasMark = text.starts(with: [0xEF, 0xBB, 0xBF])
         var scanner = LineScanner(position: start + (hasMark ? 3 : 0), end: start + text.count, powers: powers)
+        scanner.line = line
         try body(&scanner)
       }
     }

@@ -5,25 +5,30 @@ import WeirTables
 extension LineBatch {
   /// Stores the points, and creates or widens the database and the super tables for them.
   /// - Throws: `.value` with the number of a line that does not fit its table; then nothing has changed.
-  package func write(to databaseName: String, in session: SessionContext) throws {
-    let name = databaseName.lowercased()
+  package func write(to name: String, in session: SessionContext) throws {
     guard (1...Self.keyBytesMax).contains(name.utf8.count), !InformationSchema.names.contains(name),
       !name.utf8.contains(where: { $0 < 0x20 || "./`".utf8.contains($0) })
     else { throw KernelError.value("a database cannot be called `\(name.prefix(80))`") }
+    guard (0...Int64(Int32.max)).contains(ttlDays) else { throw KernelError.value("`ttl` is a number of days") }
     let site = SeriesSite.of(session)
     try site.withLock(on: .databases([name]), reads: false) {
       try site.journalForWriting()
       let database = site.database(name)
       try database?.requireReadable()
       var effects: [SeriesEffect] = database == nil ? [.createDatabase(name, .nanoseconds, syncDelay: nil)] : []
-      let plans = try measurements.map { try LinePlan($0, in: database) }
+      let plans = try measurements.map { try LinePlan($0, of: self, in: database) }
+      if tableNameKey != nil { try LinePlan.requireDifferentTables(plans) }
       for plan in plans { effects += plan.schemaChanges(in: name) }
       // Nobody may stop the request between its new columns and its rows.
       try SeriesSite.whole {
         try site.commit(effects)
         guard !plans.isEmpty else { return }
         let database = try site.databaseInUse(name)
-        try site.store(try plans.flatMap { try $0.parts(in: database) })
+        let parts = try plans.flatMap { try $0.parts(in: database) }
+        let options = parts.lazy.flatMap(\.newChildren).flatMap {
+          TableOptions(ttlDays: ttlDays).effects(for: SeriesPath(name, $0.name))
+        }
+        try site.store(parts, further: Array(options))
       }
     }
   }
@@ -33,6 +38,7 @@ extension LineBatch {
 private struct LinePlan {
   private let measurement: LineMeasurement
   private let isNew: Bool
+  private let tableNameKey: String?
   /// The columns and tags after the changes.
   private var columns: [SeriesColumn]
   private var tags: [SeriesColumn]
@@ -41,10 +47,11 @@ private struct LinePlan {
   private var ordinals: [Int32] = []
   private var newSeries: [LineSeries] = []
 
-  init(_ measurement: LineMeasurement, in database: SeriesDatabase?) throws {
+  init(_ measurement: LineMeasurement, of batch: LineBatch, in database: SeriesDatabase?) throws {
     let family = database?.superTable(measurement.name)
     (self.measurement, isNew) = (measurement, family == nil)
-    columns = family?.columns ?? [SeriesColumn(name: LineBatch.timeColumn, type: .timestamp)]
+    tableNameKey = batch.tableNameKey
+    columns = family?.columns ?? [SeriesColumn(name: batch.timeColumn, type: .timestamp)]
     tags = family?.tags ?? []
     guard family != nil || database?.hasTable(measurement.name) != true else {
       throw LineBatch.error(inLine: measurement.line, "the table `\(measurement.name)` is no super table")
@@ -74,22 +81,40 @@ private struct LinePlan {
     ordinals.reserveCapacity(measurement.series.count)
     for (series, line) in measurement.series {
       try Interruption.check(atRow: ordinals.count)
-      if let ordinal = try family?.ordinal(of: series.tableName).map({ Int32($0) }) ?? planned[series.tableName] {
+      let name = series.tableName(key: tableNameKey)
+      if let ordinal = try family?.ordinal(of: name).map({ Int32($0) }) ?? planned[name] {
         ordinals.append(ordinal)
         continue
       }
-      guard database?.hasTable(series.tableName) != true else {
-        throw LineBatch.error(inLine: line, "`\(series.tableName)` is no child of `\(measurement.name)`")
+      guard database?.hasTable(name) != true, (1...SeriesDatabase.nameLengthMax).contains(name.utf8.count) else {
+        throw LineBatch.error(inLine: line, "`\(name.prefix(200))` is no child of `\(measurement.name)`")
       }
-      for (name, value) in series.tags.isEmpty ? [(LineBatch.nullTag, "")] : series.tags {
-        let isBytes = tags.first { $0.name == name }?.type.kind == .varchar
-        let length = max(1, isBytes ? value.utf8.count : value.unicodeScalars.count)
-        let type = DataType(isBytes ? .varchar : .nchar, length: length)
-        try require(SeriesColumn(name: name, type: type), isTag: true, line: line)
+      for tag in series.tags.isEmpty ? [LineTag(name: LineBatch.nullTag, value: "")] : series.tags {
+        try require(SeriesColumn(name: tag.name, type: type(of: tag)), isTag: true, line: line)
       }
       newSeries.append(series)
-      planned[series.tableName] = -Int32(newSeries.count)
+      planned[name] = -Int32(newSeries.count)
       ordinals.append(-Int32(newSeries.count))
+    }
+  }
+
+  /// A string takes the kind of string that the super table has for its tag.
+  private func type(of tag: LineTag) -> DataType {
+    let strings: [DataType.Kind] = [.varchar, .nchar]
+    guard strings.contains(tag.kind) else { return DataType(tag.kind) }
+    let kind = tags.first { $0.name == tag.name && strings.contains($0.type.kind) }?.type.kind ?? tag.kind
+    return DataType(kind, length: max(1, kind == .varchar ? tag.value.utf8.count : tag.value.unicodeScalars.count))
+  }
+
+  /// Names from tags may occur in several measurements, or be the name of one.
+  static func requireDifferentTables(_ plans: [LinePlan]) throws {
+    var names = Set(plans.map(\.measurement.name))
+    for plan in plans {
+      for series in plan.newSeries {
+        let name = series.tableName(key: plan.tableNameKey)
+        guard !names.insert(name).inserted else { continue }
+        throw LineBatch.error(inLine: plan.measurement.line, "`\(name)` is no child of `\(plan.measurement.name)`")
+      }
     }
   }
 
@@ -100,6 +125,9 @@ private struct LinePlan {
     let count = isTag ? tags.count : columns.count
     guard let index = (isTag ? tags : columns).index(of: column.name) else {
       guard (isTag ? columns : tags).index(of: column.name) == nil else { throw error("is both a field and a tag") }
+      guard !isTag || tags.isEmpty || ![column, tags[0]].contains(where: { $0.type.kind == .json }) else {
+        throw error("cannot be added: a JSON tag is the only tag of `\(measurement.name)`")
+      }
       guard count < (isTag ? LineBatch.tagsMax : LineBatch.fieldsMax + 1) else {
         throw error("is one too many for `\(measurement.name)`")
       }
@@ -133,8 +161,8 @@ private struct LinePlan {
         ?? column.type.storage(precision).nulls(count: count)
     }
     let children = newSeries.map { series in
-      let values = tags.map { tag in series.tags.first { $0.name == tag.name }.map { Scalar.text($0.value) } ?? .null }
-      return InsertPart.NewChild(name: series.tableName, tags: values)
+      let values = tags.map { tag in series.tags.first { $0.name == tag.name }?.scalar ?? .null }
+      return InsertPart.NewChild(name: series.tableName(key: tableNameKey), tags: values)
     }
     let part = InsertPart(
       NewRows(columns: [try precision.stored(ticks)] + values), of: family, newChildren: children,

@@ -150,6 +150,7 @@ extension SeriesSite {
     try requireReadableDatabases()
     return try SeriesSite.whole {
       try settleStreams()
+      for log in topicLogs.logs { try log.flush(syncs: true) }
       return try SiteImage(self).snapshot()
     }
   }
@@ -221,6 +222,7 @@ extension SeriesSite {
     do {
       if journal.needsRepair { try rewrite(journal) }
       try journal.markEnd()
+      for log in topicLogs.logs { try log.close() }
     } catch { return [ScriptError(error, at: .none)] }
     return []
   }

@@ -25,6 +25,7 @@ extension SeriesSite {
     isRead = true
     do {
       try suspendingStreamsForRoom {
+        try topicLogs.open(in: home, clock: site.host.clock, tell: tell)
         try replaying(home) {
           let journal = try SeriesJournal.open(in: directory(home), on: home.disk, replay)
           journal.statementBytesMin = try headBytesMax()

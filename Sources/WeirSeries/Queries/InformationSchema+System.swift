@@ -40,6 +40,8 @@ extension InformationSchema {
           [.integer(Int64(index + 1)), .text(database.name), .integer(Int64(database.tables.count)), .text("leader")]
         }
       )
+    case "ins_subscriptions": return subscriptions
+    case "perf_consumers": return consumers
     case "ins_users": return try users(since: start)
     case "ins_user_privileges": return try userPrivileges()
     case "ins_configs", "ins_dnode_variables":
@@ -81,10 +83,8 @@ extension InformationSchema {
     "ins_qnodes": ["id", "endpoint", "create_time"],
     "ins_functions": ["name", "comment", "aggregate", "output_type", "create_time", "code_len", "bufsize"],
     "ins_indexes": ["db_name", "table_name", "index_name", "column_name", "index_type", "index_extensions"],
-    "ins_subscriptions": ["topic_name", "consumer_group", "vgroup_id", "consumer_id"],
     "ins_tsmas": ["tsma_name", "db_name", "table_name", "stream_name"],
     "perf_apps": ["app_id", "ip", "pid", "name", "start_time"],
-    "perf_consumers": ["consumer_id", "consumer_group", "client_id", "status", "topics"],
     "perf_trans": ["id", "create_time", "stage", "db", "last_error"],
   ]
 }

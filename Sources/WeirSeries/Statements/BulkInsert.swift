@@ -44,13 +44,7 @@ struct BulkInsert {
       }
       given[place] = try columns[place].fitting(values, SeriesClock(precision: precision, zone: zone))
     }
-    guard let times = given[0], !times.hasNull else { throw KernelError.value("a row needs a timestamp") }
-    let ticks = times.pointer(Int64.self)
-    guard !(0..<times.count).contains(where: { ticks[$0] < 0 }) else { throw KernelError.timeOutOfRange }
-    let vectors = try columns.indices.map { place in
-      try given[place] ?? columns[place].type.storage(precision).nulls(count: rows.rowCount)
-    }
-    return NewRows(columns: vectors, omitted: Set(columns.indices).subtracting(given.keys))
+    return try NewRows(given, of: columns, count: rows.rowCount, precision)
   }
 
   /// Rows whose column `tbname` names their child.
@@ -92,5 +86,17 @@ struct BulkInsert {
       InsertPart.NewChild(name: rows.columns[place].text(at: row), tags: values.map { Scalar($0, at: child) })
     }
     return InsertPart(new, of: family, newChildren: children, tables: tables)
+  }
+}
+
+extension NewRows {
+  /// - Parameter given: stored values, by the index of their column.
+  /// - Throws: `.value` or `.range` for a row without a valid timestamp.
+  init(_ given: [Int: Vector], of columns: [SeriesColumn], count: Int, _ precision: TimePrecision) throws {
+    guard let times = given[0], !times.hasNull else { throw KernelError.value("a row needs a timestamp") }
+    let ticks = times.pointer(Int64.self)
+    guard !(0..<times.count).contains(where: { ticks[$0] < 0 }) else { throw KernelError.timeOutOfRange }
+    let vectors = try columns.indices.map { try given[$0] ?? columns[$0].type.storage(precision).nulls(count: count) }
+    self.init(columns: vectors, omitted: Set(columns.indices).subtracting(given.keys))
   }
 }

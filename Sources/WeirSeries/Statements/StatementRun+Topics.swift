@@ -3,7 +3,8 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-/// `create topic`: a name for the new rows of a table, or for some of their values, which `subscribeTable` reads.
+/// `create topic`: a name for the new rows of a table or database, or for some of their values. `subscribeTable` and
+/// `TopicConsumer` read it.
 struct SeriesTopic {
   let name: String
   /// The database of its table.
@@ -26,9 +27,7 @@ extension StatementRun {
       if create.ifNotExists { return }
       throw ScriptError(.name, "Topic already exists: \(name)", at: create.name.span)
     }
-    let source = try rows(ofTopic: create).source
-    guard source.store?.isVirtual != true else { throw KernelError.unsupported("a virtual table has no topics") }
-    let database = source.database?.name ?? ""
+    let database = try scope(ofTopic: create).scope.database
     let topic = SeriesTopic(name: name, database: database, definition: try site.definition(text, variables, session))
     try site.commit([.addTopic(topic)])
   }
@@ -40,7 +39,26 @@ extension StatementRun {
     try site.commit(drop.names.map { .dropTopic($0.last.seriesText) })
   }
 
-  /// Binds a topic.
+  /// Binds a topic for consumers.
+  func scope(
+    ofTopic create: CreateNamedStatement
+  ) throws -> (scope: TopicScope, query: (columns: [SeriesSource.Column], projection: TopicProjection)?) {
+    let meta = create.options.last { $0.value?.seriesName?.seriesText == "meta" }?.keyword?.seriesText
+    if let whole = create.topicSource, whole.isDatabase {
+      let database = try site.databaseInUse(whole.name.last.seriesText)
+      try site.require(.read, to: .series(database.name))
+      return (TopicScope(database: database.name, table: "", hasMeta: meta != nil, hasRows: meta != "only"), nil)
+    }
+    let (source, projection) = try rows(ofTopic: create)
+    guard let found = source.found, !found.isVirtual else {
+      throw KernelError.unsupported("a virtual table has no topics")
+    }
+    var scope = TopicScope(database: found.database.name, table: found.name)
+    if projection == nil, found.ownStore != nil { (scope.hasMeta, scope.hasRows) = (meta != nil, meta != "only") }
+    return (scope, projection.map { (source.columns, $0) })
+  }
+
+  /// Binds a topic on one table.
   /// - Returns: its table, and no projection for all columns of a super table.
   fileprivate func rows(
     ofTopic create: CreateNamedStatement
@@ -68,9 +86,11 @@ extension StatementRun {
 }
 
 extension SeriesSite {
+  func topic(named name: String) -> SeriesTopic? { topics.first { $0.name == name || $0.name == name.lowercased() } }
+
   /// The stream table that follows a topic; nil where there is no such topic.
   func feedTable(ofTopic name: String, hasRemoved: Bool, _ zone: TimeZone) throws -> Table? {
-    guard let topic = topics.first(where: { $0.name == name || $0.name == name.lowercased() }) else { return nil }
+    guard let topic = topic(named: name) else { return nil }
     if let known = network.feeds.first(where: { $0.topic == topic.name && $0.hasRemoved == hasRemoved }) {
       try known.table.require(.read)
       if let source = known.source.source.found { try require(.read, toAllOf: source) }

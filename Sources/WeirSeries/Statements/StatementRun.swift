@@ -247,7 +247,7 @@ struct StatementRun {
   func tags(_ clause: SubtableClause, in database: SeriesDatabase) throws -> (SuperTable, [Scalar]) {
     let owner = clause.superTable.parts.count == 2 ? try site.database(of: clause.superTable, in: session) : database
     guard let family = owner.superTable(clause.superTable.last.seriesText), owner === database else {
-      throw KernelError(missing: .table, "STable not exist: \(clause.superTable.last.text)")
+      throw KernelError(missing: .table, "Table does not exist: \(database.name).\(clause.superTable.last.text)")
     }
     let places =
       try clause.tagNames.isEmpty

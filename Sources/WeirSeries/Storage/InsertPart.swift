@@ -10,6 +10,27 @@ struct InsertPart {
   enum Target {
     case table(SeriesTable)
     case family(SuperTable)
+
+    var database: SeriesDatabase {
+      switch self {
+      case .table(let table): table.database
+      case .family(let family): family.database
+      }
+    }
+
+    var columns: [SeriesColumn] {
+      switch self {
+      case .table(let table): table.columns
+      case .family(let family): family.columns
+      }
+    }
+
+    var store: RowStore {
+      switch self {
+      case .table(let table): table.store
+      case .family(let family): family.store
+      }
+    }
   }
 
   let target: Target
@@ -34,26 +55,9 @@ struct InsertPart {
 
   var family: SuperTable? { if case .family(let family) = target { family } else { nil } }
 
-  var database: SeriesDatabase {
-    switch target {
-    case .table(let table): table.database
-    case .family(let family): family.database
-    }
-  }
-
-  var columns: [SeriesColumn] {
-    switch target {
-    case .table(let table): table.columns
-    case .family(let family): family.columns
-    }
-  }
-
-  var store: RowStore {
-    switch target {
-    case .table(let table): table.store
-    case .family(let family): family.store
-    }
-  }
+  var database: SeriesDatabase { target.database }
+  var columns: [SeriesColumn] { target.columns }
+  var store: RowStore { target.store }
 
   /// - Throws: `.value` where the second column belongs to the key, and a row has no value there.
   func requireKeys() throws {

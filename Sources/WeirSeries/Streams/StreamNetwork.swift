@@ -17,6 +17,9 @@ final class StreamNetwork {
   private(set) var feeds: [SeriesFeed] = []
   let deliveries = FeedDeliveries()
   let virtualReaders = VirtualReaders()
+  let topicLogs = TopicLogs()
+  /// Called with all changes while a topic has a log.
+  var didChange: ([SeriesChange]) throws -> Void = { _ in }
   /// The streams by the store that they write to.
   private var writers: [ObjectIdentifier: [SeriesStream]] = [:]
   /// Stores with rows that streams have not been told of.
@@ -187,7 +190,9 @@ final class StreamNetwork {
   func isTarget(_ family: SuperTable) -> Bool { isTarget(family.store) }
   func isTarget(_ store: RowStore) -> Bool { !writers.isEmpty && writers[ObjectIdentifier(store)] != nil }
 
-  func hasReaders(_ store: RowStore) -> Bool { readers[ObjectIdentifier(store)] != nil || virtualReaders.reads(store) }
+  func hasReaders(_ store: RowStore) -> Bool {
+    readers[ObjectIdentifier(store)] != nil || virtualReaders.reads(store) || topicLogs.reads(store)
+  }
 
   /// Moves rows from segments to the head of a store. Streams must not take them for new ones.
   func thaw(_ times: RowStore.TimeRanges, of store: RowStore, now: Int64) throws {
@@ -214,6 +219,7 @@ final class StreamNetwork {
   /// Hands on what a statement did.
   /// - Parameter now: nanoseconds since 1970.
   func announce(_ changes: [SeriesChange], now: Int64) throws {
+    if !topicLogs.isEmpty { try didChange(changes) }
     var changed = try virtualReaders.announce(changes, now: now)
     for stream in changed { note(stream) }
     for change in SeriesChange.joined(changes) {
@@ -242,7 +248,7 @@ final class StreamNetwork {
 
   /// The same for one row that came behind the others of its table.
   func announceRow(of store: RowStore, now: Int64) throws {
-    let mayWait = store.isNoted && virtualReaders.isEmpty
+    let mayWait = store.isNoted && virtualReaders.isEmpty && topicLogs.isEmpty
     if mayWait, (store.count - store.announcedCount) % StreamNetwork.rowsMax != 0 { return }
     try announce([SeriesChange(store: store, inserted: store.count - 1..<store.count)], now: now)
   }

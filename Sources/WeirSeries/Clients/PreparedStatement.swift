@@ -1,0 +1,151 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// A statement with a `?` for each parameter.
+///
+///     let statement = try PreparedStatement("select * from d.t where v > ?", in: session)
+///     try statement.binding([values], in: session) { try session.run($0, name: "statement") }
+///
+/// Each `?` becomes a name, so no value is ever parsed. An insert takes columns of values: see `PreparedInsert`.
+package struct PreparedStatement {
+  /// The text before, between and after the parameters.
+  private let pieces: [String]
+  /// Nil for other statements than `insert … values` on time-series tables.
+  package private(set) var insert: PreparedInsert?
+
+  package var parameterCount: Int { pieces.count - 1 }
+  package var text: String { pieces.joined(separator: "?") }
+
+  private static let parametersMax = 1 << 16
+  private static let namePrefix = "_parameter_"
+
+  /// - Throws: `.syntax`; `.unsupported` for an insert whose parameters are no whole values.
+  package init(_ text: String, in session: SessionContext) throws {
+    pieces = Self.split(text)
+    guard parameterCount <= Self.parametersMax else {
+      throw KernelError.range("a statement has \(Self.parametersMax) parameters at most")
+    }
+    let source = session.addSource(joined(with: Self.name), name: "statement")
+    let parsed = parseUnit(source, options: session.parserOptions())
+    if let error = parsed.diagnostics.first { throw ScriptError(error, at: .none) }
+    guard parameterCount > 0, parsed.unit.statements.count == 1,
+      case .insert(let statement) = parsed.unit.statements[0].kind, case .values = statement.targets[0].rows
+    else { return }
+    insert = try PreparedInsert(statement, parameterCount: parameterCount)
+  }
+
+  private static func name(_ index: Int) -> String { namePrefix + String(index) }
+
+  static func isParameter(_ name: Identifier?) -> Bool { name?.text.hasPrefix(namePrefix) == true }
+
+  private func joined(with operand: (Int) -> String) -> String {
+    pieces.dropFirst().enumerated().reduce(into: pieces[0]) { text, next in
+      // `limit?` needs a blank, and `d.?` must not have one.
+      if text.last?.isLetter == true || text.last?.isNumber == true { text += " " }
+      text += operand(next.offset) + (next.element.first?.isLetter == true ? " " : "") + next.element
+    }
+  }
+
+  /// Cuts a text at each `?` outside of quotes and comments.
+  package static func split(_ text: String) -> [String] {
+    let bytes = Array(text.utf8)
+    var pieces: [String] = []
+    var (start, index) = (0, 0)
+    func isAt(_ word: String) -> Bool { bytes[index...].starts(with: word.utf8) }
+    while index < bytes.count {
+      if let (opening, closing) = enclosures.first(where: { isAt($0.opening) }) {
+        index += opening.utf8.count
+        let hasEscapes = opening == "'" || opening == "\""
+        while index < bytes.count, !isAt(closing) { index += hasEscapes && isAt("\\") ? 2 : 1 }
+        index += closing.utf8.count
+        continue
+      }
+      if isAt("?") {
+        pieces.append(String(decoding: bytes[start..<index], as: UTF8.self))
+        start = index + 1
+      }
+      index += 1
+    }
+    return pieces + [String(decoding: bytes[start...], as: UTF8.self)]
+  }
+
+  private static let enclosures: [(opening: String, closing: String)] = [
+    ("'", "'"), ("\"", "\""), ("`", "`"), ("--", "\n"), ("//", "\n"), ("/*", "*/"),
+  ]
+
+  /// Calls `body` with the text to run, while variables of the session hold the parameters.
+  /// - Parameter values: a vector of one element for each parameter.
+  /// - Throws: `.arguments` for another number of values.
+  package func binding<Value>(
+    _ values: [Vector], in session: SessionContext, _ body: (String) throws -> Value
+  ) throws -> Value {
+    guard values.count == parameterCount else { throw Self.wrongCount(values.count, parameterCount, "parameters") }
+    guard values.allSatisfy({ $0.count == 1 }) else { throw KernelError.arguments("a query takes one row of values") }
+    defer { for index in values.indices { session.globals.remove(Self.name(index)) } }
+    let text = joined { index in
+      // A variable cannot tell the empty string from null.
+      if values[index].isNull(at: 0) { return "null" }
+      if values[index].type == .string, values[index].text(at: 0).isEmpty { return "''" }
+      session.globals.set(Self.name(index), values[index].cell(at: 0))
+      return Self.name(index)
+    }
+    return try body(text)
+  }
+
+  static func wrongCount(_ given: Int, _ wanted: Int, _ noun: String) -> KernelError {
+    .arguments("the statement has \(wanted) \(noun), and \(given) are bound")
+  }
+}
+
+/// The description of one parameter of an insert.
+package struct ParameterField {
+  /// The raw values are TDengine's.
+  package enum Role: Int {
+    case column = 1
+    case tag = 2
+    case tableName = 4
+  }
+
+  package let name: String
+  package let role: Role
+  package let typeCode: Int
+  package let bytes: Int
+  /// For a timestamp 0, 1 or 2 (ms, us, ns); for a decimal its digits.
+  package let precision: Int
+  package let scale: Int
+
+  init(_ column: SeriesColumn, _ role: Role, _ time: TimePrecision) {
+    let type = column.type
+    name = column.name
+    self.role = role
+    typeCode = type.clientCode
+    // A string has two bytes for its length.
+    bytes = type.form != .text || type.kind == .json ? type.size : (type.kind == .nchar ? 4 : 1) * type.length + 2
+    let unit = time == .milliseconds ? 0 : time == .microseconds ? 1 : 2
+    precision = type.form == .time ? unit : type.isDecimal ? type.length : 0
+    scale = if case .decimal(let scale) = type.kind { scale } else { 0 }
+  }
+}
+
+extension DataType {
+  /// Whether the type was declared as BLOB, which is VARBINARY of the greatest length.
+  var isBlob: Bool { kind == .varbinary && length == Self.lengthMax }
+
+  /// The number by which TDengine's clients know the type.
+  var clientCode: Int {
+    switch kind {
+    case .bool: 1
+    case .integer(let bytes, let isSigned): (isSigned ? 2 : 11) + bytes.trailingZeroBitCount
+    case .float: 6
+    case .double: 7
+    case .varchar, .session: 8
+    case .timestamp: 9
+    case .nchar: 10
+    case .json: 15
+    case .varbinary: isBlob ? 18 : 16
+    case .geometry: 20
+    case .decimal: length > 18 ? 17 : 21
+    }
+  }
+}

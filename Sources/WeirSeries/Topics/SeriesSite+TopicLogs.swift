@@ -1,0 +1,140 @@
+import WeirHost
+import WeirRuntime
+import WeirStorage
+import WeirTables
+
+// The messages of a statement are written after its record of the journal, before it returns. Replay adds those of
+// records that are later than a log's last message, and an image waits until all logs are on the disk.
+extension SeriesSite {
+  var topicLogs: TopicLogs { network.topicLogs }
+
+  /// The logs that still need the messages of the present statement or record.
+  func openLogs(of database: String) -> [TopicLog] {
+    topicLogs.logs.filter { $0.scope.database == database && (!isRepeating || $0.lacks(recordAt: now)) }
+  }
+
+  /// Adds the new rows of some changes to the logs of their topics.
+  func logRows(of changes: [SeriesChange]) throws {
+    defer { topicLogs.flush() }
+    for change in SeriesChange.joined(changes) where !change.inserted.isEmpty {
+      let store = change.store
+      let logs = openLogs(of: store.database).filter(\.scope.hasRows)
+      guard !logs.isEmpty, let target = target(of: store) else { continue }
+      var all: [TopicMessage]?
+      for log in logs {
+        if log.scope.table.isEmpty || log.scope.table == target.name {
+          all = try all ?? Self.messages(of: Array(change.inserted), in: target)
+          log.add(all ?? [], now: now)
+        } else if let child = target.database.table(log.scope.table), child.store === store {
+          let rows = change.inserted.filter { store.owners[$0] == child.ordinal }
+          log.add(try Self.messages(of: rows, in: target), now: now)
+        }
+      }
+    }
+  }
+
+  /// - Parameter rows: numbers in the head.
+  private static func messages(of rows: [Int], in target: InsertPart.Target) throws -> [TopicMessage] {
+    let (store, columns) = (target.store, target.columns)
+    let sorted = rows.map { (row: $0, table: store.isFamily ? Int(store.owners[$0]) : 0) }.sorted {
+      $0.table < $1.table
+    }
+    return try TopicRows.messages(of: target, sorted) { index, rows in
+      try columns[index].values(of: try store.columns[index].gather(rows), target.database.precision)
+    }
+  }
+
+  private func target(of store: RowStore) -> InsertPart.Target? {
+    if topicLogs.targets.dropCount != dropCount { topicLogs.targets = (dropCount, [:]) }
+    if let known = topicLogs.targets.byStore[ObjectIdentifier(store)] { return known }
+    for found in listedDatabases.first(where: { $0.name == store.database })?.storeOwners ?? [] {
+      topicLogs.targets.byStore[ObjectIdentifier(found.target.store)] = found.target
+    }
+    return topicLogs.targets.byStore[ObjectIdentifier(store)]
+  }
+
+  /// Removes the logs of topics that an effect drops.
+  func removeLogs(where isDropped: (SeriesTopic) -> Bool) {
+    guard let home else { return }
+    for topic in topics where isDropped(topic) {
+      do { try topicLogs.remove(of: topic, in: home) } catch {
+        tell("the messages of the topic `\(topic.name)` cannot be removed: \(ScriptError(error, at: .none).text)")
+      }
+    }
+  }
+
+  /// The log of a topic. A new one begins with the rows that its tables have.
+  /// - Precondition: the task has all databases.
+  func log(of topic: SeriesTopic, _ scope: TopicScope) throws -> TopicLog {
+    guard try journalForWriting() != nil, let home else {
+      throw KernelError.unsupported("consumers need a home directory")
+    }
+    if let known = try topicLogs.log(of: topic) { return known }
+    let (name, clock) = (TopicLogs.name(of: topic), site.host.clock)
+    let path = FilePath.join(TopicLogs.directory(in: home), name)
+    let database = try databaseInUse(scope.database)
+    let tables =
+      scope.table.isEmpty ? database.storeOwners : found(SeriesPath(scope.database, scope.table)).map { [$0] }
+    try TopicLog.create(path, scope, now: now, on: home.disk, clock: clock) { add in
+      for table in tables ?? [] where !table.isVirtual {
+        if scope.hasMeta { try TopicMeta.creation(of: table).forEach(add) }
+        if scope.hasRows { try history(of: table, add) }
+      }
+    }
+    let log = try TopicLog(path, on: home.disk, clock: clock)
+    topicLogs.add(log, named: name)
+    return log
+  }
+
+  private func history(of table: Found, _ add: (TopicMessage) throws -> Void) throws {
+    let source =
+      switch table {
+      case .table(let table): try SeriesSource(table, name: nil).frozen(now: now)
+      case .family(let family): try SeriesSource(family, name: nil).frozen(now: now)
+      }
+    let used = Set(0..<source.valueCount)
+    let reader = SourceReader(try source.parts(used, ticks: .min ... .max), of: source, used)
+    for part in 0..<reader.parts.count {
+      try Interruption.check()
+      let batch = try reader.batch(part)
+      let rows = batch.runs.flatMap { run in run.rows.map { (row: $0, table: run.table) } }
+      try TopicRows.messages(of: table.target, rows) { try batch.columns[$0].gather($1) }.forEach(add)
+    }
+  }
+}
+
+extension SeriesDatabase {
+  /// The super tables and normal tables.
+  fileprivate var storeOwners: [SeriesSite.Found] { superTables.map { .family($0) } + normalTables.map { .table($0) } }
+}
+
+extension InformationSchema {
+  private var groups: [(topic: String, name: String, consumer: Int?, offset: Int?)] {
+    context.site.topics.flatMap { topic in
+      // A consumer of a damaged log gets its error.
+      ((try? context.site.topicLogs.log(of: topic))?.groups ?? []).map { (topic.name, $0.name, $0.consumer, $0.offset) }
+    }
+  }
+
+  var subscriptions: Content {
+    (
+      [text("topic_name"), text("consumer_group"), number("vgroup_id"), text("consumer_id"), number("offset")],
+      groups.map { group in
+        [
+          .text(group.topic), .text(group.name), .integer(Int64(TopicConsumer.partition)),
+          group.consumer.map { .text(String($0)) } ?? .null, group.offset.map { .integer(Int64($0)) } ?? .null,
+        ]
+      }
+    )
+  }
+
+  /// The consumers that read for their groups, once for each topic.
+  var consumers: Content {
+    (
+      ["consumer_id", "consumer_group", "client_id", "status", "topics"].map(text),
+      groups.compactMap { group in
+        group.consumer.map { [.text(String($0)), .text(group.name), .null, .text("ready"), .text(group.topic)] }
+      }
+    )
+  }
+}

@@ -1,0 +1,247 @@
+import WeirHost
+import WeirLog
+import WeirTables
+
+/// The tables whose changes a topic has.
+struct TopicScope {
+  let database: String
+  /// Empty for all tables of the database.
+  let table: String
+  /// `with meta` and `only meta`.
+  var hasMeta = false
+  var hasRows = true
+}
+
+/// The messages of one topic, and the offsets of its consumer groups, in a directory of the home.
+///
+/// The messages are a `SegmentedLog`, each with one offset. The manifest `groups` has the scope and the offsets.
+/// Statements add messages under the lock of the site; consumers read and commit without it.
+final class TopicLog: @unchecked Sendable {
+  // Unchecked: `monitor` guards the messages and owners, and `committing` the offsets. It is taken first.
+  let directory: String
+  let scope: TopicScope
+  private let disk: any Disk
+  private let monitor = Monitor()
+  private let committing = Monitor()
+  private let log: SegmentedLog
+  /// Messages that wait for the end of their statement, or for a disk that has refused them.
+  private var pending: [TopicMessage] = []
+  /// The time of the latest statement whose messages are in the log or pending, in nanoseconds since 1970.
+  private var stamp: Int64
+  /// The stamp when the journal's replay began. Later records of the journal have no messages yet.
+  private var replayedStamp: Int64
+  /// The time at which the log began.
+  private let startTime: Int64
+  private var offsets: [String: Int]
+  /// The consumer that reads for each group, and until when it keeps that right without a poll.
+  private var owners: [String: (consumer: Int, deadline: Deadline)] = [:]
+  private var isRemoved = false
+
+  private static let mark: FormatMark = "weirtop1"
+  private static let manifestName = "groups"
+  private static let identity: UInt64 = 0x746F_7069_6300_0000
+  private static let segmentBytes = 64 << 20
+  private static let retentionNanoseconds: Int64 = 7 * 86_400 * 1_000_000_000
+  private static let groupsMax = 1000
+
+  /// Opens the log in a directory that `create` has made.
+  /// - Throws: `.io` for files that are missing or damaged.
+  init(_ directory: String, on disk: any Disk, clock: any Clock) throws {
+    self.directory = directory
+    self.disk = disk
+    (scope, startTime, offsets) = try Self.readManifest(in: directory, on: disk)
+    try Self.requireFiles(in: directory, on: disk)
+    log = try Self.messages(in: directory, on: disk, clock: clock)
+    if let missing = log.missingOffsets.first {
+      throw FilePlace(directory).damaged("the messages \(missing.lowerBound) to \(missing.upperBound) are missing")
+    }
+    var stamp = startTime
+    if log.endOffset > log.firstOffset {
+      try log.read(from: log.endOffset - 1) { entry in
+        stamp = try TopicMessage.decoded(entry.bytes, in: directory).stamp
+        return false
+      }
+    }
+    self.stamp = stamp
+    replayedStamp = stamp
+  }
+
+  private static func messages(in directory: String, on disk: any Disk, clock: any Clock) throws -> SegmentedLog {
+    try SegmentedLog(directory, on: disk, clock: clock, identity: identity, segmentBytes: segmentBytes)
+  }
+
+  /// Makes the directory with its first messages, wholly or not at all.
+  /// - Parameter history: is given a function that adds a message.
+  static func create(
+    _ directory: String, _ scope: TopicScope, now: Int64, on disk: any Disk, clock: any Clock,
+    history: ((TopicMessage) throws -> Void) throws -> Void
+  ) throws {
+    let draft = directory + TopicLogs.draftSuffix
+    try TopicLogs.removeIfPresent(draft, on: disk)
+    do {
+      let log = try messages(in: draft, on: disk, clock: clock)
+      try history { try log.append([(1, $0.encoded(stamp: now))], syncs: false) }
+      try log.sync()
+      try writeManifest(scope, now, [:], in: draft, on: disk)
+    } catch {
+      try TopicLogs.removeIfPresent(draft, on: disk)
+      throw error
+    }
+    try onDisk { try disk.rename(draft, to: directory) }
+    try onDisk { try disk.syncDirectory(FilePath.parent(of: directory)) }
+  }
+
+  // MARK: The manifest
+
+  private static func writeManifest(
+    _ scope: TopicScope, _ startTime: Int64, _ offsets: [String: Int], in directory: String, on disk: any Disk
+  ) throws {
+    var encoder = ByteEncoder()
+    encoder.add(scope.database)
+    encoder.add(scope.table)
+    for truth in [scope.hasMeta, scope.hasRows] { encoder.add(UInt8(truth ? 1 : 0)) }
+    encoder.add(startTime)
+    encoder.add(UInt32(offsets.count))
+    for (group, offset) in offsets.sorted(by: { $0.key < $1.key }) {
+      encoder.add(group)
+      encoder.add(UInt64(offset))
+    }
+    try ManifestFile.replace(FilePath.join(directory, manifestName), kind: mark, with: encoder.bytes, on: disk)
+  }
+
+  static func readManifest(in directory: String, on disk: any Disk) throws -> (TopicScope, Int64, [String: Int]) {
+    try ManifestFile.read(FilePath.join(directory, manifestName), kind: mark, on: disk) { decoder in
+      let scope = TopicScope(
+        database: try decoder.text(), table: try decoder.text(), hasMeta: try decoder.truth(),
+        hasRows: try decoder.truth())
+      let startTime = try decoder.number(Int64.self)
+      var offsets: [String: Int] = [:]
+      for _ in 0..<(try decoder.number(UInt32.self)) {
+        let group = try decoder.text()
+        offsets[group] = try decoder.count()
+      }
+      return (scope, startTime, offsets)
+    }
+  }
+
+  static func requireFiles(in directory: String, on disk: any Disk) throws {
+    guard try SegmentedLog.hasFiles(in: directory, on: disk) else {
+      throw KernelError(.io, "the messages in '\(directory)' are missing")
+    }
+    try SegmentedLog.requireFiles(in: directory, on: disk)
+  }
+
+  // MARK: Writing
+
+  /// Whether a record of the journal is later than all messages. A process can end between the two writes.
+  func lacks(recordAt time: Int64) -> Bool { monitor.withLock { time > replayedStamp } }
+
+  func beginReplay() { monitor.withLock { replayedStamp = stamp } }
+
+  func add(_ messages: [TopicMessage], now: Int64) {
+    monitor.withLock {
+      pending += messages
+      stamp = max(stamp, now)
+    }
+  }
+
+  /// Writes the pending messages, and drops old files.
+  /// - Throws: `.io`; the messages stay pending then.
+  func flush(syncs: Bool = false) throws {
+    try monitor.withLock {
+      guard !isRemoved else { return }
+      while !pending.isEmpty {
+        let count = min(pending.count, RecordLog.recordsMax)
+        try log.append(pending[..<count].map { (1, $0.encoded(stamp: stamp)) }, syncs: false)
+        pending.removeFirst(count)
+        try log.dropFiles(endedBefore: stamp - Self.retentionNanoseconds)
+      }
+      if syncs { try log.sync() }
+    }
+  }
+
+  func close() throws {
+    try flush(syncs: true)
+    monitor.withLock { if !isRemoved { log.markEnd() } }
+  }
+
+  /// Makes all later reads and commits fail. The caller removes the directory.
+  func markRemoved() { committing.withLock { monitor.withLock { isRemoved = true } } }
+
+  // MARK: Reading
+
+  private func requirePresent() throws {
+    if isRemoved { throw KernelError(.name, "Topic not exist: it was dropped") }
+  }
+
+  /// From the oldest message that is kept to the offset of the next one.
+  var range: ClosedRange<Int> { monitor.withLock { log.firstOffset...log.endOffset } }
+
+  /// The messages from an offset on, or from the oldest that is kept: one of meta, or about a block of rows.
+  func read(from offset: Int) throws -> (offset: Int, messages: [TopicMessage]) {
+    try flush()
+    return try monitor.withLock {
+      try requirePresent()
+      let first = max(offset, log.firstOffset)
+      var (messages, rowCount, byteCount): ([TopicMessage], Int, Int) = ([], 0, 0)
+      guard first < log.endOffset else { return (first, []) }
+      try log.read(from: first) { entry in
+        let message = try TopicMessage.decoded(entry.bytes, in: directory).message
+        guard case .rows(let rows) = message else {
+          if messages.isEmpty { messages.append(message) }
+          return false
+        }
+        // Some clients read all blocks of an answer by the columns of the first.
+        if case .rows(let earlier)? = messages.first, earlier.columns != rows.columns { return false }
+        messages.append(message)
+        rowCount += rows.count
+        byteCount += entry.bytes.count
+        return rowCount < TopicRows.rowsMax && byteCount < 1 << 20
+      }
+      return (first, messages)
+    }
+  }
+
+  // MARK: Groups
+
+  func committedOffset(of group: String) -> Int? { committing.withLock { offsets[group] } }
+
+  /// Returns when the offset, and the messages before it, are on the disk.
+  func commit(_ offset: Int, of group: String) throws {
+    try committing.withLock {
+      try monitor.withLock { try requirePresent() }
+      guard offsets[group] != offset else { return }
+      guard offsets[group] != nil || offsets.count < Self.groupsMax else {
+        throw KernelError.range("a topic has \(Self.groupsMax) consumer groups at most")
+      }
+      try flush(syncs: true)
+      var new = offsets
+      new[group] = offset
+      try Self.writeManifest(scope, startTime, new, in: directory, on: disk)
+      offsets = new
+    }
+  }
+
+  /// Lets a consumer read for its group, unless another one does.
+  /// - Parameter deadline: after it, another consumer may take over.
+  /// - Returns: nil if another one reads; true if the consumer has just taken over.
+  func claim(_ group: String, for consumer: Int, until deadline: Deadline) -> Bool? {
+    monitor.withLock {
+      let owner = owners[group]
+      guard owner == nil || owner?.consumer == consumer || owner?.deadline.isOver == true else { return nil }
+      owners[group] = (consumer, deadline)
+      return owner?.consumer != consumer
+    }
+  }
+
+  func release(_ group: String, by consumer: Int) {
+    monitor.withLock { if owners[group]?.consumer == consumer { owners[group] = nil } }
+  }
+
+  /// The groups in the order of their names, with their consumers and committed offsets.
+  var groups: [(name: String, consumer: Int?, offset: Int?)] {
+    committing.withLock {
+      monitor.withLock { Set(offsets.keys).union(owners.keys).sorted().map { ($0, owners[$0]?.consumer, offsets[$0]) } }
+    }
+  }
+}
