@@ -6,6 +6,7 @@ import json
 import socket
 import struct
 from concurrent.futures import ThreadPoolExecutor
+from decimal import Decimal
 
 import influxdb
 import pytest
@@ -191,14 +192,22 @@ def test_websocket_types_blocks_and_lines(server):
     fill_types(server.start())
     connection = taosws.connect(f"taosws://root:taosdata@127.0.0.1:{server.rest_port}/d")
     first, second = connection.query("select b, t, u, big, x, s, n, raw, d from t")
-    assert first == (True, -5, 4000000000, 9007199254740993, 0.30000000000000004, "", "电表", b"\x0a\x1b", "1.25")
+    assert first == (
+        True,
+        -5,
+        4000000000,
+        9007199254740993,
+        0.30000000000000004,
+        "",
+        "电表",
+        b"\x0a\x1b",
+        Decimal("1.25"),
+    )
     assert second == (None,) * 9
     assert [row[0] for row in connection.query("1..10000")] == [*range(1, 10001)]
     protocol, precision = taosws.PySchemalessProtocol.Line, taosws.PySchemalessPrecision.Millisecond
     connection.schemaless_insert(["cpu v=1 5"], protocol, precision, 0, 1)
     assert server.rows("select _ts from d.cpu") == [["1970-01-01T00:00:00.005000Z"]]
-    with pytest.raises(Exception, match="SQL text"):
-        connection.statement()
 
 
 def test_sqlalchemy(server):

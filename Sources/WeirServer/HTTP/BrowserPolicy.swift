@@ -15,7 +15,9 @@ package struct BrowserPolicy: Sendable {
 
   /// Checks the values of the headers `Origin` and `Host`.
   package func check(origins given: [String], hosts: [String]) throws(ServerRefusal) {
-    guard given.allSatisfy(allows) else {
+    // Netty, and with it TDengine's JDBC driver, sends the server's own address as the origin.
+    let own = hosts.count == 1 ? ["http://", "https://"].map { $0 + hosts[0] } : []
+    guard given.allSatisfy({ own.contains($0) || allows(origin: $0) }) else {
       throw ServerRefusal(403, "requests from web pages are refused unless --allow-origin names their origin")
     }
     guard !requiresLoopbackHost || hosts.allSatisfy({ Self.isLoopback(Self.withoutPort($0)) }) else {

@@ -2,6 +2,7 @@ import NIOCore
 import NIOHTTP1
 import WeirAnalytics
 import WeirHost
+import WeirWire
 
 import struct NIOCore.ByteBuffer
 
@@ -122,6 +123,9 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     let isPreflight = request.head.method == .OPTIONS && request.header("origin") != nil
     let screening = isPreflight ? .answer(Self.preflight(request)) : responder.screen(request)
     phase = .reading(screening)
+    guard request.head.headers[canonicalForm: "transfer-encoding"].allSatisfy({ $0.lowercased() == "chunked" }) else {
+      throw ServerRefusal(501, "the only Transfer-Encoding is chunked")
+    }
     let declared = request.header("content-length").map { Int($0) ?? .max }
     let expectsContinue = request.header("expect")?.lowercased() == "100-continue"
     guard case .accept = screening else {
@@ -168,12 +172,16 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     var (plain, budget) = (request, slot.makeBudget())
     plain.body = []
     do {
-      guard encoding == "gzip" else { throw ServerRefusal(400, "the only Content-Encoding is gzip") }
-      try request.body.withUnsafeBytes { bytes in
-        try GzipStream(compressing: false).decompress(bytes, path: "the body") {
-          try budget.add($0.count)
-          plain.body.append(contentsOf: $0)
+      switch encoding {
+      case "snappy": plain.body = try Snappy.decompress(request.body) { try budget.add($0) }
+      case "gzip":
+        try request.body.withUnsafeBytes { bytes in
+          try GzipStream(compressing: false).decompress(bytes, path: "the body") {
+            try budget.add($0.count)
+            plain.body.append(contentsOf: $0)
+          }
         }
+      default: throw ServerRefusal(400, "the Content-Encoding is gzip or snappy")
       }
     } catch {
       var response = responder.response(for: error as? ServerRefusal ?? ServerRefusal(400, "\(error)"))

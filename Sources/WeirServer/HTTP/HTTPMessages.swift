@@ -13,7 +13,12 @@ package struct HTTPRequest: Sendable {
   init(_ head: HTTPRequestHead) {
     self.head = head
     let parts = head.uri.utf8.split(separator: UInt8(ascii: "?"), maxSplits: 1, omittingEmptySubsequences: false)
-    path = String(decoding: parts[0], as: UTF8.self)
+    var target = String(decoding: parts[0], as: UTF8.self)
+    // The absolute form of RFC 9112, section 3.2.2.
+    if let scheme = ["http://", "https://"].first(where: target.lowercased().hasPrefix) {
+      target = String(target.dropFirst(scheme.count).drop { $0 != "/" })
+    }
+    path = target.isEmpty ? "/" : target
     query = parts.count > 1 ? String(decoding: parts[1], as: UTF8.self) : ""
   }
 

@@ -55,9 +55,16 @@ package struct WebSocketReader {
       guard frame == nil else { return nil }
       switch current.opcode {
       case .ping: return .ping(control)
-      case .close: return .close
+      case .close:
+        guard control.count != 1 else { throw Self.violation("a close frame has half a code") }
+        return .close
       case .pong: continue
-      case .continuation, .text, .binary: if current.isFinal { return message.take().map { .message($0) } }
+      case .continuation, .text, .binary:
+        guard current.isFinal, let whole = message.take() else { continue }
+        guard !whole.isText || String(validating: whole.bytes, as: UTF8.self) != nil else {
+          throw WebSocketFailure(code: 1007, message: "a text message is not UTF-8")
+        }
+        return .message(whole)
       }
     }
   }

@@ -1,6 +1,7 @@
 import NIOCore
 import Synchronization
 import WeirRuntime
+import WeirSeries
 import WeirTables
 import WeirWire
 
@@ -9,16 +10,24 @@ final class RestResponder: HTTPResponder {
   private enum Route {
     case sql(database: String)
     case login(RestCredentials)
-    case lines, ping, socket, metrics
+    /// The database of InfluxDB's lines is a parameter.
+    case points(PointFormat, database: String?)
+    case prometheusRead(database: String)
+    case ping, socket, consumer, metrics
 
     init?(path: String) {
       let names = path.split(separator: "/").map { QueryString.decoded($0, plusIsBlank: false) }
       switch (names.prefix(2), names.count) {
       case (["rest", "sql"], 2...3): self = .sql(database: names.count == 3 ? names[2] : "")
       case (["rest", "login"], 4): self = .login(RestCredentials(user: names[2], password: names[3]))
-      case (["influxdb", "v1"], 3) where names[2] == "write": self = .lines
+      case (["influxdb", "v1"], 3) where names[2] == "write": self = .points(.lines(precision: ""), database: nil)
+      case (["opentsdb", "v1"], 5) where names[2] == "put" && ["json", "telnet"].contains(names[3]):
+        self = .points(names[3] == "json" ? .json : .telnet, database: names[4])
+      case (["prometheus", "v1"], 4) where names[2] == "remote_write": self = .points(.prometheus, database: names[3])
+      case (["prometheus", "v1"], 4) where names[2] == "remote_read": self = .prometheusRead(database: names[3])
       case (["-", "ping"], 2): self = .ping
-      case (["ws"], 1): self = .socket
+      case (["ws"], 1), (["rest", "ws"], 2), (["rest", "stmt"], 2), (["rest", "schemaless"], 2): self = .socket
+      case (["rest", "tmq"], 2): self = .consumer
       case (["metrics"], 1): self = .metrics
       default: return nil
       }
@@ -28,17 +37,18 @@ final class RestResponder: HTTPResponder {
       switch self {
       case .sql: "sql"
       case .login: "login"
-      case .lines: "lines"
+      case .points: "lines"
+      case .prometheusRead: "remote_read"
       case .ping: "ping"
-      case .socket: "upgrade"
+      case .socket, .consumer: "upgrade"
       case .metrics: "metrics"
       }
     }
 
     var methods: [String] {
       switch self {
-      case .sql, .lines: ["POST"]
-      case .login, .socket, .metrics: ["GET"]
+      case .sql, .points, .prometheusRead: ["POST"]
+      case .login, .socket, .consumer, .metrics: ["GET"]
       case .ping: ["GET", "HEAD"]
       }
     }
@@ -67,10 +77,11 @@ final class RestResponder: HTTPResponder {
     case .ping:
       record(route, status: 200)
       return .answer(HTTPResponse())
-    case .socket: return .upgrade(headers: [], RestSocket(port, client, channel))
+    case .socket: return .upgrade(headers: [], RestSocket(port, client, channel, RestDialogue(port, client)))
+    case .consumer: return .upgrade(headers: [], RestSocket(port, client, channel, ConsumerDialogue(port, client)))
     case .login: return .ignoreBody
     case .metrics where !port.server.site.logins.areRequired: return .ignoreBody
-    case .sql, .lines, .metrics:
+    case .sql, .points, .prometheusRead, .metrics:
       guard let credentials = credentials(of: request, route) else {
         record(route, status: 401, error: RestFailure.noCredentials.codeText)
         return .answer(response(route, .noCredentials, status: 401))
@@ -87,7 +98,7 @@ final class RestResponder: HTTPResponder {
   private func credentials(of request: HTTPRequest, _ route: Route) -> RestCredentials? {
     if case .login(let credentials) = route { return credentials }
     if let credentials = request.header("authorization").flatMap(port.credentials) { return credentials }
-    guard case .lines = route, case let parameters = request.parameters, let user = parameters["u"] else { return nil }
+    guard case .points = route, case let parameters = request.parameters, let user = parameters["u"] else { return nil }
     return RestCredentials(user: user, password: parameters["p"] ?? "")
   }
 
@@ -135,7 +146,10 @@ final class RestResponder: HTTPResponder {
   /// Agents drop points after 400, and send them again after 503.
   private static func status(of error: any Error, _ failure: RestFailure, on route: Route) -> Int {
     if case .metrics = route { return failure.code == RestFailure.authentication.code ? 401 : 500 }
-    guard case .lines = route else { return 200 }
+    switch route {
+    case .points, .prometheusRead: break
+    default: return 200
+    }
     if failure.code == RestFailure.authentication.code { return 401 }
     if failure.code == RestFailure.noPrivilege { return 403 }
     return [.io, .memory, .interrupted].contains(ScriptError(error, at: .none).kind) ? 503 : 400
@@ -158,16 +172,44 @@ final class RestResponder: HTTPResponder {
         try RestJSON.encoded($0, zone: zone, asObjects: asObjects)
       }
       return HTTPResponse(contentType: HTTPResponse.json, body: body)
-    case .lines:
-      guard let database = parameters["db"], !database.isEmpty else { throw ServerRefusal(400, "`db` is missing") }
-      guard !request.body.isEmpty else { throw ServerRefusal(400, "the body has no lines") }
-      _ = try session.write(lines: request.body, precision: parameters["precision"] ?? "", to: database)
-      return HTTPResponse(status: 204)
+    case .points(let format, let database): return try write(request, as: format, to: database, in: session)
+    case .prometheusRead(let database):
+      let body = try session.remote.perform {
+        try PrometheusRead(request.body).answer(from: database.lowercased(), in: $0)
+      }
+      var answer = HTTPResponse(contentType: "application/x-protobuf", body: Snappy.stored(body))
+      answer.headers.append(("Content-Encoding", "snappy"))
+      return answer
     case .metrics:
       let page = try session.remote.perform { try MetricsPage(port.server, in: $0) }
       return HTTPResponse(contentType: MetricsPage.contentType, body: Array(page.text.utf8))
-    case .ping, .socket: return HTTPResponse()
+    case .ping, .socket, .consumer: return HTTPResponse()
     }
+  }
+
+  private func write(
+    _ request: HTTPRequest, as format: PointFormat, to database: String?, in session: RestSession
+  ) throws -> HTTPResponse {
+    let parameters = request.parameters
+    guard let database = database ?? parameters["db"], !database.isEmpty else {
+      throw ServerRefusal(400, "`db` is missing")
+    }
+    guard let days = Int(parameters["ttl"] ?? "0") else { throw ServerRefusal(400, "`ttl` is a number of days") }
+    var (format, status) = (format, 204)
+    if case .lines = format { format = .lines(precision: parameters["precision"] ?? "") }
+    if case .prometheus = format {
+      // A sender of version 2 falls back to version 1 after this status.
+      guard request.header("content-type")?.split(separator: ".").contains("v2") != true else {
+        throw ServerRefusal(415, "only version 1 of remote write is offered")
+      }
+      status = 202
+    } else if request.body.isEmpty {
+      throw ServerRefusal(400, "the body has no lines")
+    }
+    _ = try session.write(
+      request.body, as: format, to: database.lowercased(), tableNameKey: parameters["table_name_key"] ?? "",
+      ttlDays: days)
+    return HTTPResponse(status: status)
   }
 
   private static func truth(_ text: String?) throws(ServerRefusal) -> Bool {
@@ -179,15 +221,16 @@ final class RestResponder: HTTPResponder {
   }
 
   private func response(_ route: Route?, _ failure: RestFailure, status: Int) -> HTTPResponse {
-    guard case .lines = route else {
-      return HTTPResponse(status: status, contentType: HTTPResponse.json, body: RestJSON.encoded(failure))
-    }
+    var answer = HTTPResponse(status: status, contentType: HTTPResponse.json, body: RestJSON.encoded(failure))
+    if status == 401 { answer.headers.append(("WWW-Authenticate", "Basic realm=\"weir\", charset=\"UTF-8\"")) }
+    guard case .points = route else { return answer }
     var writer = JSONWriter()
     writer.raw(
       "{\"code\":\"\(status == 401 ? "unauthorized" : status == 503 ? "unavailable" : "invalid")\",\"message\":")
     writer.string(failure.message)
     writer.raw("}")
-    return HTTPResponse(status: status, contentType: HTTPResponse.json, body: writer.bytes)
+    answer.body = writer.bytes
+    return answer
   }
 
   func response(for refusal: ServerRefusal) -> HTTPResponse {

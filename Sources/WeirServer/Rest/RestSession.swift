@@ -30,7 +30,7 @@ final class RestSession: Sendable {
   ///   - database: empty for none. It need not exist.
   ///   - zone: nil for the server's.
   func use(database: String, zone: TimeZone?) {
-    remote.context.timeSeriesDatabase = database.isEmpty ? nil : database.lowercased()
+    remote.context.timeSeriesDatabase = database.isEmpty ? nil : SeriesSite.of(remote.context).databaseName(database)
     remote.context.timeSeriesZone = zone
   }
 
@@ -48,25 +48,41 @@ final class RestSession: Sendable {
     } catch { throw failure(error) }
   }
 
-  /// Stores points of the line protocol.
-  /// - Parameter database: nil for the one in use.
+  /// Stores points.
+  /// - Parameters:
+  ///   - database: nil for the one in use.
+  ///   - tableNameKey: the tag that names child tables; empty for none.
   /// - Returns: their number.
-  func write(lines: [UInt8], precision: String, to database: String? = nil) throws -> Int {
+  func write(
+    _ bytes: [UInt8], as format: PointFormat, to database: String? = nil, tableNameKey: String, ttlDays: Int
+  ) throws -> Int {
     try remote.perform { session in
-      guard let unit = LineParser.nanoseconds(inPrecision: precision) else {
-        throw KernelError.value("the precision is ns, u, ms, s, m or h, not `\(precision.prefix(16))`")
-      }
       guard let database = database ?? session.timeSeriesDatabase else {
         throw KernelError(missing: .database, "Database not specified")
       }
-      let batch = try port.withParser { try $0.parse(lines, unit: unit, now: session.host.clock.wallNanoseconds()) }
+      var batch = try parse(bytes, as: format, now: session.host.clock.wallNanoseconds())
+      batch.tableNameKey = tableNameKey.isEmpty ? nil : tableNameKey
+      batch.ttlDays = Int64(ttlDays)
       try asJob("line protocol into \(database)", in: session) { try batch.write(to: database, in: session) }
       return batch.pointCount
     }
   }
 
+  private func parse(_ bytes: [UInt8], as format: PointFormat, now: Int64) throws -> LineBatch {
+    switch format {
+    case .telnet: return try OpenTSDBParser.batch(telnet: bytes, now: now)
+    case .json: return try OpenTSDBParser.batch(json: bytes, now: now)
+    case .prometheus: return try PrometheusWrite.batch(bytes)
+    case .lines(let precision):
+      guard let unit = LineParser.nanoseconds(inPrecision: precision) else {
+        throw KernelError.value("the precision is ns, u, ms, s, m or h, not `\(precision.prefix(16))`")
+      }
+      return try port.withParser { try $0.parse(bytes, unit: unit, now: now) }
+    }
+  }
+
   /// Lets other sessions list and cancel the request.
-  private func asJob(_ text: String, in session: SessionContext, _ body: () throws -> Void) rethrows {
+  func asJob<Value>(_ text: String, in session: SessionContext, _ body: () throws -> Value) rethrows -> Value {
     try port.jobs.run(text, in: session, priority: 4, parallelism: 2, body)
   }
 
@@ -88,14 +104,7 @@ final class RestSession: Sendable {
       if table.names == ["field", "type", "length", "note"] { try columns[3].replaceNullsWithEmptyStrings() }
       return columns
     }
-    return try zip(declarations, table.columns).map { declaration, values in
-      if let instants = declaration.instants {
-        return try RestColumn(declaration.name, instants: instants, ticksPerSecond: declaration.ticksPerSecond)
-      }
-      var column = try RestColumn(declaration.name, values, zone: zone)
-      if let type = declaration.typeName { try column.declare(type, length: declaration.length) }
-      return column
-    }
+    return try zip(declarations, table.columns).map { try RestColumn($0, $1, zone: zone) }
   }
 
   /// The code of an error, and its message with the source location.
@@ -119,6 +128,28 @@ final class RestSession: Sendable {
     }
     let kind = code == RestFailure.syntax ? "syntax error: " : ""
     return RestFailure(code: code, kind + errors[0].description + (position ?? ""))
+  }
+}
+
+/// The formats of points, which make their own tables.
+enum PointFormat {
+  /// InfluxDB's line protocol.
+  case lines(precision: String)
+  /// OpenTSDB's formats.
+  case telnet, json
+  case prometheus
+}
+
+extension RestColumn {
+  /// A column with the type that its time-series table or query declares.
+  init(_ declaration: DeclaredColumns.Column, _ values: Vector, zone: TimeZone) throws {
+    if let instants = declaration.instants {
+      try self.init(declaration.name, instants: instants, ticksPerSecond: declaration.ticksPerSecond)
+      return
+    }
+    let isShape = declaration.typeName == RestType.geometry.name
+    try self.init(declaration.name, isShape ? try ShapeBinary.hexTexts(values) : values, zone: zone)
+    if let type = declaration.typeName { try declare(type, length: declaration.length) }
   }
 }
 

@@ -1,6 +1,6 @@
 import NIOCore
 
-/// Serves `/ws` on one channel: a worker answers one message at a time, and pings are answered meanwhile.
+/// Serves a WebSocket on one channel: a worker answers one message at a time, and pings are answered meanwhile.
 final class RestSocket: ChannelInboundHandler, @unchecked Sendable {
   // `@unchecked`: the variables are accessed on the event loop only.
   typealias InboundIn = ByteBuffer
@@ -8,7 +8,8 @@ final class RestSocket: ChannelInboundHandler, @unchecked Sendable {
   private let channel: any Channel
   private let slot: ConnectionSlot
   private let resources: ServerResources
-  private let dialogue: RestDialogue
+  private let server: WorkspaceServer
+  private let dialogue: any SocketDialogue
   private var reader = WebSocketReader()
   private var input = ByteBuffer()
   /// A message that came while another one is answered. The channel does not read until its turn.
@@ -20,9 +21,10 @@ final class RestSocket: ChannelInboundHandler, @unchecked Sendable {
   private var isPaused = false
   private var isClosing = false
 
-  init(_ port: RestPort, _ client: ServerClient, _ channel: any Channel) {
+  init(_ port: RestPort, _ client: ServerClient, _ channel: any Channel, _ dialogue: any SocketDialogue) {
     (self.channel, slot, resources) = (channel, client.slot, port.server.resources)
-    dialogue = RestDialogue(port, client)
+    server = port.server
+    self.dialogue = dialogue
   }
 
   func handlerAdded(context: ChannelHandlerContext) { slot.watch { [self] in close(code: 1008, $0) } }
@@ -42,7 +44,7 @@ final class RestSocket: ChannelInboundHandler, @unchecked Sendable {
 
   func channelInactive(context: ChannelHandlerContext) {
     (isClosing, waiting) = (true, nil)
-    dialogue.session.remote.close()
+    dialogue.close()
   }
 
   /// Starts the next message, and reads up to the one after it.
@@ -59,6 +61,7 @@ final class RestSocket: ChannelInboundHandler, @unchecked Sendable {
     }
     guard !isClosing else { return }
     if !isWriting { if reader.isInsideMessage { slot.noteProgress() } else { slot.noteIdle() } }
+    dialogue.noteBacklog(waiting != nil)
     setPaused(waiting != nil)
   }
 
@@ -83,15 +86,16 @@ final class RestSocket: ChannelInboundHandler, @unchecked Sendable {
 
   private func answer(_ message: WebSocketMessage) {
     isAnswering = true
+    dialogue.noteBacklog(false)
     do {
       try resources.run { [self] in
-        let reply = dialogue.answer(message)
+        let reply = dialogue.reply(to: message, server)
         channel.eventLoop.execute { self.send(reply) }
       }
     } catch { close(code: 1001, error.message) }
   }
 
-  private func send(_ reply: RestDialogue.Reply?) {
+  private func send(_ reply: (isText: Bool, bytes: [UInt8])?) {
     guard let reply, !isClosing else { return didAnswer() }
     isWriting = true
     let header = WebSocketFraming.header(reply.isText ? .text : .binary, length: reply.bytes.count)
@@ -112,7 +116,7 @@ final class RestSocket: ChannelInboundHandler, @unchecked Sendable {
   private func close(code: UInt16, _ reason: String) {
     guard !isClosing else { return }
     isClosing = true
-    dialogue.session.remote.close()
+    dialogue.close()
     guard !isWriting else { return channel.close(promise: nil) }
     setPaused(false)
     channel.writeAndFlush(WebSocketFraming.closing(code: code, reason: reason)).whenComplete { [channel] _ in

@@ -83,7 +83,8 @@ package struct RestJSON {
       let number = values.pointer(Double.self)[row]
       if number.isFinite { putScratch(NumberText.write(number, to: scratch)) } else { writer.raw("null") }
     case .timestamp: write(tick: values.pointer(Int64.self)[row], perSecond: column.ticksPerSecond)
-    case .varchar, .nchar, .varbinary: column.withText(at: row) { writer.string($0) }
+    case .varchar, .nchar, .varbinary, .blob, .geometry, .decimal, .decimal64:
+      column.withText(at: row) { writer.string($0) }
     case .json:
       let text = column.withText(at: row) { String(decoding: $0, as: UTF8.self) }
       // A text that is not JSON must not break the answer.

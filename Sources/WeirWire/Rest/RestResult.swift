@@ -6,11 +6,14 @@ import WeirTables
 package enum RestType: UInt8, CaseIterable, Sendable {
   case bool = 1
   case tinyint, smallint, int, bigint, float, double, varchar, timestamp, nchar
-  case tinyintUnsigned, smallintUnsigned, intUnsigned, bigintUnsigned, json, varbinary
+  case tinyintUnsigned, smallintUnsigned, intUnsigned, bigintUnsigned, json, varbinary, decimal, blob
+  case geometry = 20
+  case decimal64
 
   private static let names = [
     "BOOL", "TINYINT", "SMALLINT", "INT", "BIGINT", "FLOAT", "DOUBLE", "VARCHAR", "TIMESTAMP", "NCHAR",
-    "TINYINT UNSIGNED", "SMALLINT UNSIGNED", "INT UNSIGNED", "BIGINT UNSIGNED", "JSON", "VARBINARY",
+    "TINYINT UNSIGNED", "SMALLINT UNSIGNED", "INT UNSIGNED", "BIGINT UNSIGNED", "JSON", "VARBINARY", "DECIMAL",
+    "BLOB", "MEDIUMBLOB", "GEOMETRY", "DECIMAL64",
   ]
 
   package var name: String { Self.names[Int(rawValue) - 1] }
@@ -26,28 +29,35 @@ package enum RestType: UInt8, CaseIterable, Sendable {
     case .bool, .tinyint, .tinyintUnsigned: 1
     case .smallint, .smallintUnsigned: 2
     case .int, .intUnsigned, .float: 4
-    case .bigint, .bigintUnsigned, .double, .timestamp: 8
-    case .varchar, .nchar, .json, .varbinary: nil
+    case .bigint, .bigintUnsigned, .double, .timestamp, .decimal64: 8
+    case .decimal: 16
+    case .varchar, .nchar, .json, .varbinary, .blob, .geometry: nil
     }
   }
+
+  var isDecimal: Bool { self == .decimal || self == .decimal64 }
+  var isBinary: Bool { self == .varbinary || self == .blob || self == .geometry }
 }
 
 /// A column of an answer to a client of TDengine.
 package struct RestColumn: Sendable {
   package var name: String
   package private(set) var type: RestType
-  /// The name in JSON. It differs from that of `type` for decimals, which travel as strings.
+  /// The name in JSON. It differs from that of `type` for decimals.
   private(set) var typeName: String
   package private(set) var length: Int
-  /// LONG for integers, truth values and timestamps; FLOAT; DOUBLE; else strings. Binary strings are hex digits.
+  /// LONG for integers, truth values and timestamps; FLOAT; DOUBLE; else strings, also for decimals.
+  /// Binary strings are hex digits.
   private(set) var values: Vector
   private(set) var ticksPerSecond: Int64 = 1000
+  /// The precision and scale of a decimal; 0 for other types.
+  private(set) var digits = (precision: 0, scale: 0)
 
   private init(_ name: String, _ type: RestType, _ values: Vector, length: Int? = nil) {
     (self.name, self.type, typeName, self.values) = (name, type, type.name, values)
     let strings = values as? StringVector
     let longest = { (0..<values.count).reduce(0) { max($0, strings?.bytes(at: $1).count ?? 0) } }
-    self.length = type.width ?? length ?? longest() / (type == .varbinary ? 2 : 1)
+    self.length = type.width ?? length ?? longest() / (type.isBinary ? 2 : 1)
   }
 
   /// A column of timestamps.
@@ -77,22 +87,33 @@ package struct RestColumn: Sendable {
       try self.init(name, instants: instants, ticksPerSecond: isFine ? 1_000_000_000 : 1000)
     case .any: self.init(name, .varchar, try Self.texts(values) { Self.printed(values.cell(at: $0)) })
     case let type:
-      let widths: [ElementType: Int] = [.uuid: 36, .ipAddress: 39, .int128: 32, .duration: 18, .decimal128: 16]
-      let length = widths[type] ?? (type.isTemporal ? 18 : type.isDecimal ? 8 : nil)
+      let widths: [ElementType: Int] = [.uuid: 36, .ipAddress: 39, .int128: 32, .duration: 18]
+      let length = widths[type] ?? (type.isTemporal ? 18 : nil)
       self.init(name, .varchar, try Self.texts(values) { values.cell(at: $0).text }, length: length)
       let digits = type == .decimal32 ? 9 : type == .decimal64 ? 18 : 38
-      if type.isDecimal { typeName = "DECIMAL(\(digits),\(values.scale))" }
+      if type.isDecimal { declareDecimal(precision: digits, scale: values.scale) }
     }
+  }
+
+  private mutating func declareDecimal(precision: Int, scale: Int) {
+    type = precision > 18 ? .decimal : .decimal64
+    typeName = "DECIMAL(\(precision),\(scale))"
+    length = type.width ?? 0
+    digits = (precision, scale)
   }
 
   /// Gives the column the type that its time-series table declares.
   /// - Parameter length: nil to keep the length of the longest value.
   package mutating func declare(_ declared: String, length: Int?) throws {
-    if declared.hasPrefix("DECIMAL") { typeName = declared }
+    if type.isDecimal {
+      let numbers = declared.split { !$0.isNumber }.compactMap { Int($0) }
+      if numbers.count == 2 { declareDecimal(precision: numbers[0], scale: numbers[1]) }
+      return
+    }
     guard let known = RestType(named: declared), (known.width == nil) == (type.width == nil),
       [.float, .double].contains(known) ? known == type : ![.float, .double, .timestamp].contains(type)
     else { return }
-    guard known == .varbinary else {
+    guard known.isBinary else {
       (type, typeName, self.length) = (known, known.name, known.width ?? length ?? self.length)
       return
     }

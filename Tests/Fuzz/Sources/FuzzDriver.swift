@@ -20,6 +20,7 @@ struct FuzzDriver {
   private static let parsers: [String: @Sendable ([UInt8]) -> Void] = [
     "wire-object": WireTargets.object, "wire-request": WireTargets.request, "line-protocol": RestTargets.lineProtocol,
     "websocket-frames": RestTargets.webSocketFrames, "rest-messages": RestTargets.restMessages,
+    "parameters": RestTargets.parameters, "opentsdb": RestTargets.openTSDB, "prometheus": RestTargets.prometheus,
   ]
   private static let target = getenv("WEIR_FUZZ_TARGET").map { String(cString: $0) } ?? "script"
   /// Nil when scripts are fuzzed.
@@ -56,6 +57,7 @@ struct FuzzDriver {
     var seeds = try WireTargets.seeds(of: values)
     seeds["line-protocol"] = [Array("cpu,host=a\\ b idle=1.5,n=2i,ok=t,s=\"x\" 1714550400000\n".utf8)]
     seeds["websocket-frames"] = [[3, 0x02, 0x81, 1, 2, 3, 4, 65, 0x89, 0x80, 0, 0, 0, 0, 0x80, 0x80, 0, 0, 0, 0]]
+    seeds.merge(RestTargets.seeds) { $1 }
     seeds["rest-messages"] = [Array(#"{"action":"query","args":{"req_id":1,"sql":"show databases"}}"#.utf8)]
     for (index, seed) in (seeds[target] ?? []).enumerated() {
       guard let file = fopen("\(directory)/seed_\(index)", "w") else { continue }

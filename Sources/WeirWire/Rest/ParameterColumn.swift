@@ -1,0 +1,137 @@
+import WeirAnalytics
+import WeirRuntime
+import WeirTables
+
+/// Collects the values that a client binds to one parameter, as a vector of LONG, DOUBLE or STRING.
+///
+/// The first value that is not null decides the type. Binary values are strings with the escapes of `ForeignBytes`.
+final class ParameterColumn {
+  private var numbers: FixedVector?
+  private var strings: StringVector?
+  /// The number of nulls before the first value.
+  private var leadingNullCount = 0
+
+  func finish() throws -> Vector { try numbers ?? strings ?? Vector.nulls(.long, count: leadingNullCount) }
+
+  private static let mixedTypes = KernelError.type("the values of a parameter have different types")
+
+  private func numbers(_ type: ElementType) throws -> FixedVector {
+    if let numbers, numbers.type == type { return numbers }
+    guard numbers == nil, strings == nil else { throw Self.mixedTypes }
+    let new = try FixedVector(type, count: 0)
+    numbers = new
+    try appendNulls(leadingNullCount)
+    return new
+  }
+
+  func appendNulls(_ count: Int) throws {
+    if let strings {
+      for _ in 0..<count { try strings.appendText("") }
+    } else if let numbers {
+      let bits = numbers.type == .double ? Int64(bitPattern: Double.null.bitPattern) : .null
+      try numbers.extend(count).initializeMemory(as: Int64.self, repeating: bits, count: count)
+    } else {
+      leadingNullCount += count
+    }
+  }
+
+  func append(string bytes: UnsafeRawBufferPointer) throws {
+    if strings == nil {
+      guard numbers == nil else { throw Self.mixedTypes }
+      strings = try StringVector(count: 0)
+      try appendNulls(leadingNullCount)
+    }
+    guard let strings else { return }
+    guard !bytes.isEmpty else { return try strings.appendEmptyText() }
+    try ForeignBytes.withText(of: bytes.assumingMemoryBound(to: UInt8.self)) { try strings.appendBytes($0) }
+  }
+
+  func append(_ text: String) throws {
+    var text = text
+    try text.withUTF8 { try append(string: UnsafeRawBufferPointer($0)) }
+  }
+
+  /// Appends numbers of a fixed width. NaN becomes null.
+  /// - Precondition: `data` has `count` values of the type, which is no string or decimal.
+  /// - Throws: `.range` for a number that no column holds.
+  func append(_ type: RestType, _ data: UnsafeRawBufferPointer, count: Int, isNull: (Int) -> Bool) throws {
+    precondition(data.count >= count * (type.width ?? .max), "a value is missing")
+    guard type != .float, type != .double else {
+      let target = try numbers(.double).extend(count).assumingMemoryBound(to: Double.self)
+      for row in 0..<count {
+        let number =
+          type == .float
+          ? Double(data.loadUnaligned(fromByteOffset: 4 * row, as: Float.self))
+          : data.loadUnaligned(fromByteOffset: 8 * row, as: Double.self)
+        target[row] = isNull(row) || number.isNaN ? .null : number
+        if target[row].isInfinite { throw KernelError.range("a parameter is infinite") }
+      }
+      return
+    }
+    let target = try numbers(.long).extend(count).assumingMemoryBound(to: Int64.self)
+    func fill<Number: FixedWidthInteger & BitwiseCopyable>(_: Number.Type) throws {
+      for row in 0..<count {
+        guard !isNull(row) else {
+          target[row] = .null
+          continue
+        }
+        let number = data.loadUnaligned(fromByteOffset: row * MemoryLayout<Number>.size, as: Number.self)
+        guard let value = Int64(exactly: number), !value.isNull else { throw Self.outOfRange("\(number)") }
+        target[row] = value
+      }
+    }
+    switch type {
+    case .bool, .tinyint: try fill(Int8.self)
+    case .tinyintUnsigned: try fill(UInt8.self)
+    case .smallint: try fill(Int16.self)
+    case .smallintUnsigned: try fill(UInt16.self)
+    case .int: try fill(Int32.self)
+    case .intUnsigned: try fill(UInt32.self)
+    case .bigintUnsigned: try fill(UInt64.self)
+    default: try fill(Int64.self)
+    }
+  }
+
+  private static func outOfRange(_ number: String) -> KernelError {
+    .range("the parameter \(number) is out of range: integers lie between -(2^63 - 1) and 2^63 - 1")
+  }
+
+  /// Appends values of a JSON message. Numbers are integers if all of them are.
+  func append(_ values: [JSONValue]) throws {
+    let areWhole = values.allSatisfy { $0.number?.utf8.contains { ".eE".utf8.contains($0) } != true }
+    for value in values {
+      switch value {
+      case .null: try appendNulls(1)
+      case .bool(let truth): try numbers(.long).append(.long(truth ? 1 : 0))
+      case .string(let text): try append(text)
+      case .number(let digits) where areWhole:
+        guard let number = Int64(digits), !number.isNull else { throw Self.outOfRange(String(digits.prefix(40))) }
+        try numbers(.long).append(.long(number))
+      case .number(let digits):
+        guard let number = Double(digits), number.isFinite else { throw KernelError.range("a parameter is infinite") }
+        try numbers(.double).append(.double(number))
+      case .object(let members): try append(try Self.text(ofTag: members))
+      case .array: throw KernelError.type("a parameter cannot be a list")
+      }
+    }
+  }
+
+  private static func text(ofTag members: [JSONValue.Member]) throws -> String {
+    var writer = JSONWriter()
+    writer.raw("{")
+    for (index, member) in members.enumerated() {
+      if index > 0 { writer.raw(",") }
+      writer.string(member.name)
+      writer.raw(":")
+      switch member.value {
+      case .null: writer.raw("null")
+      case .bool(let truth): writer.raw("\(truth)")
+      case .number(let digits): writer.raw(digits)
+      case .string(let text): writer.string(text)
+      case .array, .object: throw KernelError.value("a JSON tag has plain values")
+      }
+    }
+    writer.raw("}")
+    return writer.text
+  }
+}
