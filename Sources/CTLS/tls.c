@@ -43,15 +43,17 @@ static void load(void) {
   if (!ssl.OPENSSL_init_ssl(options, NULL)) fail_with_reason(&load_failure);
 }
 
+static bool is_loaded(weir_tls_error *error) {
+  static pthread_once_t once = PTHREAD_ONCE_INIT;
+  pthread_once(&once, load);
+  if (load_failure.text[0]) *error = load_failure;
+  return !load_failure.text[0];
+}
+
 // Contexts
 
 weir_tls_context *weir_tls_new_context(weir_tls_error *error) {
-  static pthread_once_t once = PTHREAD_ONCE_INIT;
-  pthread_once(&once, load);
-  if (load_failure.text[0]) {
-    *error = load_failure;
-    return NULL;
-  }
+  if (!is_loaded(error)) return NULL;
   ssl.ERR_clear_error();
   SSL_CTX *context = ssl.SSL_CTX_new(ssl.TLS_method());
   if (!context) {
@@ -210,4 +212,34 @@ int weir_tls_output_count(const weir_tls_session *session) {
 int weir_tls_take_output(weir_tls_session *session, void *buffer, int capacity) {
   int count = ssl.BIO_read(ssl.SSL_get_wbio((SSL *)session), buffer, capacity);
   return count > 0 ? count : 0;
+}
+
+// RSA
+
+weir_rsa_key *weir_rsa_new_key(int bits, weir_tls_error *error) {
+  if (!is_loaded(error)) return NULL;
+  ssl.ERR_clear_error();
+  EVP_PKEY *key = ssl.EVP_PKEY_Q_keygen(NULL, NULL, "RSA", (size_t)bits);
+  if (!key) fail_with_reason(error);
+  return (weir_rsa_key *)key;
+}
+
+void weir_rsa_free_key(weir_rsa_key *key) { ssl.EVP_PKEY_free((EVP_PKEY *)key); }
+
+int weir_rsa_public_pem(weir_rsa_key *key, void *buffer, int capacity) {
+  BIO *output = ssl.BIO_new(ssl.BIO_s_mem());
+  int count = output && ssl.PEM_write_bio_PUBKEY(output, (EVP_PKEY *)key) ? ssl.BIO_read(output, buffer, capacity) : -1;
+  ssl.BIO_free(output);
+  return count > 0 && count < capacity ? count : -1;
+}
+
+int weir_rsa_decrypt(weir_rsa_key *key, const void *block, void *buffer, int count) {
+  size_t length = (size_t)count;
+  EVP_PKEY_CTX *context = ssl.EVP_PKEY_CTX_new((EVP_PKEY *)key, NULL);
+  bool is_good = context && ssl.EVP_PKEY_decrypt_init(context) > 0
+    && ssl.EVP_PKEY_CTX_set_rsa_padding(context, RSA_PKCS1_PADDING) > 0
+    && ssl.EVP_PKEY_decrypt(context, buffer, &length, block, (size_t)count) > 0;
+  ssl.EVP_PKEY_CTX_free(context);
+  ssl.ERR_clear_error();
+  return is_good ? (int)length : -1;
 }

@@ -38,3 +38,13 @@ void weir_tls_shut_down(weir_tls_session *session);
 // The number of encrypted bytes for the peer, and the call that takes them.
 int weir_tls_output_count(const weir_tls_session *session);
 int weir_tls_take_output(weir_tls_session *session, void *buffer, int capacity);
+
+typedef struct weir_rsa_key weir_rsa_key;
+
+// Generates a key pair. Gives NULL after a failure, and fills `error`.
+weir_rsa_key *weir_rsa_new_key(int bits, weir_tls_error *error);
+void weir_rsa_free_key(weir_rsa_key *key);
+// Writes the public key as PEM text. Gives its length, or -1.
+int weir_rsa_public_pem(weir_rsa_key *key, void *buffer, int capacity);
+// Decrypts a block with the padding of PKCS #1 v1.5. Block and buffer have `count` bytes. Gives the length, or -1.
+int weir_rsa_decrypt(weir_rsa_key *key, const void *block, void *buffer, int count);

@@ -8,9 +8,7 @@ extension NativeConversation {
   static let loginRequired = "Login is required."
   private static let openFunctions: Set = ["getRequiredAPIVersion", "isNodeInitialized", "version", "isClientAuth"]
   /// The forms of login that are not offered. This error makes clients try the next form.
-  private static let missingFunctions: Set = [
-    "getDynamicPublicKey", "getAuthenticatedUserTicket", "authenticateByTicket",
-  ]
+  private static let missingFunctions: Set = ["getAuthenticatedUserTicket", "authenticateByTicket"]
 
   /// - Returns: nil for a request that is no login, and that the session may make.
   func answerLogin(_ request: WireRequest) throws -> WireAnswer? {
@@ -22,7 +20,12 @@ extension NativeConversation {
     case .login(let user, let password): return try logIn(user, password)
     case .function("login") where isPlain:
       let texts = try strings(2, of: request, "login(userId, password)")
-      return try logIn(texts[0], texts[1])
+      let isEncrypted = request.arguments.count > 2 && request.arguments[2].cell.moment(.bool) == 1
+      guard isEncrypted else { return try logIn(texts[0], texts[1]) }
+      let key = try port.loginKey()
+      return try logIn(key.decrypted(texts[0]), key.decrypted(texts[1]))
+    case .function("getDynamicPublicKey") where isPlain:
+      return .value(EmbeddedValue(.string(try port.loginKey().publicText)))
     case .function("scramClientFirst") where isPlain:
       return try beginScram(try strings(2, of: request, "scramClientFirst(user, nonce)"))
     case .function("scramClientFinal") where isPlain:

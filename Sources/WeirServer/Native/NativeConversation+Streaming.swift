@@ -14,6 +14,9 @@ extension NativeConversation {
     let signature = "publishTable(host, port, tableName, [actionName], [offset=-1], [filter], [allowExists], others...)"
     return BuiltinFunction(
       Builtin(signature, summary: "Sends the rows of a stream table on this connection.") { call in
+        if let text = conversation.transport.filter {
+          conversation.condition = try SubscriberCondition(text, in: call.session)
+        }
         guard try call.int(1) == 0, takesMessages else {
           throw KernelError.unsupported("publishTable: the server does not connect back to subscribers; use port 0")
         }
@@ -43,7 +46,11 @@ extension NativeConversation {
         let next: (message: EmbeddedValue, offset: Int)?
         do { next = try nextMessage(of: publication) } catch {
           let error = ScriptError.list(error)[0]
-          return try send(.string("error.\(error.kind.rawValue): \(error)"))
+          if transport.isWebSocket { return try send(.string("error.\(error.kind.rawValue): \(error)")) }
+          // Other clients take a string for a broken protocol, and would never subscribe again.
+          guard !transport.isGone else { return }
+          let notice = "weir: the subscription \(publication.topic) of a client has ended: \(error)"
+          return port.server.site.settings.notify(ControlCharacters.escaped(notice))
         }
         if let next { try send(next.message.cell, offset: next.offset) }
       }
@@ -53,7 +60,10 @@ extension NativeConversation {
   /// - Returns: nil when the filter has let no rows pass.
   private func nextMessage(of publication: Publication) throws -> (message: EmbeddedValue, offset: Int)? {
     let rows = try publication.nextRows()
-    guard let message = try session.perform({ try publication.message(of: rows, in: $0) }) else { return nil }
+    let passed = try session.perform {
+      try publication.message(of: rows, where: condition, takesTables: transport.isWebSocket, in: $0)
+    }
+    guard let message = passed else { return nil }
     try WireEncoder.check(message.cell, isInColumn: true)
     return (message, rows.lastOffset)
   }

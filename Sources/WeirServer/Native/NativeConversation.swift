@@ -17,6 +17,8 @@ final class NativeConversation {
   var scram: ScramExchange?
   /// The subscription that the current request has made.
   var publication: Publication?
+  /// The condition of that subscription, from the address of a WebSocket.
+  var condition: SubscriberCondition?
 
   init(_ transport: NativeTransport, _ client: ServerClient, _ port: NativePort) {
     (self.transport, self.client, self.port) = (transport, client, port)
@@ -93,18 +95,15 @@ final class NativeConversation {
   /// The value of a function or of metacode among the arguments.
   private func resolve(_ type: ElementType, _ text: String) throws -> Cell {
     guard !session.needsLogin else { throw KernelError.value(NativeConversation.loginRequired) }
-    return try session.perform { context in
-      guard type == .code else {
-        guard let function = context.function(named: text) else { throw NativeConversation.unknownFunction(text) }
-        return .function(function)
-      }
-      let plain = text.hasPrefix("<") && text.hasSuffix(">") ? String(text.dropFirst().dropLast()) : text
-      return .code(CodeObject(try context.parseMetacode(plain, of: "argument")))
-    }
+    return try session.perform { try WireDecoder.resolve(type, text, in: $0) }
   }
 
   static func unknownFunction(_ name: String) -> KernelError {
     KernelError(.name, "Can't recognize function name \(name)")
+  }
+
+  static func refusal(ofParser name: String) -> String {
+    "unsupported parser `\(name)`: Weir runs DolphinDB's script language, so connect without this option"
   }
 
   // MARK: Requests
@@ -120,7 +119,9 @@ final class NativeConversation {
   private func attempt(_ request: WireRequest) -> WireAnswer {
     do {
       if let refusal = request.refusal { throw refusal }
-      guard request.flags.isDisjoint(with: .otherParser) else { throw KernelError.unsupported("unsupported parser") }
+      guard request.flags.isDisjoint(with: .otherParser) else {
+        throw KernelError.unsupported(Self.refusal(ofParser: request.flags.contains(.pythonParser) ? "python" : "q"))
+      }
       return try session.perform { context in
         guard !request.isNumbered, request.wantsAnswer else { return try run(request, in: context) }
         return try transport.stopping(onClose: session.cancel) { try run(request, in: context) }

@@ -1,4 +1,5 @@
 import NIOCore
+import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirWire
@@ -12,11 +13,21 @@ final class NativePort: Sendable {
   let jobs: ConsoleJobs
   /// The salts of SCRAM are derived from it.
   let secret: [UInt8]
+  private let key = Mutex<LoginKey?>(nil)
 
   init(_ server: WorkspaceServer) {
     self.server = server
     (answers, jobs) = (AnswerLedger(clock: server.site.host.clock), ConsoleJobs.of(server.site))
     secret = ScramExchange.randomBytes(server.site.host.entropy)
+  }
+
+  /// The key is generated at the first use, which takes about 0.1 s.
+  func loginKey() throws -> LoginKey {
+    try key.withLock { key in
+      let known = try key ?? LoginKey()
+      key = known
+      return known
+    }
   }
 
   func accept(_ channel: any Channel) throws {
@@ -91,11 +102,12 @@ private struct NativeUpgrade: HTTPResponder {
   func screen(_ request: HTTPRequest) -> HTTPScreening {
     guard request.asksForWebSocket else { return .answer(HTTPResponse(status: 404)) }
     let offered = request.head.headers[canonicalForm: "sec-websocket-protocol"]
-    guard !offered.contains("python"), !offered.contains("q") else {
-      return .answer(response(for: ServerRefusal(400, "unsupported parser")))
+    if let parser = offered.first(where: { ["python", "q", "kdb"].contains($0) }) {
+      return .answer(response(for: ServerRefusal(400, NativeConversation.refusal(ofParser: String(parser)))))
     }
+    let filter = request.parameters["filter"].flatMap { $0.isEmpty ? nil : $0 }
     return .upgrade(
       headers: offered.contains("streaming") ? [("Sec-WebSocket-Protocol", "streaming")] : [],
-      NativeTransport(channel, slot, port, isWebSocket: true))
+      NativeTransport(channel, slot, port, isWebSocket: true, filter: filter))
   }
 }

@@ -21,6 +21,8 @@ final class NativeTransport: ChannelInboundHandler, WireSource, @unchecked Senda
   }
 
   let isWebSocket: Bool
+  /// The condition for subscribed rows that the address of a WebSocket has as `?filter=`.
+  let filter: String?
   private let channel: any Channel
   private let slot: ConnectionSlot
   private let port: NativePort
@@ -57,7 +59,8 @@ final class NativeTransport: ChannelInboundHandler, WireSource, @unchecked Senda
   private static let halfCloseGrace = TimeAmount.milliseconds(200)
   private static let closed = KernelError(.io, "the connection is closed")
 
-  init(_ channel: any Channel, _ slot: ConnectionSlot, _ port: NativePort, isWebSocket: Bool) {
+  init(_ channel: any Channel, _ slot: ConnectionSlot, _ port: NativePort, isWebSocket: Bool, filter: String? = nil) {
+    self.filter = filter
     (self.channel, self.slot, self.port, self.isWebSocket, hasHeader) = (channel, slot, port, isWebSocket, isWebSocket)
   }
 

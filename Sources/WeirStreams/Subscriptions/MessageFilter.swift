@@ -35,6 +35,20 @@ final class FilterRunner {
   }
 }
 
+/// The text of a `where` clause as a filter, as the JavaScript client gives it.
+package struct SubscriberCondition {
+  let runner: FilterRunner
+
+  /// - Throws: for a syntax error. Unknown columns are found with the first rows.
+  package init(_ condition: String, in session: SessionContext) throws {
+    let text = "def (publishedRows) { return select * from publishedRows where \(condition)\n}"
+    guard let function = try session.evaluate(CodeObject(try session.parseMetacode(text, of: "filter"))).function else {
+      throw KernelError.value("The filter `\(condition)` is no condition.")
+    }
+    runner = FilterRunner(.function(try PortableCall(function, from: session)))
+  }
+}
+
 /// Chooses rows by their value in the filter column of the table.
 struct ColumnFilter: Sendable {
   enum Test: Sendable {

@@ -81,11 +81,18 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
   }
 
   /// The rows that pass the filter: a tuple of columns, or a table after a filter function; nil for none.
+  /// - Parameters:
+  ///   - condition: is applied after the filter.
+  ///   - takesTables: false for a client that reads only tuples.
   /// - Throws: what the filter throws.
-  package func message(of rows: MessageBlock, in session: SessionContext) throws -> EmbeddedValue? {
+  package func message(
+    of rows: MessageBlock, where condition: SubscriberCondition?, takesTables: Bool, in session: SessionContext
+  ) throws -> EmbeddedValue? {
     try table.require(.read)
-    let passed = try filter?.apply(to: rows, in: session) ?? rows
-    return passed.rowCount > 0 ? EmbeddedValue(try passed.message(asTable: filter?.isFunction ?? false)) : nil
+    var passed = try filter?.apply(to: rows, in: session) ?? rows
+    if let condition { passed = try condition.runner.apply(to: passed, in: session) }
+    let isTable = takesTables && filter?.isFunction == true
+    return passed.rowCount > 0 ? EmbeddedValue(try passed.message(asTable: isTable)) : nil
   }
 
   /// Waits for the next rows.

@@ -3,6 +3,7 @@ import WeirTables
 /// The forms of objects on the wire. An object begins with its type code and its form.
 enum WireForm: UInt8 {
   case scalar, vector, pair, matrix, set, dictionary, table, chart
+  case tensor = 10
 }
 
 /// The type codes that are not raw values of `ElementType`.

@@ -70,7 +70,8 @@ private final class CompressedBlocks: WireSource {
 
   func nextChunk() throws -> UnsafeRawBufferPointer {
     while bytesLeft > 0 {
-      let length = try reader.count()
+      // The top bit is a mark, which the vendor's clients clear too.
+      let length = Int(try reader.number(Int32.self) & Int32.max)
       guard length <= min(bytesLeft - 4, CompressedBlocks.blockBytesMax) else {
         throw reader.malformed("a compressed block of \(length) bytes is too long")
       }

@@ -19,9 +19,10 @@ extension WireDecoder {
   }
 
   mutating func elements(_ code: UInt8, count: Int, scale: Int) throws -> Vector {
-    // Every element takes a byte at least. This check also keeps the products below from overflowing.
+    // Every element counts as a byte at least. This check also keeps the products below from overflowing.
     try reader.expect(count)
     guard count <= Int32.max else { throw reader.malformed("a vector has \(count) elements") }
+    if code == ElementType.void.rawValue { return try voids(count) }
     if code == WireType.codedSymbol { return try codedSymbols(count) }
     if code == WireType.dateMinute { return try dateMinutes(count) }
     guard let type = ElementType(rawValue: code & ~WireType.arrayBase) else { throw WireDecoder.unsupported(code) }
@@ -47,6 +48,13 @@ extension WireDecoder {
     let vector = try FixedVector(type, count: 0, capacity: min(count, trustedBytes / width), scale: scale)
     try append(count, to: vector)
     return vector
+  }
+
+  /// A VOID vector has no bytes on the wire. Its memory counts towards the size of the message.
+  private func voids(_ count: Int) throws -> Vector {
+    try reader.charge(count)
+    try reader.reserve(count)
+    return try Vector.nulls(.void, count: count, scale: 0)
   }
 
   /// The memory that is allocated before its bytes arrive. It grows with the input, so a false length takes little.

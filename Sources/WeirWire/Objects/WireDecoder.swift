@@ -12,7 +12,7 @@ package struct WireDecoder {
 
   package static let nestingMax = 64
   /// An estimate of the memory of a heap object without its elements.
-  private static let objectBytes = 256
+  static let objectBytes = 256
 
   var reader: WireReader
   private let resolve: Resolver
@@ -21,12 +21,26 @@ package struct WireDecoder {
   var isExpanding = false
   /// Whether a handle becomes its text, as in an answer. In a request it is refused.
   var takesHandles = false
+  /// The deepest nesting that is read.
+  var depthMax = WireDecoder.nestingMax
   /// The dictionaries of SYMBOL vectors by id, and their codes by the indices on the wire.
   var symbolBases: [Int32: (dictionary: SymbolDictionary, codes: [Int32])] = [:]
   /// The first error of a well-formed object.
   package private(set) var refusal: (any Error)?
 
   package init(_ reader: WireReader, resolve: @escaping Resolver) { (self.reader, self.resolve) = (reader, resolve) }
+
+  /// The function of a name, or the metacode of a text, in a session.
+  package static func resolve(_ type: ElementType, _ text: String, in session: SessionContext) throws -> Cell {
+    guard type == .code else {
+      guard let function = session.function(named: text) else {
+        throw KernelError(.name, "Can't recognize function name \(text)")
+      }
+      return .function(function)
+    }
+    let plain = text.hasPrefix("<") && text.hasSuffix(">") ? String(text.dropFirst().dropLast()) : text
+    return .code(CodeObject(try session.parseMetacode(plain, of: "argument")))
+  }
 
   /// Reads one top-level object. An omitted argument gives `Cell.missing`.
   package mutating func next() throws -> Cell {
@@ -54,8 +68,9 @@ package struct WireDecoder {
 
   private mutating func enter(_ form: WireForm) throws {
     depth += 1
-    guard depth <= WireDecoder.nestingMax + (form == .scalar ? 1 : 0) else {
-      throw KernelError(.depth, "An object is nested deeper than \(WireDecoder.nestingMax) levels")
+    try NestingLimit.checkStack()
+    guard depth <= depthMax + (form == .scalar ? 1 : 0) else {
+      throw KernelError(.depth, "An object is nested deeper than \(depthMax) levels")
     }
     try reader.reserve(form == .scalar ? 64 : WireDecoder.objectBytes)
   }
@@ -69,8 +84,10 @@ package struct WireDecoder {
     case .vector: return .vector(try vector(code))
     case .pair:
       let elements = try vector(code)
-      guard elements.count == 2, elements.rowType != .any else { throw reader.malformed("a pair is not two scalars") }
-      return .pair(PairObject(elements))
+      guard elements.count == 2 else { throw reader.malformed("a pair is not two scalars") }
+      // A pair has one type here, so one of the type ANY may have to stay a tuple.
+      let typed = try (elements as? AnyVector)?.collapsed() ?? elements
+      return typed.rowType == .any ? .vector(typed) : .pair(PairObject(typed))
     case .matrix: return try matrix()
     case .set:
       let elements = try member()
@@ -83,6 +100,7 @@ package struct WireDecoder {
       try reader.reserve(keys.count * 48)
       return build { .dictionary(try DictionaryObject(keys: keys, values: values, isOrdered: true)) }
     case .table: return try table()
+    case .tensor: return .vector(try tensor(code))
     }
   }
 

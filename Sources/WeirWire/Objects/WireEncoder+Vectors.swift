@@ -30,7 +30,7 @@ extension WireEncoder {
     return ArrayVector(offsets: arrays.offsets, values: try converted(arrays.values))
   }
 
-  /// Writes the scale of decimals, and the elements.
+  /// Writes the scale of decimals, and the elements. Those of a VOID vector take no bytes.
   mutating func addBody(_ vector: Vector) throws {
     if vector.type.isDecimal { try writer.add(count: vector.scale) }
     if let tuple = vector as? AnyVector {
@@ -42,7 +42,7 @@ extension WireEncoder {
       try addStrings(strings)
     } else if let symbols = vector as? SymbolVector {
       for row in 0..<symbols.count { try writer.add(terminated: symbols.symbol(at: row)) }
-    } else {
+    } else if vector.type != .void {
       try addNumbers(vector)
     }
   }

@@ -42,6 +42,8 @@ package final class WireReader {
   /// Whether bytes of the current chunk are unread.
   package var hasBufferedBytes: Bool { !chunk.isEmpty }
 
+  var bufferedCount: Int { chunk.count }
+
   // MARK: Limits
 
   /// Checks a length that the input announces, before memory is taken for it.

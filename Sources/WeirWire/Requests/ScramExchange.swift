@@ -46,8 +46,7 @@ package struct ScramExchange {
       "n=\(user),r=\(clientNonce),r=\(nonce),s=\(try saltText),i=\(ScramExchange.iterations),c=biws,r=\(nonce)".utf8)
     let signature = ScramExchange.code(keys.storedKey, message)
     // A proof that is no Base64 is a wrong one.
-    guard let given = try? Array(proof.utf8).withUnsafeBufferPointer(Base64.decoded), given.count == signature.count
-    else { return nil }
+    guard let given = ScramExchange.bytes(ofBase64: proof), given.count == signature.count else { return nil }
     let storedKey = SecureHash.sha256.digest(zip(given, signature).map { $0 ^ $1 })
     // An interrupted digest is incomplete, and must not be compared.
     try Interruption.check()
@@ -76,6 +75,11 @@ package struct ScramExchange {
 
   private static func code(_ key: [UInt8], _ message: [UInt8]) -> [UInt8] {
     MessageCode.compute(key, message, blockSize: SecureHash.sha256.blockSize, SecureHash.sha256.digest)
+  }
+
+  /// - Returns: nil for a string that is no Base64.
+  package static func bytes(ofBase64 text: String) -> [UInt8]? {
+    try? Array(text.utf8).withUnsafeBufferPointer(Base64.decoded)
   }
 
   private static func base64(_ bytes: [UInt8]) throws -> String {

@@ -13,6 +13,7 @@ package struct WireRequest {
     package static let clearsVariables = Flags(rawValue: 16)
     /// The parsers for Python and q.
     package static let otherParser = Flags(rawValue: 2048 | 4096)
+    package static let pythonParser = Flags(rawValue: 2048)
     /// The connection takes the messages of a subscription.
     package static let streaming = Flags(rawValue: 131_072)
     package static let decimalsAsDoubles = Flags(rawValue: 8_388_608)
