@@ -3,18 +3,6 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// Runs kernels, and puts the name of `function` before the text of their errors.
-func naming<Result: ~Copyable>(_ function: String, _ body: () throws -> Result) throws -> Result {
-  do {
-    return try body()
-  } catch let error as HostError {
-    throw KernelError(.io, "\(function): \(error.description)")
-  } catch let error as KernelError {
-    throw KernelError(
-      error.kind, error.text.hasPrefix(function) ? error.text : "\(function): \(error.text)", hint: error.hint)
-  }
-}
-
 /// Gives a kernel of vectors the first argument, a scalar as a vector of one, and gives back what it was: a scalar for
 /// a scalar, rows for rows.
 func mapping(_ call: borrowing Call, _ kernel: (Vector) throws -> Vector) throws -> Cell {

@@ -99,23 +99,6 @@ extension StandardCatalog {
       }
     },
     Builtin(
-      "writeObject(handle, object)",
-      summary: "Writes a value of any form, with its type, to an open file; `readObject` reads it.",
-      example: Example(
-        "f = file(\"/tmp/weirExample.bin\", \"w\")\nf.writeObject(1..3)\nf.close()\n"
-          + "file(\"/tmp/weirExample.bin\").readObject()", gives: "[1,2,3]")
-    ) { call in
-      try naming(call.name) { try call.file(0).writeValue(call[1]) }
-      return .missing
-    },
-    Builtin(
-      "readObject(handle)",
-      summary: "The next value that `writeObject` wrote to a file. Tables come back as plain ones.",
-      example: Example(
-        "f = file(\"/tmp/weirExample.bin\", \"w\")\nf.writeObject(\"x\")\nf.writeObject(2.5)\nf.close()\n"
-          + "f = file(\"/tmp/weirExample.bin\")\nf.readObject()\nf.readObject()", gives: "2.5")
-    ) { call in try naming(call.name) { try call.file(0).readValue() } },
-    Builtin(
       "fflush(obj)",
       summary: "Hands what was written to an open file to the operating system. Weir does so with each write.",
       example: Example(

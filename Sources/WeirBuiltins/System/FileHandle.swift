@@ -5,11 +5,11 @@ import WeirStorage
 import WeirTables
 
 /// A file that a script has opened, and where it reads and writes next.
-final class FileHandle: HeapObject, TextRepresentable {
-  private let path: String
+final class FileHandle: HeapObject, TextRepresentable, ObjectFile {
+  let path: String
   /// Nil once it is closed.
   private var file: (any OpenFile)?
-  private var position: Int
+  var position: Int
   private let canRead: Bool
   private let canWrite: Bool
   private let appends: Bool
@@ -99,7 +99,7 @@ final class FileHandle: HeapObject, TextRepresentable {
   }
 
   /// The next `count` bytes, or those that are left.
-  private func readBytes(upTo count: Int) throws -> [UInt8] {
+  func readBytes(upTo count: Int) throws -> [UInt8] {
     let file = try readableFile()
     var bytes: [UInt8] = []
     while bytes.count < count {

@@ -5,7 +5,7 @@ import WeirTables
 
 /// The built-in functions that clients call. Scripts may define functions with the same names.
 package enum WireCatalog {
-  package static let declarations: [Builtin] = (connecting + requests).map(\.givingWay)
+  package static let declarations: [Builtin] = (connecting + requests).map(\.givingWay) + objectFiles
 
   private static let connecting: [Builtin] = [
     Builtin(

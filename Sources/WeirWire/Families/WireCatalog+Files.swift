@@ -1,0 +1,99 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+// Files of objects as they travel on the wire, which `dolphindb.io.dump` and `load` write and read too.
+extension WireCatalog {
+  static let objectFiles: [Builtin] = [
+    Builtin(
+      "writeObject(handle, object)",
+      summary: "Writes a value of any form to an open file, in DolphinDB's format; `readObject` reads it.",
+      example: Example(
+        "f = file(\"/tmp/weirExample.bin\", \"w\")\nf.writeObject(1..3)\nf.close()\n"
+          + "file(\"/tmp/weirExample.bin\").readObject()", gives: "[1,2,3]")
+    ) { call in
+      guard let file = objectFile(call[0]) else { throw call.expected(0, "a file") }
+      try naming(call.name) { try write(call[1], to: file) }
+      return .missing
+    },
+    Builtin(
+      "readObject(handle)",
+      summary: "The next value of an open file, or the first one of the file at a path. Tables come back as plain ones.",
+      example: Example(
+        "f = file(\"/tmp/weirExample.bin\", \"w\")\nf.writeObject(\"x\")\nf.writeObject(2.5)\nf.close()\n"
+          + "f = file(\"/tmp/weirExample.bin\")\nf.readObject()\nf.readObject()", gives: "2.5")
+    ) { call in
+      var found = objectFile(call[0])
+      if call[0].stringValue != nil, let open = call.session.catalog.function("file") {
+        found = objectFile(try call.session.call(open, call.arguments, count: 1))
+      }
+      guard let file = found else { throw call.expected(0, "a file or a path") }
+      return try naming(call.name) { try read(from: file, in: call.session) }
+    },
+  ]
+
+  /// The first bytes of a value in Weir's own format. No object begins so: `V` is no form.
+  private static let ownMark = Array("WV".utf8)
+
+  private static func objectFile(_ value: borrowing Cell) -> (any ObjectFile)? {
+    value.heapKind == .resource ? value.object as? any ObjectFile : nil
+  }
+
+  private static func write(_ value: borrowing Cell, to file: any ObjectFile) throws {
+    guard try fitsTheWire(value) else { return try file.writeValue(value) }
+    let writer = WireWriter { chunk, _ in
+      try Interruption.check()
+      try file.write(Array(chunk))
+    }
+    try WireEncoder.write(value, to: writer)
+    try writer.endMessage()
+  }
+
+  /// Whether DolphinDB's format keeps the value whole. It has no strings with a NUL, and no marks on matrices or tuples.
+  private static func fitsTheWire(_ value: borrowing Cell) throws -> Bool {
+    if value.matrix?.isIndexed == true || value.tuple?.isColumnar == true { return false }
+    do { try WireEncoder.check(value, isInColumn: true) } catch let error as KernelError
+      where error.kind == .type || error.kind == .value
+    { return false }
+    return true
+  }
+
+  private static func read(from file: any ObjectFile, in session: SessionContext) throws -> Cell {
+    let start = file.position
+    let mark = try file.readBytes(upTo: ownMark.count)
+    file.position = start
+    guard !mark.isEmpty else { throw KernelError(.io, "the file '\(file.path)' has no further object") }
+    guard mark != ownMark else { return try file.readValue() }
+    let source = FileSource(file)
+    let reader = WireReader(source)
+    reader.textBytesMax = .max
+    var decoder = WireDecoder(reader) { type, text in try WireDecoder.resolve(type, text, in: session) }
+    decoder.depthMax = Int(Int32.max)
+    do {
+      let value = try decoder.next()
+      file.position = start + source.bytesRead - reader.bufferedCount
+      if let refusal = decoder.refusal { throw refusal }
+      return value.isMissing ? .void : value.copy()
+    } catch let error as KernelError where error.kind == .io || error.kind == .unsupported {
+      throw KernelError(.io, "the file '\(file.path)' has no readable object at byte \(start): \(error.text)")
+    }
+  }
+}
+
+/// Reads a file in chunks that begin small, because most objects are.
+private final class FileSource: WireSource {
+  private let file: any ObjectFile
+  private var chunk = WireBytes([])
+  private(set) var bytesRead = 0
+
+  init(_ file: any ObjectFile) { self.file = file }
+
+  func nextChunk() throws -> UnsafeRawBufferPointer {
+    let bytes = try file.readBytes(upTo: min(max(bytesRead, 64), 1 << 20))
+    bytesRead += bytes.count
+    chunk = WireBytes(bytes)
+    return chunk.nextChunk()
+  }
+
+  func reserve(_ bytes: Int) throws { try Interruption.check() }
+}
