@@ -49,7 +49,7 @@ public final class Workspace: Sendable {
     (settings.notify, settings.connector) = (messages, connector)
     settings.configuration = try WeirError.catching {
       let configuration = try Configuration(configuration, path: "configuration")
-      if let size = configuration.memoryMax { try MemoryLimit.set(gigabytes: size) }
+      try configuration.applyToProcess()
       return configuration
     }
     self.init(settings, moduleDirectories: moduleDirectories, on: host)

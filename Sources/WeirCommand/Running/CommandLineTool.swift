@@ -62,7 +62,7 @@ package struct CommandLineTool: Sendable {
     guard let path = settings.configurationPath else { return nil }
     do {
       site.configuration = try configuration(at: path)
-      if let size = site.configuration.memoryMax { try MemoryLimit.set(gigabytes: size) }
+      try site.configuration.applyToProcess()
       return nil
     } catch let error as KernelError {
       streams.report("weir: \(error.text)")

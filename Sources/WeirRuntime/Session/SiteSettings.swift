@@ -78,6 +78,8 @@ package struct Configuration: Sendable {
   package private(set) var plansQueries = true
   /// The most memory that the process may hold, in GB: `maxMemSize`.
   package private(set) var memoryMax: Double?
+  /// Whether conversions to DECIMAL cut surplus digits: `decimalRoundingMode`; nil when it is not set.
+  private var truncatesDecimals: Bool?
   /// Names that may be misspelt.
   package private(set) var warnings: [String] = []
 
@@ -85,6 +87,13 @@ package struct Configuration: Sendable {
   private static let knownNames = SettingDeclaration.all.map(\.name)
 
   package init() {}
+
+  /// Applies the settings that hold for the whole process.
+  /// - Throws: `.value` when the process exceeds `maxMemSize` already.
+  package func applyToProcess() throws {
+    if let memoryMax { try MemoryLimit.set(gigabytes: memoryMax) }
+    if let truncatesDecimals { DecimalScale.truncates = truncatesDecimals }
+  }
 
   /// - Throws: `.value` for an invalid line or value, with the line number.
   package init(_ text: String, path: String) throws {
@@ -123,6 +132,11 @@ package struct Configuration: Sendable {
           throw KernelError.value(place + "strictTradingCalendars is true or false, got `\(value)`")
         }
         hasStrictCalendars = isStrict
+      case "decimalRoundingMode":
+        guard value == "round" || value == "trunc" else {
+          throw KernelError.value(place + "decimalRoundingMode is round or trunc, got `\(value)`")
+        }
+        truncatesDecimals = value == "trunc"
       case "closeWaitSeconds":
         guard let seconds = Double(value), (0...1e9).contains(seconds) else {
           throw KernelError.value(place + "closeWaitSeconds is a number from 0 to 1e9, got `\(value)`")

@@ -127,7 +127,7 @@ extension Cell {
   private func castToDecimal(_ type: ElementType, scale: Int) throws -> Cell {
     let unscaled: Int128
     switch elementType.category {
-    case .decimal: unscaled = try DecimalScale.rescale(unscaledDecimal, from: self.scale, to: scale)
+    case .decimal: unscaled = try DecimalScale.converted(unscaledDecimal, from: self.scale, to: scale)
     case .floating: unscaled = try DecimalScale.unscaled(rawDouble, scale: scale)
     default: unscaled = try DecimalScale.rescale(Int128(try asInt64()), from: 0, to: scale)
     }

@@ -1,4 +1,5 @@
 import CKernels
+import Synchronization
 
 extension Int128 {
   package init(_ wide: Wide) { self = Int128(Int64(bitPattern: wide.high)) << 64 | Int128(wide.low) }
@@ -35,14 +36,32 @@ package enum DecimalScale {
     return scaled
   }
 
-  /// Converts a float to an unscaled decimal; surplus digits are truncated. Corrects the rounding error of the float
-  /// first: 4.35 with scale 2 gives 435.
+  /// Whether conversions cut surplus digits in this process, instead of rounding them: `decimalRoundingMode=trunc`.
+  package static var truncates: Bool {
+    get { truncation.load(ordering: .relaxed) }
+    set { truncation.store(newValue, ordering: .relaxed) }
+  }
+
+  private static let truncation = Atomic(false)
+
+  /// Changes the scale in a conversion: surplus digits are rounded half away from zero, unless `truncates`.
+  static func converted(_ value: Int128, from: Int, to: Int) throws -> Int128 {
+    guard from > to, !truncates else { return try rescale(value, from: from, to: to) }
+    let unit = power(from - to)
+    let (whole, rest) = value.quotientAndRemainder(dividingBy: unit)
+    return abs(rest) >= unit / 2 ? whole + value.signum() : whole
+  }
+
+  /// Converts a float to an unscaled decimal; surplus digits are rounded half away from zero. With `truncates` they are
+  /// cut, after a correction of the rounding error of the float: 4.35 with scale 2 gives 435.
   package static func unscaled(_ value: Double, scale: Int) throws -> Int128 {
     let exact = value * pow(10, Double(scale))
+    guard exact.magnitude < 1.7e38 else { throw KernelError(.overflow, "Decimal math overflow") }
     let nearest = exact.rounded(.toNearestOrAwayFromZero)
-    let scaled = abs(exact - nearest) <= 4 * exact.ulp ? nearest : exact.rounded(.towardZero)
-    guard scaled.magnitude < 1.7e38 else { throw KernelError(.overflow, "Decimal math overflow") }
-    return Int128(scaled)
+    if truncates { return Int128(abs(exact - nearest) <= 4 * exact.ulp ? nearest : exact.rounded(.towardZero)) }
+    guard exact.magnitude >= 1e15 else { return Int128(nearest) }
+    // The last digits of such a product are noise, so the shortest digits that identify the float are taken.
+    return try ScalarParser.parse(value.description, as: .decimal128, scale: scale).unscaledDecimal
   }
 
   /// A scalar of the decimal type `type`.

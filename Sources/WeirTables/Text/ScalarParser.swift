@@ -125,7 +125,7 @@ package enum ScalarParser {
         continue
       }
       let (scaled, overflow) = value.multipliedReportingOverflow(by: 10)
-      guard !overflow else { throw KernelError(.overflow, "Decimal math overflow") }
+      guard !overflow, scaled <= .max - 10 else { throw KernelError(.overflow, "Decimal math overflow") }
       value = scaled + Int128(byte &- 48)
       if digitsBehindPoint >= 0 { digitsBehindPoint += 1 }
     }
