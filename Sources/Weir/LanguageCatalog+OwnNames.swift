@@ -10,6 +10,7 @@ extension LanguageCatalog {
     transferStreamingLeader unclogNode useSimCluster
 
     backupHome generateTextFromTable getRequiredAPIVersion isNodeInitialized
+    getDataNodeConfig getStreamTableTimestamp uploadModule
 
     flushStreaming lateRows seriesTable setStreamingMode streamNotices verifyStream
 

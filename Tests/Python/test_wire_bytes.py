@@ -104,7 +104,7 @@ def scram(client, user, password):
 def test_scram_and_the_requests_before_a_login(server):
     client = Client(server.start(password="correct horse"))
     assert client.ask(call("isClientAuth")) is True
-    assert client.ask(call("version")).startswith("3.00.4 ")
+    assert client.ask(call("version")).startswith("3.00.5 ")
     for message in [request("script\nversion()"), call("version{}"), call("version", integer(1)), publish("t")]:
         with pytest.raises(RuntimeError, match=r"^Login is required\.$"):
             client.ask(message)

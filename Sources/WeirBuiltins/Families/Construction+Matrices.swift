@@ -153,6 +153,8 @@ extension StandardCatalog {
     let values: Vector
     if call.has(4) {
       values = try Vector.repeating(try call[4].cast(to: type, scale: scale), count: count)
+    } else if call.count > 4 {
+      values = try Vector.nulls(type, count: count, scale: scale)
     } else {
       values = try Vector.zeros(type, count: count, scale: scale)
     }

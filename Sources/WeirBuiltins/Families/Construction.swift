@@ -54,7 +54,7 @@ extension StandardCatalog {
   private static func array(_ call: borrowing Call) throws -> Cell {
     let template = call[0].vector
     let (type, scale) = try template.map { ($0.type, $0.scale) } ?? call.elementType(0)
-    let count = try call.int(1, default: template?.count ?? 0)
+    let count = try call.int(1, default: call.has(2) ? 0 : template?.count ?? 0)
     guard count >= 0 else { throw call.invalid(1, "must not be negative") }
     if TypeDesignator.isArray(call[0]) || template?.storage == .array {
       let values = try Vector.nulls(type, count: count, scale: scale)

@@ -78,10 +78,12 @@ enum DatabaseCreation {
         throw call.expected(2, "a tuple of two or three handles made with database(, …)")
       }
       return try (0..<handles.count).map { index in
-        guard let scheme = handles.cell(at: index).databaseHandle?.scheme else {
-          throw call.expected(2, "a tuple of handles made with database(, …)")
+        let handle = handles.cell(at: index).databaseHandle
+        if let scheme = handle?.scheme { return scheme }
+        guard let levels = handle?.database?.levels, levels.count == 1 else {
+          throw call.invalid(2, "must have handles of databases with one level of partitions")
         }
-        return scheme
+        return levels[0].scheme
       }
     }
   }

@@ -156,6 +156,14 @@ enum DatabasePaths {
     return try call.session.databases.database(try call.string(index))
   }
 
+  /// Whether a path names a file, a directory, a database under `dfs://`, or a partition of it with rows.
+  static func exists(_ text: String, _ call: borrowing Call) throws -> Bool {
+    guard text.hasPrefix("dfs://") else { return try call.session.host.disk.exists(text) }
+    guard let (database, path) = try split(text, call) else { return false }
+    let databases = call.session.databases
+    return try path.isEmpty || database.tableNames.contains { try databases.table($0, in: database).hasPartition(path) }
+  }
+
   /// Splits a path into the database and the path of a partition; nil when there is no such database.
   static func split(_ text: String, _ call: borrowing Call) throws -> (Database, path: String)? {
     let databases = call.session.databases

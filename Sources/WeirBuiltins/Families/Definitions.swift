@@ -128,8 +128,10 @@ private struct ObjectListing {
   mutating func add(_ name: String, _ value: borrowing Cell, isShared: Bool) throws {
     names.append(name)
     let tableType = value.table.map { $0.kind.isStream ? "REALTIME" : "BASIC" }
-    types.append(value.segmentedTable != nil ? "SEGMENTED" : tableType ?? value.elementType.name)
-    forms.append(value.segmentedTable != nil ? "TABLE" : "\(value.form)".uppercased())
+    let suffix = value.vector?.storage == .array ? "[]" : ""
+    types.append(value.segmentedTable != nil ? "SEGMENTED" : tableType ?? value.elementType.name + suffix)
+    let form = value.heapKind == .resource || value.heapKind == .instance ? "SYSOBJ" : "\(value.form)".uppercased()
+    forms.append(value.segmentedTable != nil ? "TABLE" : form)
     let size = try ObjectListing.size(value)
     counts.push(.int(size.rows))
     columns.push(.int(size.columns))

@@ -9,16 +9,18 @@ extension StandardCatalog {
 
   private static let directories: [Builtin] = [
     Builtin(
-      "exists(path)", summary: "Whether there is a file or directory under a path.",
+      "exists(path)",
+      summary: "Whether there is a file or directory under a path; under `dfs://`, a database or a partition with rows.",
       example: Example("exists(\"/no/such/file\")", gives: "false")
     ) { call in
-      let disk = call.session.host.disk
       guard let paths = call[0].vector else {
-        return .bool(try naming(call.name) { try disk.exists(try call.string(0)) })
+        return .bool(try naming(call.name) { try DatabasePaths.exists(try call.string(0), call) })
       }
       let result = try FixedVector(.bool, count: paths.count)
       try naming(call.name) {
-        for row in 0..<paths.count { result.pointer(Int8.self)[row] = try disk.exists(paths.text(at: row)) ? 1 : 0 }
+        for row in 0..<paths.count {
+          result.pointer(Int8.self)[row] = try DatabasePaths.exists(paths.text(at: row), call) ? 1 : 0
+        }
       }
       return .vector(result)
     },

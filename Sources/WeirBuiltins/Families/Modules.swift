@@ -45,6 +45,15 @@ extension StandardCatalog {
       return .missing
     },
     Builtin(
+      "uploadModule(script, [overwrite=false], [encrypt=false])",
+      summary: "Writes the text of a module as its file in the first module directory, and gives the path.",
+      example: Example("try { uploadModule(\"x = 1\") } catch (ex) { print(ex[1].strlen() > 0) }", gives: "true")
+    ) { call in
+      guard try !call.bool(2, default: false) else { throw call.invalid(2, "must be false: modules are not encrypted") }
+      let (text, overwrites) = (try call.string(0), try call.bool(1, default: false))
+      return .string(try naming(call.name) { try call.session.modules.upload(text, overwriting: overwrites, call.session) })
+    }.givingWay,
+    Builtin(
       "clearCachedModules()", summary: "Forgets the modules that were loaded: the next `use` reads their files again.",
       example: Example("clearCachedModules()\ngetLoadedModules().size()", gives: "0")
     ) { call in

@@ -111,11 +111,16 @@ extension StandardCatalog {
     ) { call in
       let values = call.session.site.settings.effectiveValues
       if call.has(0), !call[0].isVoid { return values[try call.string(0)].map { .string($0) } ?? .null(.string) }
-      let names = values.keys.sorted()
-      return .dictionary(
-        try DictionaryObject(
-          keys: try StringVector(names), values: try StringVector(names.map { values[$0] ?? "" }), isOrdered: true))
+      return try configuration(call)
     },
+    Builtin(
+      "getDataNodeConfig(nodeAlias)", summary: "The configuration of a node as a dictionary, as `getConfig` gives it.",
+      example: Example("\"home\" in getDataNodeConfig(getNodeAlias()).keys()", gives: "true")
+    ) { call in
+      let alias = call.session.site.alias
+      guard try call.string(0) == alias else { throw call.invalid(0, "must be the alias of this node, \(alias)") }
+      return try configuration(call)
+    }.givingWay,
     Builtin("getOS()", summary: "The operating system.", example: Example("getOS()", gives: "linux")) { _ in
       .string("linux")
     },
@@ -131,6 +136,14 @@ extension StandardCatalog {
       return .string(try call.string(1, default: ""))
     },
   ]
+
+  private static func configuration(_ call: borrowing Call) throws -> Cell {
+    let values = call.session.site.settings.effectiveValues
+    let names = values.keys.sorted()
+    return .dictionary(
+      try DictionaryObject(
+        keys: try StringVector(names), values: try StringVector(names.map { values[$0] ?? "" }), isOrdered: true))
+  }
 
   private static func workingDirectory(_ call: borrowing Call) throws -> String {
     let disk = call.session.site.host.disk

@@ -118,8 +118,7 @@ extension StandardCatalog {
       case (0, "all"): session.globals.definedNames.forEach { session.globals.remove($0) }
       case (1, "all"): try session.shared.names.forEach { try session.removeShared($0) }
       case (2, "all"): session.functions.removeAll()
-      case (1, _):
-        guard try session.removeShared(name) else { throw KernelError(.name, "there is no shared object `\(name)`") }
+      case (1, _): _ = try session.removeShared(name)
       case (2, _):
         guard session.functions.removeValue(forKey: name) != nil else {
           throw KernelError(.name, "there is no function `\(name)` of a script")
@@ -150,5 +149,5 @@ extension StandardCatalog {
 package enum WeirVersion {
   package static let text = "0.3.0"
   /// Clients choose their way to subscribe by the first number, and refuse to with that of Weir.
-  static let textForClients = "3.00.4 2025.09.01 LINUX x86_64 weir/\(text)"
+  static let textForClients = "3.00.5 2026.02.01 LINUX x86_64 weir/\(text)"
 }

@@ -67,9 +67,6 @@ extension StandardCatalog {
         throw KernelError.unsupported("\(name): an indexed table cannot be made of a stream table")
       }
       let snapshot = try makeTable(call, from: skipped).snapshot
-      if call[skipped].pair != nil, snapshot.rowCount > 0 {
-        throw KernelError.value("The initial size of a keyed/indexed table must be 0.")
-      }
       let key = isKeyGiven ? try call.strings(0) : Array(snapshot.names.prefix(1))
       return .table(
         try Table.keyed(snapshot, kind: kind, by: key, timeColumns: isLatest && isKeyGiven ? try call.strings(1) : []))

@@ -29,6 +29,17 @@ extension StandardCatalog {
       return .missing
     },
     Builtin(
+      "getStreamTableTimestamp(streamTable)",
+      summary: "The name of the column that `setStreamTableTimestamp` has chosen; an empty string without one.",
+      example: Example(
+        "t = streamTable(1:0, `id`received, [INT, TIMESTAMP])\nsetStreamTableTimestamp(t, `received)\n"
+          + "getStreamTableTimestamp(t)", gives: "received")
+    ) { call in
+      let table = try call.table(0)
+      guard table.kind.isStream else { throw call.expected(0, "a stream table") }
+      return .string(table.snapshot.stampedColumn ?? "")
+    }.givingWay,
+    Builtin(
       "mvccTable([X], [colNames], [colTypes], [path], [tableName], [defaultValues|defaultValue], [allowNull], args...)",
       summary:
         "A table that many read and write at once: a reader sees the version that was there when it began. Of columns, of a table, or with `capacity:size`, names "

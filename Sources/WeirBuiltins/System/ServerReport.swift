@@ -52,14 +52,19 @@ struct ServerReport {
     case "mode": return .int(3)
     case "state": return .int(1)
     case "workerNum", "executorNum": return .int(session.host.threads.parallelism)
-    case "connectionNum", "runningTasks", "queuedTasks": return .int(0)
+    case "connectionNum": return .int(session.peer?.connections().open ?? 0)
+    case "maxConnections": return .int(min(session.peer?.connections().limit ?? 0, Int(Int32.max)))
+    case "runningTasks", "queuedTasks": return .int(0)
     case "runningJobs": return .int(jobs.running)
     case "queuedJobs": return .int(jobs.waiting)
     case "memoryUsed": return .long(BufferPool.memory.used)
     case "memoryAlloc": return .long(BufferPool.memory.used + BufferPool.memory.idle)
-    case "maxMemSize" where MemoryLimit.bytes < .max: return .double(Double(MemoryLimit.bytes) / 1_073_741_824)
+    case "maxMemSize":
+      let available = Double(SystemMemory.usedBytes) + Double(SystemMemory.freeBytes)
+      return .double((MemoryLimit.bytes < .max ? Double(MemoryLimit.bytes) : available) / 1_073_741_824)
+    case "avgLoad": return .double(Double(jobs.running) / Double(session.host.threads.parallelism))
     case "isLeader": return .bool(true)
-    case "avgLoad", "jobLoad", "cpuUsage", "diskFreeSpaceRatio": return .null(.double)
+    case "jobLoad", "cpuUsage", "diskFreeSpaceRatio": return .null(.double)
     default: return .null(.long)
     }
   }

@@ -145,6 +145,27 @@ package final class ModuleLibrary {
     try disk.replace(target, with: PackedModule.encode(try disk.contents(of: file)))
   }
 
+  /// Writes a module's text into the first search directory, under the name that the text declares.
+  /// - Returns: the path of the file.
+  /// - Throws: `UnitErrors` for syntax errors, `.value` for a text that is no module, `.io`.
+  package func upload(_ text: String, overwriting: Bool, _ session: SessionContext) throws -> String {
+    let statements = try read(session.addSource(text, name: "module"), [], session).statements
+    guard case .module(let words)? = statements.first?.kind, let directory = directories.first else {
+      throw KernelError.value("the text must begin with `module NAME`")
+    }
+    let path = words.map(\.text)
+    guard path.allSatisfy(SessionContext.isIdentifier) else { throw KernelError.value("the module has an invalid name") }
+    let (folder, disk) = (path.dropLast().reduce(directory) { FilePath.join($0, $1) }, session.host.disk)
+    let target = FilePath.join(directory, path.joined(separator: "/") + ModuleLibrary.textEnding)
+    guard try overwriting || !disk.exists(target) else {
+      throw KernelError(.io, "'\(target)' is there already; `overwrite` replaces it")
+    }
+    try disk.makeDirectories(folder)
+    try disk.replace(target, with: ForeignBytes.bytes(of: text))
+    loaded[path.joined(separator: "::")] = nil
+    return target
+  }
+
   /// Runs `body` with another first search directory.
   private func searching<Result>(_ directory: String?, _ body: () throws -> Result) rethrows -> Result {
     let known = directories

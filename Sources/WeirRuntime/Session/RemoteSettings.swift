@@ -34,11 +34,17 @@ package final class RemotePeer: Sendable {
   /// The address that the client has reached.
   package let localAddress: String
   package let localPort: Int
+  /// The open connections of the server and their limit. Clients balance their load by these numbers.
+  package let connections: @Sendable () -> (open: Int, limit: Int)
   let loginFailures = Atomic(0)
 
   private static let loginFailuresMax = 10
 
-  package init(address: String, port: Int, localAddress: String, localPort: Int) {
+  package init(
+    address: String, port: Int, localAddress: String, localPort: Int,
+    connections: @escaping @Sendable () -> (open: Int, limit: Int) = { (0, 0) }
+  ) {
+    self.connections = connections
     (self.address, self.port, self.localAddress, self.localPort) = (address, port, localAddress, localPort)
   }
 

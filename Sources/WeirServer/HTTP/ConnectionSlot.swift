@@ -3,7 +3,7 @@ import Synchronization
 
 /// An admitted connection: its deadlines, and whether it has logged in. Thread-safe.
 package final class ConnectionSlot: Sendable {
-  private let resources: ServerResources
+  let resources: ServerResources
   /// The uptime in nanoseconds by which the connection has to make progress; `.max` for none.
   private let deadline: Atomic<UInt64>
   private let headerDeadline: UInt64

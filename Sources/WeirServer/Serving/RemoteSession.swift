@@ -14,7 +14,8 @@ package final class ServerClient: Sendable {
     let (remote, local) = (channel.remoteAddress, channel.localAddress)
     peer = RemotePeer(
       address: remote?.ipAddress ?? "", port: remote?.port ?? 0, localAddress: local?.ipAddress ?? "",
-      localPort: local?.port ?? 0)
+      localPort: local?.port ?? 0,
+      connections: { [resources = slot.resources] in (resources.connectionCount, resources.limits.connections) })
     (self.slot, eventLoop) = (slot, channel.eventLoop)
   }
 }

@@ -2,7 +2,7 @@ import WeirTables
 
 extension DatabaseTable {
   /// Inserts rows by key: in each partition, the first row with the key gets the new values; rows with new keys are
-  /// appended.
+  /// appended, all of them, also when several have one key.
   ///
   /// - Parameters:
   ///   - keyColumns: form the key together with the partitioning columns.
@@ -68,21 +68,16 @@ private struct PartitionMerge {
     // The first row of a key: an old one, or the first new one of it.
     let batch = try BatchKeys(keys.map { all[$0] })
     var targets: [Int] = []
-    var added: [Int: Int] = [:]
+    var added: [Int] = []
     for row in oldCount..<oldCount + newCount {
       try Interruption.check(atRow: row)
       let first = batch.firstRow(equalTo: row)
-      if first < oldCount {
-        targets.append(first)
-      } else {
-        if added[first] == nil { added[first] = oldCount + added.count }
-        targets.append(added[first] ?? 0)
-      }
+      targets.append(first < oldCount ? first : oldCount + added.count)
+      if first >= oldCount { added.append(row) }
     }
     var changed: Set<Int> = []
     columns = try all.indices.map { index in
-      var source = Array(0..<oldCount + added.count)
-      for (first, target) in added { source[target] = first }
+      var source = Array(0..<oldCount) + added
       for (place, target) in targets.enumerated() {
         let row = oldCount + place
         if ignoresNull, all[index].isNull(at: row) { continue }

@@ -3,7 +3,8 @@ package protocol ContentComparable: AnyObject {
   func hasSameContent(as other: AnyObject) throws -> Bool
 }
 
-/// Deep equality of form, type and elements: `eqObj`. Integers are one type, however wide.
+/// Deep equality of form, type and elements: `eqObj`. Integers are one type, however wide, and so are
+/// STRING and SYMBOL.
 package enum ObjectEquality {
   /// - Parameters:
   ///   - tolerance: the maximum difference of equal floats; 0 for exact equality.
@@ -40,17 +41,21 @@ package enum ObjectEquality {
   ) -> Bool {
     let types = (left.elementType, right.elementType)
     if left.isNull || right.isNull {
-      return left.isNull && right.isNull && (ignoringType || types.0 == types.1 || areIntegers(types.0, types.1))
+      return left.isNull && right.isNull && (ignoringType || areAlike(types.0, types.1) || types.0 == .void || types.1 == .void)
     }
     if types.0 == types.1 {
       guard types.0.isFloating, tolerance > 0 else { return left.scale == right.scale && KeyHash.equals(left, right) }
       return abs(left.rawDouble - right.rawDouble) <= tolerance
     }
     if areIntegers(types.0, types.1) { return left.rawInteger == right.rawInteger }
-    guard ignoringType else { return false }
+    guard ignoringType || areAlike(types.0, types.1) else { return false }
     if let first = left.stringValue, let second = right.stringValue { return first.hasSameBytes(as: second) }
     guard types.0.isNumeric, types.1.isNumeric else { return false }
     return asDouble(left) == asDouble(right)
+  }
+
+  private static func areAlike(_ left: ElementType, _ right: ElementType) -> Bool {
+    left == right || areIntegers(left, right) || (left, right) == (.string, .symbol) || (left, right) == (.symbol, .string)
   }
 
   private static func areIntegers(_ left: ElementType, _ right: ElementType) -> Bool {
@@ -65,7 +70,7 @@ package enum ObjectEquality {
 
   private static func vectors(_ left: Vector, _ right: Vector, _ tolerance: Double) throws -> Bool {
     if left === right { return true }
-    guard left.count == right.count, left.type == right.type || areIntegers(left.type, right.type),
+    guard left.count == right.count, areAlike(left.type, right.type),
       left.scale == right.scale,
       (left.storage == .array) == (right.storage == .array)
     else {

@@ -110,3 +110,8 @@ extension Table {
     }
   }
 }
+
+extension TableSnapshot {
+  /// The column that gets the time at which rows are added.
+  package var stampedColumn: String? { intake.stamp?.column }
+}
