@@ -19,6 +19,8 @@ extension LanguageCatalog {
 
     hape searchSql
 
+    getStreamTopology
+
     cumimax cumimin explainAccess getMvccStat isDict isMatrix isPair isSet isTuple saveChart scriptDirectory
     """.split(whereSeparator: \.isWhitespace).map(String.init))
 }

@@ -11,7 +11,7 @@ import WeirWire
 /// All built-in functions of the language, from all modules.
 package enum LanguageCatalog {
   package static let declarations =
-    StandardCatalog.declarations + StreamCatalog.declarations
+    StandardCatalog.declarations + StreamCatalog.declarations + [streamTopology]
     + SeriesCatalog.declarations + ClusterCatalog.declarations + WideCatalog.declarations
     + SearchCatalog.declarations + WireCatalog.declarations + ParquetCatalog.declarations
 

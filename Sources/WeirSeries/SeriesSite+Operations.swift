@@ -63,7 +63,7 @@ extension SeriesSite {
 }
 
 extension SeriesStream {
-  fileprivate var lagRows: Int {
+  var lagRows: Int {
     var rows = source.store.isNoted ? max(0, source.store.count - source.store.announcedCount) : 0
     for entry in queue { rows += entry.input.inserted.count }
     for step in backlog { if case .input(let input) = step.work { rows += input.inserted.count } }

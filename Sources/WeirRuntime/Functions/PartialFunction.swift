@@ -56,7 +56,7 @@ package final class PartialFunction: Function, @unchecked Sendable {
   }
 
   /// The fixed arguments and the holes, in the order of the parameters of `target`.
-  func boundValues() -> [EmbeddedValue] { (0..<bound.count).map { EmbeddedValue(bound[$0].copy()) } }
+  package func boundValues() -> [EmbeddedValue] { (0..<bound.count).map { EmbeddedValue(bound[$0].copy()) } }
 
   /// Whether the function may change one of the fixed arguments.
   func mayChange(_ index: Int) -> Bool {

@@ -40,6 +40,8 @@ final class SeriesStream {
   /// Whether the core has changed since it was last saved.
   var needsCheckpoint = false
   var isPaused = false
+  /// The rows that the source has handed over in this process.
+  var receivedRowCount = 0
   /// What happened to the source during a pause, and when.
   var queue: [(input: StreamInput, time: Int64)] = []
   /// Whether there may be something to write.
@@ -137,6 +139,7 @@ final class SeriesStream {
   func take(aligned input: StreamInput, now: Int64) {
     guard !isPaused || suspension != nil else { return queue.append((input, now)) }
     isDirty = true
+    receivedRowCount += input.inserted.count
     if suspension != nil {
       for case let rows? in [input.deleted, input.replaced] {
         unwrittenFrom = min(unwrittenFrom, firstIntervalStart(over: rows.earliestTick))

@@ -50,6 +50,15 @@ final class EngineOutput {
     table = nil
   }
 
+  /// The table, engine or function that takes the results.
+  var destination: Cell? {
+    switch receiver {
+    case .nobody: nil
+    case .table(let value): value.cell.copy()
+    case .function(let handler, _, _, _): .function(handler)
+    }
+  }
+
   /// The table in memory that takes results; nil for another engine, a function, and a table that others change.
   private let table: Table?
 

@@ -116,6 +116,15 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     }
   }
 
+  /// The engine in the graph of streams. Unlike `status`, it does not measure the states.
+  func node(in session: SessionContext) throws -> StreamNode {
+    var node = StreamNode(.engine, name, detail: engineKind.rawValue)
+    if let destination = output.destination { node.targets = StreamNode.ids(fedBy: destination, in: session) }
+    (node.rows, node.lateRows) = try hold { (rowCounts.reduce(0, +), core.droppedRowCount) }
+    node.error = lastError.withLock { $0 }
+    return node
+  }
+
   /// The bytes of the states as a snapshot has them.
   private func memoryUsed() throws -> Int? {
     try states?.encode().reduce(0) { $0 + (try MemorySize.bytes(.vector($1))) }

@@ -33,7 +33,8 @@ enum SubscriptionArguments {
     let hasRemoved = try call.bool(Place.changes, default: false)
     let table = try remote?.table ?? streamTable(name, call.session, hasRemoved: hasRemoved)
     let filterColumn = try remote.map { $0.filterColumn } ?? StreamHub.of(call.session).filterColumn(of: table)
-    let options = try options(call)
+    var options = try options(call)
+    options.targets = StreamNode.ids(fedBy: call[Place.handler], in: call.session)
     let offset = try offset(call)
     let isTimeSeries = remote == nil && call.session.shared.value(name) == nil
     if isTimeSeries {

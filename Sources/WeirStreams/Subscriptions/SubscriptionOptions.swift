@@ -14,4 +14,6 @@ struct SubscriptionOptions: Sendable {
   var persistsOffset = false
   /// The handler gets the offset of the last row as its second argument.
   var needsOffset = false
+  /// The ids of the `StreamNode`s that the handler was given or names.
+  var targets: [String] = []
 }

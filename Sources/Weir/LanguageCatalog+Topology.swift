@@ -1,0 +1,56 @@
+import WeirRuntime
+import WeirSeries
+import WeirStreams
+import WeirTables
+
+// The one function that needs both the subscriptions and the time-series databases.
+extension LanguageCatalog {
+  static let streamTopology = Builtin(
+    "getStreamTopology()",
+    summary:
+      "The graph of stream tables, subscriptions, engines and time-series streams: a row for each, with its source, "
+      + "its targets (one on each line), and its counts of rows.",
+    example: Example(
+      "share streamTable(1:0, [`a], [INT]) as graphedExample\ninsert into graphedExample values(7)\n"
+        + "exec rowCount from getStreamTopology() where name = `graphedExample",
+      gives: "[1]")
+  ) { call in
+    var nodes = try StreamNode.all(in: call.session)
+    nodes += try SeriesSite.of(call.session).streamProgress().map(StreamNode.init)
+    nodes += seriesTables(around: nodes)
+    var columns = StatusColumns(nodes)
+    try columns.text("id") { $0.id }
+    try columns.text("kind") { $0.kind.rawValue }
+    try columns.text("name") { $0.name }
+    try columns.text("detail") { $0.detail }
+    try columns.text("source") { $0.source }
+    try columns.text("targets") { $0.targets.joined(separator: "\n") }
+    try columns.number("rowCount") { $0.rows }
+    try columns.number("backlog") { $0.backlogRows }
+    try columns.number("lateRows") { $0.lateRows }
+    try columns.number("failedRows") { $0.failedRows }
+    try columns.text("lastError") { $0.error }
+    return .table(try columns.table())
+  }
+
+  /// Nodes for the tables that are read or written and not shared, such as time-series tables.
+  private static func seriesTables(around nodes: [StreamNode]) -> [StreamNode] {
+    let prefix = StreamNode.Kind.table.id("")
+    let named = Set(nodes.flatMap { [$0.source] + ($0.kind == .stream ? $0.targets : []) })
+    return named.subtracting(nodes.map(\.id) + [""]).sorted().map {
+      StreamNode(.table, String($0.dropFirst(prefix.count)), detail: "table")
+    }
+  }
+}
+
+extension StreamNode {
+  fileprivate init(_ stream: SeriesSite.StreamProgress) {
+    self.init(.stream, stream.name, detail: stream.status)
+    source = Kind.table.id(stream.source)
+    targets = [Kind.table.id(stream.target)]
+    rows = stream.rows
+    backlogRows = stream.backlogRows
+    lateRows = stream.lateRows
+    error = stream.error
+  }
+}
