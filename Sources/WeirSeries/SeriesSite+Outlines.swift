@@ -3,7 +3,11 @@ import WeirRuntime
 extension SeriesSite {
   package func outlines() throws -> [TimeSeriesOutline] {
     try withLock(on: .all) {
-      try databases.map { TimeSeriesOutline(name: $0.name, tables: try $0.members.map(outline)) }
+      try databases.map { database in
+        // A row count tells about the rows, so tables that the user may not read are left out.
+        let readable = database.members.filter { (try? require(.read, toAllOf: $0)) != nil }
+        return TimeSeriesOutline(name: database.name, tables: try readable.map(outline))
+      }
     }
   }
 

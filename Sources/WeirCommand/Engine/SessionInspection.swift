@@ -45,7 +45,7 @@ struct SessionInspection: Inspection {
     }
   }
 
-  private static func signature(_ name: String, _ function: Function) -> String {
+  static func signature(_ name: String, _ function: Function) -> String {
     let parameters = function.parameters.list.map { parameter in
       let name = (parameter.isMutable ? "mutable " : "") + parameter.name + (parameter.isVariadic ? "..." : "")
       return parameter.isOptional ? "[\(name)]" : name
@@ -128,8 +128,14 @@ struct SessionInspection: Inspection {
       let database = try databases.database(directory)
       return DatabaseEntry(
         name: directory,
-        tables: try database.tableNames.map { try Self.entry($0, try databases.table($0, in: database)) })
+        tables: try database.tableNames.filter { try AccessGate.permits(.read, to: secured($0, in: directory)) }.map {
+          try Self.entry($0, try databases.table($0, in: database))
+        })
     }
+  }
+
+  private func secured(_ table: String, in directory: String) -> SecuredObject {
+    SecuredObject(.partitioned, database: directory, table: table)
   }
 
   /// Nil if the value is no table.

@@ -44,6 +44,13 @@ package final class WideSite: SiteService {
     return table
   }
 
+  /// The tables that the user may read.
+  package func tableNames() throws -> [(instance: String, name: String)] {
+    try onDisk { try store.schemas() }.filter { try AccessGate.permits(.read, to: $0.secured) }.map {
+      ($0.instance, $0.name)
+    }
+  }
+
   /// Makes a table unless it exists.
   func make(_ schema: WideSchema, logHours: Int) throws -> (table: WideTable, isNew: Bool) {
     var schema = schema

@@ -77,6 +77,16 @@ final class WideStore: @unchecked Sendable {
 
   func drop(_ table: WideTable) throws { try lock.withLock { try table.drop() } }
 
+  /// The schemas of all tables.
+  /// - Throws: `.io` when a manifest is damaged.
+  func schemas() throws -> [WideSchema] {
+    func entries(_ path: String) throws -> [String] {
+      guard try home.disk.status(of: path)?.kind == .directory else { return [] }
+      return try home.disk.list(path).sorted().map { FilePath.join(path, $0) }
+    }
+    return try entries(directory()).flatMap(entries).compactMap { try WideManifest.read(in: $0, on: home.disk)?.schema }
+  }
+
   /// Says that a table is missing, and lists the tables of its instance.
   func missingText(_ name: String, in instance: String) throws -> String {
     let parent = directory(instance)
