@@ -78,6 +78,7 @@ package final class ServerResources: Sendable {
     (workers, clock) = (RequestThreads(on: host.threads), host.clock)
   }
 
+  package var usesTLS: Bool { tls != nil }
   package var isStopping: Bool { stopping.load(ordering: .sequentiallyConsistent) }
 
   /// Runs `work` at once on a worker thread.

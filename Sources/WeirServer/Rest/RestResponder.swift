@@ -64,7 +64,12 @@ final class RestResponder: HTTPResponder {
     (self.port, self.channel, client) = (port, channel, slot.map { ServerClient(channel, $0) })
   }
 
+  func servesPage(at path: String) -> Bool { port.server.console?.serves(path) == true }
+
   func screen(_ request: HTTPRequest) -> HTTPScreening {
+    if let client, let screening = port.server.console?.screen(request, client, port.server, channel) {
+      return screening
+    }
     guard let client, let route = Route(path: request.path) else {
       return .answer(response(for: ServerRefusal(404, "there is nothing at this path")))
     }

@@ -97,7 +97,9 @@ package struct ServerOptions: Sendable {
 
   /// The files that remote sessions may use.
   /// - Throws: when a directory of `--allow-files` is missing.
-  package func fileRules(_ site: SiteSettings, modules: [String], on disk: any Disk) throws -> FileRules {
+  package func fileRules(
+    _ site: SiteSettings, modules: [String], opensWorkingDirectory: Bool = true, on disk: any Disk
+  ) throws -> FileRules {
     var rules = FileRules()
     for directory in allowedDirectories {
       guard try disk.status(of: directory)?.kind == .directory else {
@@ -106,8 +108,8 @@ package struct ServerOptions: Sendable {
       try rules.allow(.all, below: directory, on: disk)
     }
     // A user without a home directory has none to compare with.
-    if allowedDirectories.isEmpty, passwordFile == nil, case let working = try disk.canonical("."), working != "/",
-      working != (try? disk.canonical("~"))
+    if opensWorkingDirectory, allowedDirectories.isEmpty, passwordFile == nil,
+      case let working = try disk.canonical("."), working != "/", working != (try? disk.canonical("~"))
     {
       try rules.allow(.visibleFiles, below: working, on: disk)
     }

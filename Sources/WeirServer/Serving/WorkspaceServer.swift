@@ -7,11 +7,17 @@ import WeirRuntime
 package final class WorkspaceServer: Sendable {
   package let site: Site
   package let resources: ServerResources
-  private let moduleDirectories: [String]
+  package let moduleDirectories: [String]
   /// The sessions that run a request.
   private let running = Mutex<[ObjectIdentifier: RemoteSession]>([:])
   var requests: RequestRecorder { resources.requests }
   let homeSize = HomeSize()
+  private let page = Mutex<ConsolePage?>(nil)
+  /// The console of the HTTP port; nil for none.
+  package var console: ConsolePage? {
+    get { page.withLock { $0 } }
+    set { page.withLock { $0 = newValue } }
+  }
   private let tlsFailures = Mutex<(count: Int, nextReport: Int64)>((0, .min))
 
   package init(_ site: Site, _ resources: ServerResources, moduleDirectories: [String]) {
