@@ -83,13 +83,14 @@ let package = Package(
         "WeirSyntax", "WeirTables", "WeirHost",
       ]),
     .target(name: "CManual"),
+    .target(name: "CConsole", exclude: ["Page"]),
     .target(name: "CEditLine", linkerSettings: [.linkedLibrary("edit")]),
     .target(
       name: "WeirCommand",
       dependencies: [
         "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
         "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor", "CManual", "WeirFlink",
-        "WeirWire",
+        "WeirWire", "CConsole",
       ]),
     .target(
       name: "WeirC",

@@ -3,7 +3,7 @@ import WeirHost
 import WeirRuntime
 
 /// Stops one run of a script that takes too long, and none behind it.
-final class TimeLimit: Sendable {
+package final class TimeLimit: Sendable {
   private let deadline: Deadline
   /// That of the run; nil when it is over.
   private let running: Mutex<Cancellation?>
@@ -19,7 +19,7 @@ final class TimeLimit: Sendable {
   /// Runs `body`, which `cancellation` stops.
   /// - Parameter duration: nil for no limit.
   /// - Throws: what `body` throws, and `HostError` when no thread can be started.
-  static func watching<Result>(
+  package static func watching<Result>(
     _ duration: Duration?, _ cancellation: Cancellation, on host: Host, _ body: () throws -> Result
   ) throws -> Result {
     guard let duration else { return try body() }

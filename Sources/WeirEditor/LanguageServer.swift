@@ -34,7 +34,7 @@ package final class LanguageServer {
   /// Whether the client shows Markdown, and symbols as a tree.
   private(set) var client = (showsMarkdown: true, nestsSymbols: false)
 
-  /// - Parameter write: sends bytes to the client.
+  /// - Parameter write: sends the JSON text of a message to the client.
   package init(host: Host, options: Options, write: @escaping (String) -> Void) {
     (self.options, self.write, workspace) = (options, write, EditorWorkspace(host: host))
   }
@@ -59,6 +59,13 @@ package final class LanguageServer {
     }
     publishDiagnostics()
     return phase == .shutDown
+  }
+
+  /// Handles one message of a client that has no stream, and publishes the diagnostics that are due.
+  package func handle(_ message: JSONValue) {
+    dispatch(message)
+    publishDiagnostics()
+    workspace.retired = nil
   }
 
   /// Handles all messages that these bytes complete.
@@ -89,7 +96,7 @@ package final class LanguageServer {
   // MARK: JSON-RPC
 
   private func dispatch(_ message: JSONValue) {
-    let id = message.member("id").flatMap { $0.number.map(EditorJSON.raw) ?? $0.text.map(EditorJSON.string) }
+    let id = message.member("id")?.requestID
     guard let method = message.member("method")?.text else {
       // The server sends no requests, so no response is awaited.
       if message.member("result") != nil || message.member("error") != nil { return }
@@ -104,12 +111,7 @@ package final class LanguageServer {
   }
 
   private func respond(to id: EditorJSON, with result: Result<EditorJSON, EditorRequestError>) {
-    switch result {
-    case .success(let value): send(["jsonrpc": "2.0", "id": id, "result": value])
-    case .failure(let error):
-      let details: EditorJSON = ["code": .number(error.code.rawValue), "message": .string(error.message)]
-      send(["jsonrpc": "2.0", "id": id, "error": details])
-    }
+    send(.response(to: id, result))
   }
 
   private func notify(_ method: String, _ parameters: EditorJSON) {
@@ -119,10 +121,7 @@ package final class LanguageServer {
   /// Writes a warning to the editor's log.
   func log(_ text: String) { notify("window/logMessage", ["type": .number(2), "message": .string(text)]) }
 
-  private func send(_ message: EditorJSON) {
-    let body = message.text
-    write("Content-Length: \(body.utf8.count)\r\n\r\n\(body)")
-  }
+  private func send(_ message: EditorJSON) { write(message.text) }
 
   // MARK: Requests
 

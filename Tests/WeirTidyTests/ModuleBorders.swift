@@ -23,7 +23,7 @@ enum ModuleBorders {
     "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"],
     "WeirEditor": ["Weir"],
     "WeirFlink": ["WeirServer"],
-    "WeirCommand": ["WeirFlink", "WeirEditor", "CEditLine", "CManual"],
+    "WeirCommand": ["WeirFlink", "WeirEditor", "CEditLine", "CManual", "CConsole"],
     "WeirMain": ["WeirCommand"],
     "WeirC": ["WeirCommand"],
     "WeirBench": ["Weir"],

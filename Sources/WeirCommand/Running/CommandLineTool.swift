@@ -12,6 +12,8 @@ package struct CommandLineTool: Sendable {
   package let makeEngine: EngineFactory
   var settings = RunSettings()
   var site = SiteSettings()
+  /// Whether `serve` prints the address of its page.
+  var announcesConsole = false
   let notices: Notices
 
   package init(

@@ -6,7 +6,11 @@ extension Subcommand {
     Subcommand(
       word: "lsp", usage: "weir [--module-dir DIR]... [--portable] lsp",
       summary: "is the language server for editors, on standard input and output.",
-      run: { tool, words throws(UsageError) in try tool.serveEditor(words) })
+      run: { tool, words throws(UsageError) in try tool.serveEditor(words) }),
+    Subcommand(
+      word: "mcp", usage: "weir mcp [--allow-files DIR]... [--time-limit SECONDS] [OPTION...]",
+      summary: "lets an assistant run scripts, by the Model Context Protocol; see 'weir mcp --help'.",
+      run: { tool, words throws(UsageError) in try tool.serveAssistant(words) }),
   ]
 }
 
@@ -21,13 +25,11 @@ extension CommandLineTool {
     options.version = version
     options.moduleDirectories = settings.moduleDirectories + own.moduleDirectories
     options.isPortable = settings.isPortable || own.isPortable
-    options.topic = { word in
-      LanguageTopic.named(word).map { EditorHelp(heading: $0.form, summary: $0.summary, example: $0.example) }
-    }
+    options.topic = LanguageTopic.editorHelp
     options.scripts = { try ScriptFolder.files(in: $0, endings: Self.scriptEndings, on: host.disk) }
     if streams.input.isTerminal { streams.report("weir: waiting for the messages of an editor; Ctrl-D ends") }
     let server = LanguageServer(host: host, options: options) { message in
-      streams.output.write(message)
+      streams.output.write("Content-Length: \(message.utf8.count)\r\n\r\n\(message)")
       streams.output.flush()
     }
     do {
@@ -37,5 +39,12 @@ extension CommandLineTool {
       streams.report("weir: \(error)")
       return .inputOutput
     }
+  }
+}
+
+extension LanguageTopic {
+  /// The help on a keyword, for the language server.
+  static func editorHelp(on word: String) -> EditorHelp? {
+    named(word).map { EditorHelp(heading: $0.form, summary: $0.summary, example: $0.example) }
   }
 }

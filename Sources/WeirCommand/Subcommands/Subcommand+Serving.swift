@@ -143,6 +143,7 @@ extension CommandLineTool {
     guard let engine = engine(of: request.script) as? SessionEngine else { return .usage }
     let server = WorkspaceServer(engine.session.site, resources, moduleDirectories: modules)
     let isEnding = EndRequest()
+    server.console = .builtIn(version: version)
     // The default home is opened at its first use, so that servers which store nothing can run side by side.
     if request.settings.home ?? HomeDirectory.named != nil {
       _ = try engine.session.site.databases.home.open()
@@ -183,6 +184,7 @@ extension CommandLineTool {
       streams.report("weir: \(error)")
       return .inputOutput
     }
+    announceConsole(on: rest, of: server)
     if let damage = server.site.users.damage {
       streams.report("weir: \(damage.text)" + (damage.hint.map { "; " + $0 } ?? ""))
     }

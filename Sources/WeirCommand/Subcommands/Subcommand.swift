@@ -10,7 +10,7 @@ struct Subcommand: Sendable {
   /// Parses the words after the name, and does the work.
   let run: @Sendable (CommandLineTool, [String]) throws(UsageError) -> ExitCode
 
-  static let all: [Subcommand] = testing + editing + serving + backups + remote + flink + search + examples
+  static let all: [Subcommand] = testing + editing + console + serving + backups + remote + flink + search + examples
 
   static func named(_ word: String) -> Subcommand? { all.first { $0.word == word } }
 

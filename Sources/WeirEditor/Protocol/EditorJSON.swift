@@ -2,18 +2,18 @@ import WeirAnalytics
 import WeirRuntime
 
 /// A JSON value that the server sends, written with Swift's literals.
-enum EditorJSON: Sendable {
+package enum EditorJSON: Sendable {
   /// JSON text, such as the digits of a request's id.
   case raw(String)
   case string(String)
   case array([EditorJSON])
   case object([(String, EditorJSON?)])
 
-  static let null = EditorJSON.raw("null")
+  package static let null = EditorJSON.raw("null")
 
-  static func number(_ value: Int) -> EditorJSON { .raw(String(value)) }
+  package static func number(_ value: Int) -> EditorJSON { .raw(String(value)) }
 
-  var text: String {
+  package var text: String {
     var writer = JSONWriter()
     write(to: &writer)
     return writer.text
@@ -44,15 +44,15 @@ enum EditorJSON: Sendable {
 extension EditorJSON: ExpressibleByDictionaryLiteral, ExpressibleByArrayLiteral, ExpressibleByStringLiteral,
   ExpressibleByBooleanLiteral
 {
-  init(dictionaryLiteral members: (String, EditorJSON?)...) { self = .object(members) }
-  init(arrayLiteral elements: EditorJSON...) { self = .array(elements) }
-  init(stringLiteral text: String) { self = .string(text) }
-  init(booleanLiteral value: Bool) { self = .raw(value ? "true" : "false") }
+  package init(dictionaryLiteral members: (String, EditorJSON?)...) { self = .object(members) }
+  package init(arrayLiteral elements: EditorJSON...) { self = .array(elements) }
+  package init(stringLiteral text: String) { self = .string(text) }
+  package init(booleanLiteral value: Bool) { self = .raw(value ? "true" : "false") }
 }
 
 /// An error response of JSON-RPC.
-struct EditorRequestError: Error {
-  enum Code: Int {
+package struct EditorRequestError: Error {
+  package enum Code: Int {
     case parseError = -32700
     case invalidRequest = -32600
     case methodNotFound = -32601
@@ -61,17 +61,32 @@ struct EditorRequestError: Error {
     case requestFailed = -32803
   }
 
-  let code: Code
-  let message: String
+  package let code: Code
+  package let message: String
 
-  init(_ code: Code, _ message: String) { (self.code, self.message) = (code, message) }
+  package init(_ code: Code, _ message: String) { (self.code, self.message) = (code, message) }
+}
+
+extension EditorJSON {
+  /// The response of JSON-RPC to a request.
+  package static func response(to id: EditorJSON, _ result: Result<EditorJSON, EditorRequestError>) -> EditorJSON {
+    switch result {
+    case .success(let value): return ["jsonrpc": "2.0", "id": id, "result": value]
+    case .failure(let error):
+      let details: EditorJSON = ["code": .number(error.code.rawValue), "message": .string(error.message)]
+      return ["jsonrpc": "2.0", "id": id, "error": details]
+    }
+  }
 }
 
 extension JSONValue {
+  /// A number or string as the id of a request.
+  package var requestID: EditorJSON? { number.map(EditorJSON.raw) ?? text.map(EditorJSON.string) }
+
   /// The member at a path of names.
-  func member(at path: String...) -> JSONValue? { path.reduce(self) { $0?.member($1) } }
+  package func member(at path: String...) -> JSONValue? { path.reduce(self) { $0?.member($1) } }
 
-  var wholeNumber: Int? { number.flatMap { Int($0) } }
+  package var wholeNumber: Int? { number.flatMap { Int($0) } }
 
-  var isTrue: Bool { if case .bool(true) = self { true } else { false } }
+  package var isTrue: Bool { if case .bool(true) = self { true } else { false } }
 }

@@ -1,0 +1,103 @@
+// The list of variables and tables beside the editor.
+
+import { byId, compact, counted, html } from "./dom.js";
+
+export class Catalog {
+  #content = null;
+  /** The sources of the tables whose columns are shown. */
+  #opened = new Set();
+  /** The columns and row counts that a query has found, by source. */
+  #queried = new Map();
+
+  /** `show` runs a script, `insert` types a name into the editor, and `onLoad` gets each new catalog. */
+  constructor(connection, { show, insert, onLoad }) {
+    Object.assign(this, { connection, show, insert, onLoad });
+    byId("catalog-filter").addEventListener("input", () => this.#draw());
+    byId("catalog-reload").addEventListener("click", () => this.load());
+    byId("catalog").addEventListener("keydown", (event) => this.#press(event));
+  }
+
+  async load() {
+    try {
+      this.#content = await this.connection.request("catalog");
+    } catch (error) {
+      return byId("catalog").replaceChildren(html("p", { class: "bad" }, error.message));
+    }
+    this.#draw();
+    this.onLoad(this.#content);
+  }
+
+  #press(event) {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    const buttons = [...byId("catalog").querySelectorAll("button")];
+    if (!step) return;
+    event.preventDefault();
+    buttons[buttons.indexOf(document.activeElement) + step]?.focus();
+  }
+
+  #draw() {
+    if (!this.#content) return;
+    const { groups, variables, functions, failures } = this.#content;
+    const word = byId("catalog-filter").value.toLowerCase();
+    const matches = (name) => name.toLowerCase().includes(word);
+    const section = (name, items, note) => items.length > 0 && [html("h2", { title: name }, name), html("ul", {}, items), note];
+    const sources = new Set(groups.flatMap(({ tables }) => tables.map(({ source }) => source)));
+    const nodes = [
+      ...groups.map(({ name, tables, count }) => {
+        const found = tables.filter((table) => matches(`${name}.${table.name}`) || table.columns.some((column) => matches(column.name)));
+        const rest = count > tables.length && html("p", {}, `and ${counted(count - tables.length, "more table")}`);
+        return section(name, found.map((table) => this.#table(table)), rest);
+      }),
+      section("Variables", variables.filter(({ name }) => !sources.has(name) && matches(name)).map((variable) => this.#variable(variable))),
+      section("Functions", functions.filter(matches).map((signature) => this.#function(signature))),
+      failures.map((text) => html("p", { class: "bad" }, text)),
+    ].flat().filter(Boolean);
+    const focused = document.activeElement?.dataset?.key;
+    const nothing = html("p", {}, word ? "Nothing has this name." : "Your tables and variables will be listed here.");
+    byId("catalog").replaceChildren(...(nodes.length ? nodes : [nothing]));
+    if (focused) [...byId("catalog").querySelectorAll("button")].find(({ dataset }) => dataset.key === focused)?.focus();
+  }
+
+  #entry(key, attributes, name, note) {
+    return html("button", { "data-key": key, ...attributes }, html("span", {}, name), html("small", {}, note));
+  }
+
+  #table(listed) {
+    const { name, kind, source, rowCount, columns } = { ...listed, ...this.#queried.get(listed.source) };
+    const isOpen = this.#opened.has(source);
+    const click = () => {
+      if (!this.#opened.delete(source)) this.#open(listed);
+      this.#draw();
+    };
+    const title = rowCount === undefined ? kind : `${kind}, ${counted(rowCount, "row")}`;
+    const attributes = { class: /stream/i.test(kind) ? "table flowing" : "table", title, click, "aria-expanded": String(isOpen) };
+    const column = (column) =>
+      html("li", {}, this.#entry(`${source} ${column.name}`, { click: () => this.insert(column.name) }, column.name, column.type));
+    const button = this.#entry(source, attributes, name, rowCount === undefined ? "" : compact(rowCount));
+    return html("li", {}, button, isOpen && html("ul", {}, html("li", { class: "kind" }, title), columns.map(column)));
+  }
+
+  /** Shows the first rows. The columns and the size of a wide table come from queries. */
+  async #open({ source, rowCount }) {
+    this.#opened.add(source);
+    const output = await this.show(`select * from ${source} limit 1000`);
+    if (rowCount !== undefined || !output?.columns) return;
+    try {
+      const [count] = await this.connection.watch(`select count(*) as n from ${source}`);
+      this.#queried.set(source, { columns: output.columns, rowCount: Number(count.n) });
+      this.#draw();
+    } catch (error) {
+      byId("catalog").append(html("p", { class: "bad" }, error.message));
+    }
+  }
+
+  #variable({ name, kind, size }) {
+    const note = [kind.replace(/ (?:scalar|vector)$/, ""), size && `[${size}]`].join("");
+    return html("li", {}, this.#entry(name, { class: "variable", title: kind, click: () => this.show(name) }, name, note));
+  }
+
+  #function(signature) {
+    const click = () => this.insert(signature.split("(")[0]);
+    return html("li", {}, this.#entry(signature, { class: "function", title: signature, click }, signature, ""));
+  }
+}

@@ -1,0 +1,68 @@
+// Helpers of all views. Text from the server enters the page only as text nodes and attribute values.
+
+export const byId = (id) => document.getElementById(id);
+
+function fill(element, attributes, children) {
+  for (const [name, value] of Object.entries(attributes)) {
+    if (typeof value === "function") element.addEventListener(name, value);
+    else if (value !== false && value != null) element.setAttribute(name, value === true ? "" : value);
+  }
+  element.append(...children.flat(2).filter((child) => child != null && child !== false && child !== ""));
+  return element;
+}
+
+/** An HTML element. An attribute whose value is a function is the listener of that event. */
+export const html = (tag, attributes = {}, ...children) => fill(document.createElement(tag), attributes, children);
+
+export const svg = (tag, attributes = {}, ...children) =>
+  fill(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
+
+export const clamp = (value, least, most) => Math.max(least, Math.min(most, value));
+export const grouped = (number) => number.toLocaleString("en-US");
+export const counted = (number, noun) => `${grouped(number)} ${noun}${number === 1 ? "" : "s"}`;
+export const compact = new Intl.NumberFormat("en-US", { notation: "compact", maximumFractionDigits: 1 }).format;
+
+/** The text of a view that has nothing to show. */
+export const emptyView = (title, text, ...more) =>
+  html("div", { class: "empty" }, html("h2", {}, title), html("p", {}, text), more);
+
+export function download(name, parts, type) {
+  const address = URL.createObjectURL(new Blob(parts, { type }));
+  html("a", { href: address, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(address), 60_000);
+}
+
+/** Values that the browser keeps for this address. `onFailure` is called when it has no room, or keeps nothing. */
+export const stored = {
+  onFailure() {},
+  get(key, usual) {
+    try {
+      return JSON.parse(localStorage.getItem(`weir.${key}`)) ?? usual;
+    } catch {
+      return usual;
+    }
+  },
+  set(key, value) {
+    try {
+      localStorage.setItem(`weir.${key}`, JSON.stringify(value));
+    } catch (error) {
+      this.onFailure(error);
+    }
+  },
+};
+
+/** Calls `step` again and again while `isWanted()` and the page is visible. Returns a function that calls it at once. */
+export function poll(milliseconds, isWanted, step) {
+  let isRunning = false;
+  async function tick() {
+    if (isRunning || document.hidden || !isWanted()) return;
+    isRunning = true;
+    try {
+      await step();
+    } finally {
+      isRunning = false;
+    }
+  }
+  setInterval(tick, milliseconds);
+  return tick;
+}

@@ -1,0 +1,400 @@
+// The console: it connects the editor, the views and the server.
+
+import { Catalog } from "./catalog.js";
+import { Cluster } from "./cluster.js";
+import { Connection, RequestError } from "./connection.js";
+import { byId, clamp, emptyView, html, stored } from "./dom.js";
+import { Editor } from "./editor.js";
+import { examples } from "./examples.js";
+import { Language } from "./language.js";
+import { Results } from "./results.js";
+import { Streams } from "./streams.js";
+import { addKeywords, coloured } from "./syntax.js";
+
+const views = ["results", "streams", "cluster"];
+const history = { entriesMax: 100, lettersMax: 1_000_000 };
+const keys = [
+  ["Ctrl-Enter", "Run the selection, or the statement at the cursor"],
+  ["Ctrl-Shift-Enter", "Run everything"],
+  ["Esc", "Cancel the running script"],
+  ["Ctrl-Space", "Complete; Tab takes the choice"],
+  ["F1", "Help on the word at the cursor"],
+  ["F8", "Go to the next error"],
+  ["Ctrl-/", "Comment lines out, or in"],
+  ["Esc, then Tab", "Leave the editor"],
+  ["Alt-1, Alt-2, Alt-3", "Results, streams, cluster"],
+  ["Alt-E, Alt-C, Alt-H", "Editor, catalog, history"],
+];
+
+const state = {
+  /** Whether the server is connected, and takes requests from this user. */
+  isReady: false,
+  hasConnected: false,
+  needsLogin: false,
+  /** The user and password of the last login, for the next connection. They are never stored. */
+  account: null,
+  /** The running script as a promise, and whether it is a refresh. */
+  running: null,
+  isRefreshing: false,
+  lastScript: "",
+  refreshTimer: 0,
+};
+
+const connection = new Connection({ onOpen: didConnect, onClose: didDisconnect });
+const editor = new Editor(byId("editor"), stored.get("text", ""));
+const language = new Language(connection, editor);
+const results = new Results(connection, byId("results"));
+const catalog = new Catalog(connection, {
+  show: (script) => run(script),
+  insert: (name) => editor.replace(editor.selection.from, editor.selection.to, name),
+  onLoad: (content) => language.setCatalog(content),
+});
+const streams = new Streams(connection, byId("streams"), {
+  isWanted: () => state.isReady && !byId("streams").hidden,
+  show: (script) => run(script),
+  offer: offer("streams"),
+});
+const cluster = new Cluster(connection, byId("cluster"), { isReady: () => state.isReady, offer: offer("cluster") });
+const refresh = byId("refresh").querySelector("select");
+
+// The connection
+
+function setStatus(text, tone) {
+  byId("connection").textContent = text;
+  byId("connection").className = tone;
+}
+
+async function didConnect() {
+  try {
+    const session = await connection.request("hello");
+    addKeywords(session.keywords);
+    editor.draw();
+    if (!state.account) return begin(session);
+    await logIn(state.account);
+  } catch (error) {
+    state.account = null;
+    if (connection.isOpen) showLogin(error.message);
+  }
+}
+
+async function logIn(account) {
+  const session = await connection.request("login", account);
+  state.account = account;
+  begin(session);
+}
+
+function noteUser({ user, needsLogin }) {
+  state.needsLogin = needsLogin;
+  state.isReady = !needsLogin;
+  if (user !== state.account?.user) state.account = null;
+  byId("show-login").hidden = false;
+  byId("show-login").textContent = needsLogin ? "Log in" : user;
+  if (needsLogin) showLogin("");
+}
+
+function begin(session) {
+  noteUser(session);
+  if (session.needsLogin) return setStatus("not logged in", "");
+  byId("login").close();
+  byId("login").querySelector("[name=password]").value = "";
+  setStatus("connected", "good");
+  byId("connection").title = `Weir ${session.version}`;
+  if (state.hasConnected) setProgress("A new session: its variables are empty.");
+  state.hasConnected = true;
+  language.start();
+  catalog.load();
+  streams.update();
+}
+
+function didDisconnect(reason) {
+  state.isReady = false;
+  language.stop();
+  cluster.reset();
+  setStatus("reconnecting", "bad");
+  if (reason && !state.needsLogin) setProgress(reason);
+}
+
+function showLogin(message) {
+  byId("login").querySelector("p").textContent = message;
+  if (!byId("login").open) byId("login").showModal();
+}
+
+byId("login").addEventListener("submit", (event) => {
+  event.preventDefault();
+  logIn(Object.fromEntries(new FormData(event.target))).catch((error) => showLogin(error.message));
+});
+
+// Running
+
+function setProgress(text) {
+  byId("progress").textContent = text;
+}
+
+const duration = (milliseconds) => (milliseconds < 1000 ? `${Math.round(milliseconds)} ms` : `${(milliseconds / 1000).toFixed(1)} s`);
+
+/** The offset of a line and column of an error, which count from 1 and in Unicode scalars. */
+function offsetOf(line, column) {
+  return editor.lineStart(line - 1) + [...editor.line(line - 1)].slice(0, column - 1).join("").length;
+}
+
+/** Shows the errors of a run. `isInEditor` is true when the editor still has the script at the same lines. */
+function showErrors(errors, isInEditor) {
+  const marks = errors.map((error) => {
+    const range = isInEditor && error.range;
+    const mark = range && { from: offsetOf(range[0], range[1]), to: offsetOf(range[2], range[3]), kind: "error", message: error.message };
+    results.addError(error, mark && (() => editor.select(mark.from, mark.to)));
+    return error.kind !== "interrupted" && mark;
+  });
+  editor.mark("run", marks.filter(Boolean));
+}
+
+/** Returns the last output; null after an error. */
+async function execute(script, linesBefore, isRefresh) {
+  const [start, text] = [performance.now(), editor.text];
+  let last = {};
+  const timer = setInterval(() => isRefresh || setProgress(`Running for ${duration(performance.now() - start)}`), 500);
+  results.begin(isRefresh);
+  byId("cancel").disabled = false;
+  try {
+    noteUser(await connection.request("run", { script, linesBefore }, (output) => results.add((last = output))));
+    results.end();
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error;
+    last = null;
+    showErrors(error.errors, linesBefore !== undefined && text === editor.text);
+  } finally {
+    clearInterval(timer);
+    byId("cancel").disabled = true;
+  }
+  setProgress(`${last ? "Took" : "Ended after"} ${duration(performance.now() - start)}`);
+  return last;
+}
+
+/** Runs a script, unless one runs. `linesBefore` is given for a part of the editor's text. */
+async function run(script, linesBefore = undefined) {
+  setRefresh(0);
+  if (state.isRefreshing) await state.running;
+  if (state.running || !script.trim()) return null;
+  showView("results");
+  byId("refresh").hidden = true;
+  editor.mark("run", []);
+  setProgress("Running");
+  state.running = execute(script, linesBefore, false).finally(() => (state.running = null));
+  const last = await state.running;
+  state.lastScript = script;
+  byId("refresh").hidden = !last || !results.endsWithValue;
+  if (state.isReady) catalog.load();
+  return last;
+}
+
+function runRange(from, to) {
+  const { line, character } = editor.position(from);
+  const script = editor.text.slice(from, to);
+  remember(script);
+  // Blanks keep the columns of errors in the first line.
+  return run(" ".repeat([...editor.line(line).slice(0, character)].length) + script, line);
+}
+
+/** The line and column at which each statement begins, and its last line, all from 1; null after a syntax error. */
+function statementsOf(text) {
+  // A run reports a lost connection.
+  return connection.request("statements", { text }).catch(() => null);
+}
+
+/** The lines `[first, last]`, from 0, of the groups of statements that share no line; null after a syntax error. */
+async function statementLines(text) {
+  const ranges = await statementsOf(text);
+  const groups = [];
+  for (const [first, , last] of ranges ?? []) {
+    if (groups.at(-1)?.[1] >= first - 1) groups.at(-1)[1] = last - 1;
+    else groups.push([first - 1, last - 1]);
+  }
+  return ranges && groups;
+}
+
+/** Runs the selection, or the statement at the cursor or before it. With syntax errors it takes the paragraph. */
+async function runSelection() {
+  const { from, to } = editor.selection;
+  if (from < to) return runRange(from, to);
+  if (state.running && !state.isRefreshing) return;
+  const [text, { line }] = [editor.text, editor.position(from)];
+  const groups = await statementLines(text);
+  if (text !== editor.text) return;
+  let [first, last] = groups?.findLast(([first]) => first <= line) ?? groups?.[0] ?? [line, line];
+  while (!groups && first > 0 && editor.line(first - 1).trim()) first--;
+  while (!groups && editor.line(last + 1).trim()) last++;
+  runRange(editor.lineStart(first), editor.lineEnd(last));
+}
+
+const runAll = () => runRange(0, editor.text.length);
+
+function cancel() {
+  // A lost connection has cancelled the script already.
+  if (state.running) connection.request("cancel").catch(() => {});
+}
+
+function setRefresh(milliseconds) {
+  refresh.value = milliseconds;
+  clearInterval(state.refreshTimer);
+  if (milliseconds > 0) state.refreshTimer = setInterval(refreshLastStatement, milliseconds);
+}
+
+async function refreshLastStatement() {
+  if (state.running || !state.isReady || document.hidden || byId("results").hidden || results.isSaving) return;
+  state.isRefreshing = true;
+  state.running = (async () => {
+    const statements = await statementsOf(state.lastScript);
+    if (!statements?.length) return;
+    const [line, column] = statements.at(-1);
+    const [first, ...rest] = state.lastScript.split("\n").slice(line - 1);
+    const script = [[...first].slice(column - 1).join(""), ...rest].join("\n");
+    if (!(await execute(script, undefined, true))) setRefresh(0);
+  })();
+  await state.running.finally(() => Object.assign(state, { running: null, isRefreshing: false }));
+}
+
+// Examples and history
+
+function remember(script) {
+  if (!script.trim()) return;
+  let room = history.lettersMax;
+  const entries = [{ script, time: Date.now() }, ...stored.get("history", []).filter((entry) => entry.script !== script)];
+  const fits = (entry) => entry.script.length <= room && (room -= entry.script.length) >= 0;
+  stored.set("history", entries.filter(fits).slice(0, history.entriesMax));
+}
+
+/** The text that is replaced goes into the history. */
+function load(script) {
+  byId("list").close();
+  remember(editor.text);
+  editor.replace(0, editor.text.length, script);
+  editor.select(0);
+}
+
+async function runExample({ script, view, refreshes }) {
+  load(script);
+  if (!(await runAll())) return;
+  if (refreshes) setRefresh(1000);
+  if (view) showView(view);
+}
+
+function exampleCards() {
+  const card = (example) =>
+    html("button", { click: () => runExample(example) }, html("b", {}, example.title), html("span", {}, example.summary));
+  return html("div", { class: "examples" }, examples.map(card));
+}
+
+function offer(view) {
+  const example = examples.find((example) => example.view === view);
+  return html("button", { class: "primary", click: () => runExample(example) }, "Run an example");
+}
+
+function showList(title, ...nodes) {
+  byId("list-title").textContent = title;
+  byId("list-body").replaceChildren(...nodes);
+  if (!byId("list").open) byId("list").showModal();
+  byId("list-body").querySelector("input, button")?.focus();
+}
+
+function showHistory() {
+  const entries = stored.get("history", []);
+  if (!entries.length) return showList("History", html("p", {}, "The scripts that you run are kept here, in this browser."));
+  const item = ({ script, time }) => {
+    const start = script.trim().split("\n").slice(0, 3).join("\n").slice(0, 400);
+    return html("button", { click: () => load(script) }, html("small", {}, new Date(time).toLocaleString()), html("pre", {}, coloured(start)));
+  };
+  const items = html("div", { class: "history" }, entries.map(item));
+  const input = ({ target }) => entries.forEach(({ script }, index) => (items.children[index].hidden = !script.includes(target.value)));
+  const clear = () => {
+    stored.set("history", []);
+    showHistory();
+  };
+  const search = html("input", { type: "search", placeholder: "Search", "aria-label": "Search the history", input });
+  showList("History", html("div", { class: "filter" }, search, html("button", { class: "quiet", click: clear }, "Clear")), items);
+}
+
+function showKeys() {
+  const row = ([key, meaning]) => [html("dt", {}, html("kbd", {}, key)), html("dd", {}, meaning)];
+  showList("Keys", html("dl", {}, keys.map(row)), html("p", {}, "On a Mac, ⌘ does what Ctrl does."));
+}
+
+// Views
+
+function showView(name) {
+  for (const view of views) {
+    byId(view).hidden = view !== name;
+    byId(`${view}-tab`).setAttribute("aria-selected", view === name);
+    byId(`${view}-tab`).tabIndex = view === name ? 0 : -1;
+  }
+  document.body.dataset.view = name;
+  streams.update();
+  cluster.update();
+}
+
+views.forEach((view, index) => {
+  byId(`${view}-tab`).addEventListener("click", () => showView(view));
+  byId(`${view}-tab`).addEventListener("keydown", (event) => {
+    const other = views[index + { ArrowRight: 1, ArrowLeft: -1 }[event.key]];
+    if (!other) return;
+    showView(other);
+    byId(`${other}-tab`).focus();
+  });
+});
+
+function setEditorShare(percent) {
+  const share = Math.round(clamp(percent, 8, 80) * 10) / 10;
+  byId("editor").style.height = `${share}vh`;
+  byId("splitter").setAttribute("aria-valuenow", share);
+  return share;
+}
+
+byId("splitter").addEventListener("pointerdown", (event) => event.target.setPointerCapture(event.pointerId));
+byId("splitter").addEventListener("pointermove", (event) => {
+  if (!event.target.hasPointerCapture(event.pointerId)) return;
+  const height = event.clientY - byId("editor").getBoundingClientRect().top - byId("hint").offsetHeight;
+  stored.set("editorShare", setEditorShare((100 * height) / innerHeight));
+});
+byId("splitter").addEventListener("keydown", (event) => {
+  const step = { ArrowUp: -4, ArrowDown: 4 }[event.key];
+  if (step) stored.set("editorShare", setEditorShare(Number(event.target.getAttribute("aria-valuenow")) + step));
+});
+
+const shortcuts = {
+  ...Object.fromEntries(views.map((view, index) => [`Digit${index + 1}`, () => (showView(view), byId(view).focus())])),
+  KeyE: () => editor.area.focus(),
+  KeyC: () => byId("catalog-filter").focus(),
+  KeyH: showHistory,
+};
+
+document.addEventListener("keydown", (event) => {
+  if (event.defaultPrevented || document.querySelector("dialog[open]")) return;
+  if (event.key === "Escape") return cancel();
+  if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) (event.shiftKey ? runAll : runSelection)();
+  else if (event.altKey && !event.ctrlKey && shortcuts[event.code]) shortcuts[event.code]();
+  else return;
+  event.preventDefault();
+});
+
+const clicks = {
+  run: runSelection,
+  "run-all": runAll,
+  cancel,
+  "show-examples": () => showList("Examples", exampleCards()),
+  "show-history": showHistory,
+  "show-keys": showKeys,
+  "show-login": () => showLogin(""),
+  "list-close": () => byId("list").close(),
+};
+for (const [id, action] of Object.entries(clicks)) byId(id).addEventListener("click", action);
+
+refresh.addEventListener("change", () => setRefresh(Number(refresh.value)));
+editor.area.addEventListener("input", () => stored.set("text", editor.text));
+document.addEventListener("selectionchange", () => {
+  byId("run").textContent = editor.selection.from < editor.selection.to ? "Run selection" : "Run statement";
+});
+stored.onFailure = () => setProgress("The browser cannot keep the editor's text.");
+
+setEditorShare(stored.get("editorShare", 28));
+byId("results").append(emptyView("Welcome to Weir", "Write a script above, or start with one of these.", exampleCards()));
+showView("results");
+editor.area.focus();

@@ -1,0 +1,168 @@
+// The live graph of `getStreamTopology()`. Rates are the differences of its counts.
+
+import { compact, emptyView, grouped, html, poll, svg } from "./dom.js";
+
+const box = { width: 164, height: 96, gapX: 36, gapY: 18 };
+const samplesKept = 30;
+
+/** The pairs of ids between which rows flow. */
+function edgesOf(nodes) {
+  const ids = new Set(nodes.map(({ id }) => id));
+  const pairs = nodes.flatMap(({ id, source, targets }) => [[source, id], ...(targets ?? "").split("\n").map((target) => [id, target])]);
+  return pairs.filter(([from, to]) => from !== to && ids.has(from) && ids.has(to));
+}
+
+/** Gives each node a column after those of its sources, and a row beside its first source where that is free. */
+function layout(nodes, edges) {
+  const next = new Map(nodes.map(({ id }) => [id, []]));
+  for (const [from, to] of edges) next.get(from).push(to);
+  const fed = new Set(edges.map(([, to]) => to));
+  const starts = [...next.keys()].sort((a, b) => fed.has(a) - fed.has(b) || !next.get(a).length - !next.get(b).length);
+  const places = new Map();
+  const finished = [];
+  let rowCount = 0;
+  function visit(id, row) {
+    places.set(id, { column: 0, row });
+    let isFirst = true;
+    for (const to of next.get(id)) {
+      if (places.has(to)) continue;
+      visit(to, isFirst ? row : rowCount++);
+      isFirst = false;
+    }
+    finished.push(id);
+  }
+  for (const id of starts) if (!places.has(id)) visit(id, rowCount++);
+  // The reverse order of finishing is topological; an edge against it closes a cycle.
+  const rank = new Map(finished.reverse().map((id, index) => [id, index]));
+  for (const id of finished) {
+    for (const to of next.get(id).filter((to) => rank.get(to) > rank.get(id))) {
+      places.get(to).column = Math.max(places.get(to).column, places.get(id).column + 1);
+    }
+  }
+  const point = ({ column, row }) => ({ x: column * (box.width + box.gapX), y: row * (box.height + box.gapY) });
+  return new Map([...places].map(([id, place]) => [id, point(place)]));
+}
+
+function edgePath(from, to) {
+  const [x1, y1, x2, y2] = [from.x + box.width, from.y + box.height / 2, to.x, to.y + box.height / 2];
+  const bend = x2 > x1 ? (x2 - x1) / 2 : 2 * box.gapX;
+  return `M${x1} ${y1} C${x1 + bend} ${y1} ${x2 - bend} ${y2} ${x2} ${y2} m-6 -4 l6 4 l-6 4`;
+}
+
+function sparkline(rates) {
+  const most = Math.max(1, ...rates) * 1.15;
+  const start = samplesKept - rates.length;
+  const points = rates.map((rate, index) => `${start + index},${(20 - (19 * rate) / most).toFixed(1)}`).join(" ");
+  const area = rates.length > 1 && svg("polygon", { points: `${start},20 ${points} ${samplesKept - 1},20` });
+  const attributes = { viewBox: `0 0 ${samplesKept - 1} 20`, preserveAspectRatio: "none", "aria-hidden": "true" };
+  return svg("svg", attributes, area, svg("polyline", { points }));
+}
+
+export class Streams {
+  /** By id: `{count, time, rates}`. */
+  #samples = new Map();
+  /** The nodes and edges that are drawn. They stay while the graph does, so that focus and animations go on. */
+  #shape = null;
+  #cards = new Map();
+  #lines = [];
+
+  /** `show` runs a script; `offer` is the button of an example. */
+  constructor(connection, element, { isWanted, show, offer }) {
+    Object.assign(this, { connection, element, show, offer });
+    this.errors = html("ul", { class: "errors" });
+    this.update = poll(1000, isWanted, () => this.#update());
+    new ResizeObserver(() => this.#fit()).observe(element);
+  }
+
+  async #update() {
+    let nodes;
+    try {
+      nodes = await this.connection.watch("getStreamTopology()");
+    } catch (error) {
+      this.#shape = null;
+      return this.element.replaceChildren(emptyView("The streams cannot be read", error.message));
+    }
+    this.#sample(nodes);
+    const edges = edgesOf(nodes);
+    const shape = JSON.stringify([nodes.map(({ id }) => id), edges]);
+    if (shape !== this.#shape) this.#build(nodes, edges);
+    this.#shape = shape;
+    for (const node of nodes) this.#fill(this.#cards.get(node.id), node);
+    for (const { from, to, line } of this.#lines) line.classList.toggle("flowing", (this.#rate(from) ?? 1) > 0 && (this.#rate(to) ?? 1) > 0);
+    const failures = nodes.filter(({ lastError }) => lastError).map(({ name, lastError }) => `${name}: ${lastError}`);
+    if (failures.join("") !== this.errors.textContent) this.errors.replaceChildren(...failures.map((text) => html("li", {}, text)));
+  }
+
+  #sample(nodes) {
+    const time = performance.now();
+    const sample = ({ id, rowCount }) => {
+      const [old, count] = [this.#samples.get(id), Number(rowCount)];
+      // After a pause of the view, or with a new node of the same name, the rates begin again.
+      if (!old || count < old.count || time - old.time > 10_000) return [id, { count, time, rates: [] }];
+      if (time - old.time < 500) return [id, old];
+      return [id, { count, time, rates: [...old.rates, (1000 * (count - old.count)) / (time - old.time)].slice(-samplesKept) }];
+    };
+    this.#samples = new Map(nodes.filter(({ rowCount }) => rowCount !== null).map(sample));
+  }
+
+  /** Rows a second; undefined for a node without counts. */
+  #rate(id) {
+    const rates = this.#samples.get(id)?.rates;
+    return rates && (rates.at(-1) ?? 0);
+  }
+
+  #build(nodes, edges) {
+    const places = layout(nodes, edges);
+    this.#lines = edges.map(([from, to]) => ({ from, to, line: svg("path", { d: edgePath(places.get(from), places.get(to)) }) }));
+    this.#cards = new Map(nodes.map((node) => [node.id, this.#card(node, places.get(node.id))]));
+    if (!nodes.length) {
+      const text = "Stream tables, subscriptions, engines and CREATE STREAMs appear here, with the rows that flow through them.";
+      return this.element.replaceChildren(emptyView("No streams yet", text, this.offer));
+    }
+    this.width = Math.max(...[...places.values()].map(({ x }) => x)) + box.width;
+    const height = Math.max(...[...places.values()].map(({ y }) => y)) + box.height;
+    const lines = svg("svg", { width: this.width, height, "aria-hidden": "true" }, this.#lines.map(({ line }) => line));
+    this.graph = html("div", { class: "graph" }, lines, [...this.#cards.values()]);
+    this.element.replaceChildren(this.graph, this.errors);
+    this.#fit();
+  }
+
+  /** A graph that is a little too wide is made smaller; a wider one scrolls. */
+  #fit() {
+    if (this.graph) this.graph.style.zoom = Math.max(0.8, Math.min(1, (this.element.clientWidth - 32) / this.width));
+  }
+
+  #card({ kind, name }, { x, y }) {
+    const scripts = {
+      table: name.includes(".") ? `select * from ${name} limit 1000` : `tail(${name}, 1000)`,
+      subscription: "getStreamingStat(`subWorkers)",
+      engine: "getStreamEngineStat()",
+      stream: "select * from information_schema.ins_streams",
+    };
+    const card = html("button", { class: `node ${kind}`, "data-name": name, click: () => this.show(scripts[kind]) });
+    Object.assign(card.style, { left: `${x}px`, top: `${y}px`, width: `${box.width}px`, height: `${box.height}px` });
+    return card;
+  }
+
+  #fill(card, { id, kind, name, detail, rowCount, backlog, lateRows, failedRows, lastError }) {
+    const rates = this.#samples.get(id)?.rates;
+    const count = (label, value, tone) => value !== null && html("span", { class: Number(value) > 0 && tone }, `${compact(value)} ${label}`);
+    const rate = rates && html("span", { class: "rate" }, html("b", {}, rates.length ? compact(rates.at(-1)) : "…"), " rows/s");
+    const heading = { subscription: detail === "client" ? "client" : kind, stream: detail === "ready" ? kind : `${detail} stream` }[kind] ?? detail;
+    const counts = [
+      kind === "table" && count("rows", rowCount),
+      count("waiting", backlog, "warn"),
+      count("late", lateRows, "warn"),
+      count("failed", failedRows, "bad"),
+    ];
+    card.classList.toggle("failing", Boolean(lastError));
+    card.title = [name, rowCount !== null && `${grouped(Number(rowCount))} rows so far`, lastError].filter(Boolean).join("\n");
+    const label = kind === "subscription" ? name.slice(name.indexOf("/") + 1) || name : name;
+    card.replaceChildren(
+      html("small", {}, heading),
+      html("strong", {}, label),
+      html("span", { class: "flow" }, rate, rates && sparkline(rates)),
+      html("span", { class: "counts" }, counts),
+    );
+  }
+}

@@ -1,0 +1,104 @@
+import WeirEditor
+import WeirRuntime
+import WeirWide
+
+/// The variables, functions and tables of a session, as the page and an assistant get them.
+struct ConsoleCatalog {
+  /// A table and the expression that gives it in a script.
+  struct Entry {
+    let table: TableEntry
+    let source: String
+    /// False for a table whose columns and rows only a query tells.
+    var isDescribed = true
+  }
+
+  struct Group {
+    let name: String
+    let entries: [Entry]
+  }
+
+  let inspection: SessionInspection
+  private(set) var groups: [Group] = []
+  /// The reasons why stored tables are missing.
+  private(set) var failures: [String] = []
+
+  /// The tables of a group, and the variables, that the page gets.
+  private static let entriesMax = 500
+
+  init(_ session: SessionContext) {
+    inspection = SessionInspection(session: session)
+    let tables = inspection.tables().map { Entry(table: $0, source: $0.name) }
+    let own = { (entry: Entry) in session.globals.value(entry.source) != nil }
+    let shared = Set(session.shared.names)
+    groups = [
+      Group(name: "Tables", entries: tables.filter { own($0) && !shared.contains($0.source) }),
+      Group(name: "Shared", entries: tables.filter { shared.contains($0.source) }),
+    ]
+    do { groups += try inspection.databases().map(Self.group) } catch { note(error) }
+    do { groups.append(try Self.wideTables(in: session)) } catch { note(error) }
+    groups.removeAll { $0.entries.isEmpty }
+  }
+
+  private mutating func note(_ error: any Error) { failures.append(ScriptError(error, at: .none).text) }
+
+  private static func group(of database: DatabaseEntry) -> Group {
+    // A super table has many children, which come last.
+    let isChild = { (table: TableEntry) in table.kind.hasSuffix("child table") }
+    let entries = (database.tables.filter { !isChild($0) } + database.tables.filter(isChild)).map { table in
+      let source =
+        database.name.contains("/")
+        ? "loadTable(\(literal(database.name)), \(literal(table.name)))"
+        : "\(seriesName(database.name)).\(seriesName(table.name))"
+      return Entry(table: table, source: source)
+    }
+    return Group(name: database.name, entries: entries)
+  }
+
+  private static func wideTables(in session: SessionContext) throws -> Group {
+    let entries = try WideSite.of(session).tableNames().map { instance, name in
+      Entry(
+        table: TableEntry(name: "\(instance).\(name)", kind: "wide table", rowCount: 0, columns: []),
+        source: "loadWideTable(\(literal(instance)), \(literal(name)))", isDescribed: false)
+    }
+    return Group(name: "Wide tables", entries: entries)
+  }
+
+  private static func literal(_ text: String) -> String {
+    "\"" + text.unicodeScalars.map { $0 == "\"" || $0 == "\\" ? "\\\($0)" : String($0) }.joined() + "\""
+  }
+
+  private static func seriesName(_ name: String) -> String {
+    SessionContext.isIdentifier(name) && name == name.lowercased() ? name : "`\(name)`"
+  }
+
+  var json: EditorJSON {
+    let variables = inspection.variables().prefix(Self.entriesMax).map { variable -> EditorJSON in
+      ["name": .string(variable.name), "kind": .string(variable.kind), "size": .string(variable.size)]
+    }
+    let functions = inspection.session.functions.sorted { $0.key < $1.key }.prefix(Self.entriesMax).map {
+      EditorJSON.string(SessionInspection.signature($0.key, $0.value))
+    }
+    let groups = groups.map { group -> EditorJSON in
+      [
+        "name": .string(group.name), "count": .number(group.entries.count),
+        "tables": .array(group.entries.prefix(Self.entriesMax).map(Self.json)),
+      ]
+    }
+    return [
+      "variables": .array(variables), "functions": .array(functions), "groups": .array(groups),
+      "shared": .array(inspection.session.shared.names.prefix(Self.entriesMax).map(EditorJSON.string)),
+      "database": inspection.session.timeSeriesDatabase.map(EditorJSON.string),
+      "failures": .array(failures.map(EditorJSON.string)),
+    ]
+  }
+
+  private static func json(_ entry: Entry) -> EditorJSON {
+    let columns = entry.table.columns.map { column -> EditorJSON in
+      ["name": .string(column.name), "type": .string(column.type)]
+    }
+    return [
+      "name": .string(entry.table.name), "kind": .string(entry.table.kind), "source": .string(entry.source),
+      "rowCount": entry.isDescribed ? .number(entry.table.rowCount) : nil, "columns": .array(columns),
+    ]
+  }
+}

@@ -1,0 +1,254 @@
+import CConsole
+import Synchronization
+import WeirAnalytics
+import WeirEditor
+import WeirHost
+import WeirRuntime
+import WeirServer
+import WeirSyntax
+import WeirTables
+
+extension ConsolePage {
+  /// The page that is compiled into the command.
+  static func builtIn(version: String) -> ConsolePage {
+    var (files, entry) = ([String: [UInt8]](), weir_console_files())
+    while let name = entry.pointee.name, let text = entry.pointee.text {
+      files[String(cString: name)] = Array(String(cString: text).utf8)
+      entry += 1
+    }
+    return ConsolePage(files: files) { ConsoleSession($0, version: version) }
+  }
+}
+
+/// Answers the requests of one page: `{"id": 1, "action": "run", …}` gets `{"id": 1, "result": …}` or `"errors"`.
+///
+/// Requests run in three lanes, so that completion and the live views go on while a script runs.
+final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
+  // `@unchecked`: only the language lane uses `language` and `languageOutput`.
+  private enum Action: String {
+    /// The lane of the page's own session.
+    case hello, login, run, statements, page, csv, catalog
+    /// The lane of a second session of the same user.
+    case watch
+    case language
+    /// Answered at once.
+    case cancel
+  }
+
+  private let link: ConsoleLink
+  private let version: String
+  private let results: ConsoleResults
+  private let remote: RemoteSession
+  private let watchOutput = WatchOutput()
+  private let watcher: RemoteSession
+  /// The user of `remote` after its last request.
+  private let user = Mutex(RemoteLogins.guest)
+  private var language: LanguageServer?
+  private var languageOutput: [EditorJSON] = []
+  /// Parses the messages, which is too much work for an event loop.
+  private let inbox: WorkLane
+  private let sessionLane: WorkLane
+  private let watchLane: WorkLane
+  private let languageLane: WorkLane
+
+  private static let scriptName = "editor"
+
+  init(_ link: ConsoleLink, version: String) {
+    self.link = link
+    self.version = version
+    results = ConsoleResults(notify: link.server.site.settings.notify)
+    remote = link.server.makeSession(for: link.client, output: results)
+    watcher = link.server.makeSession(for: link.client, output: watchOutput)
+    let makeLane = { [resources = link.server.resources] in WorkLane { try resources.run($0) } }
+    inbox = makeLane()
+    sessionLane = makeLane()
+    watchLane = makeLane()
+    languageLane = makeLane()
+  }
+
+  func receive(_ message: WebSocketMessage) { add(to: inbox) { [self] in dispatch(message) } }
+
+  func close() {
+    remote.close()
+    watcher.close()
+    // The last reference may free large tables, which an event loop has no time for.
+    add(to: sessionLane) { withExtendedLifetime(self) {} }
+  }
+
+  /// A server that stops, or has no thread, ends the connection.
+  private func add(to lane: WorkLane, _ work: @escaping WorkLane.Work) {
+    do { try lane.add(work) } catch { link.end() }
+  }
+
+  private func dispatch(_ message: WebSocketMessage) {
+    let request: JSONValue
+    do { request = try JSONParser.document(String(decoding: message.bytes, as: UTF8.self)) } catch {
+      return answer(.null) { throw error }
+    }
+    let id = request.member("id")?.requestID ?? .null
+    guard let action = request.member("action")?.text.flatMap(Action.init) else {
+      return answer(id) { throw KernelError.value("a request needs a known `action`") }
+    }
+    let work: WorkLane.Work = { [self, budget = message.budget] in
+      withExtendedLifetime(budget) { answer(id) { try perform(action, request, id: id) } }
+    }
+    switch action {
+    case .cancel: work()
+    case .watch: add(to: watchLane, work)
+    case .language: add(to: languageLane, work)
+    case .hello, .login, .run, .statements, .page, .csv, .catalog: add(to: sessionLane, work)
+    }
+  }
+
+  private func answer(_ id: EditorJSON, _ body: () throws -> EditorJSON) {
+    let answer: EditorJSON
+    do { answer = ["id": id, "result": try body()] } catch {
+      let errors = (error as? LocatedErrors)?.list ?? ScriptError.list(error).map { describe($0, in: nil) }
+      answer = ["id": id, "errors": .array(errors)]
+    }
+    link.answer(answer.text)
+    if remote.mustClose { link.end() }
+  }
+
+  private func perform(_ action: Action, _ request: JSONValue, id: EditorJSON) throws -> EditorJSON {
+    guard !remote.mustClose, action == .hello || action == .login || !remote.needsLogin else {
+      throw KernelError.value("Login is required.")
+    }
+    switch action {
+    case .hello: return status
+    case .login: return try logIn(request)
+    case .run: return try run(request, id: id)
+    case .statements: return try statements(in: try text("text", of: request))
+    case .page: return try remote.perform { try result(of: request).page(request, on: $0.host.threads) }
+    case .csv: return try remote.perform { try result(of: request).records(request, on: $0.host.threads) }
+    case .catalog: return try remote.perform { ConsoleCatalog($0).json }
+    case .watch: return try watch(try text("script", of: request))
+    case .language: return handleLanguage(request.member("messages")?.elements ?? [])
+    case .cancel:
+      remote.cancel()
+      return .null
+    }
+  }
+
+  private func text(_ name: String, of request: JSONValue) throws -> String {
+    guard let text = request.member(name)?.text else { throw KernelError.value("`\(name)` must be a string") }
+    return text
+  }
+
+  private func result(of request: JSONValue) throws -> ConsoleResult {
+    try results.result(request.member("result")?.wholeNumber)
+  }
+
+  // MARK: The page's session
+
+  private var status: EditorJSON {
+    [
+      "version": .string(version), "user": .string(remote.context.user), "needsLogin": .flag(remote.needsLogin),
+      "keywords": .array(Keyword.allCases.filter { $0 != .none }.map { .string($0.rawValue) }),
+    ]
+  }
+
+  private func logIn(_ request: JSONValue) throws -> EditorJSON {
+    defer { user.withLock { $0 = remote.context.user } }
+    try recording(.login, nil, in: remote) {
+      try remote.logIn(try text("user", of: request), password: try text("password", of: request))
+    }
+    return status
+  }
+
+  private func run(_ request: JSONValue, id: EditorJSON) throws -> EditorJSON {
+    let script = try text("script", of: request)
+    let linesBefore = min(max(0, request.member("linesBefore")?.wholeNumber ?? 0), 1 << 30)
+    defer { user.withLock { $0 = remote.context.user } }
+    do {
+      try results.collect(sendingTo: { [link] in link.push((["id": id, "output": $0] as EditorJSON).text) }) {
+        try recording(.run, script, in: remote) {
+          try remote.perform { session in
+            try ConsoleJobs.of(session.site).run(script, in: session, priority: 4, parallelism: 2) {
+              try session.run(script, name: Self.scriptName, linesBefore: linesBefore)
+            }
+          }
+        }
+      }
+    } catch {
+      throw LocatedErrors(list: ScriptError.list(error).map { describe($0, in: remote.context.requestSources.first) })
+    }
+    return status
+  }
+
+  private struct LocatedErrors: Error {
+    let list: [EditorJSON]
+  }
+
+  /// - Parameter script: the text of the request. An error in a function from elsewhere gets the range of its call.
+  private func describe(_ error: ScriptError, in script: SourceText?) -> EditorJSON {
+    let spans = [error.span] + error.calls.entries.map(\.span) + error.notes.map(\.span)
+    var range: EditorJSON?
+    if let script, let span = spans.first(where: { $0 != .none && $0.file == script.file }) {
+      let (start, end) = (script.position(of: span.start), script.position(of: max(span.start, span.end)))
+      range = .array([start.line, start.column, end.line, end.column].map(EditorJSON.number))
+    }
+    return [
+      "kind": .string(error.kind.rawValue), "message": .string(error.text), "hint": error.hint.map(EditorJSON.string),
+      "range": range, "rendered": .string(DiagnosticRenderer.render(error, in: link.server.site.sources)),
+    ]
+  }
+
+  /// The first line and column and the last line of each statement, from 1; null for a text with syntax errors.
+  private func statements(in text: String) throws -> EditorJSON {
+    try remote.perform { session in
+      let source = SourceText(name: Self.scriptName, text: text)
+      let parsed = parseUnit(source, options: session.parserOptions())
+      guard parsed.diagnostics.isEmpty else { return .null }
+      return .array(
+        parsed.unit.statements.map { statement in
+          let span = statement.span
+          let (start, end) = (source.position(of: span.start), source.position(of: max(span.start + 1, span.end) - 1))
+          return .array([start.line, start.column, end.line].map(EditorJSON.number))
+        })
+    }
+  }
+
+  private func recording(
+    _ action: Action, _ script: String?, in session: RemoteSession, _ body: () throws -> Void
+  )
+    rethrows
+  {
+    let start = link.server.site.host.clock.monotonicNanoseconds()
+    var failure: String?
+    defer { link.record(action.rawValue, user: session.context.user, script: script, error: failure, since: start) }
+    do { try body() } catch {
+      failure = ScriptError.list(error)[0].kind.rawValue
+      throw error
+    }
+  }
+
+  // MARK: Beside it
+
+  /// Runs a script in the second session, and gives its last value as `--json` writes it.
+  private func watch(_ script: String) throws -> EditorJSON {
+    _ = watchOutput.takeLast()
+    try recording(.watch, script, in: watcher) {
+      let name = user.withLock { $0 }
+      if watcher.context.user != name { watcher.context.user = name }
+      try watcher.perform { try $0.run(script, name: "watch") }
+    }
+    return watchOutput.takeLast()
+  }
+
+  /// Gives messages to the language server, and returns those that it sends. It has the file rules of the session.
+  private func handleLanguage(_ messages: [JSONValue]) -> EditorJSON {
+    if language == nil {
+      var options = LanguageServer.Options()
+      options.version = version
+      options.moduleDirectories = link.server.moduleDirectories
+      options.topic = LanguageTopic.editorHelp
+      var host = link.server.site.host
+      host.disk = GuardedDisk(host.disk, link.server.site.settings.remote.files)
+      language = LanguageServer(host: host, options: options) { [unowned self] in languageOutput.append(.raw($0)) }
+    }
+    defer { languageOutput = [] }
+    for message in messages { language?.handle(message) }
+    return .array(languageOutput)
+  }
+}

@@ -1,0 +1,205 @@
+"""The routes and the WebSocket of the console, without a browser. Tests/Console has the tests of its page."""
+
+import json
+import re
+import subprocess
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import pytest
+import websocket
+
+from conftest import BINARY, Server
+
+
+class Page:
+    """A connection as the page makes it."""
+
+    def __init__(self, server: Server, origin: str | None = None) -> None:
+        own = f"127.0.0.1:{server.rest_port}"
+        self.socket = websocket.create_connection(f"ws://{own}/console/socket", 60, origin=origin or f"http://{own}")
+        self.outputs: list[dict[str, Any]] = []
+
+    def send(self, action: str, **members: Any) -> None:
+        self.socket.send(json.dumps({"id": action, "action": action, **members}))
+
+    def answer(self, action: str | None) -> dict[str, Any]:
+        while True:
+            message: dict[str, Any] = json.loads(self.socket.recv())
+            if "output" in message:
+                self.outputs.append(message["output"])
+            elif message["id"] == action:
+                return message
+
+    def ask(self, action: str, **members: Any) -> Any:
+        self.send(action, **members)
+        answer = self.answer(action)
+        assert "errors" not in answer, answer
+        return answer["result"]
+
+    def refusal(self, action: str, **members: Any) -> str:
+        self.send(action, **members)
+        return str(self.answer(action)["errors"][0]["message"])
+
+    def run(self, script: str) -> list[dict[str, Any]]:
+        self.outputs = []
+        self.ask("run", script=script)
+        return self.outputs
+
+    def topology(self) -> dict[str, dict[str, Any]]:
+        columns = {column["name"]: column["data"] for column in self.ask("watch", script=TOPOLOGY)["columns"]}
+        return {id: {name: data[row] for name, data in columns.items()} for row, id in enumerate(columns["id"])}
+
+
+TOPOLOGY = "getStreamTopology()"
+Connect = Callable[[], Page]
+
+
+@pytest.fixture
+def connect(server: Server) -> Iterator[Connect]:
+    pages: list[Page] = []
+
+    def connect() -> Page:
+        if server.process is None:
+            server.start()
+        pages.append(Page(server))
+        return pages[-1]
+
+    yield connect
+    for page in pages:
+        page.socket.close()
+
+
+def test_the_page_is_small_complete_and_closed_to_others(server: Server) -> None:
+    server.start()
+    page = server.request("/", headers={}, method="GET")
+    policy = page.getheader("Content-Security-Policy")
+    assert "default-src 'none'" in policy and "frame-ancestors 'none'" in policy and "unsafe" not in policy
+    names = set(re.findall(r'(?:src|href)="([^"]+)"', page.body.decode()))
+    own = {"Origin": f"http://127.0.0.1:{server.rest_port}"}
+    files = [server.request("/" + name, headers=own, method="GET") for name in names]
+    assert {file.status for file in files} == {200}
+    imported = {"console/" + name for file in files for name in re.findall(r'from "\./(.+)"', file.body.decode())}
+    assert imported and imported <= names
+    assert sum(len(file.body) for file in [page, *files]) < 600_000
+
+    for headers in [{"Origin": "http://example.com"}, {"Origin": "http://127.0.0.1:1"}, {"Host": "example.com"}]:
+        assert server.request("/", headers=headers, method="GET").status == 403
+    rebound = {"Host": "example.com", "Origin": "http://example.com"}
+    assert server.request("/console/socket", headers=rebound, method="GET").status == 403
+    with pytest.raises(websocket.WebSocketBadStatusException, match="403"):
+        Page(server, origin="http://example.com")
+    assert server.request("/").status == 405
+    assert server.request("/console/../password", method="GET").status == 404
+
+
+def test_ui_prints_the_address(tmp_path: Any) -> None:
+    command = [BINARY, "ui", "--home", tmp_path, "--port", "0", "--rest-port", "0"]
+    with subprocess.Popen(command, text=True, stdout=subprocess.PIPE) as process:
+        assert process.stdout
+        line = process.stdout.readline()
+        process.terminate()
+    assert re.fullmatch(r"Open http://127\.0\.0\.1:\d+/\n", line)
+    assert subprocess.run([BINARY, "ui", "--rest-port", "off"], capture_output=True).returncode == 2
+
+
+def test_pages_and_records_follow_the_order(connect: Connect) -> None:
+    page = connect()
+    [grid] = page.run('t = table(1..250 as id, take(["=a", ""], 250) as s); t; update t set id = 0')
+    assert (grid["rowCount"], grid["rows"][:2]) == (250, [["1", "=a"], ["2", None]])
+    sort = {"column": 0, "isDescending": True}
+    assert page.ask("page", result=grid["result"], offset=248, sort=sort) == [["2", None], ["1", "=a"]]
+    assert page.ask("csv", result=grid["result"], offset=0)["text"].startswith("id,s\n1,'=a\n2,\n")
+    for bad in [{"offset": -1}, {"offset": 251}, {"offset": "x"}, {"offset": 0, "sort": {"column": 2}}]:
+        assert "must be" in page.refusal("page", result=grid["result"], **bad)
+    page.run("1")
+    assert "gone" in page.refusal("page", result=grid["result"], offset=0)
+
+
+def test_bad_messages_and_floods_leave_the_session_usable(connect: Connect) -> None:
+    page = connect()
+    for message in ["{", "[]", '{"action": "other"}', "[" * 1000]:
+        page.socket.send(message)
+        assert page.answer(None)["errors"]
+    assert "must be a string" in page.refusal("run", script=1)
+    outputs = page.run("for (i in 1..5000) print(i)\n7")
+    assert (len(outputs), outputs[-2:]) == (2002, [{"kind": "text", "text": "7"}, {"kind": "omitted", "count": 3000}])
+    for _ in range(200):
+        page.send("hello")
+    assert all(page.answer("hello")["result"]["user"] == "guest" for _ in range(200))
+
+
+def test_other_requests_go_on_while_a_script_runs(connect: Connect) -> None:
+    page = connect()
+    page.send("run", script='print("begun"); do { sleep(10) } while (true)')
+    assert json.loads(page.socket.recv())["output"]["text"] == "begun"
+    assert page.ask("watch", script="exec count(*) from getRunningQueries()")["data"] == 1
+    page.send("cancel")
+    assert page.answer("run")["errors"][0]["kind"] == "interrupted"
+
+
+def test_logins_rights_and_files_are_the_servers(server: Server, connect: Connect) -> None:
+    (server.directory / "private.dos").write_text("def hidden() { return 1 }")
+    server.start(password="a secret")
+    admin, user = connect(), connect()
+    for action in ["run", "watch", "catalog", "language", "statements", "page", "csv"]:
+        assert admin.refusal(action, script="1", text="1") == "Login is required."
+    assert "incorrect" in admin.refusal("login", user="admin", password="123456")
+    admin.ask("login", user="admin", password="a secret")
+    admin.run("""
+        createUser("ann", "password1")
+        share streamTable(1:0, [`a], [INT]) as closed
+        subscribeTable(, `closed, `watch, 0, size)
+        database("dfs://d", VALUE, 1..2).createPartitionedTable(table(1 as k), `closed, `k)
+        createWideTable("i", "closed", ["k"], [STRING])
+        create database p; create table p.closed (ts timestamp, a int);
+        create stream s into p.sums as select _wstart, sum(a) from p.closed interval(1s);
+        go
+        deny("ann", TABLE_READ, "*"); deny("ann", TABLE_READ, "closed")""")
+    assert json.dumps(admin.ask("catalog")["groups"]).count('closed", "kind"') == 4
+    assert len(admin.topology()) == 5
+
+    user.ask("login", user="ann", password="password1")
+    catalog = user.ask("catalog")
+    assert "closed" not in json.dumps(catalog["groups"]) and catalog["failures"] == []
+    assert user.topology() == {}
+    assert "NoPrivilege" in user.refusal("watch", script="select * from p.closed")
+    document = {"textDocument": {"uri": (server.directory / "private.dos").as_uri()}}
+    messages = [
+        {"id": 1, "method": "initialize"},
+        {"id": 2, "method": "textDocument/documentSymbol", "params": document},
+    ]
+    assert "error" in user.ask("language", messages=messages)[-1]
+
+
+def test_the_topology_follows_rows_through_handlers_engines_and_streams(connect: Connect) -> None:
+    page = connect()
+    page.run("""
+        share streamTable(1:0, `time`v, [TIMESTAMP, INT]) as ticks
+        share streamTable(1:0, `time`v, [TIMESTAMP, LONG]) as sums
+        share table(1:0, `time`v, [TIMESTAMP, INT]) as copies
+        engine = createTimeSeriesEngine(`summing, 10, 10, <sum(v)>, ticks, sums, `time)
+        subscribeTable(, `ticks, `toEngine, 0, append!{engine}, true)
+        def keep(rows) { objByName(`copies).append!(rows); throw "no luck" }
+        subscribeTable(, `ticks, `toCopies, 0, keep, true)
+        insert into ticks values(timestamp(1 2 25 3), 1 2 3 4)
+        create database p; create table p.m (ts timestamp, a int);
+        create stream s into p.o as select _wstart, sum(a) from p.m interval(1s);
+        insert into p.m values ('2024-05-01 08:00:00', 1) ('2024-05-01 08:00:05', 2);
+        select * from p.o""")
+    nodes = page.topology()
+    edges = {id: (node["source"] or None, node["targets"] or None, node["rowCount"]) for id, node in nodes.items()}
+    assert edges == {
+        "table:ticks": (None, None, 4),
+        "subscription:ticks/toEngine": ("table:ticks", "engine:summing", 4),
+        "engine:summing": (None, "table:sums", 4),
+        "table:sums": (None, None, 1),
+        "subscription:ticks/toCopies": ("table:ticks", "table:copies", 4),
+        "table:copies": (None, None, 4),
+        "stream:p.s": ("table:p.m", "table:p.o", 2),
+        "table:p.m": (None, None, None),
+        "table:p.o": (None, None, None),
+    }
+    assert nodes["engine:summing"]["lateRows"] == 1
+    failing = nodes["subscription:ticks/toCopies"]
+    assert failing["failedRows"] == 4 and "no luck" in failing["lastError"]
