@@ -103,6 +103,8 @@ final class LineSeries {
   let tableName: String
   /// The batch that has used the series last, and the indices of the measurement and the series there.
   @exclusivity(unchecked) var use = (batch: 0, measurement: 0, series: Int32(0))
+  /// The ordinal of the child in a super table, until a table is dropped. The lock of the site guards it.
+  @exclusivity(unchecked) var child: (family: ObjectIdentifier, dropCount: Int, ordinal: Int32)?
 
   init(key: [UInt8], measurement: String, tags: [LineTag]) {
     (self.key, self.measurement, self.tags) = (key, measurement, tags)

@@ -8,8 +8,13 @@ import WeirTables
 /// A parser remembers the series of earlier batches, so that a known one costs a single lookup. One thread at a time
 /// uses it.
 package final class LineParser {
-  /// Series by the hash of their keys. After a collision the later one replaces the earlier one.
-  private var known: [UInt64: LineSeries] = [:]
+  @exclusivity(unchecked) private var all: [LineSeries] = []
+  /// Indices in `all`, by the hash of the key. After a collision the later one replaces the earlier one.
+  private var known: [UInt64: Int] = [:]
+  /// For each series the index of the one that followed it last. Agents send their series in the same order each time.
+  @exclusivity(unchecked) private var successors: [Int] = []
+  /// The index of the series of the previous line.
+  @exclusivity(unchecked) private var previous = 0
   private var knownBytes = 0
   private var batchNumber = 0
 
@@ -37,7 +42,10 @@ package final class LineParser {
   ///   - now: the time of lines without a timestamp, in nanoseconds.
   /// - Throws: `.value` with the number of the first invalid line.
   package func parse(_ text: [UInt8], unit: Int64, now: Int64) throws -> LineBatch {
-    if knownBytes > Self.knownBytesMax { (known, knownBytes) = ([:], 0) }
+    if knownBytes > Self.knownBytesMax {
+      (all, known, successors) = ([], [:], [])
+      (previous, knownBytes) = (0, 0)
+    }
     batchNumber += 1
     // Every scan stops at a newline, so none needs to compare with the end.
     let text = text.last == LineScanner.newline ? text : text + [LineScanner.newline]
@@ -76,8 +84,24 @@ package final class LineParser {
   // MARK: Series
 
   private func series(_ key: TextBytes, _ scanner: inout LineScanner) throws -> LineSeries {
+    if !all.isEmpty, Self.areEqual(all[successors[previous]].key, key) {
+      previous = successors[previous]
+      return all[previous]
+    }
     let hash = KeyHash.hash(key)
-    if let series = known[hash], Self.areEqual(series.key, key) { return series }
+    var index = known[hash] ?? all.count
+    if index == all.count || !Self.areEqual(all[index].key, key) {
+      index = all.count
+      all.append(try newSeries(key, scanner))
+      successors.append(index)
+      known[hash] = index
+    }
+    successors[previous] = index
+    previous = index
+    return all[index]
+  }
+
+  private func newSeries(_ key: TextBytes, _ scanner: LineScanner) throws -> LineSeries {
     var parts = scanner.restarted(at: key)
     let name = LineScanner.unescaped(parts.word(endsAtEquals: false), escaping: ", ").map {
       $0 == UInt8(ascii: ".") ? UInt8(ascii: "_") : $0
@@ -96,7 +120,6 @@ package final class LineParser {
       throw scanner.error("the tag `\(first.name)` occurs twice")
     }
     let series = LineSeries(key: Array(key), measurement: ForeignBytes.text(name), tags: tags)
-    known[hash] = series
     let steps = knownBytes / Self.knownBytesMax
     knownBytes += 2 * key.count + (1 + tags.count) * Self.seriesBytes
     guard knownBytes / Self.knownBytesMax == steps || SystemMemory.holds(4 * Self.knownBytesMax) else {

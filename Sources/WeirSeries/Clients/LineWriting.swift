@@ -16,7 +16,7 @@ extension LineBatch {
       let database = site.database(name)
       try database?.requireReadable()
       var effects: [SeriesEffect] = database == nil ? [.createDatabase(name, .nanoseconds, syncDelay: nil)] : []
-      let plans = try measurements.map { try LinePlan($0, of: self, in: database) }
+      let plans = try measurements.map { try LinePlan($0, of: self, in: database, dropCount: site.dropCount) }
       if tableNameKey != nil { try LinePlan.requireDifferentTables(plans) }
       for plan in plans { effects += plan.schemaChanges(in: name) }
       // Nobody may stop the request between its new columns and its rows.
@@ -47,7 +47,7 @@ private struct LinePlan {
   private var ordinals: [Int32] = []
   private var newSeries: [LineSeries] = []
 
-  init(_ measurement: LineMeasurement, of batch: LineBatch, in database: SeriesDatabase?) throws {
+  init(_ measurement: LineMeasurement, of batch: LineBatch, in database: SeriesDatabase?, dropCount: Int) throws {
     let family = database?.superTable(measurement.name)
     (self.measurement, isNew) = (measurement, family == nil)
     tableNameKey = batch.tableNameKey
@@ -62,7 +62,7 @@ private struct LinePlan {
     guard measurement.name.utf8.count <= SeriesDatabase.nameLengthMax else {
       throw LineBatch.error(inLine: measurement.line, "a measurement has \(SeriesDatabase.nameLengthMax) bytes at most")
     }
-    try findChildren(of: family, in: database)
+    try findChildren(of: family, in: database, dropCount: dropCount)
     for field in measurement.fields {
       try require(SeriesColumn(name: field.name, type: field.type), isTag: false, line: field.line)
     }
@@ -75,14 +75,20 @@ private struct LinePlan {
     measurement.fieldIndices[ForeignBytes.bytes(of: name)].map { measurement.fields[$0] }
   }
 
-  private mutating func findChildren(of family: SuperTable?, in database: SeriesDatabase?) throws {
+  private mutating func findChildren(of family: SuperTable?, in database: SeriesDatabase?, dropCount: Int) throws {
     // Lines may write the same tags in several orders.
     var planned: [String: Int32] = [:]
     ordinals.reserveCapacity(measurement.series.count)
+    let identity = tableNameKey == nil ? family.map(ObjectIdentifier.init) : nil
     for (series, line) in measurement.series {
       try Interruption.check(atRow: ordinals.count)
+      if let child = series.child, child.family == identity, child.dropCount == dropCount {
+        ordinals.append(child.ordinal)
+        continue
+      }
       let name = series.tableName(key: tableNameKey)
       if let ordinal = try family?.ordinal(of: name).map({ Int32($0) }) ?? planned[name] {
+        if let identity, ordinal >= 0 { series.child = (identity, dropCount, ordinal) }
         ordinals.append(ordinal)
         continue
       }
