@@ -43,7 +43,8 @@ extension StatementRun {
   func scope(
     ofTopic create: CreateNamedStatement
   ) throws -> (scope: TopicScope, query: (columns: [SeriesSource.Column], projection: TopicProjection)?) {
-    let meta = create.options.last { $0.value?.seriesName?.seriesText == "meta" }?.keyword?.seriesText
+    let words = create.options.compactMap { $0.keyword?.seriesText }
+    let meta = words.contains("meta") ? words.first : nil
     if let whole = create.topicSource, whole.isDatabase {
       let database = try site.databaseInUse(whole.name.last.seriesText)
       try site.require(.read, to: .series(database.name))

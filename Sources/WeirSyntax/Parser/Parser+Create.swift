@@ -133,6 +133,11 @@ extension Parser {
     let ifNotExists = takeIfNotExists()
     let name = try parseQualifiedName("a name")
     var statement = CreateNamedStatement(kind: kind, ifNotExists: ifNotExists, name: name)
+    // `with meta` and `only meta` become options of one word each.
+    while kind == "topic", isAt(.identifier), ["with", "only", "meta"].contains(text(current).lowercased()) {
+      let word = advance()
+      statement.options.append(Argument(keyword: Identifier(text(word), span: span(word)), value: nil))
+    }
     if !isAt(.as) { statement.options = try parseOptions() }
     guard take(.as) else { return statement }
     if kind == "topic", isAt(.database) || isAt(.stable) {
