@@ -30,6 +30,7 @@ package final class SeriesSite: @unchecked Sendable {
   var lostStreams: [LostStream] = []
   /// In the order of their creation.
   var topics: [SeriesTopic] = []
+  let connections = ClientConnections()
   var tagFollowers = TagFollowers()
   /// How many statements of the present task are within each other.
   var depth: Int { lock.holder.statementDepth }

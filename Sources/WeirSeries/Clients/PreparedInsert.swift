@@ -3,7 +3,7 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-/// Values for the parameters of an insert, in vectors of LONG, DOUBLE or STRING. Timestamps count ticks of the database.
+/// Values for the parameters of an insert, in vectors of LONG, DOUBLE or STRING. Timestamps count ticks.
 package struct BoundRows {
   /// Empty when the statement names its table.
   package var tableNames: [String]

@@ -49,10 +49,7 @@ extension InformationSchema {
         [text("name"), text("value")],
         [[.text("timezone"), .text(context.clock.zone.name)], [.text("version"), .text(SystemFunctions.version)]]
       )
-    case "perf_connections":
-      return (
-        [number("conn_id"), text("user"), text("app")], [[.integer(1), .text(context.owner.user), .text("weir")]]
-      )
+    case "perf_connections": return connections
     default: throw KernelError(missing: .table, "Table does not exist: \(InformationSchema.name).\(table)")
     }
   }

@@ -36,7 +36,8 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
   /// TDengine's number for an offset that was never committed.
   private static let noOffset = -2_147_467_247
   private static let actions: Set<String> = [
-    "version", "subscribe", "unsubscribe", "poll", "fetch", "fetch_block", "fetch_raw_data", "fetch_json_meta",
+    "version", "subscribe", "unsubscribe", "poll", "fetch", "fetch_block", "fetch_raw", "fetch_raw_data",
+    "fetch_json_meta",
     "commit",
     "commit_offset", "committed", "position", "assignment", "seek", "list_topics",
   ]
@@ -46,10 +47,12 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
     session = RestSession(port, client)
   }
 
+  deinit { session.listing = nil }
+
   func noteBacklog(_ isWaiting: Bool) { shared.withLock { $0.hasBacklog = isWaiting } }
 
   func close() {
-    session.remote.close()
+    session.close()
     shared.withLock { $0.consumer }?.leave()
   }
 
@@ -99,7 +102,7 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
       guard let number = Int32(text), number >= 0 else { throw RestFailure("`\(key)` is a number of milliseconds") }
       return Int(number)
     }
-    try session.logIn(RestCredentials(user: settings.text("user"), password: settings.text("password")))
+    try session.logIn(settings)
     let start = setting("auto.offset.reset", "offset_reset", "offset_rest") ?? "latest"
     guard let reset = TopicConsumer.Reset(rawValue: start.lowercased()) else {
       throw RestFailure("`auto.offset.reset` is earliest, latest or none")
@@ -113,6 +116,7 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
         topics: request.argument("topics")?.elements?.compactMap(\.text) ?? [],
         reset: reset, patienceMilliseconds: max(patience, 10 * Self.stepMilliseconds), in: context)
     }
+    session.list(settings)
     self.settings = settings
     autoCommit = commits ? (interval, Deadline(milliseconds: interval)) : nil
     shared.withLock { $0.consumer = consumer }
@@ -208,6 +212,8 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
     case "fetch_json_meta": return .members(id + ",\"data\":\(last.meta ?? "")")
     case "fetch_raw_data":
       return .binary(request.answer(message: last.id, data: try ConsumerBlock.encoded(last.blocks), timing: timing))
+    case "fetch_raw":
+      return .binary(request.answer(raw: try ConsumerBlock.encoded(last.blocks), message: last.id, timing: timing))
     case "fetch":
       guard last.fetchedCount < last.blocks.count else { return .members(id + ",\"completed\":true") }
       let block = last.blocks[last.fetchedCount]

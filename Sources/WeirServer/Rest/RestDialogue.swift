@@ -29,6 +29,8 @@ final class RestDialogue: SocketDialogue, @unchecked Sendable {
     statements = RestStatements(session)
   }
 
+  deinit { session.listing = nil }
+
   func loggedAction(of request: RestSocketRequest) -> (name: String, text: String?) {
     let name = Self.loggedActions[request.action] ?? (RestStatements.takes(request.action) ? "stmt" : "invalid")
     let hasText = name == "sql" || request.action.hasSuffix("prepare")
@@ -79,7 +81,11 @@ final class RestDialogue: SocketDialogue, @unchecked Sendable {
     case "check_server_status": return ",\"status\":2,\"details\":\"\""
     case "query", "binary_query":
       try requireRoom()
-      return describe(try session.run(try request.statement()) { $0 }, idName: "id")
+      let text = try request.statement()
+      guard text.utf8.contains(where: { $0 > UInt8(ascii: " ") }) else {
+        throw RestFailure(code: RestFailure.syntax, "syntax error: the statement is empty")
+      }
+      return describe(try session.run(text) { $0 }, idName: "id")
     case "fetch": return try fetch(request.target)
     case "insert": return try insert(request)
     case "use_result", "stmt2_result":
@@ -91,19 +97,24 @@ final class RestDialogue: SocketDialogue, @unchecked Sendable {
   }
 
   private func connect(_ request: RestSocketRequest) throws -> String {
-    try session.logIn(RestCredentials(user: request.text("user"), password: request.text("password")))
+    try session.logIn(request)
     session.use(database: request.text("db"), zone: try port.zone(named: request.text("tz")))
+    session.list(request)
     isConnected = true
     return Self.version
   }
 
-  /// Applies the zone. The character set, the user's address and the names of application and connector have no effect.
+  /// The option 0, the character set, has no effect. -1 resets the zone.
   private func setOptions(_ request: RestSocketRequest) throws {
     for option in request.argument("options")?.elements ?? [] {
+      let value = option.member("value")?.text
       switch option.member("option")?.number {
       case "-1": session.remote.context.timeSeriesZone = nil
-      case "1": session.remote.context.timeSeriesZone = try port.zone(named: option.member("value")?.text)
-      case "0", "2", "3", "4": continue
+      case "1": session.remote.context.timeSeriesZone = try port.zone(named: value)
+      case "0": continue
+      case "2": session.listing?.userAddress = value ?? ""
+      case "3": session.listing?.application = value ?? ""
+      case "4": session.listing?.connector = value ?? ""
       default: throw RestFailure("there is no such option of a connection")
       }
     }

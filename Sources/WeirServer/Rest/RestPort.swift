@@ -20,6 +20,9 @@ final class RestPort: Sendable {
   private let parsers = Mutex<[IdleParser]>([])
 
   private static let idleParsersMax = 4
+  /// TDengine's encoding of `root` and its default password, which programs copy from its manual.
+  private static let defaultToken = "/KfeAzX/f9na8qdtNZmtONryp201ma04bEl8LcvLUd7a8qdtNZmtONryp201ma04"
+  private static let defaultAccount = RestCredentials(user: "root", password: "taosdata")
 
   private struct IdleParser: @unchecked Sendable {
     // `@unchecked`: a parser leaves the list while a thread uses it.
@@ -33,7 +36,8 @@ final class RestPort: Sendable {
 
   /// The token of an account. It holds until the process ends or the password changes.
   func token(for credentials: RestCredentials) -> String {
-    tokens.withLock { tokens in
+    if credentials == Self.defaultAccount { return Self.defaultToken }
+    return tokens.withLock { tokens in
       if let known = tokens.first(where: { $0.value == credentials }) { return known.key }
       let token = (0..<4).map { _ in String(UInt64.random(in: 1 << 63...UInt64.max), radix: 16) }.joined()
       tokens[token] = credentials
@@ -47,6 +51,7 @@ final class RestPort: Sendable {
     guard words.count == 2 else { return nil }
     var text = String(words[1].drop { $0 == " " })
     switch words[0].lowercased() {
+    case "taosd" where text == Self.defaultToken: return Self.defaultAccount
     case "taosd": return tokens.withLock { $0[text] } ?? .nobody
     case "basic":
       guard let bytes = try? text.withUTF8(Base64.decoded), let colon = bytes.firstIndex(of: UInt8(ascii: ":")) else {

@@ -8,6 +8,7 @@ import WeirWire
 final class RestSession: Sendable {
   let remote: RemoteSession
   private let port: RestPort
+  private let connections: ClientConnections
   // Only the thread that runs a statement uses it.
   private nonisolated(unsafe) let output: LastValueOutput
 
@@ -15,6 +16,7 @@ final class RestSession: Sendable {
     self.port = port
     output = LastValueOutput(print: port.server.site.settings.notify)
     remote = port.server.makeSession(for: client, output: output)
+    connections = ClientConnections.of(remote.context)
     remote.context.prefersTimeSeries = true
   }
 
@@ -26,12 +28,42 @@ final class RestSession: Sendable {
     }
   }
 
+  /// Logs in by a `conn` or `subscribe`. Clients leave out the default user and the default password.
+  func logIn(_ request: RestSocketRequest) throws(RestFailure) {
+    let user = request.text("user").isEmpty ? "root" : request.text("user")
+    let isDefault = request.text("password").isEmpty && !port.server.site.logins.areRequired
+    let password = isDefault ? RemoteLogins.defaultPasswords["root"] ?? "" : request.text("password")
+    try logIn(RestCredentials(user: user, password: password))
+  }
+
   /// - Parameters:
   ///   - database: empty for none. It need not exist.
   ///   - zone: nil for the server's.
   func use(database: String, zone: TimeZone?) {
     remote.context.timeSeriesDatabase = database.isEmpty ? nil : SeriesSite.of(remote.context).databaseName(database)
     remote.context.timeSeriesZone = zone
+  }
+
+  /// The row of a WebSocket in `show connections`; nil before its login and after its end.
+  var listing: ClientConnections.Entry? {
+    get { connections[Int(remote.peer.id)] }
+    set { connections[Int(remote.peer.id)] = newValue }
+  }
+
+  /// Ends the session of a WebSocket. Any thread may call it.
+  func close() {
+    remote.close()
+    listing = nil
+  }
+
+  /// Lists the connection with the names in a `conn` or `subscribe`.
+  func list(_ request: RestSocketRequest) {
+    var entry = ClientConnections.Entry(
+      user: remote.context.user, endPoint: "\(remote.peer.address):\(remote.peer.port)")
+    entry.application = request.text("app")
+    entry.userAddress = request.text("ip").isEmpty ? remote.peer.address : request.text("ip")
+    entry.connector = request.text("connector")
+    listing = entry
   }
 
   /// Runs a statement, and lets `encode` take its result under the same time limit.
@@ -41,11 +73,21 @@ final class RestSession: Sendable {
         let declared = DeclaredColumns()
         defer { output.clear() }
         session.matchedRowCount = 0
-        try asJob(text, in: session) { try declared.recording { try session.run(text, name: "statement") } }
+        try asJob(text, in: session) {
+          try declared.recording { try session.run(Self.withoutFinalComma(text), name: "statement") }
+        }
         guard let value = output.last else { return try encode(.update(session.matchedRowCount)) }
         return try encode(.rows(try Self.columns(of: value.cell, declared, in: session)))
       }
     } catch { throw failure(error) }
+  }
+
+  /// Programs that write the rows of an insert in a loop leave a comma after the last one, which TDengine takes.
+  private static func withoutFinalComma(_ text: String) -> String {
+    guard let last = text.utf8.lastIndex(where: { $0 > UInt8(ascii: " ") && $0 != UInt8(ascii: ";") }),
+      text.utf8[last] == UInt8(ascii: ","), text.drop(while: \.isWhitespace).prefix(6).lowercased() == "insert"
+    else { return text }
+    return String(text[..<last])
   }
 
   /// Stores points.

@@ -28,7 +28,7 @@ final class RestStatements {
   private static let actions: Set<String> = [
     "init", "prepare", "set_table_name", "set_tags", "bind", "add_batch", "exec", "close", "get_tag_fields",
     "get_col_fields", "use_result", "stmt_num_params", "stmt_get_param", "stmt2_init", "stmt2_prepare", "stmt2_bind",
-    "stmt2_exec", "stmt2_result", "stmt2_close",
+    "stmt2_exec", "stmt2_bind_exec", "stmt2_result", "stmt2_close",
   ]
 
   init(_ session: RestSession) { self.session = session }
@@ -74,6 +74,9 @@ final class RestStatements {
     case "set_tags": handle.tags = try request.parameters().columns
     case "bind", "stmt2_bind": try bind(request, handle)
     case "exec", "stmt2_exec": return ",\"affected\":\(try execute(statement, handle))"
+    case "stmt2_bind_exec":
+      try bind(request, handle)
+      return ",\"affected\":\(try execute(statement, handle))"
     case "get_tag_fields": return Self.member(try fields(handle).filter { $0.role == .tag })
     case "get_col_fields": return Self.member(try fields(handle).filter { $0.role == .column })
     case "stmt_num_params":
@@ -113,13 +116,22 @@ final class RestStatements {
   private static func member(_ fields: [ParameterField]) -> String {
     let objects = fields.map { field in
       "{\"field_type\":\(field.typeCode),\"precision\":\(field.precision),\"scale\":\(field.scale),"
-        + "\"bytes\":\(field.bytes),\"bind_type\":\(field.role.rawValue)\(RestSocketRequest.member("name", field.name))}"
+        + "\"bytes\":\(field.bytes),\"bind_type\":\(field.role.rawValue)"
+        + RestSocketRequest.member("name", field.name) + "}"
     }
     return ",\"fields\":[\(objects.joined(separator: ","))]"
   }
 
   private func bind(_ request: RestSocketRequest, _ handle: Handle) throws {
-    let block = try session.remote.perform { _ in try request.parameters() }
+    var block = try session.remote.perform { _ in try request.parameters() }
+    if request.action == "stmt2_bind_exec", handle.statement?.insert != nil {
+      let roles = try fields(handle).map(\.role)
+      guard roles.count == block.columns.count else {
+        throw RestFailure("the statement has \(roles.count) parameters, and \(block.columns.count) are bound")
+      }
+      try block.separate(
+        nameIndex: roles.firstIndex(of: .tableName), tagIndices: roles.indices.filter { roles[$0] == .tag })
+    }
     if !block.tags.isEmpty { handle.tags = block.tags }
     if !block.tableNames.isEmpty { handle.tableName = block.tableNames.count == 1 ? block.tableNames[0] : nil }
     // A table and its tags may come before its rows.

@@ -27,7 +27,7 @@ extension SocketDialogue {
   static var version: String { RestSocketRequest.member("version", DeclaredColumns.serverVersion) }
 
   func noteBacklog(_ isWaiting: Bool) {}
-  func close() { session.remote.close() }
+  func close() { session.close() }
 
   /// - Returns: nil for a message without an answer.
   func reply(to message: WebSocketMessage, _ server: WorkspaceServer) -> (isText: Bool, bytes: [UInt8])? {

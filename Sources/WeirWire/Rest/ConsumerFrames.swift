@@ -57,6 +57,14 @@ extension RestSocketRequest {
     return bytes + data
   }
 
+  /// The answer to `fetch_raw`, the older form of `fetch_raw_data`.
+  package func answer(raw data: [UInt8], message: UInt64, timing: Int64) -> [UInt8] {
+    var bytes = Self.answer(block: [], ids: [id, message, 3], timing: timing)
+    bytes.append(littleEndian: data.count, width: 4)
+    bytes.append(littleEndian: 2, width: 2)
+    return bytes + data
+  }
+
   /// The answer to `fetch_block`.
   /// - Parameter ids: the result on `/ws`; the request and the message on `/rest/tmq`.
   package static func answer(block: [UInt8], ids: [UInt64], timing: Int64) -> [UInt8] {

@@ -39,6 +39,39 @@ package struct ParameterBlock {
     }
   }
 
+  /// Decodes the binary message 11, after its version. It has a column for every parameter, also for tags and names.
+  /// - Throws: as for `stmt2`.
+  package init(stmt2Columns bytes: UnsafeRawBufferPointer) throws {
+    var header = MessageReader(bytes)
+    guard try header.uint32() == bytes.count else { throw KernelError.value("the block is not as long as it says") }
+    let (rowCount, _, count) = (try header.uint32(), try header.uint32(), try header.uint32())
+    guard count <= Self.columnsMax else { throw KernelError.value("the block has too many columns") }
+    var reader = try header.starting(at: try header.uint32())
+    columns = try (0..<count).map { _ in
+      let column = ParameterColumn()
+      guard try Self.append(&reader, to: column) == rowCount else {
+        throw KernelError.shape("the parameters have different numbers of values")
+      }
+      return try column.finish()
+    }
+    rowCounts = [count == 0 ? 0 : rowCount]
+  }
+
+  /// Takes the names and tags out of the columns. Rows with the same name in a row become one table.
+  /// - Precondition: the block is one of `stmt2Columns`, and has columns at these indices.
+  package mutating func separate(nameIndex: Int?, tagIndices: [Int]) throws {
+    let rowCount = rowCounts[0]
+    var starts = rowCount == 0 ? [] : [0]
+    if let nameIndex {
+      guard let names = columns[nameIndex] as? StringVector else { throw KernelError.type("a table has no name") }
+      starts = (0..<rowCount).filter { $0 == 0 || !names.bytes(at: $0).elementsEqual(names.bytes(at: $0 - 1)) }
+      tableNames = starts.map { names.text(at: $0) }
+    }
+    rowCounts = zip(starts, starts.dropFirst() + [rowCount]).map { $1 - $0 }
+    tags = try tagIndices.map { try columns[$0].gather(starts) }
+    columns = columns.indices.filter { $0 != nameIndex && !tagIndices.contains($0) }.map { columns[$0] }
+  }
+
   private static func names(_ reader: MessageReader, count: Int) throws -> [String] {
     var reader = reader
     var lengths = MessageReader(try reader.run(2 * count))

@@ -19,7 +19,8 @@ package struct RestSocketRequest: Sendable {
   private var payload: ArraySlice<UInt8>?
 
   private static let binaryActions: [UInt64: String] = [
-    1: "set_tags", 2: "bind", 6: "binary_query", 7: "fetch_raw_block", 9: "stmt2_bind",
+    1: "set_tags", 2: "bind", 3: "write_raw", 4: "write_raw_block", 5: "write_raw_block_with_fields", 6: "binary_query",
+    7: "fetch_raw_block", 9: "stmt2_bind", 10: "validate_sql", 11: "stmt2_bind_exec",
   ]
 
   package init(text bytes: [UInt8]) {
@@ -74,7 +75,7 @@ package struct RestSocketRequest: Sendable {
     }
   }
 
-  /// The values of `stmt2_bind`, `bind` or `set_tags`. Those of `set_tags` are columns of one row.
+  /// The values of an action that binds. Those of `set_tags` are columns of one row.
   /// - Throws: as `ParameterBlock`.
   package func parameters() throws -> ParameterBlock {
     guard let payload else {
@@ -82,8 +83,12 @@ package struct RestSocketRequest: Sendable {
       return try ParameterBlock(lists: (argument("columns")?.elements ?? []).map { $0.elements ?? [$0] })
     }
     return try payload.withUnsafeBytes { bytes in
-      guard action == "stmt2_bind" else { return try ParameterBlock(block: bytes) }
+      guard action.hasPrefix("stmt2") else { return try ParameterBlock(block: bytes) }
       var reader = MessageReader(bytes)
+      if action == "stmt2_bind_exec" {
+        guard try reader.uint16() == 1 else { throw KernelError.unsupported("stmt2_bind_exec has the version 1") }
+        return try ParameterBlock(stmt2Columns: try reader.run(reader.remainingCount))
+      }
       guard try reader.uint16() == 1, try reader.uint32() == Int(UInt32.max) else {
         throw KernelError.unsupported("stmt2_bind has the version 1, and binds all columns at once")
       }

@@ -40,6 +40,7 @@ enum RestTargets {
     let length = withUnsafeBytes(of: UInt32(bytes.count + 4).littleEndian, Array.init)
     let blocks = [
       try? (length + bytes).withUnsafeBytes(ParameterBlock.init(stmt2:)),
+      try? (length + bytes).withUnsafeBytes(ParameterBlock.init(stmt2Columns:)),
       try? bytes.withUnsafeBytes(ParameterBlock.init(block:)),
     ]
     for case let block? in blocks {
