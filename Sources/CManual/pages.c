@@ -44,6 +44,9 @@ static const WeirManualPage pages[] = {
   {"tdengine", (const unsigned char[]){
 #embed "../../docs/tdengine.md" suffix(, 0)
   }},
+  {"serve-tdengine", (const unsigned char[]){
+#embed "../../docs/serve-tdengine.md" suffix(, 0)
+  }},
   {"datax", (const unsigned char[]){
 #embed "../../docs/datax.md" suffix(, 0)
   }},
