@@ -47,8 +47,9 @@ package struct TextWriter {
   /// Spreadsheets skip a tab or CR before a formula.
   private func escaped(_ column: Vector) throws -> Vector {
     guard escapesFormulas, column.storage == .string || column.storage == .symbol else { return column }
-    return try TextRows.strings(column, keepsType: true) { bytes in
-      "=+-@\t\r".utf8.contains(bytes.first ?? 0) ? [UInt8(ascii: "'")] + bytes : Array(bytes)
+    return try TextRows.strings(column, keepsType: true) { bytes, result in
+      if "=+-@\t\r".utf8.contains(bytes.first ?? 0) { result.append(UInt8(ascii: "'")) }
+      result += bytes
     }
   }
 

@@ -1,54 +1,66 @@
 import CKernels
 import WeirTables
 
-/// Functions that transform strings.
+/// Functions that transform strings. They give a part of the string, or append their result to earlier bytes.
 package enum TextEdit {
-  package static func trimmed(_ text: TextBytes, left: Bool, right: Bool, _ isBlank: (UInt8) -> Bool) -> [UInt8] {
+  /// - Parameter onlySpaces: whether tabs and line breaks stay.
+  package static func trimmed(_ text: TextBytes, left: Bool, right: Bool, onlySpaces: Bool) -> TextBytes {
+    func isBlank(_ byte: UInt8) -> Bool { onlySpaces ? byte == 32 : TextTest.isBlank(byte) }
     var start = 0
     var end = text.count
     while left, start < end, isBlank(text[start]) { start += 1 }
     while right, end > start, isBlank(text[end - 1]) { end -= 1 }
-    return Array(text[start..<end])
+    return text.bytes(start..<end)
   }
 
   /// Pads a string with `filling` to `length` bytes, or cuts it.
-  package static func padded(_ text: TextBytes, _ length: Int, _ filling: [UInt8], onLeft: Bool) -> [UInt8] {
-    guard length > text.count, !filling.isEmpty else { return Array(text.prefix(length)) }
-    let missing = length - text.count
-    var pad: [UInt8] = []
-    pad.reserveCapacity(missing)
-    while pad.count < missing { pad.append(filling[pad.count % filling.count]) }
-    return onLeft ? pad + Array(text) : Array(text) + pad
+  package static func pad(_ text: TextBytes, _ length: Int, _ filling: [UInt8], onLeft: Bool, to result: inout [UInt8])
+  {
+    guard length > text.count, !filling.isEmpty else { return result += slice(text, 0, length) }
+    if !onLeft { result += text }
+    var next = 0
+    for _ in text.count..<length {
+      result.append(filling[next])
+      next = next + 1 == filling.count ? 0 : next + 1
+    }
+    if onLeft { result += text }
   }
 
-  package static func replaced(_ text: TextBytes, _ pattern: [UInt8], _ replacement: [UInt8]) throws -> [UInt8] {
-    guard !pattern.isEmpty else { return Array(text) }
-    var result: [UInt8] = []
+  package static func replace(
+    _ text: TextBytes, _ pattern: [UInt8], _ replacement: [UInt8], to result: inout [UInt8]
+  ) throws {
     var start = 0
     var turn = 0
-    while let found = TextSearch.find(pattern, in: text, from: start) {
+    while !pattern.isEmpty, let found = TextSearch.find(pattern, in: text, from: start) {
       turn &+= 1
       try Interruption.check(atRow: turn)
-      result += text[start..<found]
-      try result.checkRoom(toAppend: replacement.count)
+      result += text.bytes(start..<found)
+      if result.count + replacement.count > result.capacity { try result.checkRoom(toAppend: replacement.count) }
       result += replacement
       start = found + pattern.count
     }
-    return result + text[start...]
+    result += text.bytes(start..<text.count)
   }
 
   /// `length` bytes from `offset`, or fewer at the end.
-  package static func slice(_ text: TextBytes, _ offset: Int, _ length: Int) -> [UInt8] {
-    guard offset < text.count else { return [] }
-    return Array(text[offset..<min(text.count, length > text.count - offset ? text.count : offset + length)])
+  package static func slice(_ text: TextBytes, _ offset: Int, _ length: Int) -> TextBytes {
+    let start = min(offset, text.count)
+    return text.bytes(start..<start + min(length, text.count - start))
   }
 
-  /// As `slice`, counted in Unicode characters.
-  package static func characterSlice(_ text: TextBytes, _ offset: Int, _ length: Int) -> [UInt8] {
-    Array(
-      String(
-        String.UnicodeScalarView(String(decoding: text, as: UTF8.self).unicodeScalars.dropFirst(offset).prefix(length))
-      ).utf8)
+  /// As `slice`, counted in Unicode characters. A foreign byte counts as one.
+  package static func characterSlice(_ text: TextBytes, _ offset: Int, _ length: Int) -> TextBytes {
+    guard !text.isASCII else { return slice(text, offset, length) }
+    func end(of count: Int, from start: Int) -> Int {
+      var (position, rest) = (start, count)
+      while rest > 0, position < text.count {
+        position += max(1, ForeignBytes.characterLength(text, position))
+        rest -= 1
+      }
+      return position
+    }
+    let start = end(of: offset, from: 0)
+    return text.bytes(start..<end(of: length, from: start))
   }
 
   /// Reverses the Unicode characters.
@@ -72,9 +84,9 @@ package enum TextEdit {
   }
 
   /// Title case: a letter after a character that is neither letter nor digit is upper case, others lower case.
-  package static func capitalized(_ text: TextBytes) -> [UInt8] {
+  package static func capitalize(_ text: TextBytes, to result: inout [UInt8]) throws {
     var isInside = false
-    return text.map { byte in
+    try map(text, to: &result) { byte in
       let isLetter = (byte | 32) &- 97 < 26
       defer { isInside = isLetter || byte &- 48 <= 9 }
       guard isLetter else { return byte }
@@ -82,16 +94,22 @@ package enum TextEdit {
     }
   }
 
-  package static func lowered(_ text: TextBytes) throws -> [UInt8] { try mapped(text) { $0 &- 65 < 26 ? $0 | 32 : $0 } }
-  package static func raised(_ text: TextBytes) throws -> [UInt8] {
-    try mapped(text) { $0 &- 97 < 26 ? $0 & 0xDF : $0 }
+  package static func lower(_ text: TextBytes, to result: inout [UInt8]) throws {
+    try map(text, to: &result) { $0 &- 65 < 26 ? $0 | 32 : $0 }
+  }
+
+  package static func raise(_ text: TextBytes, to result: inout [UInt8]) throws {
+    try map(text, to: &result) { $0 &- 97 < 26 ? $0 & 0xDF : $0 }
   }
 
   @inline(__always)
-  private static func mapped(_ text: TextBytes, _ change: (UInt8) -> UInt8) throws -> [UInt8] {
-    try .build(text.count) { target in
-      try Interruption.inChunks(text.count) { start, end in
-        for index in start..<end { target[index] = change(text[index]) }
+  private static func map(_ text: TextBytes, to result: inout [UInt8], _ change: (UInt8) -> UInt8) throws {
+    let start = result.count
+    result += text
+    try result.withUnsafeMutableBufferPointer { bytes in
+      for index in 0..<text.count {
+        if index & 0xFFFF == 0xFFFF { try Interruption.check() }
+        bytes[start &+ index] = change(text[index])
       }
     }
   }
@@ -103,6 +121,11 @@ package enum TextSearch {
   package static func find(_ wanted: [UInt8], in text: TextBytes, from start: Int = 0) -> Int? {
     guard !wanted.isEmpty else { return start <= text.count ? start : nil }
     guard start <= text.count - wanted.count, let base = text.baseAddress else { return nil }
+    // The library's search prepares tables, which takes longer than to read a short string.
+    guard text.count - start > 32 else {
+      let first = wanted[0]
+      return (start...text.count - wanted.count).first { text[$0] == first && holds(wanted, text, at: $0) }
+    }
     guard let found = weir_find_bytes(base + start, text.count - start, wanted, wanted.count) else { return nil }
     return found - base
   }

@@ -1,3 +1,4 @@
+import CKernels
 import WeirHost
 import WeirTables
 
@@ -47,8 +48,8 @@ package struct WildcardPattern: Sendable {
     }
   }
 
-  private static var any: Int16 { -1 }
-  private static var one: Int16 { -2 }
+  private static var any: Int16 { Int16(WEIR_ANY_TEXT) }
+  private static var one: Int16 { Int16(WEIR_ONE_CHARACTER) }
 
   /// - Parameters:
   ///   - ignoresCase: whether ASCII letters match in both cases.
@@ -78,28 +79,39 @@ package struct WildcardPattern: Sendable {
 
   /// BOOL: whether each string matches; null for null.
   package func matches(each strings: StringVector) throws -> Vector {
+    let result = try flags(of: strings, matches)
+    let (references, flags) = (strings.pointer(UInt64.self), result.pointer(Int8.self))
+    for row in 0..<strings.count { flags[row] = references[row] == 0 ? .null : flags[row] }
+    return result
+  }
+
+  /// BOOL: whether each string matches. A null is the empty string, and foreign bytes are matched as they were read.
+  func matches(originals strings: StringVector) throws -> Vector {
+    try flags(of: strings) { try TextRows.withOriginal($0, matches) }
+  }
+
+  /// Matches short strings in vector registers, and leaves the others to `matches`.
+  @inline(__always)
+  private func flags(of strings: StringVector, _ matches: (TextBytes) throws -> Bool) throws -> Vector {
     let result = try FixedVector(.bool, count: strings.count)
-    let (references, arena, flags) = (strings.pointer(UInt64.self), strings.arena, result.pointer(Int8.self))
-    try tokens.withUnsafeBufferPointer { tokens in
-      for row in 0..<strings.count {
-        let reference = StringReference(bits: references[row])
-        if row & 1023 == 0 || reference.length > 256 { try Interruption.check() }
-        flags[row] = reference.bits == 0 ? .null : matches(tokens, arena.bytes(reference)) ? 1 : 0
+    let (references, arena) = (strings.pointer(UInt64.self), strings.arena)
+    let step = max(1, min(strings.count, 512))
+    let spans = UnsafeMutablePointer<weir_span>.allocate(capacity: step)
+    defer { spans.deallocate() }
+    for first in stride(from: 0, to: strings.count, by: step) {
+      try Interruption.check()
+      let (count, flags) = (min(step, strings.count - first), result.pointer(Int8.self) + first)
+      for row in 0..<count {
+        let text = arena.bytes(StringReference(bits: references[first &+ row]))
+        spans[row] = weir_span(bytes: text.baseAddress, length: text.count)
+      }
+      weir_match_wildcards(spans, count, tokens, tokens.count, ignoresCase, flags)
+      for row in 0..<count where flags[row] == Int8(WEIR_UNDECIDED) {
+        if spans[row].length > 256 { try Interruption.check() }
+        flags[row] = try matches(TextBytes(start: spans[row].bytes, count: spans[row].length)) ? 1 : 0
       }
     }
     return withExtendedLifetime(strings) { result }
-  }
-
-  /// Writes 1 or 0 for some rows. A null is the empty string, and foreign bytes are matched as they were read.
-  func match(_ strings: StringVector, _ rows: Range<Int>, into flags: UnsafeMutablePointer<Int8>) throws {
-    let (references, arena) = (strings.pointer(UInt64.self), strings.arena)
-    try tokens.withUnsafeBufferPointer { tokens in
-      for row in rows {
-        try Interruption.check(atRow: row)
-        let text = arena.bytes(StringReference(bits: references[row]))
-        flags[row] = ForeignBytes.withBytes(of: text) { matches(tokens, $0) } ? 1 : 0
-      }
-    }
   }
 
   /// Goes back to the last `%` only, so the time is at most the product of both lengths.
@@ -146,8 +158,8 @@ package struct WildcardPattern: Sendable {
     while text.count >= 8, position < text.count {
       // The last word overlaps the one before it.
       let offset = min(position, text.count &- 8)
-      let word = UInt64(
-        littleEndian: UnsafeRawBufferPointer(text).loadUnaligned(fromByteOffset: offset, as: UInt64.self))
+      let start = UnsafeRawPointer(text.baseAddress.unsafelyUnwrapped + offset)
+      let word = UInt64(littleEndian: start.loadUnaligned(as: UInt64.self))
       let seen = (1 &<< UInt64(truncatingIfNeeded: (position &- offset) &* 8)) &- 1 as UInt64
       let differences = ((word | ones &* UInt64(caseBit)) ^ (ones &* UInt64(byte))) | seen
       let zeros = (differences &- ones) & ~differences & (ones &<< 7)

@@ -22,11 +22,51 @@ func mappingTexts(_ call: borrowing Call, _ kernel: (Vector) throws -> Vector) t
   try naming(call.name) { try TextMapping.apply(call[0], kernel) }
 }
 
+/// The same for a kernel that may run on several threads at once, each with some of the rows.
+func mappingTextsInPieces(_ call: borrowing Call, _ kernel: (Vector) throws -> Vector) throws -> Cell {
+  try mappingTexts(call) { try inPieces($0, call, kernel) }
+}
+
 /// The same for one INT per text. A single text, as a loop has it, is looked at where it stands.
 func mappingTexts(_ call: borrowing Call, toInts body: (TextBytes) throws -> Int) throws -> Cell {
-  guard var text = call[0].stringValue else { return try mappingTexts(call) { try TextRows.ints($0, body) } }
+  guard var text = call[0].stringValue else { return try mappingTextsInPieces(call) { try TextRows.ints($0, body) } }
   return .int(Int32(truncatingIfNeeded: try text.withUTF8 { try ForeignBytes.withBytes(of: $0, body) }))
 }
+
+/// The same for one BOOL per text.
+func mappingTexts(_ call: borrowing Call, toBools body: (TextBytes) throws -> Bool) throws -> Cell {
+  try mappingTextsInPieces(call) { try TextRows.bools($0, body) }
+}
+
+/// The same for one string per text, with the parameters of `TextRows.strings`.
+func editingTexts(
+  _ call: borrowing Call, keepsType: Bool = false, _ body: (TextBytes, inout [UInt8]) throws -> Void
+) throws -> Cell {
+  try mappingTextsInPieces(call) { try TextRows.strings($0, keepsType: keepsType, body) }
+}
+
+/// Runs a kernel that goes row by row on several threads, for many strings or values of a fixed width. Symbols stay
+/// whole, so that the kernel sees each value once.
+/// - Throws: the error of the first piece that has one.
+func inPieces(_ vector: Vector, _ call: borrowing Call, _ kernel: (Vector) throws -> Vector) throws -> Vector {
+  guard vector.count >= textRowsInPiecesMin, vector is StringVector || vector is FixedVector else {
+    return try kernel(vector)
+  }
+  let threads = call.session.host.threads
+  let count = threads.parallelism
+  var pieces = [Vector](repeating: vector, count: count)
+  try pieces.withUnsafeMutableBufferPointer { [count] pieces in
+    let results = pieces
+    try threads.forEachParallel(count) { piece in
+      let rows = RowPieces.range(piece, of: count, rows: vector.count)
+      results[piece] = try kernel(vector.slice(rows.lowerBound, rows.count))
+    }
+  }
+  return try Vector.concatenated(pieces)
+}
+
+/// The number of strings from which a second thread saves time.
+private let textRowsInPiecesMin = 20_000
 
 private enum TextMapping {
   static func apply(_ value: borrowing Cell, _ kernel: (Vector) throws -> Vector) throws -> Cell {

@@ -65,8 +65,13 @@ extension StandardCatalog {
         let counts = columns.map { String($0.count) }.joined(separator: ", ")
         throw KernelError.shape("\(call.name): the arguments differ in length: \(counts)")
       }
-      let keys = try StringVector(.blob, count: 0)
-      for row in 0..<rows { try keys.appendText(columns.map { $0.text(at: $0.count == 1 ? 0 : row) }.joined()) }
+      let texts = try columns.map { column in
+        try (column.storage.isNested ? nil : column.cast(to: .string) as? StringVector)
+          ?? StringVector.written(count: column.count) { $1 += column.text(at: $0).utf8 }
+      }
+      let keys = try StringVector.written(.blob, count: rows) { row, key in
+        for part in texts { key += part.bytes(at: part.count == 1 ? 0 : row) }
+      }
       return (0..<call.count).allSatisfy { call[$0].isScalar } && rows == 1 ? keys.cell(at: 0) : .vector(keys)
     }.takingRowByRow(0...)
   }

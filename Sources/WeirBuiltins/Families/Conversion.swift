@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirRuntime
 import WeirTables
 
@@ -167,14 +168,7 @@ extension StandardCatalog {
     guard (2...16).contains(radix) else { throw call.invalid(2, "must be from 2 to 16") }
     func parsed(_ texts: Vector) throws -> Vector {
       guard texts.rowType.isLiteral else { throw call.expected(0, "strings") }
-      let result = try Vector.empty(type, capacity: texts.count)
-      for row in 0..<texts.count {
-        try Interruption.check(atRow: row)
-        let value = try IntegerText.leading(texts.text(at: row), radix: radix) ?? .null
-        let number = try Cell.long(value).cast(to: type)
-        try result.append(number.rawInteger == value ? number : .null(type))
-      }
-      return result
+      return try inPieces(texts, call) { try TextRows.integers($0, type) { try IntegerText.leading($0, radix: radix) } }
     }
     switch call[0].form {
     case .scalar: return try parsed(try Vector.repeating(call[0], count: 1)).cell(at: 0)

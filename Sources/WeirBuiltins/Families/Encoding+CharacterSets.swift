@@ -55,14 +55,14 @@ struct CharacterSet {
     let convertedLead = decoder.flatMap(CharacterSet.convertedLead)
     let ownEncoder = convertedLead == nil ? nil : CharacterConverter(from: "UTF-8", to: name)
     return try mappingTexts(call) { texts in
-      try TextRows.strings(texts, keepsType: texts.type == .symbol) { bytes in
+      try TextRows.strings(texts, keepsType: texts.type == .symbol) { bytes, result in
         let text: [UInt8]
         if let decoder, let convertedLead, let ownEncoder, CharacterSet.isConverted(bytes, lead: convertedLead) {
           text = CharacterSet.recovered(Array(bytes), ownEncoder, decoder)
         } else {
           text = decoder.map { CodePageText.utf8(of: bytes, $0) } ?? Array(bytes)
         }
-        return try encoder.map { try CharacterSet.encoded(text, $0, target) } ?? text
+        result += try encoder.map { try CharacterSet.encoded(text, $0, target) } ?? text
       }
     }
   }

@@ -11,14 +11,16 @@ extension StandardCatalog {
       "md5(X)", summary: "The MD5 digest of each text, as INT128.",
       example: Example("md5(`e)", gives: "e1671797c52e15f763380b45e841ec32"), rowwiseFrom: 1
     ) { call in
-      try mappingTexts(call) { texts in
-        let result = try Vector.empty(.int128, capacity: texts.count)
-        try TextRows.forEach(texts) { text in
-          var digest = MD5()
-          digest.update(text)
-          try result.append(.wide(digest.finish(), .int128))
+      try mappingTextsInPieces(call) { column in
+        try TextRows.mapped(column) { texts in
+          let result = try Vector.empty(.int128, capacity: texts.count)
+          try TextRows.forEach(texts) { text in
+            var digest = MD5()
+            digest.update(text)
+            try result.append(.wide(digest.finish(), .int128))
+          }
+          return result
         }
-        return result
       }
     },
     Builtin(
@@ -68,9 +70,7 @@ extension StandardCatalog {
       example: Example("crc32(`aa`cc, 1)", gives: "[512829590,-1029100744]"), rowwiseFrom: 1
     ) { call in
       let start = UInt32(truncatingIfNeeded: try call.int(1, default: 0))
-      return try mappingTexts(call) {
-        try TextRows.ints($0) { Int(Int32(bitPattern: CRC32.checksum($0, start: start))) }
-      }
+      return try mappingTexts(call, toInts: { Int(Int32(bitPattern: CRC32.checksum($0, start: start))) })
     },
     Builtin(
       "objectChecksum(vector, [prev=0])",
@@ -103,13 +103,13 @@ extension StandardCatalog {
       "base64Encode(X)", summary: "Each text in Base64.", example: Example("base64Encode(`hello)", gives: "aGVsbG8="),
       rowwiseFrom: 1
     ) { call in
-      try mappingTexts(call) { try TextRows.strings($0, Base64.encoded) }
+      try editingTexts(call, Base64.encode)
     },
     Builtin(
       "base64Decode(X)", summary: "What each text in Base64 says, as BLOB.",
       example: Example("base64Decode(\"aGVsbG8=\")", gives: "hello"), rowwiseFrom: 1
     ) { call in
-      try mappingTexts(call) { try TextRows.strings($0, Base64.decoded).cast(to: .blob) }
+      try mappingTextsInPieces(call) { try TextRows.strings($0, Base64.decode).cast(to: .blob) }
     },
   ]
 
@@ -124,14 +124,15 @@ extension StandardCatalog {
         guard numbers.storage.isFixedWidth else { throw call.expected(0, "numbers") }
         let width = numbers.storage.width
         let bytes = numbers.raw.assumingMemoryBound(to: UInt8.self)
-        let result = try StringVector(count: 0)
-        for row in 0..<numbers.count {
-          try Interruption.check(atRow: row)
-          let own = (0..<width).map { bytes[row * width + $0] }
-          try result.appendText(
-            (isReversed ? own : own.reversed()).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined())
+        func letter(_ digit: UInt8) -> UInt8 { digit &+ (digit < 10 ? 48 : 87) }
+        return try StringVector.written(count: numbers.count, bytesMax: 2 * width) { row, text in
+          for index in 0..<width {
+            let byte = bytes[row * width + (isReversed ? index : width - 1 - index)]
+            text[2 * index] = letter(byte >> 4)
+            text[2 * index + 1] = letter(byte & 15)
+          }
+          return 2 * width
         }
-        return result
       }
     }
   ]
@@ -146,11 +147,7 @@ extension StandardCatalog {
         return GenomeSequence.encoded(try (0..<bases.count).mapRows { UInt8(bitPattern: bases.pointer(Int8.self)[$0]) })
           .map { .long($0) } ?? .null(.long)
       }
-      return try mappingTexts(call) { texts in
-        let result = try Vector.empty(.long, capacity: texts.count)
-        try TextRows.forEach(texts) { try result.append(GenomeSequence.encoded($0).map { .long($0) } ?? .null(.long)) }
-        return result
-      }
+      return try mappingTextsInPieces(call) { try TextRows.integers($0, .long) { GenomeSequence.encoded($0) } }
     }.takingRowByRow(0),
     Builtin(
       "decodeShortGenomeSeq(X)", aliases: ["decodeSGS"],

@@ -12,7 +12,8 @@ extension StandardCatalog {
       let text = try call.string(1)
       return try mapping(call) { values in
         values.type.isTemporal
-          ? try temporalTexts(values, try TemporalPattern(text)) : try decimalTexts(values, try DecimalPattern(text))
+          ? try temporalTexts(values, try TemporalPattern(text), call)
+          : try decimalTexts(values, try DecimalPattern(text), call)
       }
     },
     Builtin(
@@ -21,7 +22,7 @@ extension StandardCatalog {
       example: Example("decimalFormat(123456789.166, \"#,###.##\")", gives: "123,456,789.17"), axis: .elementwise
     ) { call in
       let pattern = try DecimalPattern(try call.string(1))
-      return try mapping(call) { try decimalTexts($0, pattern) }
+      return try mapping(call) { try decimalTexts($0, pattern, call) }
     },
     Builtin(
       "stringFormat(format, [args...])",
@@ -32,14 +33,11 @@ extension StandardCatalog {
     }.takingRowByRow(1...),
   ]
 
-  private static func decimalTexts(_ values: Vector, _ pattern: DecimalPattern) throws -> Vector {
+  private static func decimalTexts(_ values: Vector, _ pattern: DecimalPattern, _ call: borrowing Call) throws -> Vector
+  {
     guard values.rowType.isNumeric || values.rowType.isDecimal || values.rowType == .void else {
       throw KernelError.type("numbers are expected, got \(values.type.name)")
     }
-    let result = try StringVector(count: 0)
-    for row in 0..<values.count {
-      try result.appendText(values.isNull(at: row) ? "" : pattern.format(try values.cell(at: row).asDouble()))
-    }
-    return result
+    return try inPieces(values, call, pattern.format(each:))
   }
 }

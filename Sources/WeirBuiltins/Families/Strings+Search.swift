@@ -11,16 +11,14 @@ extension StandardCatalog {
       example: Example("like(`IBM`GOOG, \"%OO%\")", gives: "[false,true]"), rowwiseFrom: 1, tests: .other
     ) { call in
       let pattern = WildcardPattern(try call.string(1), ignoresCase: false)
-      let threads = call.session.host.threads
-      return try mappingTexts(call) { try TextRows.matches($0, pattern, threads) }
+      return try mappingTextsInPieces(call) { try TextRows.matches($0, pattern) }
     },
     Builtin(
       "ilike(X, pattern)", summary: "As `like`, without regard to capitals.",
       example: Example("ilike(`IBM`Goog, \"%OO%\")", gives: "[false,true]"), rowwiseFrom: 1, tests: .other
     ) { call in
       let pattern = WildcardPattern(try call.string(1), ignoresCase: true)
-      let threads = call.session.host.threads
-      return try mappingTexts(call) { try TextRows.matches($0, pattern, threads) }
+      return try mappingTextsInPieces(call) { try TextRows.matches($0, pattern) }
     },
     Builtin(
       "strpos(X, str)", aliases: ["strFind"],
@@ -36,7 +34,7 @@ extension StandardCatalog {
     ) {
       call in
       let wanted = Array(try call.string(1).utf8)
-      return try mappingTexts(call) { try TextRows.bools($0) { TextSearch.holds(wanted, $0, at: 0) } }
+      return try mappingTexts(call, toBools: { TextSearch.holds(wanted, $0, at: 0) })
     },
     Builtin(
       "endsWith(X, str)", summary: "Whether each text ends with `str`, of several texts with its own.",
@@ -54,9 +52,7 @@ extension StandardCatalog {
         return .vector(result)
       }
       let wanted = Array(try call.string(1).utf8)
-      return try mappingTexts(call) {
-        try TextRows.bools($0) { TextSearch.holds(wanted, $0, at: $0.count - wanted.count) }
-      }
+      return try mappingTexts(call, toBools: { TextSearch.holds(wanted, $0, at: $0.count - wanted.count) })
     },
   ]
 
@@ -66,18 +62,14 @@ extension StandardCatalog {
       summary: "Where a regular expression first matches in each text, from `offset` on; -1 where it does not.",
       example: Example("regexFind(\"1231hsdU777_ DW#122ddd\", \"[a-z]+\")", gives: "4"), rowwiseFrom: 1
     ) { call in
-      try RegexArguments.with(call, offsetAt: 2) { matcher, offset in
-        try mappingTexts(call, toInts: { try matcher.firstMatch(in: $0, from: offset)?.lowerBound ?? -1 })
-      }
+      try RegexArguments.ints(call) { try $0.firstMatch(in: $1, from: $2)?.lowerBound ?? -1 }
     },
     Builtin(
       "regexCount(str, pattern, [offset=0])",
       summary: "How often a regular expression matches in each text, from `offset` on.",
       example: Example("regexCount(\"1231hsdU777_ DW#122ddd\", \"[0-9]+\")", gives: "3"), rowwiseFrom: 1
     ) { call in
-      try RegexArguments.with(call, offsetAt: 2) { matcher, offset in
-        try mappingTexts(call, toInts: { try RegexArguments.count(matcher, $0, from: offset) })
-      }
+      try RegexArguments.ints(call) { try $0.matchCount(in: $1, from: $2) }
     },
     Builtin(
       "regexReplace(str, pattern, replacement, [offset=0])",
@@ -85,10 +77,12 @@ extension StandardCatalog {
         "Each text with `replacement` for every match from `offset` on; `$1` in it is what the first group matched.",
       example: Example("regexReplace(\"abc234 ff456\", \"[a-z]+\", \"zzz\")", gives: "zzz234 zzz456"), rowwiseFrom: 1
     ) { call in
-      try RegexArguments.with(call, offsetAt: 3) { matcher, offset in
+      try RegexArguments.with(call, offsetAt: 3) { _, offset in
         let replacement = Array(try call.string(2).utf8)
-        return try mappingTexts(call) { texts in
-          try TextRows.strings(texts) { try RegexArguments.replaced(matcher, $0, from: offset, by: replacement) }
+        return try RegexArguments.mapping(call) { texts, matcher in
+          try TextRows.strings(texts) {
+            try RegexArguments.replace(matcher, $0, from: offset, by: replacement, to: &$1)
+          }
         }
       }
     },
@@ -113,25 +107,32 @@ private enum RegexArguments {
     }
   }
 
-  static func count(_ matcher: RegexMatcher, _ text: TextBytes, from offset: Int) throws -> Int {
-    var count = 0
-    try matcher.forEachMatch(in: text, from: offset) { match in
-      if !match.isEmpty { count += 1 }
-      return true
+  /// Applies a kernel to the texts; each thread has a matcher of its own.
+  static func mapping(_ call: borrowing Call, _ kernel: (Vector, RegexMatcher) throws -> Vector) throws -> Cell {
+    let pattern = try call.string(1)
+    return try mappingTextsInPieces(call) { texts in try RegexMatcher.with(pattern) { try kernel(texts, $0) } }
+  }
+
+  /// One INT for each text, of a call whose third argument is an offset.
+  static func ints(
+    _ call: borrowing Call, _ body: (RegexMatcher, TextBytes, _ offset: Int) throws -> Int
+  ) throws -> Cell {
+    try with(call, offsetAt: 2) { matcher, offset in
+      guard call[0].stringValue == nil else { return try mappingTexts(call, toInts: { try body(matcher, $0, offset) }) }
+      return try mapping(call) { texts, matcher in try TextRows.ints(texts) { try body(matcher, $0, offset) } }
     }
-    return count
   }
 
   static func findStrings(_ call: borrowing Call, _ matcher: RegexMatcher, from offset: Int) throws -> Cell {
     if try call.bool(2, default: true) {
-      return try mappingTexts(call) { texts in
-        try TextRows.strings(texts) { text in
+      return try mapping(call) { texts, matcher in
+        try TextRows.strings(texts) { text, result in
           var found = 0..<0
           try matcher.forEachMatch(in: text, from: offset) { match in
             found = match
             return match.isEmpty
           }
-          return Array(text[found])
+          result += text.bytes(found)
         }
       }
     }
@@ -147,21 +148,18 @@ private enum RegexArguments {
     return call[0].vector == nil ? result.cell(at: 0) : .vector(result)
   }
 
-  static func replaced(
-    _ matcher: RegexMatcher, _ text: TextBytes, from offset: Int, by replacement: [UInt8]
-  ) throws -> [UInt8] {
-    var result: [UInt8] = []
-    result.reserveCapacity(text.count + replacement.count)
+  static func replace(
+    _ matcher: RegexMatcher, _ text: TextBytes, from offset: Int, by replacement: [UInt8], to result: inout [UInt8]
+  ) throws {
     var position = 0
     try matcher.forEachMatch(in: text, from: offset) { match in
       result += TextBytes(rebasing: text[position..<match.lowerBound])
-      try result.checkRoom(toAppend: replacement.count)
+      if result.count + replacement.count > result.capacity { try result.checkRoom(toAppend: replacement.count) }
       try append(replacement, text, to: &result) { try matcher.group($0, of: match, in: text) }
       position = match.upperBound
       return true
     }
     result += TextBytes(rebasing: text[position...])
-    return result
   }
 
   /// `$1` to `$9` are groups, `$&` the match, `$$` a dollar.

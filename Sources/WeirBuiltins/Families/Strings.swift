@@ -43,20 +43,24 @@ extension StandardCatalog {
       example: Example("left(\"I love this\", 6)", gives: "I love"), rowwiseFrom: 1
     ) { call in
       guard call[1].vector == nil else {
-        return try StringArguments.parts(call) { text, count, _ in Array(text.prefix(count)) }
+        return try StringArguments.parts(call) { text, count, _ in TextEdit.slice(text, 0, count) }
       }
       let count = try StringArguments.count(call, 1)
-      return try mappingTexts(call) { try TextRows.strings($0, keepsType: true) { Array($0.prefix(count)) } }
+      return try editingTexts(call, keepsType: true) { text, result in result += TextEdit.slice(text, 0, count) }
     },
     Builtin(
       "right(X, n)", summary: "The last `n` bytes of each text.",
       example: Example("right(\"I love this\", 4)", gives: "this"), rowwiseFrom: 1
     ) { call in
       guard call[1].vector == nil else {
-        return try StringArguments.parts(call) { text, count, _ in Array(text.suffix(count)) }
+        return try StringArguments.parts(call) { text, count, _ in
+          TextEdit.slice(text, max(0, text.count - count), count)
+        }
       }
       let count = try StringArguments.count(call, 1)
-      return try mappingTexts(call) { try TextRows.strings($0, keepsType: true) { Array($0.suffix(count)) } }
+      return try editingTexts(call, keepsType: true) { text, result in
+        result += TextEdit.slice(text, max(0, text.count - count), count)
+      }
     },
     Builtin(
       "charAt(X, Y)", summary: "The byte at position `Y` of each text, as CHAR.",
@@ -124,9 +128,7 @@ extension StandardCatalog {
       "strip(X)", summary: "Each text without blanks, tabs and line breaks around it.",
       example: Example("strip(\"\\nhello\\t\\n\")", gives: "hello"), rowwiseFrom: 1
     ) { call in
-      try mappingTexts(call) {
-        try TextRows.strings($0, keepsType: true) { TextEdit.trimmed($0, left: true, right: true, TextTest.isBlank) }
-      }
+      try editingTexts(call, keepsType: true) { $1 += TextEdit.trimmed($0, left: true, right: true, onlySpaces: false) }
     },
     Builtin(
       "strReplace(str, pattern, replacement)", summary: "Each text with `replacement` wherever it held `pattern`.",
@@ -135,29 +137,27 @@ extension StandardCatalog {
     ) { call in
       let pattern = Array(try call.string(1).utf8)
       let replacement = Array(try call.string(2).utf8)
-      return try mappingTexts(call) { try TextRows.strings($0) { try TextEdit.replaced($0, pattern, replacement) } }
+      return try editingTexts(call) { try TextEdit.replace($0, pattern, replacement, to: &$1) }
     },
     Builtin(
       "repeat(X, n)", summary: "Each text `n` times.",
       example: Example("repeat(`AB`CD, 2)", gives: "[\"ABAB\",\"CDCD\"]"), rowwiseFrom: 1
     ) { call in
       let count = try StringArguments.count(call, 1)
-      return try mappingTexts(call) { texts in
-        try TextRows.strings(texts) { text in
-          guard text.count.multipliedReportingOverflow(by: count).partialValue <= StringReference.lengthMax,
-            count <= StringReference.lengthMax
-          else {
-            throw KernelError.memory("a text of \(text.count) bytes cannot be repeated \(count) times")
-          }
-          // Here and in the result.
+      return try editingTexts(call) { text, result in
+        guard text.count.multipliedReportingOverflow(by: count).partialValue <= StringReference.lengthMax,
+          count <= StringReference.lengthMax
+        else {
+          throw KernelError.memory("a text of \(text.count) bytes cannot be repeated \(count) times")
+        }
+        if result.count + text.count * count > result.capacity {
+          // Here and in the column.
           try BufferPool.checkRoom(bytes: 2 * text.count * count)
-          var repeated: [UInt8] = []
-          repeated.reserveCapacity(text.count * count)
-          for turn in 0..<count {
-            try Interruption.check(atRow: turn)
-            repeated.append(contentsOf: text)
-          }
-          return repeated
+          result.reserveCapacity(2 * result.count + text.count * count)
+        }
+        for turn in 0..<count {
+          try Interruption.check(atRow: turn + 1)
+          result += text
         }
       }
     },
@@ -173,9 +173,7 @@ extension StandardCatalog {
     _ name: String, left: Bool, right: Bool, _ summary: String, _ example: Example
   ) -> Builtin {
     Builtin("\(name)(X)", summary: summary, example: example, rowwiseFrom: 1) { call in
-      try mappingTexts(call) {
-        try TextRows.strings($0, keepsType: true) { TextEdit.trimmed($0, left: left, right: right) { $0 == 32 } }
-      }
+      try editingTexts(call, keepsType: true) { $1 += TextEdit.trimmed($0, left: left, right: right, onlySpaces: true) }
     }
   }
 
@@ -183,9 +181,7 @@ extension StandardCatalog {
     Builtin("\(name)(str, length, [pattern])", summary: summary, example: example, rowwiseFrom: 2) { call in
       let length = min(try StringArguments.count(call, 1), StringArguments.paddingMax)
       let filling = Array(try call.string(2, default: " ").utf8)
-      return try mappingTexts(call) {
-        try TextRows.strings($0) { TextEdit.padded($0, length, filling, onLeft: onLeft) }
-      }
+      return try editingTexts(call) { TextEdit.pad($0, length, filling, onLeft: onLeft, to: &$1) }
     }
   }
 }
@@ -198,19 +194,19 @@ extension StandardCatalog {
       "upper(X)", summary: "Each text in capitals.", example: Example("upper(`Ibm`C)", gives: "[\"IBM\",\"C\"]"),
       rowwiseFrom: 1
     ) { call in
-      try mappingTexts(call) { try TextRows.strings($0, keepsType: true, TextEdit.raised) }
+      try editingTexts(call, keepsType: true, TextEdit.raise)
     },
     Builtin(
       "lower(X)", summary: "Each text in small letters.", example: Example("lower(`Ibm`C)", gives: "[\"ibm\",\"c\"]"),
       rowwiseFrom: 1
     ) { call in
-      try mappingTexts(call) { try TextRows.strings($0, keepsType: true, TextEdit.lowered) }
+      try editingTexts(call, keepsType: true, TextEdit.lower)
     },
     Builtin(
       "initcap(X)", summary: "Each text with a capital at the beginning of its words and small letters in them.",
       example: Example("initcap(\"hello wORLD\")", gives: "Hello World"), rowwiseFrom: 1
     ) { call in
-      try mappingTexts(call) { try TextRows.strings($0, keepsType: true, TextEdit.capitalized) }
+      try editingTexts(call, keepsType: true, TextEdit.capitalize)
     },
   ]
 
@@ -258,7 +254,7 @@ extension StandardCatalog {
     _ holds: @escaping @Sendable (TextBytes) -> Bool
   ) -> Builtin {
     Builtin("\(name)(X)", aliases: aliases, summary: summary, example: example) { call in
-      try mappingTexts(call) { try TextRows.bools($0, holds) }
+      try mappingTexts(call, toBools: holds)
     }.takingRowByRow(0)
   }
 }
@@ -277,14 +273,16 @@ enum StringArguments {
 
   /// The part that begins at the second argument and has the length of the third, which may each have a value for each
   /// text.
-  static func parts(_ call: borrowing Call, _ part: (TextBytes, _ offset: Int, _ length: Int) -> [UInt8]) throws -> Cell
-  {
+  static func parts(
+    _ call: borrowing Call, _ part: (TextBytes, _ offset: Int, _ length: Int) -> TextBytes
+  ) throws -> Cell {
     guard call[1].vector != nil || call.has(2) && call[2].vector != nil else {
       let offset = try count(call, 1)
       let length = try count(call, 2, default: .max)
-      return try mappingTexts(call) { try TextRows.strings($0) { part($0, offset, length) } }
+      return try editingTexts(call) { $1 += part($0, offset, length) }
     }
     let texts = try call.vectorOrScalar(0)
+    let strings = texts as? StringVector
     let offsets = try call.vectorOrScalar(1)
     let lengths = call.has(2) ? try call.vectorOrScalar(2) : nil
     let counts = [texts.count, offsets.count, lengths?.count ?? 1]
@@ -292,13 +290,14 @@ enum StringArguments {
       throw KernelError.shape(
         "\(call.name): the arguments differ in length: \(counts.map { String($0) }.joined(separator: ", "))")
     }
-    let result = try StringVector(.string, count: 0)
-    for row in 0..<rows {
+    let result = try StringVector.written(count: rows, escapes: true) { row, result in
       let offset = max(0, Int(try offsets.cell(at: offsets.count == 1 ? 0 : row).asInt64()))
       let length = try lengths.map { max(0, Int(try $0.cell(at: $0.count == 1 ? 0 : row).asInt64())) } ?? .max
+      if let strings, case let text = strings.bytes(at: texts.count == 1 ? 0 : row), text.isASCII {
+        return result += part(text, offset, length)
+      }
       var text = texts.text(at: texts.count == 1 ? 0 : row)
-      try result.append(
-        .string(ForeignBytes.text(text.withUTF8 { ForeignBytes.withBytes(of: $0) { part($0, offset, length) } })))
+      text.withUTF8 { ForeignBytes.withBytes(of: $0) { result += part($0, offset, length) } }
     }
     return .vector(result)
   }
@@ -318,10 +317,8 @@ enum StringArguments {
   static func charAt(_ call: borrowing Call) throws -> Cell {
     guard let places = call[1].vector else {
       let place = try call.int(1)
-      return try mappingTexts(call) { texts in
-        let result = try Vector.empty(.char, capacity: texts.count)
-        try TextRows.forEach(texts) { try result.append(char($0, place)) }
-        return result
+      return try mappingTextsInPieces(call) { texts in
+        try TextRows.integers(texts, .char) { $0.indices.contains(place) ? Int64(Int8(bitPattern: $0[place])) : nil }
       }
     }
     let texts = try call.vectorOrScalar(0)

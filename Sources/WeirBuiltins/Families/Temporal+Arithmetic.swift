@@ -157,7 +157,15 @@ enum TemporalArguments {
       throw KernelError.type("with a unit, both must be DATE, got \(left.type.name)")
     }
     let grid = try grid(ofUnit: unit)
-    let result = try Vector.empty(left.type.storage == .int64 ? .long : .int, capacity: left.count)
+    let type: ElementType = left.type.storage == .int64 ? .long : .int
+    if grid == nil, right.rowType != .void {
+      let (first, second, step) = (try left.longs(), try right.longs(), right.count == 1 ? 0 : 1)
+      return try FixedVector.ofIntegers(type, count: left.count) { row in
+        let (end, start) = (first.pointer(Int64.self)[row], second.pointer(Int64.self)[row * step])
+        return end.isNull || start.isNull ? nil : end &- start
+      }
+    }
+    let result = try Vector.empty(type, capacity: left.count)
     for row in 0..<left.count {
       try Interruption.check(atRow: row)
       let first = left.cell(at: row)

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirRuntime
 import WeirTables
 
@@ -14,14 +15,7 @@ extension StandardCatalog {
         guard texts.rowType.isLiteral || texts.rowType == .void || texts.rowType == .char else {
           throw call.expected(0, "a string")
         }
-        let result = try Vector.empty(pattern.type, capacity: texts.count)
-        for row in 0..<texts.count {
-          try Interruption.check(atRow: row)
-          var text = texts.text(at: row)
-          try result.append(
-            text.withUTF8 { pattern.parse($0) }.map { .integer($0, pattern.type) } ?? .null(pattern.type))
-        }
-        return result
+        return try inPieces(texts, call) { try TextRows.mapped($0, pattern.parse(each:)) }
       }
     }.joiningScalars,
     Builtin(
@@ -30,20 +24,16 @@ extension StandardCatalog {
       example: Example("temporalFormat(2018.02.14, \"dd-MMM-yy\")", gives: "14-FEB-18"), axis: .elementwise
     ) { call in
       let pattern = try TemporalPattern(try call.string(1))
-      return try mapping(call) { try temporalTexts($0, pattern) }
+      return try mapping(call) { try temporalTexts($0, pattern, call) }
     },
   ]
 
   /// - Throws: `.type` when the elements are not temporal.
-  static func temporalTexts(_ values: Vector, _ pattern: TemporalPattern) throws -> Vector {
+  static func temporalTexts(_ values: Vector, _ pattern: TemporalPattern, _ call: borrowing Call) throws -> Vector {
     guard values.rowType.isTemporal || values.type == .void else {
       throw KernelError.type("a temporal value is expected, got \(values.type.name)")
     }
-    let result = try StringVector(count: 0)
-    for row in 0..<values.count {
-      try Interruption.check(atRow: row)
-      try result.appendText(values.isNull(at: row) ? "" : pattern.format(values.cell(at: row).rawInteger, values.type))
-    }
-    return result
+    guard values.type != .void else { return try StringVector(count: values.count) }
+    return try inPieces(values, call, pattern.format(each:))
   }
 }

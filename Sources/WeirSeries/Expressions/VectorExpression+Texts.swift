@@ -70,6 +70,4 @@ extension TextBytes {
 
   /// The first offset of a part from `start` on.
   func offset(of part: TextBytes, from start: Int = 0) -> Int? { (start..<count).first { has(part, at: $0) } }
-
-  func bytes(_ range: Range<Int>) -> TextBytes { TextBytes(rebasing: self[range]) }
 }

@@ -71,13 +71,3 @@ extension FixedVector {
     }
   }
 }
-
-extension SymbolVector {
-  /// Each different text converted once.
-  func castThroughDictionary(to type: ElementType, scale: Int) throws -> Vector {
-    let distinct = try Vector.empty(type, capacity: dictionary.count, scale: scale)
-    for text in dictionary.strings { try distinct.append(try Cell.string(text).castScalar(to: type, scale: scale)) }
-    let codes = pointer(Int32.self)
-    return try distinct.gather((0..<count).map { Int(codes[$0]) })
-  }
-}

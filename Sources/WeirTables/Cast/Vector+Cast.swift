@@ -24,10 +24,9 @@ extension Vector {
       return result
     }
     if type == .symbol, storage == .string, count >= groupingChunkRows { return try distinctTextsAsSymbols() }
+    if let symbols = self as? SymbolVector { return try symbols.mappingValues { try $0.cast(to: type, scale: scale) } }
     if type.isLiteral, storage != .any, storage != .array { return try texts(as: type) }
-    if let symbols = self as? SymbolVector, !type.isLiteral {
-      return try symbols.castThroughDictionary(to: type, scale: scale)
-    }
+    if let parsed = try (self as? StringVector)?.parsed(as: type) { return parsed }
     let result = try Vector.empty(type, capacity: count, scale: scale)
     for index in 0..<count {
       try Interruption.check(atRow: index)
@@ -81,22 +80,64 @@ extension Vector {
     return SymbolVector(codes: codes, dictionary: symbols.dictionary)
   }
 
+  /// The strings of `text(at:)` as a column of STRING, BLOB or SYMBOL.
   private func texts(as type: ElementType) throws -> Vector {
-    let result = try Vector.empty(type, capacity: count)
-    guard let strings = result as? StringVector else {
+    guard type != .symbol else {
+      let result = try Vector.empty(type, capacity: count)
       for index in 0..<count {
         try Interruption.check(atRow: index)
         try result.append(.string(text(at: index)))
       }
       return result
     }
-    for index in 0..<count { try strings.appendText(text(at: index)) }
-    return result
+    if let strings = self as? StringVector {
+      return try StringVector.written(type, count: count) { $1 += strings.bytes(at: $0) }
+    }
+    let own = self.type
+    if own == .double {
+      let values = pointer(Double.self)
+      return try StringVector.written(type, count: count, bytesMax: NumberText.doubleBytesMax) { row, bytes in
+        isNull(at: row) ? 0 : NumberText.write(values[row], to: bytes)
+      }
+    }
+    guard own.isTemporal || own.category == .integral && own != .char else {
+      return try StringVector.written(type, count: count) { $1 += text(at: $0).utf8 }
+    }
+    let integers = try longs()
+    let (values, isTemporal) = (integers.pointer(Int64.self), own.isTemporal)
+    defer { withExtendedLifetime(integers) {} }
+    return try StringVector.written(type, count: count, bytesMax: TemporalText.bytesMax) { row, bytes in
+      guard !values[row].isNull else { return 0 }
+      return isTemporal ? TemporalText.write(values[row], own, to: bytes) : NumberText.write(values[row], to: bytes)
+    }
   }
 
   /// The text of one element, as `string` makes it; empty for null.
   package final func text(at index: Int) -> String {
     if let symbols = self as? SymbolVector { return symbols.symbol(at: index) }
     return cell(at: index).text
+  }
+}
+
+extension StringVector {
+  /// The strings as integers, doubles or temporal values, as `ScalarParser` reads them; nil for other types.
+  fileprivate func parsed(as type: ElementType) throws -> Vector? {
+    if type.isTemporal {
+      return try FixedVector.ofIntegers(type, count: count) { row in
+        let bytes = bytes(at: row)
+        return bytes.isEmpty ? nil : TemporalParser.parse(bytes, as: type)
+      }
+    }
+    if type.category == .integral, type != .char {
+      return try FixedVector.ofIntegers(type, count: count) { ScalarParser.leadingInteger(bytes(at: $0)) }
+    }
+    guard type == .double else { return nil }
+    let result = try FixedVector(.double, count: count)
+    let target = result.pointer(Double.self)
+    for row in 0..<count {
+      try Interruption.check(atRow: row)
+      target[row] = try ScalarParser.shortDecimal(bytes(at: row)) ?? cell(at: row).castScalar(to: .double).rawDouble
+    }
+    return result
   }
 }

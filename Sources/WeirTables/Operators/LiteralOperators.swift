@@ -65,25 +65,14 @@ enum LiteralOperators {
   }
 
   private static func concatenate(_ left: FlatOperand, _ right: FlatOperand, _ count: Int) throws -> Vector {
-    let result = try StringVector(.string, count: 0)
-    try result.reserve(count)
-    let texts = (TextReader(left), TextReader(right))
-    var joined: [UInt8] = []
-    var row = 0
-    while row < count {
-      joined.removeAll(keepingCapacity: true)
-      try texts.0.withBytes(row) { first in
-        try texts.1.withBytes(row) { second in
-          // Here and in the result.
-          try BufferPool.checkRoom(bytes: 2 * (first.count + second.count))
-          joined.append(contentsOf: first)
-          joined.append(contentsOf: second)
-        }
+    func strings(_ operand: FlatOperand) throws -> StringVector {
+      let vector = operand.isScalar && operand.vector.count > 1 ? operand.vector.slice(0, 1) : operand.vector
+      guard let strings = try vector as? StringVector ?? vector.cast(to: .string) as? StringVector else {
+        preconditionFailure("a vector of STRING has strings")
       }
-      try joined.withUnsafeBufferPointer { try result.appendBytes($0) }
-      row &+= 1
+      return strings
     }
-    return result
+    return try StringVector.joining(try strings(left), try strings(right), count: count)
   }
 
   /// One comparison per entry of the dictionary, then one look-up per row.
@@ -118,13 +107,16 @@ enum LiteralOperators {
       )
       let steps = (left.isScalar ? 0 : 1, right.isScalar ? 0 : 1)
       let isEquality = operation == .equal || operation == .notEqual
+      let answers = SIMD4<Int8>([-1, 0, 1, 1].map { operation.holds($0) ? 1 : 0 })
+      let unequal = answers[2]
       try Interruption.inChunks(count) { start, end in
         for row in start..<end {
           let one = StringReference(bits: references.0[row &* steps.0])
           let other = StringReference(bits: references.1[row &* steps.1])
           // Strings of different lengths are unequal without a look at their bytes.
-          let sign = isEquality && one.length != other.length ? 1 : order(arenas.0.bytes(one), arenas.1.bytes(other))
-          target[row] = operation.holds(sign) ? 1 : 0
+          target[row] =
+            isEquality && one.length != other.length
+            ? unequal : answers[order(arenas.0.bytes(one), arenas.1.bytes(other)).signum() &+ 1]
         }
       }
       return withExtendedLifetime((first, second)) { result }

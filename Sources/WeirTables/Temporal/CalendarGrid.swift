@@ -168,7 +168,7 @@ extension CalendarGrid {
     }
     let source = dates.pointer(Int32.self)
     let result = try FixedVector(.date, count: dates.count)
-    let first = origin ?? Int((0..<dates.count).lazy.map { source[$0] }.filter { !$0.isNull }.min() ?? 0)
+    let first = origin ?? extent(source, dates.count)?.lowerBound ?? 0
     if case .tradingDay(let calendar) = self, let extent = extent(source, dates.count) {
       try calendar.require(extent.lowerBound)
       try calendar.require(extent.upperBound)
@@ -181,8 +181,11 @@ extension CalendarGrid {
   }
 
   private func extent(_ days: UnsafePointer<Int32>, _ count: Int) -> ClosedRange<Int>? {
-    let known = (0..<count).lazy.map { days[$0] }.filter { !$0.isNull }
-    guard let least = known.min(), let greatest = known.max() else { return nil }
-    return Int(least)...Int(greatest)
+    var (least, greatest) = (Int32.max, Int32.null)
+    for row in 0..<count {
+      least = min(least, days[row].isNull ? .max : days[row])
+      greatest = max(greatest, days[row])
+    }
+    return greatest.isNull ? nil : Int(least)...Int(greatest)
   }
 }

@@ -145,28 +145,21 @@ enum TemporalLoop {
     }
   }
 
-  /// Caches the result for the last day, because consecutive rows mostly have the same day.
+  /// Caches the results of up to 4,096 days, eleven years: a column has few of them.
   @inline(__always)
   static func days<Source: FixedWidthInteger & VectorElement>(
     _ source: UnsafeMutablePointer<Source>, _ count: Int, _ target: UnsafeMutablePointer<Int32>,
     dayOf: (Int64) -> Int64, _ body: (Int64) -> Int32
   ) {
-    var row = 0
-    var lastDay = Int64.min
-    var lastValue: Int32 = .null
-    while row < count {
-      if row & 65_535 == 0, StopFlag.isRaised { return }
-      if source[row].isNull {
-        target[row] = .null
-      } else {
-        let day = dayOf(Int64(source[row]))
-        if day != lastDay {
-          lastDay = day
-          lastValue = body(day)
-        }
-        target[row] = lastValue
+    let size = count >= 4096 ? 4096 : count >= 64 ? 64 : 1
+    withUnsafeTemporaryAllocation(of: (day: Int64, value: Int32).self, capacity: size) { cache in
+      cache.initialize(repeating: (.min, .null))
+      each(source, count, target) { value in
+        let day = dayOf(value)
+        let slot = Int(truncatingIfNeeded: day) & (size &- 1)
+        if cache[slot].day != day { cache[slot] = (day, body(day)) }
+        return cache[slot].value
       }
-      row &+= 1
     }
   }
 }

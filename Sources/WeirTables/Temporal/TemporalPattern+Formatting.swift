@@ -1,16 +1,21 @@
 extension TemporalPattern {
-  /// - Precondition: `value` is a raw value of `type` and not null.
-  package func format(_ value: Int64, _ type: ElementType) -> String {
-    let (civil, clock) = TemporalPattern.split(value, type)
-    var bytes: [UInt8] = []
-    for element in elements {
-      guard let part = element.part else {
-        bytes += element.literal
-        continue
+  /// A column of strings; null for null.
+  /// - Precondition: the values are temporal.
+  /// - Throws: `.memory`, `.interrupted`.
+  package func format(each values: Vector) throws -> Vector {
+    let (integers, type) = (try values.longs(), values.type)
+    let source = integers.pointer(Int64.self)
+    defer { withExtendedLifetime(integers) {} }
+    let bytesMax = elements.reduce(0) { $0 + ($1.part == nil ? 1 : NumberText.integerBytesMax) }
+    return try elements.withUnsafeBufferPointer { elements in
+      try StringVector.written(count: values.count, bytesMax: bytesMax) { row, bytes in
+        guard !source[row].isNull, let start = bytes.baseAddress else { return 0 }
+        let (civil, clock) = TemporalPattern.split(source[row], type)
+        var end = start
+        for element in elements { TemporalPattern.write(element, civil, clock, to: &end) }
+        return end - start
       }
-      append(part, element.width, civil, clock, to: &bytes)
     }
-    return String(decoding: bytes, as: UTF8.self)
   }
 
   /// The day and the nanosecond of it; a time of day lies on the first day.
@@ -23,27 +28,48 @@ extension TemporalPattern {
     )
   }
 
-  private func append(_ part: Part, _ width: Int, _ civil: CivilDate, _ clock: Int64, to bytes: inout [UInt8]) {
-    let hour = Int(clock / 3_600_000_000_000)
-    switch part {
-    case .year: append(width == 2 ? civil.year % 100 : civil.year, width == 1 ? 4 : width, to: &bytes)
-    case .month: append(civil.month, width, to: &bytes)
-    case .monthName: bytes += TemporalPattern.monthNames[civil.month - 1]
-    case .day: append(civil.day, width, to: &bytes)
-    case .hour: append(hour, width, to: &bytes)
-    case .hour12: append(hour % 12 == 0 ? 12 : hour % 12, width, to: &bytes)
-    case .minute: append(Int(clock / 60_000_000_000 % 60), width, to: &bytes)
-    case .second: append(Int(clock / 1_000_000_000 % 60), width, to: &bytes)
-    case .half: bytes += Array((hour < 12 ? "AM" : "PM").utf8)
-    case .millisecond: append(Int(clock / 1_000_000 % 1000), 3, to: &bytes)
-    case .microsecond: append(Int(clock / 1000 % 1_000_000), 6, to: &bytes)
-    case .nanosecond: append(Int(clock % 1_000_000_000), 9, to: &bytes)
+  @inline(__always)
+  private static func write(
+    _ element: Element, _ civil: CivilDate, _ clock: Int64, to end: inout UnsafeMutablePointer<UInt8>
+  ) {
+    let (hour, width) = (Int(clock / 3_600_000_000_000), element.width)
+    switch element.part {
+    case nil: write(element.literal, to: &end)
+    case .year: write(width == 2 ? civil.year % 100 : civil.year, width == 1 ? 4 : width, to: &end)
+    case .month: write(civil.month, width, to: &end)
+    case .monthName: for byte in monthNames[civil.month - 1] { write(byte, to: &end) }
+    case .day: write(civil.day, width, to: &end)
+    case .hour: write(hour, width, to: &end)
+    case .hour12: write(hour % 12 == 0 ? 12 : hour % 12, width, to: &end)
+    case .minute: write(Int(clock / 60_000_000_000 % 60), width, to: &end)
+    case .second: write(Int(clock / 1_000_000_000 % 60), width, to: &end)
+    case .half:
+      write(UInt8(ascii: hour < 12 ? "A" : "P"), to: &end)
+      write(UInt8(ascii: "M"), to: &end)
+    case .millisecond: write(Int(clock / 1_000_000 % 1000), 3, to: &end)
+    case .microsecond: write(Int(clock / 1000 % 1_000_000), 6, to: &end)
+    case .nanosecond: write(Int(clock % 1_000_000_000), 9, to: &end)
     }
   }
 
-  private func append(_ value: Int, _ width: Int, to bytes: inout [UInt8]) {
-    let digits = String(value)
-    for _ in 0..<max(0, width - digits.utf8.count) { bytes.append(48) }
-    bytes += Array(digits.utf8)
+  @inline(__always)
+  private static func write(_ byte: UInt8, to end: inout UnsafeMutablePointer<UInt8>) {
+    end.pointee = byte
+    end += 1
+  }
+
+  /// Writes a number with zeros before it, up to `width` bytes.
+  @inline(__always)
+  private static func write(_ value: Int, _ width: Int, to end: inout UnsafeMutablePointer<UInt8>) {
+    var (rest, offset) = (value.magnitude, width)
+    while offset > 0 {
+      offset &-= 1
+      end[offset] = 48 &+ UInt8(truncatingIfNeeded: rest % 10)
+      rest /= 10
+    }
+    guard rest > 0 || value < 0 else { return end += width }
+    let text = String(value).utf8
+    for _ in 0..<max(0, width - text.count) { write(UInt8(ascii: "0"), to: &end) }
+    for byte in text { write(byte, to: &end) }
   }
 }

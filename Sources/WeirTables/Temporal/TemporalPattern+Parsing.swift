@@ -12,16 +12,20 @@ extension TemporalPattern {
     var nanosecond = 0
   }
 
+  /// A column of `type`, with null for a string that does not match.
+  /// - Throws: `.memory`, `.interrupted`.
+  package func parse(each strings: StringVector) throws -> Vector {
+    try FixedVector.ofIntegers(type, count: strings.count) { parse(strings.bytes(at: $0)) }
+  }
+
   /// The raw value of `type`; nil when the text does not match the pattern or is not a valid time.
   package func parse(_ bytes: UnsafeBufferPointer<UInt8>) -> Int64? {
     var reading = Reading()
     var position = 0
     for element in elements {
       guard let part = element.part else {
-        guard position + element.literal.count <= bytes.count,
-          bytes[position..<(position + element.literal.count)].elementsEqual(element.literal)
-        else { return nil }
-        position += element.literal.count
+        guard position < bytes.count, bytes[position] == element.literal else { return nil }
+        position += 1
         continue
       }
       guard read(part, element, bytes, &position, &reading) else { return nil }

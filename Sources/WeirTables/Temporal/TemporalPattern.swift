@@ -8,11 +8,11 @@ package struct TemporalPattern: Sendable {
   }
 
   struct Element: Sendable {
-    /// Nil for text that stands for itself.
+    /// Nil for a byte that stands for itself.
     var part: Part?
     /// Letters of the part.
     var width = 0
-    var literal: [UInt8] = []
+    var literal: UInt8 = 0
     /// The next element is a part too, so only the width tells where this one ends.
     var hasFixedWidth = false
   }
@@ -34,8 +34,7 @@ package struct TemporalPattern: Sendable {
         if elements.last?.part != nil { elements[elements.count - 1].hasFixedWidth = true }
         elements.append(Element(part: try TemporalPattern.part(letter, width: end - index, format), width: end - index))
       } else {
-        while end < bytes.count, !TemporalPattern.isPart(bytes[end]) { end += 1 }
-        elements.append(Element(literal: Array(bytes[index..<end])))
+        elements.append(Element(literal: letter))
       }
       index = end
     }

@@ -5,8 +5,8 @@ import CKernels
 /// - Source: DolphinDB documentation, `decimalFormat`.
 package struct DecimalPattern: Sendable {
   private struct Form: Sendable {
-    var prefix = ""
-    var suffix = ""
+    var prefix: [UInt8] = []
+    var suffix: [UInt8] = []
     var integerDigits = 0
     var hasIntegerPlaces = false
     var fractionMin = 0
@@ -36,7 +36,7 @@ package struct DecimalPattern: Sendable {
       throw KernelError.value("the number format '\(whole)' has no digits")
     }
     var form = Form()
-    form.prefix = String(text[..<first])
+    form.prefix = Array(text[..<first].utf8)
     var rest = text[first...]
     let digits = rest.prefix(while: isPlace)
     rest = rest.dropFirst(digits.count)
@@ -52,7 +52,7 @@ package struct DecimalPattern: Sendable {
       form.isPercent = true
       rest = rest.dropFirst()
     }
-    form.suffix = String(rest)
+    form.suffix = Array(rest.utf8)
     return form
   }
 
@@ -68,57 +68,80 @@ package struct DecimalPattern: Sendable {
     form.fractionMax = parts[1].count
   }
 
-  /// - Precondition: `value` is not null.
-  package func format(_ value: Double) -> String {
-    guard value.isFinite else { return NumberText.shortest(value) }
-    guard value < 0 else { return write(value, positive) }
-    guard let negative else { return "-" + write(-value, positive) }
-    return write(-value, negative)
-  }
-
-  private func write(_ value: Double, _ form: Form) -> String {
-    if form.exponentDigits > 0 { return form.prefix + scientific(value, form) + form.suffix }
-    return form.prefix + plain(form.isPercent ? value * 100 : value, form) + (form.isPercent ? "%" : "") + form.suffix
-  }
-
-  private func plain(_ value: Double, _ form: Form) -> String {
-    let text = NumberText.fixed(
-      DecimalPattern.halfUp(value, digits: form.fractionMax), digits: min(form.fractionMax, 100))
-    let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-    var integer = String(parts[0])
-    if integer == "0", form.integerDigits == 0 { integer = form.hasIntegerPlaces && form.fractionMax == 0 ? "0" : "" }
-    integer = String(repeating: "0", count: max(0, form.integerDigits - integer.count)) + integer
-    if form.groupSize > 0 { integer = grouped(integer, form.groupSize) }
-    guard parts.count == 2 else { return integer }
-    let fraction = trimmed(String(parts[1]), form)
-    return fraction.isEmpty ? integer : integer + "." + fraction
-  }
-
-  /// Rounds what is exactly a half in decimal up, though its double lies a little below.
-  private static func halfUp(_ value: Double, digits: Int) -> Double {
-    guard digits <= 15, value < 1e15 else { return value }
-    let scale = pow(10, Double(digits))
-    let scaled = value * scale
-    guard scaled < 9e15 else { return value }
-    return (scaled + scaled.ulp).rounded(.toNearestOrAwayFromZero) / scale
-  }
-
-  private func trimmed(_ digits: String, _ form: Form) -> String {
-    var digits = digits
-    while digits.count > form.fractionMin, digits.hasSuffix("0") { digits.removeLast() }
-    return digits
-  }
-
-  private func grouped(_ digits: String, _ size: Int) -> String {
-    var result = ""
-    for (index, digit) in digits.enumerated() {
-      if index > 0, (digits.count - index) % size == 0 { result.append(",") }
-      result.append(digit)
+  /// A column of strings; null for null.
+  /// - Throws: `.type` unless the values are numbers; `.memory`, `.interrupted`.
+  package func format(each values: Vector) throws -> Vector {
+    let doubles = try values.doubles()
+    return try StringVector.written(count: values.count) { row, bytes in
+      guard !doubles.isNull(at: row) else { return }
+      let value = doubles.pointer(Double.self)[row]
+      guard value.isFinite else { return bytes += NumberText.shortest(value).utf8 }
+      guard value < 0 else { return write(value, positive, to: &bytes) }
+      if negative == nil { bytes.append(UInt8(ascii: "-")) }
+      write(-value, negative ?? positive, to: &bytes)
     }
-    return result
   }
 
-  private func scientific(_ value: Double, _ form: Form) -> String {
+  private func write(_ value: Double, _ form: Form, to bytes: inout [UInt8]) {
+    if !form.prefix.isEmpty { bytes += form.prefix }
+    if form.exponentDigits > 0 {
+      writeScientific(value, form, to: &bytes)
+    } else {
+      writePlain(form.isPercent ? value * 100 : value, form, to: &bytes)
+    }
+    if form.isPercent { bytes.append(UInt8(ascii: "%")) }
+    if !form.suffix.isEmpty { bytes += form.suffix }
+  }
+
+  private static let powersOfTen = (0...15).map { pow(10, Double($0)) }
+
+  private func writePlain(_ value: Double, _ form: Form, to bytes: inout [UInt8]) {
+    let places = form.fractionMax
+    var rounded = value
+    if places <= 15, value < 1e15, case let scale = DecimalPattern.powersOfTen[places], value * scale < 9e15 {
+      // A number that is exactly a half in decimal is rounded up, though its double lies a little below.
+      let units = (value * scale + (value * scale).ulp).rounded(.toNearestOrAwayFromZero)
+      guard units >= 1e15 else { return write(units: UInt64(units), form, to: &bytes) }
+      rounded = units / scale
+    }
+    var text = NumberText.fixed(rounded, digits: min(places, 100))
+    text.withUTF8 { text in
+      let point = text.firstIndex(of: UInt8(ascii: ".")) ?? text.count
+      write(text.bytes(0..<point), text.bytes(min(point + 1, text.count)..<text.count), form, to: &bytes)
+    }
+  }
+
+  /// - Parameter units: of the last digit of the form; below 1e15.
+  private func write(units: UInt64, _ form: Form, to bytes: inout [UInt8]) {
+    withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 16) { digits in
+      var (rest, start) = (units, 16)
+      while rest > 0 || start >= 16 - form.fractionMax {
+        start -= 1
+        digits[start] = 48 &+ UInt8(truncatingIfNeeded: rest % 10)
+        rest /= 10
+      }
+      let (text, point) = (TextBytes(digits), 16 - form.fractionMax)
+      write(text.bytes(start..<point), text.bytes(point..<16), form, to: &bytes)
+    }
+  }
+
+  /// Writes the digits before and after the point, with the zeros and separators of the form.
+  private func write(_ integer: TextBytes, _ fraction: TextBytes, _ form: Form, to bytes: inout [UInt8]) {
+    let zero = UInt8(ascii: "0")
+    let hidesZero = form.integerDigits == 0 && !(form.hasIntegerPlaces && form.fractionMax == 0)
+    let count = hidesZero && integer.count == 1 && integer[0] == zero ? 0 : max(integer.count, form.integerDigits)
+    for rest in stride(from: count, to: 0, by: -1) {
+      if form.groupSize > 0, rest < count, rest % form.groupSize == 0 { bytes.append(UInt8(ascii: ",")) }
+      bytes.append(rest > integer.count ? zero : integer[integer.count - rest])
+    }
+    var end = fraction.count
+    while end > form.fractionMin, fraction[end - 1] == zero { end -= 1 }
+    guard end > 0 else { return }
+    bytes.append(UInt8(ascii: "."))
+    bytes += fraction.bytes(0..<end)
+  }
+
+  private func writeScientific(_ value: Double, _ form: Form, to bytes: inout [UInt8]) {
     var exponent = value == 0 ? 0 : Int(log10(value).rounded(.down))
     var mantissa = value / pow(10, Double(exponent))
     if exponent < -300 { mantissa = value * 1e300 / pow(10, Double(exponent + 300)) }
@@ -128,8 +151,10 @@ package struct DecimalPattern: Sendable {
       mantissa /= 10
       exponent += 1
     }
-    let digits = String(abs(exponent))
-    let padded = String(repeating: "0", count: max(0, form.exponentDigits - digits.count)) + digits
-    return plain(mantissa, form) + "E" + (exponent < 0 ? "-" : "") + padded
+    let digits = String(abs(exponent)).utf8
+    writePlain(mantissa, form, to: &bytes)
+    bytes += (exponent < 0 ? "E-" : "E").utf8
+    bytes += repeatElement(UInt8(ascii: "0"), count: max(0, form.exponentDigits - digits.count))
+    bytes += digits
   }
 }

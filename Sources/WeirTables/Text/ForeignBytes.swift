@@ -54,7 +54,7 @@ package enum ForeignBytes {
 
   /// The bytes of the character at `position` (RFC 3629, section 4); 0 when none begins there, or one that stands for
   /// a foreign byte.
-  static func characterLength(_ bytes: TextBytes, _ position: Int) -> Int {
+  package static func characterLength(_ bytes: TextBytes, _ position: Int) -> Int {
     let first = bytes[position]
     let length: Int
     // The second byte of the shortest form, without surrogates.

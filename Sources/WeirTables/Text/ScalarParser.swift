@@ -70,6 +70,24 @@ package enum ScalarParser {
     return negative ? -value : value
   }
 
+  /// A whole text of up to 15 digits with a sign and a point, which one division rounds correctly (Clinger 1990); nil
+  /// for any other text.
+  static func shortDecimal(_ bytes: UnsafeBufferPointer<UInt8>) -> Double? {
+    let isNegative = bytes.first == UInt8(ascii: "-")
+    var (mantissa, digits, divisor, isFraction) = (0, 0, 1.0, false)
+    for index in (isNegative ? 1 : 0)..<bytes.count {
+      if bytes[index] &- 48 <= 9, digits < 15 {
+        mantissa = mantissa &* 10 &+ Int(bytes[index] &- 48)
+        digits &+= 1
+        if isFraction { divisor *= 10 }
+      } else {
+        guard bytes[index] == UInt8(ascii: "."), !isFraction else { return nil }
+        isFraction = true
+      }
+    }
+    return digits == 0 ? nil : Double(mantissa) / (isNegative ? -divisor : divisor)
+  }
+
   private static func number(_ text: String, _ type: ElementType) -> Cell {
     var value = 0.0
     let consumed = text.withCString { start -> Int in

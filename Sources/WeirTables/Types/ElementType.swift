@@ -186,7 +186,7 @@ extension ElementType {
 
 extension Storage {
   /// Bytes per element of a fixed-width storage (symbols: their codes, strings: their references).
-  package var width: Int {
+  @usableFromInline package var width: Int {
     switch self {
     case .int8: 1
     case .int16: 2

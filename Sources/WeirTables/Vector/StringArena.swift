@@ -3,8 +3,9 @@ import WeirHost
 
 /// The location of a string in a `StringArena`: 36 bits of offset (64 GiB) and 28 of length (256 MiB). Zero is the
 /// empty string, which is null.
+@usableFromInline
 package struct StringReference: Sendable {
-  package let bits: UInt64
+  @usableFromInline package let bits: UInt64
 
   /// A text without letters that is not null.
   package static var emptyText: StringReference { StringReference(offset: 1, length: 0) }
@@ -12,10 +13,10 @@ package struct StringReference: Sendable {
   package static let lengthMax = (1 << 28) - 1
   package static let offsetMax = (1 << 36) - 1
 
-  @inline(__always) package init(bits: UInt64) { self.bits = bits }
-  @inline(__always) package init(offset: Int, length: Int) { bits = UInt64(offset) << 28 | UInt64(length) }
-  @inline(__always) package var offset: Int { Int(bits >> 28) }
-  @inline(__always) package var length: Int { Int(bits & 0xFFF_FFFF) }
+  @inlinable @inline(__always) package init(bits: UInt64) { self.bits = bits }
+  @inlinable @inline(__always) package init(offset: Int, length: Int) { bits = UInt64(offset) << 28 | UInt64(length) }
+  @inlinable @inline(__always) package var offset: Int { Int(bits >> 28) }
+  @inlinable @inline(__always) package var length: Int { Int(bits & 0xFFF_FFFF) }
 }
 
 /// Append-only storage for the bytes of strings, shared by vectors.
@@ -23,11 +24,12 @@ package struct StringReference: Sendable {
 /// The bytes lie in chunks that never move, each twice as large as the previous one, so reading takes no lock while
 /// others append. The leading bit of an offset gives its chunk. A string never crosses chunks; the rest of a chunk
 /// stays unused.
+@usableFromInline
 package final class StringArena: @unchecked Sendable {
   // Unchecked: strings are written before their references are published. Appending takes `adding`, or is done by a
   // sole owner.
   /// For each chunk the address that the offset 0 would have if the chunk reached there.
-  private let origins: UnsafeMutablePointer<UInt>
+  @usableFromInline let origins: UnsafeMutablePointer<UInt>
   private let adding = Mutex(())
   @exclusivity(unchecked) package private(set) var used: Int
   /// The offset behind the chunk that is being filled.
@@ -35,8 +37,8 @@ package final class StringArena: @unchecked Sendable {
 
   /// Bytes of the smallest chunk: chunk `c` holds the offsets from `smallest << c - smallest` on, `smallest << c` of
   /// them.
-  private static let smallest = 64
-  private static let smallestBits = 6
+  @inlinable static var smallest: Int { 64 }
+  @inlinable static var smallestBits: Int { 6 }
   private static let chunkCount = 36 - smallestBits
 
   /// The file whose bytes the first chunks are; nil when all chunks are the arena's own.
@@ -79,13 +81,13 @@ package final class StringArena: @unchecked Sendable {
     origins.deallocate()
   }
 
-  @inline(__always) private static func chunk(at offset: Int) -> Int {
+  @inlinable @inline(__always) static func chunk(at offset: Int) -> Int {
     Int.bitWidth - 1 - (offset &+ smallest).leadingZeroBitCount - smallestBits
   }
   @inline(__always) private static func size(of chunk: Int) -> Int { smallest << chunk }
   @inline(__always) private static func start(of chunk: Int) -> Int { smallest << chunk - smallest }
 
-  @inline(__always)
+  @inlinable @inline(__always)
   package func bytes(_ reference: StringReference) -> UnsafeBufferPointer<UInt8> {
     let offset = reference.offset
     return UnsafeBufferPointer(
@@ -113,6 +115,53 @@ package final class StringArena: @unchecked Sendable {
     used += bytes.count
     checkInvariants()
     return StringReference(offset: start, length: bytes.count)
+  }
+
+  /// Adds `count` strings whose lengths are known, many at a time; safe for several threads.
+  /// - Parameters:
+  ///   - references: gets those of the strings; 0 for an empty one.
+  ///   - write: fills the bytes of a string that is not empty.
+  /// - Throws: as `add`, and `.interrupted`.
+  @inline(__always)
+  func add(
+    count: Int, references: UnsafeMutablePointer<UInt64>, length: (_ row: Int) -> Int,
+    write: (_ row: Int, UnsafeMutablePointer<UInt8>) -> Void
+  ) throws {
+    var row = 0
+    while row < count {
+      if row > 0 { try Interruption.check() }
+      var (end, total) = (row, 0)
+      while end < count, end &- row < 1024, total < 1 << 15 {
+        let own = length(end)
+        guard own <= StringReference.lengthMax else { throw StringArena.full(own) }
+        references[end] = UInt64(truncatingIfNeeded: own)
+        total &+= own
+        end &+= 1
+      }
+      var offset = try reserve(total)
+      let origin = origins[StringArena.chunk(at: offset)]
+      while row < end {
+        let own = Int(truncatingIfNeeded: references[row])
+        if own > 0, let target = UnsafeMutablePointer<UInt8>(bitPattern: origin &+ UInt(bitPattern: offset)) {
+          write(row, target)
+          references[row] = StringReference(offset: offset, length: own).bits
+          offset &+= own
+        }
+        row &+= 1
+      }
+    }
+  }
+
+  /// The offset of `count` new bytes in one chunk, which the caller writes.
+  private func reserve(_ count: Int) throws -> Int {
+    guard count > 0 else { return 0 }
+    try BufferPool.checkRoom(bytes: count)
+    return try adding.withLock { _ in
+      if used + count > end { try openChunk(toHold: count) }
+      used += count
+      checkInvariants()
+      return used - count
+    }
   }
 
   /// The next string goes into the chunk that ends at `end`, which has memory.

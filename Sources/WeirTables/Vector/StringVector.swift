@@ -1,10 +1,11 @@
 import WeirHost
 
 /// A vector of strings: references into a `StringArena`, which slices, copies and gathered rows share.
+@usableFromInline
 package final class StringVector: Vector, @unchecked Sendable {
   /// The references, as a vector of LONG; `raw` is its memory.
   @exclusivity(unchecked) private var references: FixedVector
-  @exclusivity(unchecked) package private(set) var arena: StringArena
+  @usableFromInline @exclusivity(unchecked) package private(set) var arena: StringArena
 
   /// `count` null strings of STRING or BLOB.
   package convenience init(_ type: ElementType = .string, count: Int) throws {
@@ -49,7 +50,7 @@ package final class StringVector: Vector, @unchecked Sendable {
   }
 
   /// The bytes of one element; valid until the vector is released or written.
-  @inline(__always)
+  @inlinable @inline(__always)
   package func bytes(at index: Int) -> UnsafeBufferPointer<UInt8> {
     arena.bytes(StringReference(bits: pointer(UInt64.self)[index]))
   }
@@ -119,18 +120,25 @@ package final class StringVector: Vector, @unchecked Sendable {
     if let strings = source as? StringVector, strings.arena === arena {
       try longer.references.append(contentsOf: strings.references)
     } else if let strings = source as? StringVector {
-      for row in 0..<source.count {
-        let bytes = strings.bytes(at: row)
-        if bytes.isEmpty, !strings.isNull(at: row) {
-          try longer.appendEmptyText()
-        } else {
-          try longer.appendBytes(bytes)
-        }
-      }
+      try longer.copy(strings)
     } else {
       for row in 0..<source.count { try longer.appendText(source.text(at: row)) }
     }
     become(longer)
+  }
+
+  /// Appends the strings of another arena. After an error the vector is not to be used.
+  private func copy(_ strings: StringVector) throws {
+    let (source, other) = (strings.pointer(UInt64.self), strings.arena)
+    let target = try references.extend(strings.count).assumingMemoryBound(to: UInt64.self)
+    adopt()
+    try arena.add(count: strings.count, references: target) {
+      StringReference(bits: source[$0]).length
+    } write: {
+      other.bytes(StringReference(bits: source[$0])).copy(to: $1)
+    }
+    let emptyText = StringReference.emptyText.bits
+    for row in 0..<strings.count where target[row] == 0 && source[row] != 0 { target[row] = emptyText }
   }
 
   /// Writes as many strings to checked positions, all of them or none.

@@ -89,7 +89,11 @@ package final class SymbolVector: Vector, @unchecked Sendable {
       let translated = translation(from: other.dictionary)
       let target = try codes.extend(added).assumingMemoryBound(to: Int32.self)
       let source = other === self ? codes.pointer(Int32.self) : other.pointer(Int32.self)
-      for row in 0..<added { target[row] = translated.map { $0[Int(source[row])] } ?? source[row] }
+      if let translated {
+        for row in 0..<added { target[row] = translated[Int(source[row])] }
+      } else {
+        target.update(from: source, count: added)
+      }
     } else {
       let strings = try other.converted(to: .string, scale: 0)
       let longer = codes.sharingHeader()

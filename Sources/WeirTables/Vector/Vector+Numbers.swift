@@ -52,6 +52,29 @@ extension Vector {
 }
 
 extension FixedVector {
+  /// A vector of an integral, logical or temporal type with a value for each row. Nil, and a value that the type cannot
+  /// hold, become null.
+  /// - Throws: `.memory`, `.interrupted`, and what `value` throws.
+  package static func ofIntegers(
+    _ type: ElementType, count: Int, _ value: (_ row: Int) throws -> Int64?
+  ) throws -> FixedVector {
+    let result = try FixedVector(type, count: count)
+    func fill<Element: FixedWidthInteger & VectorElement>(_ target: UnsafeMutablePointer<Element>) throws {
+      for row in 0..<count {
+        try Interruption.check(atRow: row)
+        target[row] = Element(exactly: try value(row) ?? .null) ?? .null
+      }
+    }
+    switch type.storage {
+    case .int8: try fill(result.pointer(Int8.self))
+    case .int16: try fill(result.pointer(Int16.self))
+    case .int32: try fill(result.pointer(Int32.self))
+    case .int64: try fill(result.pointer(Int64.self))
+    default: preconditionFailure("\(type) is not stored as an integer")
+    }
+    return result
+  }
+
   /// A DOUBLE vector of `values`. NaN and infinities become null.
   /// - Throws: `.memory`
   package static func ofDoubles(_ values: [Double]) throws -> Vector {

@@ -4,10 +4,11 @@ import WeirHost
 ///
 /// A vector is a header over buffers that several headers can share. Arguments and `&x` alias the header; an assignment
 /// makes a new header over the same buffers, and the first write copies the buffer (copy on write).
+@usableFromInline
 package class Vector: HeapObject, @unchecked Sendable {
   // Unchecked: a header is written by the session that owns it; a table hands out fresh headers to its readers.
   package final let type: ElementType
-  package final let storage: Storage
+  @usableFromInline package final let storage: Storage
   /// The scale of DECIMAL elements; 0 for other types.
   package final let scale: Int
   /// The tag of a cell that holds one of the elements in place.
@@ -15,7 +16,7 @@ package class Vector: HeapObject, @unchecked Sendable {
   @exclusivity(unchecked) package final internal(set) var count: Int
   /// The memory of the elements: fixed-width values, symbol codes, string references or cells. For an array vector that
   /// of its values.
-  @exclusivity(unchecked) package final internal(set) var raw: UnsafeMutableRawPointer
+  @usableFromInline @exclusivity(unchecked) package final internal(set) var raw: UnsafeMutableRawPointer
   /// The column name that a table gets when it is made from this vector; nil for most vectors.
   package final var label: ColumnLabel?
 
@@ -30,7 +31,7 @@ package class Vector: HeapObject, @unchecked Sendable {
 
   /// The elements, for kernels that have switched on `storage`.
   /// - Precondition: `Element` is the type of `storage`.
-  @inline(__always)
+  @inlinable @inline(__always)
   package final func pointer<Element: BitwiseCopyable>(
     _ element: Element.Type = Element.self
   ) -> UnsafeMutablePointer<Element> {

@@ -10,8 +10,8 @@ package final class RegexMatcher: @unchecked Sendable {
   private let pattern: String
   private let program: RegexProgram
   private let automata: (forward: RegexAutomaton, backward: RegexAutomaton)?
-  private var backtracker: RegexBacktracker
-  private var hasGroups = false
+  @exclusivity(unchecked) private var backtracker: RegexBacktracker
+  @exclusivity(unchecked) private var hasGroups = false
 
   /// Idle matchers, the most recently used last. They keep their states for the next call of a script's loop.
   private static let pool = Mutex<[(matcher: RegexMatcher, byteCount: Int)]>([])
@@ -90,6 +90,16 @@ package final class RegexMatcher: @unchecked Sendable {
       count += 1
       try Interruption.check(atRow: count)
     }
+  }
+
+  /// The number of matches from `start` on that are not empty.
+  package func matchCount(in text: TextBytes, from start: Int) throws -> Int {
+    var count = 0
+    try forEachMatch(in: text, from: start) { match in
+      if !match.isEmpty { count += 1 }
+      return true
+    }
+    return count
   }
 
   private func match(in text: TextBytes, from start: Int, _ goal: RegexAutomaton.Goal) throws -> Range<Int>? {
