@@ -62,25 +62,28 @@ final class ContextExecution {
     do {
       let grouping = try RowGrouping.make(keys: keys, threads: query.session.host.threads)
       order = try SortKernel.order(keys: try keys.map { SortKey(try $0.gather(grouping.firstRows)) })
-      guard !clause.sort.isEmpty else { return QueryGroups(query, grouping, order: order) }
       return try sortedInside(grouping)
     } catch { throw ScriptError(error, at: clause.span) }
   }
 
-  /// The groups' rows by the keys of `csort`.
+  /// The groups' rows by the keys of `csort`, or only those that the query can show.
   private func sortedInside(_ grouping: RowGrouping) throws -> QueryGroups {
     let sortKeys = try zip(clause.sort, plan.sort).map { item, key in
       SortKey(try query.keyColumn(key), descending: item.isDescending, nullsFirst: item.nulls.map { $0 == .first })
     }
-    if let count = try neededRows(), let first = try grouping.firstRows(count, keys: sortKeys) {
+    if let (count, fromEnd) = try neededRows(), grouping.groupCount * count < grouping.rowCount || !sortKeys.isEmpty,
+      let first = try grouping.firstRows(count, keys: sortKeys, fromEnd: fromEnd)
+    {
       var rows: [Int] = []
       var offsets = [0]
       for group in order {
-        rows += first[group * count..<(group + 1) * count].prefix { $0 >= 0 }
+        let own = first[group * count..<(group + 1) * count].prefix { $0 >= 0 }
+        if fromEnd { rows += own.reversed() } else { rows += own }
         offsets.append(rows.count)
       }
       return QueryGroups(query, grouping, rows: rows, offsets: offsets)
     }
+    if try grouping.isOrdered(by: sortKeys) { return QueryGroups(query, grouping, order: order) }
     var places = [Int32](repeating: 0, count: order.count)
     for (place, group) in order.enumerated() { places[group] = Int32(place) }
     let ids = grouping.ids.pointer(Int32.self)
@@ -95,18 +98,13 @@ final class ContextExecution {
       offsets: offsets)
   }
 
-  /// Rows per group up to which they are chosen one by one instead of sorting all.
-  private static let chosenRowsMax = 16
-
-  /// How many rows of each group the query can show, when no value depends on the others; else nil.
-  private func neededRows() throws -> Int? {
-    let statement = query.statement
-    guard plan.showsRowsAlone, statement.having == nil, statement.top != nil || statement.limit != nil else {
+  /// How many rows of each group the query can show, from its start or its end, when no value depends on the others;
+  /// else nil.
+  private func neededRows() throws -> (count: Int, fromEnd: Bool)? {
+    guard plan.showsRowsAlone, let shown = try LimitedRows(query), shown.count <= LimitedRows.perGroupMax else {
       return nil
     }
-    // A negative limit takes the last rows: the range of a long group tells.
-    let range = try query.rowRange(1 << 40)
-    return range.upperBound <= ContextExecution.chosenRowsMax && range.upperBound > 0 ? range.upperBound : nil
+    return (shown.count, shown.fromEnd)
   }
 
   // MARK: Columns

@@ -207,13 +207,16 @@ struct SegmentExecution {
 
   // MARK: Rows
 
-  /// The selected rows of each partition.
+  /// The selected rows of each partition, without most of those that `top` or `limit` leaves out.
   private func filtered() throws -> [SegmentRows.Piece] {
-    guard !statement.conditions.isEmpty else { return pieces }
+    let areMany = pieces.reduce(0) { $0 + $1.rowCount } > SegmentExecution.unitRowsMin
+    let candidates = areMany ? try CandidateRows(shape) : nil
+    guard !statement.conditions.isEmpty || candidates != nil else { return pieces }
     var left: [SegmentRows.Piece] = []
     for unit in units(Array(pieces.indices)) {
       let query = execution(plan, pieces(of: unit))
       try query.filterSource()
+      try candidates?.choose(in: query)
       left += SegmentExecution.split(query.rows.parts[0], pieces(of: unit))
     }
     return left

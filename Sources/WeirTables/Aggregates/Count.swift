@@ -9,6 +9,8 @@ enum PresentRows {
     case .string: count(vector.pointer(UInt64.self), vector.count) { $0 != 0 }
     case .int32: count(vector.pointer(Int32.self), vector.count)
     case .int64: count(vector.pointer(Int64.self), vector.count)
+    case .double: count(vector.pointer(Double.self), vector.count) { !$0.isNull && !$0.isNaN }
+    case .float: count(vector.pointer(Float.self), vector.count) { !$0.isNull && !$0.isNaN }
     case .array: (vector as? ArrayVector).map { count($0.values) } ?? 0
     default: (0..<vector.count).reduce(0) { vector.isNull(at: $1) ? $0 : $0 + 1 }
     }

@@ -69,6 +69,34 @@ extension RowGrouping {
     return withExtendedLifetime((fixed, result)) { result }
   }
 
+  /// The inverse of `arranged`: elements that come group after group, in the order of the rows.
+  package func restored(_ vector: Vector, from starts: [Int]) throws -> Vector {
+    let ids = ids.pointer(Int32.self)
+    var next = starts
+    @inline(__always) func forEachRow(_ take: (_ row: Int, _ position: Int) -> Void) throws {
+      try next.withUnsafeMutableBufferPointer { next in
+        try Interruption.inChunks(rowCount) { start, end in
+          for row in start..<end {
+            take(row, next[Int(ids[row])])
+            next[Int(ids[row])] &+= 1
+          }
+        }
+      }
+    }
+    guard let fixed = vector as? FixedVector, fixed.storage.width == 4 || fixed.storage.width == 8 else {
+      return try vector.gather(try .build(rowCount) { positions in try forEachRow { positions[$0] = $1 } }, threads)
+    }
+    let result = try FixedVector(fixed.type, count: rowCount, scale: fixed.scale)
+    if fixed.storage.width == 4 {
+      let (source, target) = (fixed.pointer(UInt32.self), result.pointer(UInt32.self))
+      try forEachRow { target[$0] = source[$1] }
+    } else {
+      let (source, target) = (fixed.pointer(UInt64.self), result.pointer(UInt64.self))
+      try forEachRow { target[$0] = source[$1] }
+    }
+    return withExtendedLifetime(fixed) { result }
+  }
+
   /// Rows that are dealt out between two looks at the interruption: many, because every stretch leaves a piece of a
   /// line for each group.
   private static let dealtRows = 1 << 22

@@ -31,7 +31,14 @@ private struct FirstRowsHeap {
   /// - Returns: the kept ones among `0..<count` in sorted order.
   func rows(of count: Int) -> [Int] {
     var own = self
-    for row in 0..<count { own.add(row) }
+    keys[0].codes.withUnsafeBufferPointer { codes in
+      // Most rows are refused by the first key alone.
+      var bound = UInt64.max
+      for row in 0..<count where codes[row] <= bound {
+        own.add(row)
+        if own.heap.count == capacity { bound = codes[own.heap[0]] }
+      }
+    }
     return own.heap.sorted { precedes($0, $1) }
   }
 

@@ -41,6 +41,31 @@ package enum SortKernel {
     return try vector.gather(try order(keys: [SortKey(vector, descending: descending)], threads: threads))
   }
 
+  /// For sorted rows: the first row of each run of equal keys, and the row after it, for every row as INT.
+  /// - Parameter offsets: rows at which a run begins whatever its keys are; the last one is the number of rows.
+  package static func runs(
+    keys: [SortKey], offsets: [Int], threads: any Threads
+  ) throws -> (starts: FixedVector, ends: FixedVector) {
+    let count = offsets.last ?? 0
+    let result = (starts: try FixedVector(.int, count: count), ends: try FixedVector(.int, count: count))
+    let (starts, ends) = (result.starts.pointer(Int32.self), result.ends.pointer(Int32.self))
+    starts.update(repeating: 0, count: count)
+    for offset in offsets where offset < count { starts[offset] = Int32(offset) }
+    for key in try packed(keys, threads) {
+      key.codes.withUnsafeBufferPointer { codes in
+        for row in 1..<max(count, 1) where codes[row] != codes[row &- 1] { starts[row] = Int32(row) }
+      }
+      try Interruption.check()
+    }
+    for row in 1..<max(count, 1) { starts[row] = max(starts[row], starts[row &- 1]) }
+    var end = Int32(count)
+    for row in (0..<count).reversed() {
+      ends[row] = end
+      if starts[row] == row { end = starts[row] }
+    }
+    return result
+  }
+
   /// The codes of all keys, adjacent ones packed into one integer for as long as 64 bits hold them; the most
   /// significant first.
   static func packed(_ keys: [SortKey], _ threads: any Threads = SerialThreads()) throws -> [OrderedCodes] {

@@ -1,0 +1,105 @@
+import WeirSyntax
+import WeirTables
+
+/// The rows that `top` or `limit` lets a query show, of all rows or of each group of `context by`, where no value
+/// depends on the other rows. The rest can be left out early, also partition by partition.
+struct LimitedRows {
+  /// Rows per group up to which they are chosen one by one instead of sorting all.
+  static let perGroupMax = 16
+
+  let count: Int
+  /// Whether they are the last rows, as for a negative `limit`.
+  let fromEnd: Bool
+
+  /// - Returns: nil for a query that needs all its rows.
+  init?(_ query: QueryExecution) throws {
+    let statement = query.statement
+    guard statement.having == nil, statement.top != nil || statement.limit != nil,
+      try query.items().allSatisfy({ try $0.column != nil || $0.names.count <= 1 && $0.value.isOfEachRow(query) })
+    else { return nil }
+    // A negative limit takes the last rows: the range of a long group tells.
+    let range = try query.rowRange(1 << 40)
+    fromEnd = range.upperBound == 1 << 40
+    count = fromEnd ? range.count : range.upperBound
+    guard count > 0 else { return nil }
+  }
+}
+
+/// Leaves out the rows of some partitions that the query would not show if it had only these.
+struct CandidateRows {
+  private let shown: LimitedRows
+  /// The keys of `context by`; empty for a query without groups.
+  private let groups: [PlannedExpression]
+  private let order: [(value: PlannedExpression, item: OrderItem)]
+
+  /// - Parameter query: over the columns, without rows.
+  /// - Returns: nil for a query that needs all its rows.
+  init?(_ query: QueryExecution) throws {
+    let statement = query.statement
+    guard statement.grouping.count <= 1, !statement.isDistinct, let shown = try LimitedRows(query) else { return nil }
+    self.shown = shown
+    if let clause = statement.grouping.first {
+      guard clause.kind == .context, shown.count <= LimitedRows.perGroupMax else { return nil }
+      groups = query.keys(of: clause).map(\.value)
+      order = clause.sort.map { (PlannedExpression($0.expression), $0) }
+    } else {
+      guard !shown.fromEnd, shown.count <= 1 << 12, let keys = try CandidateRows.order(of: query) else { return nil }
+      groups = []
+      order = keys
+    }
+    // A name that is no column may be that of an item.
+    for key in groups + order.map(\.value) {
+      var collector = NameCollector()
+      collector.visit(key.expression)
+      let isKnown = { (name: String) in
+        query.source.index(of: name) != nil || query.binder.lowerer.function(named: name) != nil
+      }
+      guard !collector.names.isEmpty, collector.names.allSatisfy(isKnown), try key.isOfEachRow(query) else {
+        return nil
+      }
+    }
+  }
+
+  /// The keys of `order by` over the columns of the source; nil where one calculates with the name of an item.
+  private static func order(of query: QueryExecution) throws -> [(value: PlannedExpression, item: OrderItem)]? {
+    let items = try query.items().filter { $0.isNamed }
+    var keys: [(value: PlannedExpression, item: OrderItem)] = []
+    for key in query.statement.order {
+      var collector = NameCollector()
+      collector.visit(key.expression)
+      let names = Set(collector.names.map { $0.lowercased() })
+      let named = items.filter { item in item.names.contains { names.contains($0.lowercased()) } }
+      if named.isEmpty {
+        keys.append((PlannedExpression(key.expression), key))
+      } else {
+        guard named.count == 1, case .name(let name) = key.expression.kind, named[0].names == [name.text],
+          query.source.index(of: name.text) == nil
+        else { return nil }
+        keys.append((named[0].value, key))
+      }
+    }
+    return keys.isEmpty ? nil : keys
+  }
+
+  /// Keeps the candidates among the rows of an execution.
+  func choose(in query: QueryExecution) throws {
+    func column(_ key: PlannedExpression) throws -> Vector? {
+      try query.value(of: key).vector.flatMap { $0.count == query.rows.rowCount && !$0.storage.isNested ? $0 : nil }
+    }
+    let keys = try groups.compactMap(column)
+    let sortKeys = try order.compactMap { value, item in
+      try column(value).map { SortKey($0, descending: item.isDescending, nullsFirst: item.nulls.map { $0 == .first }) }
+    }
+    // The whole query reports a key that is no column.
+    guard keys.count == groups.count, sortKeys.count == order.count, query.rows.rowCount > shown.count else { return }
+    let threads = query.session.host.threads
+    guard !keys.isEmpty else {
+      return query.rows.keep(try SortKernel.firstRows(shown.count, keys: sortKeys, threads: threads).sorted())
+    }
+    let grouping = try RowGrouping.make(keys: keys, threads: threads)
+    guard grouping.groupCount * shown.count < grouping.rowCount,
+      let rows = try grouping.firstRows(shown.count, keys: sortKeys, fromEnd: shown.fromEnd)
+    else { return }
+    query.rows.keep(rows.filter { $0 >= 0 }.sorted())
+  }
+}
