@@ -75,8 +75,8 @@ protocol ColumnRows: WindowRows {
 final class GroupStates<State: RunningState & ~Copyable> {
   private let initial: () -> State
   private let common: State.Common
-  private(set) var states = GroupStates.memory(0)
-  private(set) var count = 0
+  @exclusivity(unchecked) private(set) var states = GroupStates.memory(0)
+  @exclusivity(unchecked) private(set) var count = 0
   private var capacity = 0
 
   /// - Parameter initial: makes the state that a group begins with.
@@ -139,6 +139,12 @@ final class GroupStates<State: RunningState & ~Copyable> {
         }
       }
     }
+  }
+
+  /// Takes in one row of a group.
+  func step(_ row: State.Row, of group: Int) -> State.Output {
+    makeRoom(for: group)
+    return states[group].step(row, common)
   }
 
   /// Asks for the memory of a state. The groups of a batch lie anywhere, and have few rows each: without this the
@@ -210,6 +216,20 @@ extension RunningFunction {
         }
         return try finish(result)
       },
+      rowStep: check != nil
+        ? nil
+        : { columns in
+          let result = try FixedVector(type, count: 1)
+          let converted = try convert(columns)
+          // Columns that need no conversion are read where they lie.
+          let direct = converted.map(\.raw) == columns.map(\.raw) ? rows(converted) : nil
+          return { group in
+            let own = direct == nil ? try convert(columns) : nil
+            let value = withExtendedLifetime(own) { states.step((direct ?? rows(own ?? columns)).row(0), of: group) }
+            result.pointer(State.Output.self).pointee = value
+            return try finish(result).cell(at: 0)
+          }
+        },
       check: { try check?(states, $0, $1) }, isPlain: check == nil && !columns.contains(where: \.type.isDecimal),
       remove: { states.remove($0) }, encode: { try states.encode() }, decode: { try states.decode($0) })
   }

@@ -29,6 +29,8 @@ final class InsertAction: Action {
         inserted = try insert(try QuerySource.snapshot(try query.eval(frame), at: query.span).columns, table)
       } else if values.count > 1 {
         inserted = try insert(try rowGroups(frame), table)
+      } else if columns.isEmpty, values[0].count > 1 {
+        inserted = try insertRow(frame, table)
       } else {
         inserted = try table.appendValues(try completed(try group(frame), table))
       }
@@ -44,6 +46,25 @@ final class InsertAction: Action {
     }
     let read = try table.columnShape().readingMoments(columns)
     return try table.append(read)
+  }
+
+  /// Inserts one group with a value for each column. The values lie on the stack: loops insert rows one by one.
+  private func insertRow(_ frame: Frame, _ table: any RowTarget) throws -> Int {
+    let group = values[0]
+    return try withUnsafeTemporaryAllocation(of: RawCell.self, capacity: group.count) { memory in
+      let cells = UnsafeMutableRawPointer(memory.baseAddress.unsafelyUnwrapped).bindMemory(
+        to: Cell.self, capacity: group.count)
+      var count = 0
+      defer { cells.deinitialize(count: count) }
+      for node in group {
+        (cells + count).initialize(to: try node?.eval(frame) ?? .void)
+        count += 1
+      }
+      if let added = try table.appendRow(cells, count: count) { return added }
+      let all = AnyVector(capacity: count)
+      for index in 0..<count { all.push(cells[index].copy()) }
+      return try table.appendColumns(of: all)
+    }
   }
 
   /// Several groups in parentheses are rows.

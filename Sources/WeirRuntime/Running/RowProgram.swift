@@ -22,26 +22,30 @@ package final class RowProgram {
     let isStateful: Bool
     /// As `RunningFunction.isPlain`.
     let isPlain: Bool
+    /// Whether a node gives for scalars the element that it gives for columns of one row.
+    let takesScalars: Bool
     let span: SourceSpan
 
-    init(slots: Range<Int>, operation: Operation, isStateful: Bool, isPlain: Bool, span: SourceSpan) {
+    init(slots: Range<Int>, operation: Operation, isStateful: Bool, isPlain: Bool, takesScalars: Bool, span: SourceSpan)
+    {
+      self.takesScalars = takesScalars
       (self.slots, self.operation, self.span) = (slots, operation, span)
       (self.isStateful, self.isPlain) = (isStateful, isPlain)
     }
   }
 
-  private let columnCount: Int
+  let columnCount: Int
   private let slotCount: Int
   /// In an order in which each step finds its arguments.
-  private let steps: [Step]
+  let steps: [Step]
   /// Steps with states that need no results of each other, and may run at once.
   private let independent: [Step]
   /// The others with states.
   private let dependent: [Step]
-  private let results: [Int]
-  private let session: SessionContext
+  let results: [Int]
+  let session: SessionContext
   /// The error that left the states half updated; nil while they are valid.
-  @exclusivity(unchecked) private var failure: String?
+  @exclusivity(unchecked) var failure: String?
 
   init(columnCount: Int, steps: [Step], results: [Int], _ session: SessionContext) {
     self.columnCount = columnCount
@@ -72,8 +76,7 @@ package final class RowProgram {
 
   /// First half of `run`: computes the values that need no state, and lets the functions check the rows.
   package func prepare(_ columns: [Vector], _ rows: BatchGroups) throws -> PreparedRows {
-    session.measureStack()
-    if let failure { throw KernelError.value("the states were lost by an error: \(failure)") }
+    try requireStates()
     let slots = ArgumentList(capacity: slotCount)
     for column in columns { slots.push(.vector(column)) }
     for _ in columnCount..<slotCount { slots.push(.missing) }
@@ -82,6 +85,13 @@ package final class RowProgram {
       for step in steps { try check(step, slots, rows) }
     }
     return PreparedRows(groups: rows, slots: slots)
+  }
+
+  /// Prepares the calling thread for the steps.
+  /// - Throws: `.value` after an error that has left the states half updated.
+  func requireStates() throws {
+    session.measureStack()
+    if let failure { throw KernelError.value("the states were lost by an error: \(failure)") }
   }
 
   /// Second half of `run`: updates the states.

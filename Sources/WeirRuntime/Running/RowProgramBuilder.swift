@@ -83,6 +83,12 @@ package final class RowProgramBuilder {
 
   package func program() -> RowProgram { RowProgram(columnCount: columnCount, steps: steps, results: results, session) }
 
+  /// The form of `program` for single rows, with the same states; nil where a step or a type has none.
+  package func scalarForm(of program: RowProgram) throws -> ScalarProgram? {
+    guard unknownSlots.isEmpty, samples.allSatisfy({ $0.cell.isScalar || $0.cell.vector != nil }) else { return nil }
+    return try ScalarProgram(program, samples: samples.indices.map(sample))
+  }
+
   /// The columns that the program reads. The others may be of any length.
   package var columnsRead: Set<Int> { read.union(results.filter { $0 < columnCount }) }
 
@@ -212,9 +218,26 @@ package final class RowProgramBuilder {
       }
     steps.append(
       RowProgram.Step(
-        slots: slots, operation: operation, isStateful: isStateful, isPlain: isPlain, span: expression.span))
+        slots: slots, operation: operation, isStateful: isStateful, isPlain: isPlain,
+        takesScalars: takesScalars(expression), span: expression.span))
     known[text] = (slots, expression)
     return slots
+  }
+
+  /// Whether an expression has only arithmetic, comparisons and elementwise built-ins. `and` and `or` skip an operand
+  /// of scalars, and so treat its null in another way.
+  private func takesScalars(_ expression: Expression) -> Bool {
+    switch expression.kind {
+    case .constant, .name, .quotedColumn: return true
+    case .unary(_, let operand): return takesScalars(operand)
+    case .binary(let operation, let left, let right):
+      let isArithmetic = [.add, .subtract, .multiply, .divide, .ratio, .modulo].contains(operation)
+      return (isArithmetic || operation.level == .comparison) && takesScalars(left) && takesScalars(right)
+    default:
+      guard let call = PlainCall(expression), let function = session.function(named: call.name) as? BuiltinFunction
+      else { return false }
+      return function.declaration.isElementwise && call.arguments.allSatisfy(takesScalars)
+    }
   }
 
   static let printer = TreePrinter(embedded: { "\(ObjectIdentifier($0))" })

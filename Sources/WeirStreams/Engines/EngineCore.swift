@@ -23,9 +23,8 @@ protocol EngineCore: AnyObject {
   ///   - clock: of the host. To be looked at once per batch, and only by cores that compute with it.
   func take(_ rows: TableSnapshot, input: Int, at clock: any Clock, _ results: EngineResults) throws
 
-  /// Takes one row of scalars where that cannot give results, nor an error that depends on the row.
-  /// - Returns: false, with nothing done, when `take` has to do it.
-  func takeQuietly(_ values: UnsafePointer<Cell>) throws -> Bool
+  /// Takes one row of scalars without making vectors of it.
+  func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome
 
   /// Takes a batch where that gives no results and runs no script.
   /// - Returns: false when `take` has to finish the batch; that must be the next call.
@@ -46,13 +45,22 @@ protocol EngineCore: AnyObject {
 
 extension EngineCore {
   var droppedRowCount: Int { 0 }
-  func takeQuietly(_ values: UnsafePointer<Cell>) throws -> Bool { false }
+  func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome { .refused }
   func takeQuietly(_ rows: TableSnapshot, at clock: any Clock) throws -> Bool { false }
   func showUnfinished(_ results: EngineResults) throws {}
   var readableRows: TableSnapshot? { nil }
   var usesClock: Bool { false }
   var wakeTime: Int64? { nil }
   func wake(at clock: any Clock, _ results: EngineResults) throws {}
+}
+
+/// The outcome of a row of scalars in a core.
+enum RowOutcome {
+  /// Nothing was done: `take` has to get the row.
+  case refused
+  case noResult
+  /// One row of results, valid until the core gets the next row.
+  case result(UnsafePointer<Cell>, count: Int)
 }
 
 /// Metrics that are added to an engine while rows come.

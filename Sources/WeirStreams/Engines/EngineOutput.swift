@@ -158,6 +158,24 @@ final class EngineOutput {
     }
   }
 
+  /// Writes one row of results, as scalars where the receiver takes them.
+  /// - Precondition: the output is not timed.
+  func write(_ row: UnsafePointer<Cell>, count: Int, of core: any EngineCore, _ clock: any Clock) throws {
+    if let table {
+      if try table.appendRow(row, count: count) != nil { return }
+    } else if case .table(let value) = receiver, try value.cell.rowTarget?.appendRow(row, count: count) != nil {
+      return
+    }
+    let results = EngineResults()
+    try results.add(
+      try core.resultColumns.enumerated().map { index, model in
+        let column = try model.emptyLike(capacity: 1)
+        try column.append(row[index])
+        return column
+      })
+    try write(results, of: core, rowCount: 1, since: 0, clock)
+  }
+
   /// Results with the names of the columns that they would go to.
   func table(_ columns: [Vector]) throws -> Table {
     let names: [String] =

@@ -25,6 +25,20 @@ struct GroupNumbers {
     columns.withUnsafeBufferPointer { $0[0].known(key) }
   }
 
+  /// The number of a row's group; nil for a new one.
+  /// - Parameter places: the indices of the key columns, whose values are scalars of their types.
+  func known(_ row: UnsafePointer<Cell>, at places: [Int]) -> Int? {
+    guard !places.isEmpty else { return 0 }
+    guard var number = known(row[places[0]]) else { return nil }
+    for index in pairs.indices {
+      guard let other = columns[index + 1].known(row[places[index + 1]]),
+        let pair = pairs[index].known(Int64(number) << 32 | Int64(other))
+      else { return nil }
+      number = pair
+    }
+    return number
+  }
+
   /// The rows of a batch by their groups, which get numbers if they are new.
   mutating func rows(of keys: [Vector], rowCount: Int) throws -> BatchGroups {
     guard !columns.isEmpty else { return BatchGroups(rowCount: rowCount) }

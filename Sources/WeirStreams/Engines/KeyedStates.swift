@@ -13,6 +13,8 @@ final class KeyedStates {
   /// For each metric a vector of its type, without rows.
   let samples: [Vector]
   private let program: RowProgram
+  /// The same for single rows; nil where they are computed as batches.
+  let scalars: ScalarProgram?
   @exclusivity(unchecked) private var groups: StateGroups
   @exclusivity(unchecked) var purging: StatePurging?
 
@@ -29,6 +31,7 @@ final class KeyedStates {
     samples = try definition.metrics.flatMap { try builder.add($0) }
     if let filter, try builder.add(filter).count != 1 { throw KernelError.value("`filter` must be one condition") }
     program = builder.program()
+    scalars = try builder.scalarForm(of: program)
   }
 
   var groupCount: Int { groups.count }
@@ -39,6 +42,9 @@ final class KeyedStates {
   }
 
   func run(_ rows: PreparedRows) throws -> [Vector] { try program.run(rows) }
+
+  /// The slot of the group of a row of scalars; nil for a new group.
+  func slot(of row: UnsafePointer<Cell>) -> Int? { groups.slot(of: row, at: keyColumns) }
 
   func purge() throws {
     guard let purging else { return }

@@ -14,6 +14,8 @@ final class ReactiveStateCore: SavedCore {
   /// In nanoseconds; nil where no group is ever purged.
   @exclusivity(unchecked) private var purgeInterval: Int64?
   private var lastPurge: Int64
+  /// The results of a single row: keys, metrics, and the value of the filter.
+  private let resultRow: ArgumentList
 
   /// - Parameters:
   ///   - shape: the columns of the rows that are to come, without rows.
@@ -34,6 +36,8 @@ final class ReactiveStateCore: SavedCore {
     metricCount = parts.reduce(0) { $0 + $1.samples.count }
     resultColumns = keyColumns.map { shape.columns[$0] } + parts.flatMap(\.samples)
     lastPurge = session.host.clock.monotonicNanoseconds()
+    resultRow = ArgumentList(capacity: resultColumns.count + 1)
+    for _ in 0...resultColumns.count { resultRow.push(.void) }
   }
 
   /// Lets go of groups whose last results fulfil the purge filter of their definition.
@@ -65,6 +69,21 @@ final class ReactiveStateCore: SavedCore {
     for (part, rows) in zip(parts, prepared) { try part.purging?.take(values, rows.groups) }
     try results.add(try kept.map { kept in try values.map { try $0.gather(kept) } } ?? values)
     try purge(at: clock)
+  }
+
+  func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome {
+    guard parts.count == 1, purgeInterval == nil, let program = parts[0].scalars, try program.load(values),
+      let slot = parts[0].slot(of: program.values)
+    else { return .refused }
+    let (cells, count) = (resultRow.base, keyColumns.count + metricCount)
+    for index in keyColumns.indices { cells[index] = program.values[keyColumns[index]].copy() }
+    try program.run(group: slot, into: cells + keyColumns.count)
+    if hasFilter, !cells[count].isTrue {
+      // A batch refuses a value that is no condition.
+      if cells[count].elementType != .bool { _ = try RowConditions.rows(try Vector.repeating(cells[count], count: 1)) }
+      return .noResult
+    }
+    return .result(cells, count: count)
   }
 
   private func purge(at clock: any Clock) throws {

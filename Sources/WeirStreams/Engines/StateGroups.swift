@@ -38,6 +38,12 @@ struct StateGroups {
     return BatchGroups(ids, groupCount: slotCount)
   }
 
+  /// The slot of a row's group; nil for a group without one.
+  func slot(of row: UnsafePointer<Cell>, at places: [Int]) -> Int? {
+    guard let number = names.known(row, at: places), number < slots.count else { return nil }
+    return slots[number]
+  }
+
   private var hasMoved = false
 
   private mutating func takeSlots(_ count: Int) {

@@ -64,6 +64,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   @exclusivity(unchecked) private var singleRow: SingleRow?
   /// The number of values in a row; nil for a join, which takes no rows without their side.
   private let rowWidth: Int?
+  /// Whether the core may get rows as scalars: snapshots and timings count batches.
+  private let takesScalars: Bool
   private let results = EngineResults()
   private let waits = PostponedWaits()
   private let lastError = Mutex("")
@@ -91,6 +93,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     rowCounts = definition.inputs.map { _ in 0 }
     (snapshots, signature, pipeline) = (definition.snapshots, definition.signature, definition.pipeline)
     rowWidth = definition.kind.isJoin ? nil : definition.inputs.first?.columns.count
+    takesScalars = definition.snapshots == nil && !definition.output.isTimed
     super.init()
     target = self
     nextWake.store(core.wakeTime ?? .max, ordering: .relaxed)
@@ -182,15 +185,26 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
 
   func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {
     guard count == rowWidth else { return nil }
-    return try snapshots == nil && takeQuietly(values) || take(values) ? 1 : nil
+    return try takesScalars && takeScalars(values) || take(values) ? 1 : nil
   }
 
-  private func takeQuietly(_ values: UnsafePointer<Cell>) throws -> Bool {
-    try hold {
-      guard try core.takeQuietly(values) else { return false }
-      rowCounts[0] += 1
-      return true
+  /// - Returns: false, with nothing done, when the core needs the row as a batch.
+  private func takeScalars(_ values: UnsafePointer<Cell>) throws -> Bool {
+    var isTaken = true
+    try running {
+      switch try core.takeRow(values) {
+      case .refused:
+        isTaken = false
+        return nil
+      case .noResult:
+        rowCounts[0] += 1
+        return nil
+      case .result(let row, let count):
+        rowCounts[0] += 1
+        return try waits.collecting { try output.write(row, count: count, of: core, clock) }
+      }
     }
+    return isTaken
   }
 
   /// - Returns: false, with nothing done, for values that are not one element each.
@@ -271,19 +285,25 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     rowCount: Int, message: Int64? = nil, writesResults: Bool = true, _ quietStep: () throws -> Bool,
     otherwise step: (EngineResults) throws -> Void
   ) throws {
+    try running {
+      if try quietStep() { return nil }
+      return try waits.collecting {
+        let start = output.isTimed ? clock.monotonicNanoseconds() : 0
+        results.removeAll()
+        try compute(step, results)
+        if writesResults { try output.write(results, of: core, rowCount: rowCount, since: start, clock, on: threads) }
+        guard let snapshots, let states else { return }
+        try snapshots.took(rowCount, message: message, states, signature: signature, rowCounts: rowCounts)
+      }
+    }
+  }
+
+  /// Runs `body` as the only task and records its error. Then it waits for the queues that `body` has filled.
+  @inline(__always)
+  private func running(_ body: () throws -> PostponedWaits.Collected?) throws {
     let full: PostponedWaits.Collected?
     do {
-      full = try hold {
-        if try quietStep() { return nil }
-        return try waits.collecting {
-          let start = output.isTimed ? clock.monotonicNanoseconds() : 0
-          results.removeAll()
-          try compute(step, results)
-          if writesResults { try output.write(results, of: core, rowCount: rowCount, since: start, clock, on: threads) }
-          guard let snapshots, let states else { return }
-          try snapshots.took(rowCount, message: message, states, signature: signature, rowCounts: rowCounts)
-        }
-      }
+      full = try hold(body)
     } catch {
       note(error)
       throw error

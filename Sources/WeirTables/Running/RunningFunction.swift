@@ -3,8 +3,14 @@
 /// Each group's state starts at its first row. The borders of batches and the rows of other groups do not change a bit
 /// of the result: it equals the function of all rows of the group at once.
 package final class RunningFunction {
+  /// Takes one row of a group, and gives its value.
+  package typealias RowStep = (_ group: Int) throws -> Cell
+
   /// Processes a batch: gives one value per row and updates the states. When it throws, the states are unchanged.
   package let step: (_ columns: [Vector], _ rows: BatchGroups) throws -> Vector
+  /// Prepares `step` for single rows, which the caller writes in place into `columns`, of one element each. Nil for a
+  /// function that takes batches only.
+  package let rowStep: ((_ columns: [Vector]) throws -> RowStep)?
   /// For a function with several values per row: how many columns the tuple has that `step` gives.
   package let partCount: Int?
   /// Throws what `step` would throw for a batch, and changes nothing.
@@ -21,12 +27,14 @@ package final class RunningFunction {
 
   package init(
     partCount: Int? = nil, step: @escaping (_ columns: [Vector], _ rows: BatchGroups) throws -> Vector,
+    rowStep: ((_ columns: [Vector]) throws -> RowStep)? = nil,
     check: @escaping (_ columns: [Vector], _ rows: BatchGroups) throws -> Void = { _, _ in }, isPlain: Bool = false,
     remove: @escaping (_ group: Int) -> Void, encode: @escaping () throws -> [Vector],
     decode: @escaping (_ columns: [Vector]) throws -> Void
   ) {
     self.partCount = partCount
     self.step = step
+    self.rowStep = rowStep
     self.check = check
     self.isPlain = isPlain
     self.remove = remove

@@ -67,8 +67,11 @@ extension RowTarget {
   @discardableResult
   package func appendValues(_ values: AnyVector) throws -> Int {
     if let added = try values.withCells({ try appendRow($0, count: values.count) }) { return added }
-    return try append(try columns(of: values))
+    return try appendColumns(of: values)
   }
+
+  /// The same for values that `appendRow` has refused.
+  package func appendColumns(of values: AnyVector) throws -> Int { try append(try columns(of: values)) }
 
   /// The values as columns. Releases the table's columns, so that they can be written in place.
   private func columns(of values: AnyVector) throws -> [Vector] {

@@ -135,7 +135,11 @@ final class WindowCore: SavedCore {
     return true
   }
 
-  func takeQuietly(_ values: UnsafePointer<Cell>) throws -> Bool {
+  func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome { try takeQuietly(values) ? .noResult : .refused }
+
+  /// Takes one row of scalars where that cannot give results, nor an error that depends on the row.
+  /// - Returns: false, with nothing done, when `take` has to do it.
+  private func takeQuietly(_ values: UnsafePointer<Cell>) throws -> Bool {
     guard let timeColumn = quietTimeColumn, quietRows.takes(values) else { return false }
     let time = Int64(bitPattern: values[timeColumn].raw.bits) &- (definition.closesRight ? 1 : 0)
     var id = 0
