@@ -24,12 +24,6 @@ extension DataType {
     }
   }
 
-  /// A column of values that are computed with.
-  func normalized(_ values: Vector) throws -> Vector {
-    guard hasNormalForm else { return values }
-    return try Vector.of(try (0..<values.count).map { try normalized(Scalar(values, at: $0)) }, form)
-  }
-
   private func checked(json text: String) throws -> Scalar {
     if text.allSatisfy(\.isWhitespace) { return .null }
     switch try JSONParser.document(text) {

@@ -1,27 +1,87 @@
 import WeirAnalytics
+import WeirHost
 import WeirSyntax
 import WeirTables
 
-// What `values (…)` refuses is refused in whole columns, too.
+// The one way into a table: every value and tag is converted and checked here, alone or in a column.
 extension SeriesColumn {
-  /// A column of an ordinary table as this one stores it.
+  /// One value as this column takes it, in the form in which values are computed with.
+  /// - Parameter takesNested: whether a JSON tag may have lists and objects, as in the journals of format 2.
   /// - Throws: `.range` for numbers and times out of range, `.type` for values of another kind, `.value` for too long
   ///   texts.
-  func fitting(_ values: Vector, _ clock: SeriesClock) throws -> Vector {
-    let storage = type.storage(clock.precision)
-    if type.kind == .json { for row in 0..<values.count { try requirePlainMembers(values.text(at: row)) } }
+  func fitting(_ value: Scalar, _ clock: SeriesClock, takesNested: Bool = false) throws -> Scalar {
+    let text = value.letters
+    if value.isNull || (type.form != .text && text?.utf8.count == 4 && text?.uppercased() == "NULL") { return .null }
     switch type.form {
-    case .time: return try times(values, clock)
-    case .text: return try type.hasNormalForm ? type.normalized(values.cast(to: .string)) : texts(values)
-    case .integer: return try integers(values.type.isLiteral ? parsed(values) : values, storage.element)
-    case .boolean: return try converted(values.type.isLiteral ? truths(values) : values, to: storage.element)
-    case .real: return try reals(values.type.isLiteral ? parsed(values) : values, storage.element)
-    case .decimal(let scale): return try decimals(values, scale, clock)
+    case .time:
+      guard
+        let ticks = text.map({ Int64(written: $0) ?? clock.ticks(ofText: $0) })
+          ?? value.converted(to: .time, clock).tick
+      else { throw mismatch(text) }
+      guard ticks.magnitude <= clock.precision.ticksMax else { throw KernelError.timeOutOfRange }
+      return .integer(ticks)
+    case .text:
+      let letters = text ?? value.converted(to: .text, clock).letters ?? ""
+      guard type.hasNormalForm || type.holds(letters) else { throw tooLong }
+      if type.kind == .json, !takesNested { try requirePlainMembers(letters) }
+      return try type.normalized(.text(letters))
+    case .boolean:
+      guard let text else { return value.converted(to: .boolean, clock) }
+      guard let truth = ["true": 1, "false": 0][text.lowercased()] ?? TextNumber.exact(text) else {
+        throw mismatch(text)
+      }
+      return .integer(truth == 0 ? 0 : 1)
+    case .real:
+      guard let number = text.map(TextNumber.exact) ?? value.number else { throw mismatch(text) }
+      guard number.isFinite, type.kind != .float || Float(number).isFinite else { throw outOfRange }
+      return .real(number)
+    case .decimal(let scale):
+      guard let text else { return try type.normalized(value.converted(to: type.form, clock)) }
+      guard let number = DecimalValue(text, scale: scale) else { throw mismatch(text) }
+      return try type.normalized(.decimal(number))
+    case .integer:
+      guard let number = text.map(TextNumber.exact) ?? value.number else { throw mismatch(text) }
+      let exact = if case .integer(let exact) = value { exact } else { text.flatMap { Int64(written: $0) } }
+      guard let whole = exact ?? Int64(exactly: number.rounded(.toNearestOrAwayFromZero)), type.holds(whole) else {
+        throw outOfRange
+      }
+      return .integer(whole)
     }
   }
 
+  /// A column of an ordinary table as this one stores it. Kernels convert numbers, times and plain strings; a real for
+  /// an integer is cut, as by `cast`. All else goes value by value.
+  /// - Throws: as for one value.
+  func fitting(_ values: Vector, _ clock: SeriesClock) throws -> Vector {
+    let (storage, isText) = (type.storage(clock.precision), values.type.isLiteral)
+    switch type.form {
+    case .text where !type.hasNormalForm: return try texts(values)
+    case .time where !isText: return try times(values, clock)
+    case .integer where !isText: return try integers(values, storage.element)
+    case .boolean where !isText: return try converted(values, to: storage.element)
+    case .real where !isText: return try reals(values, storage.element)
+    default: break
+    }
+    let given: Vector =
+      if type.form == .text || isText {
+        try values.cast(to: .string)
+      } else if values.type.isFloating {
+        try values.doubles()
+      } else if values.type.isDecimal {
+        try values.cast(to: .decimal128, scale: values.scale)
+      } else {
+        values.type.isIntegerLike || values.type.isTemporal ? try values.longs() : values
+      }
+    let result = try storage.empty(capacity: values.count)
+    for row in 0..<values.count {
+      try Interruption.check(atRow: row)
+      try type.append(try fitting(Scalar(given, at: row), clock), to: result, clock.precision)
+    }
+    return result
+  }
+
   /// - Throws: `.value` for a JSON object with a list or an object among its values.
-  func requirePlainMembers(_ text: String) throws {
+  private func requirePlainMembers(_ text: String) throws {
     // `normalized` reports a text that is no JSON object.
     guard case .object(let members)? = try? JSONParser.document(text) else { return }
     for member in members {
@@ -33,32 +93,6 @@ extension SeriesColumn {
     }
   }
 
-  /// Texts as the numbers that they are.
-  private func parsed(_ texts: Vector) throws -> Vector {
-    let isWhole = type.form == .integer
-    return try Vector.of(
-      try (0..<texts.count).map { row -> Scalar in
-        if texts.isNull(at: row) { return .null }
-        let text = texts.text(at: row)
-        if isWhole, let number = Int64(written: text) { return .integer(number) }
-        guard let number = TextNumber.exact(text) else { throw mismatch(text) }
-        return isWhole ? .integer(TextNumber.whole(number)) : .real(number)
-      }, type.form)
-  }
-
-  /// `true` and `false` as 1 and 0.
-  private func truths(_ texts: Vector) throws -> Vector {
-    try Vector.of(
-      try (0..<texts.count).map { row -> Scalar in
-        if texts.isNull(at: row) { return .null }
-        let text = texts.text(at: row)
-        guard let truth = ["true": 1, "false": 0][text.lowercased()] ?? TextNumber.exact(text) else {
-          throw mismatch(text)
-        }
-        return .integer(truth == 0 ? 0 : 1)
-      }, .boolean)
-  }
-
   private func reals(_ values: Vector, _ storage: ElementType) throws -> Vector {
     let result = try converted(values, to: storage)
     guard storage == .float, values.type == .double else { return result }
@@ -67,25 +101,9 @@ extension SeriesColumn {
     return result
   }
 
-  private func decimals(_ values: Vector, _ scale: Int, _ clock: SeriesClock) throws -> Vector {
-    let result = try type.storage(clock.precision).empty(capacity: values.count)
-    let numbers: Vector =
-      if values.type.isFloating {
-        try values.doubles()
-      } else if values.type.isDecimal {
-        try values.cast(to: .decimal128, scale: values.scale)
-      } else {
-        values.type.isIntegerLike || values.type.isTemporal ? try values.longs() : values
-      }
-    for row in 0..<values.count {
-      let value = Scalar(numbers, at: row)
-      if case .text(let text) = value, DecimalValue(text, scale: scale) == nil { throw mismatch(text) }
-      try result.append(scalar: type.normalized(value.converted(to: type.form, clock)))
-    }
-    return result
-  }
+  private func mismatch(_ text: String?) -> KernelError { .type("`\(text ?? "")` is no \(type.name) for `\(name)`") }
 
-  private func mismatch(_ text: String) -> KernelError { .type("`\(text)` is no \(type.name) for `\(name)`") }
+  private var tooLong: KernelError { .value("a text is longer than `\(name)` can hold: \(type.declaration)") }
 
   private var outOfRange: KernelError {
     .range("a number is out of the range of `\(name)`, which is \(type.name)")
@@ -125,20 +143,7 @@ extension SeriesColumn {
   }
 
   private func times(_ values: Vector, _ clock: SeriesClock) throws -> Vector {
-    let ticks: Vector
-    if values.type.hasDate {
-      ticks = try clock.ticks(ofShown: values)
-    } else if values.type.isLiteral {
-      ticks = try Vector.of(
-        try (0..<values.count).map { row -> Scalar in
-          if values.isNull(at: row) { return .null }
-          let text = values.text(at: row)
-          guard let tick = clock.ticks(ofMoment: text) else { throw mismatch(text) }
-          return .integer(tick)
-        }, .time)
-    } else {
-      ticks = try converted(values, to: .long)
-    }
+    let ticks = values.type.hasDate ? try clock.ticks(ofShown: values) : try converted(values, to: .long)
     let numbers = ticks.pointer(Int64.self)
     for row in 0..<ticks.count where !numbers[row].isNull {
       guard numbers[row].magnitude <= clock.precision.ticksMax else { throw KernelError.timeOutOfRange }
@@ -150,7 +155,7 @@ extension SeriesColumn {
     let texts = try values.cast(to: .string)
     guard type.length < DataType.lengthMax, let strings = texts as? StringVector else { return texts }
     for row in 0..<texts.count where strings.bytes(at: row).count > type.length && !type.holds(texts.text(at: row)) {
-      throw KernelError.value("a text is longer than `\(name)` can hold: \(type.declaration)")
+      throw tooLong
     }
     return texts
   }
