@@ -17,15 +17,15 @@ extension SeriesFunctions {
   /// `crc32(x)`: the checksum of a text, or of the bytes that a number has in a column of its type.
   static func checksum(_ argument: VectorExpression) -> VectorExpression {
     let type = argument.type
+    if type.form == .text { return .integers([argument], .bigint) { Int64(CRC32.checksum($0.text(0), start: 0)) } }
     return .scalars([argument], .bigint) { values in
       let bytes: [UInt8]
       switch values[0] {
-      case .null: return .null
+      case .null, .text: return .null
       case .integer(let number): bytes = Array(littleEndianBytes(UInt64(bitPattern: number)).prefix(type.size))
       case .real(let number) where type.kind == .float: bytes = littleEndianBytes(Float(number).bitPattern)
       case .real(let number): bytes = littleEndianBytes(number.bitPattern)
       case .decimal(let number): bytes = Array(number.text.utf8)
-      case .text(let text): bytes = Array(text.utf8)
       }
       return .integer(Int64(bytes.withUnsafeBufferPointer { CRC32.checksum($0, start: 0) }))
     }

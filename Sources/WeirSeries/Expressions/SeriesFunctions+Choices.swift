@@ -9,7 +9,7 @@ extension SeriesFunctions {
       let type = commonType(arguments)
       return .sharing(arguments) { values in
         let compared = values.map { $0.converted(to: type, clock) }
-        return .scalars([values[0]] + compared, values[0].type) { $0[1] == $0[2] ? .null : $0[0] }
+        return .choice([.condition(.equal, compared[0], compared[1])], [.constant(.null, values[0].type), values[0]])
       }
     case "if", "nvl2":
       let type = commonType(Array(arguments[1...]))

@@ -50,7 +50,7 @@ extension ValueFunction {
     },
   ]
 
-  private static func bytes(
+  static func bytes(
     _ counts: ClosedRange<Int>, _ takes: [DataType],
     _ body: @escaping @Sendable (RowOperands, inout [UInt8]) throws -> Void
   ) -> ValueFunction {

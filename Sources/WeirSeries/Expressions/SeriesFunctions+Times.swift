@@ -34,19 +34,13 @@ extension SeriesFunctions {
       return .integers([moment(arguments[0], clock)], .bigint) { values in
         Int64(CivilDate(daysSinceEpoch: Int(clock.day(atTick: values[0]))).month + 2) / 3
       }
-    case "date":
-      return .integers([moment(arguments[0], clock)], .bigint) { clock.day(atTick: $0[0]) }.dates
+    case "date": return formatted(arguments[0], TimeFormat("yyyy-mm-dd"), clock)
     case "to_char", "to_timestamp":
       guard arguments[1].isConstant, let text = try arguments[1].scalar(now: 0).letters else {
         throw KernelError.type("`\(name)` takes a text as format")
       }
       let format = TimeFormat(text)
-      guard name == "to_timestamp" else {
-        return .scalars([moment(arguments[0], clock)], .text) { values in
-          guard case .integer(let ticks) = values[0] else { return .null }
-          return .text(format.text(ticks, clock))
-        }
-      }
+      guard name == "to_timestamp" else { return formatted(arguments[0], format, clock) }
       return .scalars([arguments[0].converted(to: .text, clock)], .timestamp) { values in
         guard let text = values[0].letters else { return .null }
         return .integer(try format.ticks(text, clock))
@@ -98,33 +92,36 @@ extension SeriesFunctions {
     return .integers([moment(time, clock)], .timestamp) { $0[0].magnitude <= limit ? rule.start(before: $0[0]) : .null }
   }
 
-  /// `to_iso8601(time, '+08:00')`; without a zone in that of the session.
+  private static func formatted(
+    _ time: VectorExpression, _ format: TimeFormat, _ clock: SeriesClock
+  ) -> VectorExpression {
+    .texts([moment(time, clock)]) { format.write($0[0], offset: clock.offset(atTick: $0[0]), clock.precision, to: &$1) }
+  }
+
+  /// `to_iso8601(time, '+08:00')`; without a zone in that of the session, as `2022-04-26T15:15:01.000+0800`.
   private static func isoText(_ arguments: [VectorExpression], _ clock: SeriesClock) -> VectorExpression {
-    let zones = arguments.dropFirst().map { $0.converted(to: .text, clock) }
-    return .scalars([moment(arguments[0], clock)] + zones, .text) { values in
-      guard case .integer(let ticks) = values[0] else { return .null }
-      guard values.count == 2 else { return .text(clock.isoText(ticks)) }
-      guard let zone = values[1].letters else { return .null }
+    let precision = clock.precision
+    let fraction = precision == .milliseconds ? "ms" : precision == .microseconds ? "us" : "ns"
+    let format = TimeFormat("yyyy-mm-dd\"T\"hh24:mi:ss." + fraction + (arguments.count == 1 ? "tz" : ""))
+    guard arguments.count == 2 else {
+      return .texts([formatted(arguments[0], format, clock)]) { row, text in
+        text += row.text(0)
+        text.remove(at: text.count - ":00".utf8.count)
+      }
+    }
+    let zone = arguments[1].converted(to: .text, clock)
+    let offset = VectorExpression.scalars([zone], .bigint) { values in
+      guard let zone = values[0].letters else { return .null }
       guard let seconds = SeriesClock.offsetSeconds(zone) else {
         throw KernelError.value("`\(zone)` is no zone: write Z, +08 or +08:00")
       }
-      return .text(clock.isoText(ticks, offset: seconds * clock.precision.ticksPerSecond) + zone)
+      return .integer(seconds * precision.ticksPerSecond)
+    }
+    return .texts([moment(arguments[0], clock), offset, zone]) { row, text in
+      format.write(row[0], offset: row[1], precision, to: &text)
+      text += row.text(2)
     }
   }
-}
-
-extension VectorExpression {
-  /// Days since 1970 as `yyyy-mm-dd`.
-  fileprivate var dates: VectorExpression {
-    .scalars([self], .text) { values in
-      guard case .integer(let day) = values[0] else { return .null }
-      return .text(CivilDate(daysSinceEpoch: Int(day)).isoText)
-    }
-  }
-}
-
-extension CivilDate {
-  fileprivate var isoText: String { "\(Int64(year).padded(4))-\(Int64(month).padded(2))-\(Int64(day).padded(2))" }
 }
 
 /// How `week` counts the weeks of a year.
@@ -159,35 +156,5 @@ extension SeriesClock {
   /// The day that the clocks of the zone show, in days since 1970.
   fileprivate func day(atTick tick: Int64) -> Int64 {
     TemporalConversion.floorDivide(tick &+ offset(atTick: tick), precision.ticksPerDay)
-  }
-
-  /// `2022-04-26T15:15:01.000+0800`
-  func isoText(_ ticks: Int64) -> String {
-    let offset = self.offset(atTick: ticks)
-    let minutes = offset / precision.ticksPerSecond / 60
-    let zone = (minutes < 0 ? "-" : "+") + (abs(minutes) / 60).padded(2) + (abs(minutes) % 60).padded(2)
-    return isoText(ticks, offset: offset) + zone
-  }
-
-  /// The same without the zone.
-  /// - Parameter offset: ticks that the clocks are ahead of UTC.
-  fileprivate func isoText(_ ticks: Int64, offset: Int64) -> String {
-    let local = ticks &+ offset
-    let days = TemporalConversion.floorDivide(local, precision.ticksPerDay)
-    let rest = local &- days &* precision.ticksPerDay
-    let date = CivilDate(daysSinceEpoch: Int(days))
-    let seconds = rest / precision.ticksPerSecond
-    let clock = [seconds / 3600, seconds / 60 % 60, seconds % 60].map { $0.padded(2) }.joined(separator: ":")
-    let digits = String(precision.ticksPerSecond).utf8.count - 1
-    return "\(date.isoText)T\(clock)."
-      + (rest % precision.ticksPerSecond).padded(digits)
-  }
-}
-
-extension Int64 {
-  /// With zeros in front, so that it has as many digits.
-  func padded(_ digits: Int) -> String {
-    let text = String(self)
-    return String(repeating: "0", count: Swift.max(0, digits - text.utf8.count)) + text
   }
 }

@@ -96,7 +96,9 @@ enum SeriesFunctions {
     switch name {
     case "pi": return .constant(.real(.pi), .double)
     case "log", "pow", "mod": return twoReals(name, arguments.map { $0.converted(to: .double, clock) })
-    case "greatest", "least": return extreme(arguments, clock, isLeast: name == "least")
+    case "greatest", "least": 
+      let type = commonType(arguments)
+      return extreme(arguments.map { $0.converted(to: type, clock) }[...], isLeast: name == "least")
     case "ifnull", "nvl", "coalesce", "nullif", "nvl2", "if", "isnull", "isnotnull":
       return choice(name, arguments, clock)
     case "char": return letters(arguments, clock)
@@ -166,15 +168,13 @@ enum SeriesFunctions {
     }
   }
 
-  private static func extreme(
-    _ arguments: [VectorExpression], _ clock: SeriesClock, isLeast: Bool
-  ) -> VectorExpression {
-    let type = commonType(arguments)
-    return .scalars(arguments.map { $0.converted(to: type, clock) }, type) { values in
-      guard !values.contains(.null) else { return .null }
-      return values.dropFirst().reduce(values[0]) { best, value in
-        ScalarOrder.precedes(value, best) == isLeast && value != best ? value : best
-      }
+  /// The least or greatest of operands of one type; null where one is null.
+  private static func extreme(_ operands: ArraySlice<VectorExpression>, isLeast: Bool) -> VectorExpression {
+    guard operands.count > 1 else { return operands[operands.startIndex] }
+    let halves = [operands.prefix(operands.count / 2), operands.dropFirst(operands.count / 2)]
+    return .sharing(halves.map { extreme($0, isLeast: isLeast) }) { pair in
+      let conditions = [BinaryOperation.less, .greaterOrEqual].map { VectorExpression.condition($0, pair[0], pair[1]) }
+      return .choice(conditions, (isLeast ? pair : pair.reversed()) + [.constant(.null, pair[0].type)])
     }
   }
 }

@@ -17,8 +17,8 @@ struct TimeFormat {
 
   enum Part {
     case letter(Character)
-    /// `spelling` tells capitals from small letters.
-    case field(Field, spelling: Substring)
+    /// `capitals` is the number of them at the start of a name.
+    case field(Field, capitals: Int)
   }
 
   let parts: [Part]
@@ -36,7 +36,8 @@ struct TimeFormat {
         rest.removeFirst()
         isQuoted.toggle()
       } else if !isQuoted, let (spelling, field) = TimeFormat.field(at: rest) {
-        parts.append(.field(field, spelling: spelling))
+        let capitals = spelling == spelling.uppercased() ? Int.max : spelling == spelling.lowercased() ? 0 : 1
+        parts.append(.field(field, capitals: capitals))
         rest = rest.dropFirst(spelling.count)
       } else {
         parts.append(.letter(rest.removeFirst()))
@@ -76,68 +77,64 @@ struct TimeFormat {
 
   // MARK: Writing
 
-  /// A moment as the clocks of the session's zone show it.
-  func text(_ ticks: Int64, _ clock: SeriesClock) -> String {
-    let offset = clock.offset(atTick: ticks)
-    let moment = Moment(local: ticks &+ offset, clock.precision)
-    return parts.map { part in
+  /// Appends a moment as the clocks of a zone show it.
+  /// - Parameter offset: ticks that the clocks are ahead of UTC.
+  func write(_ ticks: Int64, offset: Int64, _ precision: TimePrecision, to text: inout [UInt8]) {
+    let day = TemporalConversion.floorDivide(ticks &+ offset, precision.ticksPerDay)
+    let (date, rest) = (CivilDate(daysSinceEpoch: Int(day)), ticks &+ offset &- day &* precision.ticksPerDay)
+    let second = Int(rest / precision.ticksPerSecond)
+    // 0 for Sunday.
+    let (hour, weekday) = (second / 3600, Int(TemporalConversion.floorModulo(day + 4, 7)))
+    for part in parts {
       switch part {
-      case .letter(let letter): String(letter)
-      case .field(let field, let spelling): moment.text(field, spelling, offset / clock.precision.ticksPerSecond)
+      case .letter(let letter): text += letter.utf8
+      case .field(.dayHalf(let hasDots), let capitals):
+        text.append(hour < 12 ? (hasDots ? "a.m." : "am") : (hasDots ? "p.m." : "pm"), capitals: capitals)
+      case .field(.year(4), _): text.append(date.year, digits: 4)
+      case .field(.year(let digits), _): text.append(abs(date.year) % [1, 10, 100, 1000][digits], digits: digits)
+      case .field(.month, _): text.append(date.month, digits: 2)
+      case .field(.day, _): text.append(date.day, digits: 2)
+      case .field(.dayOfYear, _):
+        text.append(Int(day) - CivilDate(year: date.year, month: 1, day: 1).daysSinceEpoch + 1, digits: 3)
+      case .field(.dayOfWeek, _): text.append(weekday + 1, digits: 1)
+      case .field(.monthName(let isShort), let capitals):
+        text.append(Self.months[date.month - 1], capitals: capitals, length: isShort ? 3 : Self.nameLengthMax)
+      case .field(.weekdayName(let isShort), let capitals):
+        text.append(Self.weekdays[weekday], capitals: capitals, length: isShort ? 3 : Self.nameLengthMax)
+      case .field(.hour24, _): text.append(hour, digits: 2)
+      case .field(.hour12, _): text.append((hour + 11) % 12 + 1, digits: 2)
+      case .field(.minute, _): text.append(second / 60 % 60, digits: 2)
+      case .field(.second, _): text.append(second % 60, digits: 2)
+      case .field(.fraction(let digits), _):
+        text.append(Int(rest % precision.ticksPerSecond * precision.nanosecondsPerTick), digits: 9)
+        text.removeLast(9 - digits)
+      case .field(.zone(let hasMinutes), _):
+        let minutes = Int(abs(offset) / precision.ticksPerSecond / 60)
+        text.append(UInt8(ascii: offset < 0 ? "-" : "+"))
+        text.append(minutes / 60, digits: 2)
+        guard hasMinutes else { continue }
+        text.append(UInt8(ascii: ":"))
+        text.append(minutes % 60, digits: 2)
       }
-    }.joined()
+    }
+  }
+}
+
+extension [UInt8] {
+  /// Appends a number with zeros before it, so that it has as many digits.
+  fileprivate mutating func append(_ number: Int, digits: Int) {
+    if number < 0 { append(UInt8(ascii: "-")) }
+    if digits > 1 || number.magnitude > 9 { append(abs(number / 10), digits: digits - 1) }
+    append(48 + UInt8(number.magnitude % 10))
   }
 
-  private struct Moment {
-    let date: CivilDate
-    let day: Int64
-    let secondOfDay: Int64
-    let nanosecond: Int64
-
-    init(local: Int64, _ precision: TimePrecision) {
-      day = TemporalConversion.floorDivide(local, precision.ticksPerDay)
-      date = CivilDate(daysSinceEpoch: Int(day))
-      let rest = local &- day &* precision.ticksPerDay
-      secondOfDay = rest / precision.ticksPerSecond
-      nanosecond = rest % precision.ticksPerSecond * precision.nanosecondsPerTick
+  /// Appends a name in small letters, cut or filled with blanks to a length.
+  fileprivate mutating func append(_ name: String, capitals: Int, length: Int? = nil) {
+    let length = length ?? name.utf8.count
+    for (index, byte) in name.utf8.prefix(length).enumerated() {
+      append(index < capitals && byte >= 97 ? byte - 32 : byte)
     }
-
-    func text(_ field: Field, _ spelling: Substring, _ offset: Int64) -> String {
-      let hour = secondOfDay / 3600
-      switch field {
-      case .dayHalf(let hasDots):
-        let half = hour < 12 ? (hasDots ? "a.m." : "am") : (hasDots ? "p.m." : "pm")
-        return spelling == spelling.uppercased() ? half.uppercased() : half
-      case .year(let digits):
-        return digits == 4 ? Int64(date.year).padded(4) : String(Int64(date.year).padded(4).suffix(digits))
-      case .month: return Int64(date.month).padded(2)
-      case .day: return Int64(date.day).padded(2)
-      case .dayOfYear:
-        return (day - Int64(CivilDate(year: date.year, month: 1, day: 1).daysSinceEpoch) + 1).padded(3)
-      case .dayOfWeek: return String(weekday + 1)
-      case .monthName(let isShort): return name(TimeFormat.months[date.month - 1], spelling, isShort)
-      case .weekdayName(let isShort): return name(TimeFormat.weekdays[weekday], spelling, isShort)
-      case .hour24: return hour.padded(2)
-      case .hour12: return ((hour + 11) % 12 + 1).padded(2)
-      case .minute: return (secondOfDay / 60 % 60).padded(2)
-      case .second: return (secondOfDay % 60).padded(2)
-      case .fraction(let digits): return String(nanosecond.padded(9).prefix(digits))
-      case .zone(let hasMinutes):
-        let hours = (offset < 0 ? "-" : "+") + (abs(offset) / 3600).padded(2)
-        return hasMinutes ? "\(hours):\((abs(offset) / 60 % 60).padded(2))" : hours
-      }
-    }
-
-    /// 0 for Sunday.
-    private var weekday: Int { Int(TemporalConversion.floorModulo(day + 4, 7)) }
-
-    private func name(_ name: String, _ spelling: Substring, _ isShort: Bool) -> String {
-      let letters = isShort ? String(name.prefix(3)) : name
-      let written =
-        spelling == spelling.uppercased()
-        ? letters.uppercased() : spelling == spelling.lowercased() ? letters : letters.capitalizedFirst
-      return isShort ? written : written + String(repeating: " ", count: nameLengthMax - written.count)
-    }
+    self += repeatElement(32, count: Swift.max(0, length - name.utf8.count))
   }
 }
 

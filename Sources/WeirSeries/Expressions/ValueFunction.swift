@@ -101,9 +101,9 @@ struct ValueFunction: Sendable {
       return .text(hexadecimal(hash.digest(Array(values.letters(0).utf8))))
     },
     "to_base64": toBase64, "base64": toBase64,
-    "from_base64": ValueFunction(1...1, [.text]) { values in
-      var text = values.letters(0)
-      return .text(String(decoding: try text.withUTF8 { try Base64.decoded($0) }, as: UTF8.self))
+    "from_base64": bytes(1...1, [.text]) { row, result in
+      try Base64.decode(row.text(0), to: &result)
+      if !result.withUnsafeBufferPointer(\.isASCII) { result = Array(String(decoding: result, as: UTF8.self).utf8) }
     },
   ]
 
@@ -111,10 +111,7 @@ struct ValueFunction: Sendable {
     .text(hexadecimal(SecureHash.sha1.digest(Array(values.letters(0).utf8))))
   }
 
-  private static let toBase64 = ValueFunction(1...1, [.text]) { values in
-    var text = values.letters(0)
-    return .text(String(decoding: try text.withUTF8 { try Base64.encoded($0) }, as: UTF8.self))
-  }
+  private static let toBase64 = bytes(1...1, [.text]) { try Base64.encode($0.text(0), to: &$1) }
 
   private static func hexadecimal(_ bytes: [UInt8]) -> String {
     bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
@@ -131,8 +128,8 @@ struct ValueFunction: Sendable {
   // MARK: Masks
 
   private static let masks: [String: ValueFunction] = [
-    "mask_full": ValueFunction(2...2, [.text]) { $0[1] },
-    "mask_none": ValueFunction(1...1, [.text]) { $0[0] },
+    "mask_full": bytes(2...2, [.text]) { $1 += $0.text(1) },
+    "mask_none": bytes(1...1, [.text]) { $1 += $0.text(0) },
     "mask_partial": ValueFunction(4...4, [.text, .bigint, .bigint, .text]) { values in
       let letters = Array(values.letters(0))
       let (first, last) = (Int(clamping: max(0, values[1].tick)), Int(clamping: max(0, values[2].tick)))

@@ -94,6 +94,7 @@ struct VectorExpression {
     switch (from.stored.element, to) {
     case (_, from), (.long, .integer), (.long, .time): return VectorExpression(type, isConstant: isConstant, values)
     case (.long, .real): return mapped(to: type) { try $0.cast(to: .double) }
+    case (.long, .text), (.double, .text): return mapped(to: type) { try $0.cast(to: .string) }
     case (.long, .boolean): return .condition(of: [self], flags)
     case (.double, .boolean): return .condition(.notEqual, self, .constant(.real(0), .double))
     case (.double, .integer), (.double, .time):
