@@ -11,7 +11,9 @@ package struct SeriesFunctionDeclaration: Sendable {
 
   package var name: String { String(signature.prefix { $0 != "(" }) }
 
-  package static let all = numbers + strings + times + shapes + system + aggregates + sequences
+  /// The functions whose value for a row depends on that row alone.
+  package static let rowByRow = numbers + strings + times + shapes
+  package static let all = rowByRow + system + aggregates + sequences
   static let names = Set(all.flatMap { [$0.name] + $0.aliases })
 
   private static let database = "create database if not exists demo; use demo;\n"
