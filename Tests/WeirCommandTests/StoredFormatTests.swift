@@ -67,6 +67,17 @@ import WeirHost
     #expect(shown.contains("kept"), "\(shown)")
   }
 
+  @Test func packedColumnsOpenWholeBesideOthers() throws {
+    let sandbox = try Sandbox()
+    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/packed/home.tar.gz';"
+    let script = """
+      pt = loadTable("dfs://packed", `pt); t = select * from pt
+      [t.size(), count(t.qty), sum(t.qty), sum(t.price), sum(t.ratio), count(t.note), max(t.time) - min(t.time)]
+      exec count(*) from pt where sym = `s0
+      """
+    #expect(try sandbox.weir(script, after: unpack) == "[9010,8109,24320,7882.25,4505,9010,8999]\n3010\n")
+  }
+
   @Test func endMarksAndDroppedSegmentsAreRead() throws {
     let sandbox = try Sandbox()
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/marks/home.tar.gz';"

@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirLog
 import WeirTables
 
 /// A file with one column of some rows of a partition, written once. It is deleted with the last reference to this
@@ -11,6 +12,10 @@ final class DatabaseFile: Sendable {
   private let disk: any Disk
   private let isKept: Atomic<Bool>
   private let loaded = LoadedColumn()
+  /// The strings of a packed SYMBOL column.
+  private let symbols = LoadedColumn()
+  /// The footer of a packed file, or nil for another one; unknown until the file is read.
+  private let footer = Mutex<PackedColumn??>(nil)
 
   /// A file that the table has.
   init(number: Int, identity: ColumnFile.Identity, path: String, on disk: any Disk) {
@@ -21,7 +26,7 @@ final class DatabaseFile: Sendable {
   /// Writes a new file. Its bytes may not be durable yet.
   init(writing column: Vector, number: Int, path: String, on disk: any Disk) throws {
     do {
-      identity = try ColumnFile.write(column, to: path, on: disk, syncs: false)
+      identity = try DatabaseFile.write(column, to: path, on: disk)
     } catch {
       DatabaseFile.remove(path, on: disk)
       throw error
@@ -32,6 +37,17 @@ final class DatabaseFile: Sendable {
 
   deinit {
     if !isKept.load(ordering: .acquiring) { DatabaseFile.remove(path, on: disk) }
+  }
+
+  private static func write(_ column: Vector, to path: String, on disk: any Disk) throws -> ColumnFile.Identity {
+    guard let (bytes, identity) = try PackedColumn.encoded(column) else {
+      return try ColumnFile.write(column, to: path, on: disk, syncs: false)
+    }
+    try onDisk {
+      let file = try disk.open(path, .truncate)
+      try bytes.withUnsafeBytes { try ColumnFile.write($0, to: file, at: 0) }
+    }
+    return identity
   }
 
   /// What cannot be removed now is, when the database is opened the next time.
@@ -47,11 +63,59 @@ final class DatabaseFile: Sendable {
   /// - Throws: `.io` when the file is damaged or missing; a process that only reads finds it missing when the one that
   ///   writes has removed it, which is passing.
   func column() throws -> Vector {
-    try loaded.column(isMapped: true) {
-      do { return try ColumnFile.read(path, on: disk, identity: identity) } catch var error as KernelError {
-        error.isPassing = try onDisk { try !disk.exists(path) }
-        throw error
+    try loaded.column {
+      try reading { file in
+        guard let packed = try packed(file) else {
+          return (try ColumnFile.read(file, path, symbols: nil, identity: identity), isMapped: true)
+        }
+        return (try values(in: [0..<packed.count], of: packed, file), isMapped: false)
       }
+    }
+  }
+
+  /// Some rows of the column. A packed one that is not in memory decodes only these.
+  /// - Parameter ranges: of whole blocks, at least one.
+  /// - Throws: as `column()`.
+  func column(in ranges: [Range<Int>], of rowCount: Int) throws -> Vector {
+    if loaded.present == nil, let packed = try packed(), packed.count == rowCount {
+      return try reading { try values(in: ranges, of: packed, $0) }
+    }
+    let whole = try column()
+    guard whole.count == rowCount else { throw FilePlace(path).damaged("it has not \(rowCount) rows") }
+    guard let symbols = whole as? SymbolVector else {
+      return try Vector.concatenated(ranges.map { whole.slice($0.lowerBound, $0.count) })
+    }
+    let codes = try symbols.codes.emptyLike(capacity: ranges.reduce(0) { $0 + $1.count })
+    for range in ranges { try codes.append(contentsOf: symbols.codes.slice(range.lowerBound, range.count)) }
+    return SymbolVector(codes: codes, dictionary: symbols.dictionary)
+  }
+
+  /// The footer of a packed file; nil for another one.
+  /// - Throws: as `column()`.
+  func packed() throws -> PackedColumn? { try footer.withLock { $0 } ?? reading(packed) }
+
+  /// The dictionary of a packed SYMBOL column; nil for another type.
+  /// - Throws: as `column()`.
+  func dictionary(of packed: PackedColumn) throws -> SymbolDictionary? {
+    guard packed.type == .symbol else { return nil }
+    return (try symbols.column { (try reading(packed.symbols), isMapped: false) } as? SymbolVector)?.dictionary
+  }
+
+  private func packed(_ file: MappedFile) throws -> PackedColumn? {
+    if let known = footer.withLock({ $0 }) { return known }
+    let packed = try PackedColumn(file, path, identity: identity)
+    footer.withLock { $0 = .some(packed) }
+    return packed
+  }
+
+  private func values(in ranges: [Range<Int>], of packed: PackedColumn, _ file: MappedFile) throws -> Vector {
+    try packed.values(in: ranges, of: file, symbols: try dictionary(of: packed))
+  }
+
+  private func reading<Value>(_ body: (MappedFile) throws -> Value) throws -> Value {
+    do { return try body(try onDisk { try disk.map(path) }) } catch var error as KernelError {
+      error.isPassing = try onDisk { try !disk.exists(path) }
+      throw error
     }
   }
 
@@ -97,6 +161,6 @@ final class DatabasePartition: Sendable {
       symbols[column] = new
       return new
     }
-    return try loaded.column(isMapped: false, join)
+    return try loaded.column { (try join(), isMapped: false) }
   }
 }

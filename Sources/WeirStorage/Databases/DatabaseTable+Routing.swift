@@ -33,16 +33,21 @@ extension DatabaseTable {
     var groups: [Int: Int] = [:]
     var pieces: [(code: Int, rows: [Int])] = []
     var kept = 0
+    // A small cache before the dictionary, whose hash would be most of the work.
+    var recent = [(code: Int, group: Int)](repeating: (-1, 0), count: min(count, 1024))
     for row in 0..<count {
       try Interruption.check(atRow: row)
       guard let code = DatabaseTable.code(row, places, levels) else { continue }
       kept += 1
-      if let group = groups[code] {
-        pieces[group].rows.append(row)
-      } else {
-        groups[code] = pieces.count
-        pieces.append((code, [row]))
+      let slot = code % recent.count
+      if recent[slot].code != code {
+        if groups[code] == nil {
+          groups[code] = pieces.count
+          pieces.append((code, []))
+        }
+        recent[slot] = (code, groups[code, default: 0])
       }
+      pieces[recent[slot].group].rows.append(row)
     }
     pieces.sort { $0.code < $1.code }
     return RoutedRows(pieces: pieces.map { (DatabaseTable.labels($0.code, levels), $0.rows) }, rowCount: kept)

@@ -13,6 +13,8 @@ struct DatabaseTableView: PartitionView {
   private var databaseLevels: [DatabaseLevel]
   /// Whether a partition has a label that its level lacks. It gets a place when the value is added again.
   private var hasUnplaced: Bool
+  /// The bounds of a query, by which `open` leaves blocks out. `rowCount(of:)` counts them all the same.
+  private var filter: BlockFilter?
 
   /// The place of a partition at each of the three levels that a database can have; `Int.max` for none.
   private struct Rank {
@@ -99,7 +101,19 @@ struct DatabaseTableView: PartitionView {
   func place(of partition: Int, at level: Int) -> Int { ranks[partition].places[level] }
   func path(of partition: Int) -> String { partitions[partition].path }
   func rowCount(of partition: Int) -> Int { partitions[partition].rowCount }
-  func open(_ partition: Int) -> any PartitionRows { rows(of: partition) }
+  var takesBounds: Bool { partitions.contains { $0.rowCount >= 2 * PackedColumn.blockRows } }
+
+  func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView {
+    var view = self
+    view.filter = try BlockFilter(bounds, definition.columns)
+    return view
+  }
+
+  func open(_ partition: Int) throws -> any PartitionRows {
+    let chosen = try filter.map { try partitions[partition].segments.map($0.rows(of:)) }
+    return DatabaseRows(partitions[partition], definition, databaseLevels, chosen: chosen)
+  }
+
   func rows(of partition: Int) -> DatabaseRows { DatabaseRows(partitions[partition], definition, databaseLevels) }
 
   /// All columns of one partition.
@@ -115,11 +129,21 @@ final class DatabaseRows: PartitionRows {
   /// The sorted order of rows from several writes; nil when the rows are not sorted.
   private let order = Mutex<[Int]?>(nil)
 
-  init(_ partition: DatabasePartition, _ definition: TableDefinition, _ levels: [DatabaseLevel]) {
+  /// For each segment the rows that are read; nil for all.
+  private let chosen: [[Range<Int>]?]
+  let rowCount: Int
+
+  init(
+    _ partition: DatabasePartition, _ definition: TableDefinition, _ levels: [DatabaseLevel],
+    chosen: [[Range<Int>]?]? = nil
+  ) {
     (self.partition, self.definition, self.levels) = (partition, definition, levels)
+    self.chosen = chosen ?? partition.segments.map { _ in nil }
+    rowCount = zip(partition.segments, self.chosen).reduce(0) {
+      $0 + ($1.1?.reduce(0) { $0 + $1.count } ?? $1.0.rowCount)
+    }
   }
 
-  var rowCount: Int { partition.rowCount }
   var keyed: KeyedRows? { nil }
 
   /// All columns.
@@ -134,6 +158,8 @@ final class DatabaseRows: PartitionRows {
     if let known = columns.withLock({ $0[index] }) { return known }
     var column = try unsorted(index)
     if isMerged { column = try column.gather(try mergedOrder()) }
+    // A query opens all its partitions at once, and must not hold their decoded blocks.
+    if partition.segments.count == 1, column.storage.isFixedWidth || column.storage == .symbol { return column }
     return columns.withLock { columns in
       if let known = columns[index] { return known }
       columns[index] = column
@@ -157,22 +183,24 @@ final class DatabaseRows: PartitionRows {
   private func unsorted(_ index: Int) throws -> Vector {
     let column = definition.columns[index]
     if let value = definition.constantColumn(index, partition.labels, levels, count: rowCount) { return try value() }
-    if partition.segments.count == 1 { return try read(partition.segments[0], column) }
-    guard column.type == .symbol else { return try joined(column) }
+    if partition.segments.count == 1 { return try read(0, column) }
+    guard column.type == .symbol, rowCount == partition.rowCount else { return try joined(column) }
     return try partition.symbols(of: column.number) { try joined(column) }
   }
 
   private func joined(_ column: DatabaseColumn) throws -> Vector {
     let all = try column.nulls(0)
     try all.reserve(rowCount)
-    for segment in partition.segments { try all.append(contentsOf: try read(segment, column)) }
+    for segment in partition.segments.indices { try all.append(contentsOf: try read(segment, column)) }
     return all
   }
 
-  private func read(_ segment: DatabaseSegment, _ column: DatabaseColumn) throws -> Vector {
-    guard let file = segment.files[column.number] else { return try column.nulls(segment.rowCount) }
-    let values = try file.column()
-    guard values.count == segment.rowCount, values.type == column.type else {
+  private func read(_ index: Int, _ column: DatabaseColumn) throws -> Vector {
+    let (segment, ranges) = (partition.segments[index], chosen[index])
+    let count = ranges?.reduce(0) { $0 + $1.count } ?? segment.rowCount
+    guard let file = segment.files[column.number], ranges?.isEmpty != true else { return try column.nulls(count) }
+    let values = try ranges.map { try file.column(in: $0, of: segment.rowCount) } ?? file.column()
+    guard values.count == count, values.type == column.type else {
       throw KernelError(
         .io,
         "the files of the column `\(column.name)` do not belong to its table: \(values.count) rows of \(values.type.name)"
@@ -215,7 +243,7 @@ extension TableDefinition {
     return {
       let one = try column.nulls(0)
       try one.append(contentsOf: value)
-      return try one.gather([Int](repeating: 0, count: count))
+      return try one.repeatedRuns([0, count])
     }
   }
 

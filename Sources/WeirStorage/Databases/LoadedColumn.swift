@@ -1,44 +1,50 @@
 import Synchronization
+import WeirHost
 import WeirTables
 
 /// A column that was read. It stays in memory while somebody uses it, and longer where that costs little or saves much.
 final class LoadedColumn: Sendable {
   private struct State {
-    /// A column in mapped memory, which the system takes back when it needs it, or one of symbols.
+    /// A column in mapped memory, which the system takes back when it needs it, or one of `RecentColumns`.
     var held: Vector?
     weak var shared: Vector?
   }
 
   private let state = Mutex(State())
 
-  /// - Parameters:
-  ///   - isMapped: whether the codes of symbols lie in a file, and take no memory.
-  ///   - read: makes the column, where it is not there any more.
-  func column(isMapped: Bool, _ read: () throws -> Vector) throws -> Vector {
-    if let known = state.withLock({ $0.held ?? $0.shared }) { return known }
-    let column = try read()
+  /// The column, if it is in memory.
+  var present: Vector? { state.withLock { $0.held ?? $0.shared } }
+
+  /// - Parameter read: makes the column, where it is not there any more. `isMapped` says whether its elements lie in a
+  ///   file, and take no memory.
+  func column(_ read: () throws -> (Vector, isMapped: Bool)) throws -> Vector {
+    if let present { return present }
+    let (column, isMapped) = try read()
     let symbols = column as? SymbolVector
     state.withLock { state in
       if column.storage.isFixedWidth || symbols != nil { state.held = column } else { state.shared = column }
     }
-    if let symbols {
-      let rows = isMapped ? 0 : symbols.count
-      RecentSymbols.add(self, bytes: symbols.dictionary.count * RecentSymbols.bytesOfString + rows * 4)
-    }
+    let bytes =
+      (isMapped ? 0 : column.count * column.storage.width) + (symbols?.dictionary.count ?? 0) * Self.bytesOfString
+    if bytes > 0 { RecentColumns.add(self, bytes: bytes) }
     return column
   }
+
+  /// A short string, with its slot in the dictionary.
+  private static let bytesOfString = 100
 
   /// From now on the column goes with its last user.
   fileprivate func release() {
     state.withLock { state in
-      state.shared = state.held
+      state.shared = state.held ?? state.shared
       state.held = nil
     }
   }
 }
 
-/// The symbols that were read last, and are held: else each query would make their strings and look them up anew.
-private enum RecentSymbols {
+/// The columns that were decoded last, and are held: else each query would decode their blocks and look up their
+/// strings anew. They take at most an eighth of the memory, and go when it is short.
+private enum RecentColumns {
   private struct Entry {
     weak var column: LoadedColumn?
     let bytes: Int
@@ -50,15 +56,20 @@ private enum RecentSymbols {
     var bytes = 0
   }
 
-  private static let bytesMax = 256 << 20
-  /// A short one, with its place in the dictionary.
-  static let bytesOfString = 100
   private static let state = Mutex(State())
+  private static let registration: Void = BufferPool.addCache { shrink(to: 0) }
 
   static func add(_ column: LoadedColumn, bytes: Int) {
-    let released = state.withLock { state in
+    _ = registration
+    state.withLock { state in
       state.entries.append(Entry(column: column, bytes: bytes))
       state.bytes += bytes
+    }
+    shrink(to: min(MemoryLimit.bytes, SystemPages.physicalBytes) / 8)
+  }
+
+  private static func shrink(to bytesMax: Int) {
+    let released = state.withLock { state in
       var count = 0
       while state.bytes > bytesMax, count < state.entries.count {
         state.bytes -= state.entries[count].bytes

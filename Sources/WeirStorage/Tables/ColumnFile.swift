@@ -13,7 +13,7 @@ package enum ColumnFile {
   private static let mappedBytesMin = 256 << 10
   /// The bytes written between two checks for an interruption.
   private static let writeBytes = 8 << 20
-  private static let magic: FormatMark = "weircol1"
+  static let magic: FormatMark = "weircol1"
   private static let trailerBytes = 16
 
   /// Identifies the contents of a file: the checksum of its footer.
@@ -56,7 +56,17 @@ package enum ColumnFile {
     }
   }
 
-  private static func write(_ bytes: UnsafeRawBufferPointer, to file: any OpenFile, at offset: Int) throws {
+  /// A footer, and after it its length, its checksum and a magic word.
+  static func closing(_ footer: ByteEncoder, with magic: FormatMark) -> (bytes: [UInt8], identity: Identity) {
+    var encoder = footer
+    encoder.add(UInt32(encoder.bytes.count))
+    let identity = Checksum.of(encoder.bytes)
+    encoder.add(identity)
+    encoder.add(magic.bytes)
+    return (encoder.bytes, identity)
+  }
+
+  static func write(_ bytes: UnsafeRawBufferPointer, to file: any OpenFile, at offset: Int) throws {
     var done = 0
     while done < bytes.count {
       try Interruption.check()
@@ -79,7 +89,11 @@ package enum ColumnFile {
   package static func read(
     _ path: String, on disk: any Disk, symbols: SymbolDictionary? = nil, identity: Identity? = nil
   ) throws -> Vector {
-    let file = try onDisk { try disk.map(path) }
+    try read(try onDisk { try disk.map(path) }, path, symbols: symbols, identity: identity)
+  }
+
+  static func read(_ file: MappedFile, _ path: String, symbols: SymbolDictionary?, identity: Identity?) throws -> Vector
+  {
     let footer = try Footer(file.bytes, path, identity)
     try footer.verify(file.bytes, path)
     return try withExtendedLifetime(file) {
@@ -87,11 +101,35 @@ package enum ColumnFile {
     }
   }
 
-  /// Verifies the checksums without decoding the column.
+  /// Finds the footer of a file, and verifies its checksum.
+  static func footer(
+    of bytes: UnsafeRawBufferPointer, _ path: String, _ identity: Identity?, endingIn magic: FormatMark
+  ) throws -> (bytes: UnsafeRawBufferPointer, start: FilePlace) {
+    let end = FilePlace(path, bytes.count)
+    guard bytes.count >= trailerBytes, try magic.matches(bytes.suffix(magic.bytes.count), in: path) else {
+      throw end.damaged("it does not end as a column does")
+    }
+    let trailer = bytes.count - trailerBytes
+    var decoder = ByteDecoder(UnsafeRawBufferPointer(rebasing: bytes[trailer...]), at: FilePlace(path, trailer))
+    let length = Int(try decoder.number(UInt32.self))
+    let sum = try decoder.number(UInt32.self)
+    guard length <= trailer else { throw FilePlace(path, trailer).damaged("its footer is longer than the file") }
+    let start = trailer - length
+    guard Checksum.of(UnsafeRawBufferPointer(rebasing: bytes[start..<trailer + 4])) == sum else {
+      throw FilePlace(path, start).damaged("the checksum of its footer differs")
+    }
+    if let identity, identity != sum { throw FilePlace(path, start).damaged("it is the file of another column") }
+    return (UnsafeRawBufferPointer(rebasing: bytes[start..<trailer]), FilePlace(path, start))
+  }
+
+  /// Verifies the checksums without decoding the column, also those of a `PackedColumn`.
   /// - Throws: as `read`.
   static func verify(_ path: String, on disk: any Disk, identity: Identity?) throws {
     let file = try onDisk { try disk.map(path) }
-    try withExtendedLifetime(file) { try Footer(file.bytes, path, identity).verify(file.bytes, path) }
+    try withExtendedLifetime(file) {
+      if let packed = try PackedColumn(file, path, identity: identity) { return try packed.verify(file) }
+      try Footer(file.bytes, path, identity).verify(file.bytes, path)
+    }
   }
 
   /// Whether a file ends as a column does. One that a crash has cut short does not.
@@ -126,29 +164,12 @@ extension ColumnFile {
         encoder.add(UInt64(offset))
         for sum in sums { encoder.add(sum) }
       }
-      encoder.add(UInt32(encoder.bytes.count))
-      let identity = Checksum.of(encoder.bytes)
-      encoder.add(identity)
-      encoder.add(magic.bytes)
-      return (encoder.bytes, identity)
+      return closing(encoder, with: magic)
     }
 
     init(_ bytes: UnsafeRawBufferPointer, _ path: String, _ identity: Identity?) throws {
-      let end = FilePlace(path, bytes.count)
-      guard bytes.count >= trailerBytes, try magic.matches(bytes.suffix(magic.bytes.count), in: path) else {
-        throw end.damaged("it does not end as a column does")
-      }
-      let trailer = bytes.count - trailerBytes
-      var decoder = ByteDecoder(UnsafeRawBufferPointer(rebasing: bytes[trailer...]), at: FilePlace(path, trailer))
-      let length = Int(try decoder.number(UInt32.self))
-      let sum = try decoder.number(UInt32.self)
-      guard length <= trailer else { throw FilePlace(path, trailer).damaged("its footer is longer than the file") }
-      let start = trailer - length
-      guard Checksum.of(UnsafeRawBufferPointer(rebasing: bytes[start..<trailer + 4])) == sum else {
-        throw FilePlace(path, start).damaged("the checksum of its footer differs")
-      }
-      if let identity, identity != sum { throw FilePlace(path, start).damaged("it is the file of another column") }
-      try self.init(UnsafeRawBufferPointer(rebasing: bytes[start..<trailer]), at: FilePlace(path, start))
+      let (own, start) = try footer(of: bytes, path, identity, endingIn: magic)
+      try self.init(own, at: start)
     }
 
     /// - Parameter start: where the footer begins, which is where the sections end.

@@ -116,8 +116,16 @@ package enum BufferPool {
   private static let lookCount = Atomic(0)
   private static let looksBetweenTrims = 5
 
-  /// Returns idle blocks to the system. Called after work that needed far more memory than its result.
+  private static let caches = Mutex<[@Sendable () -> Void]>([])
+
+  /// Registers a cache whose contents can be made again.
+  /// - Parameter empty: is called by `giveBackIdle`, on any thread.
+  package static func addCache(_ empty: @escaping @Sendable () -> Void) { caches.withLock { $0.append(empty) } }
+
+  /// Empties the caches, and returns idle blocks to the system. Called when memory is short, and after work that needed
+  /// far more memory than its result.
   package static func giveBackIdle() {
+    for empty in caches.withLock({ $0 }) { empty() }
     let blocks = idle.withLock { state -> [Int: [UInt]] in
       defer { (state.blocks, state.bytes) = ([:], 0) }
       return state.blocks

@@ -1,0 +1,209 @@
+import CKernels
+import WeirHost
+import WeirLog
+import WeirTables
+
+/// The footer of a file with one column in blocks, in the encodings of time-series segments: `weircol2`.
+///
+/// The file has the blocks, the strings of a SYMBOL column, the footer, and the trailer of `ColumnFile`. The footer has
+/// type, scale and number of rows, and for each block its end, its checksum and the range of its values.
+///
+///     let column = try PackedColumn(file, path, identity: identity)
+///     let values = try column?.values(in: [0..<PackedColumn.blockRows], of: file, symbols: nil)
+struct PackedColumn: Sendable {
+  /// A block, or the strings of the symbols.
+  struct Section: Sendable {
+    let end: Int
+    let checksum: UInt32
+    /// Of integers, temporal values and the codes of symbols; null is `Int64.min`. All of `Int64` for other types.
+    let range: ClosedRange<Int64>
+  }
+
+  static let blockRows = 4096
+  static let magic: FormatMark = "weircol2"
+
+  let path: String
+  let type: ElementType
+  let scale: Int
+  let count: Int
+  /// The blocks, and after them the strings, which are empty unless the type is SYMBOL.
+  private let sections: [Section]
+
+  var blocks: ArraySlice<Section> { sections.dropLast() }
+
+  /// The type in which the elements of a storage are encoded; nil for those that stay in their memory layout.
+  private static func plainType(_ storage: Storage) -> ElementType? {
+    switch storage {
+    case .int8: .char
+    case .int16: .short
+    case .int32, .symbol: .int
+    case .int64: .long
+    case .float: .float
+    case .double: .double
+    case .wide, .string, .any, .array: nil
+    }
+  }
+
+  // MARK: Writing
+
+  /// The bytes of a file with a column, and their identity.
+  /// - Returns: nil for a short column, a type without an encoding, and values that do not shrink by a quarter.
+  static func encoded(_ column: Vector) throws -> (bytes: [UInt8], identity: ColumnFile.Identity)? {
+    guard column.count >= blockRows, column.type != .void, let plain = plainType(column.storage) else { return nil }
+    let encoded = try EncodedColumn(column)
+    let width = plain.storage.width
+    var (file, footer) = (ByteEncoder(), ByteEncoder())
+    footer.add(column.type.rawValue)
+    footer.add(Int16(column.scale))
+    footer.add(UInt64(column.count))
+    func add(_ bytes: [UInt8], _ range: ClosedRange<Int64>) throws {
+      try file.bytes.checkRoom(toAppend: bytes.count)
+      file.add(bytes)
+      footer.add(UInt64(file.bytes.count))
+      footer.add(Checksum.of(bytes))
+      footer.add(range.lowerBound)
+      footer.add(range.upperBound)
+    }
+    let decoded = try FixedVector(plain, count: blockRows)
+    for first in stride(from: 0, to: column.count, by: blockRows) {
+      try Interruption.check()
+      let values = try FixedVector(plain, count: min(blockRows, column.count - first))
+      encoded.withSection(0) { memory in
+        guard let start = memory.baseAddress else { return }
+        values.raw.copyMemory(from: start + first * width, byteCount: values.count * width)
+      }
+      let wide = plain.isFloating ? values : try values.longs()
+      var block = ByteEncoder()
+      try ColumnBlock.encode(wide, into: &block)
+      // A block that does not give its bits back, as for a FLOAT that is no number, keeps the column unpacked.
+      try block.bytes.withUnsafeBytes {
+        try decode($0, at: FilePlace(""), plain, count: values.count, into: decoded.raw)
+      }
+      guard withExtendedLifetime((values, decoded), { memcmp(values.raw, decoded.raw, values.count * width) == 0 }),
+        (file.bytes.count + block.bytes.count) * 4 <= (first + 4 * blockRows) * width * 3
+      else { return nil }
+      try add(block.bytes, plain.isFloating ? .min ... .max : range(of: wide))
+    }
+    guard file.bytes.count * 4 <= column.count * width * 3 else { return nil }
+    try add(column.storage == .symbol ? encoded.withSection(1) { Array($0) } : [], .min ... .max)
+    let (trailer, identity) = ColumnFile.closing(footer, with: magic)
+    file.add(trailer)
+    return (file.bytes, identity)
+  }
+
+  private static func range(of integers: Vector) -> ClosedRange<Int64> {
+    let range = withExtendedLifetime(integers) { weir_range_of_integers(integers.pointer(Int64.self), integers.count) }
+    guard range.missing < integers.count else { return .null ... .null }
+    return (range.missing > 0 ? .null : range.least)...range.greatest
+  }
+
+  // MARK: Reading
+
+  /// Reads the footer of a file.
+  /// - Returns: nil for a file in the memory layout, `weircol1`.
+  /// - Throws: `.io` for a missing or damaged file, and for a newer format.
+  init?(_ file: MappedFile, _ path: String, identity: ColumnFile.Identity?) throws {
+    defer { withExtendedLifetime(file) {} }
+    guard !file.bytes.suffix(ColumnFile.magic.bytes.count).elementsEqual(ColumnFile.magic.bytes) else { return nil }
+    let (footer, start) = try ColumnFile.footer(of: file.bytes, path, identity, endingIn: PackedColumn.magic)
+    var decoder = ByteDecoder(footer, at: start)
+    let number = try decoder.number(UInt8.self)
+    guard let type = ElementType(rawValue: number), PackedColumn.plainType(type.storage) != nil else {
+      throw start.newer("the unknown type \(number)")
+    }
+    self.path = path
+    self.type = type
+    scale = Int(try decoder.number(Int16.self))
+    count = try decoder.count()
+    var sections: [Section] = []
+    while !decoder.isAtEnd {
+      let entry = try decoder.run(28)
+      let end = entry.loadUnaligned(as: Int.self)
+      let least = entry.loadUnaligned(fromByteOffset: 12, as: Int64.self)
+      let greatest = entry.loadUnaligned(fromByteOffset: 20, as: Int64.self)
+      guard end >= sections.last?.end ?? 0, least <= greatest else {
+        throw start.damaged("its blocks are out of order")
+      }
+      sections.append(
+        Section(end: end, checksum: entry.loadUnaligned(fromByteOffset: 8, as: UInt32.self), range: least...greatest))
+    }
+    guard count > 0, sections.count == (count - 1) / PackedColumn.blockRows + 2, sections.last?.end == start.offset
+    else {
+      throw start.damaged("its blocks are not those of \(count) rows")
+    }
+    self.sections = sections
+  }
+
+  /// The bytes of a section.
+  /// - Throws: `.io` when their checksum differs.
+  private func bytes(_ index: Int, of file: MappedFile) throws -> (bytes: UnsafeRawBufferPointer, place: FilePlace) {
+    let (start, section) = (index == 0 ? 0 : sections[index - 1].end, sections[index])
+    let place = FilePlace(path, start)
+    guard section.end <= file.bytes.count else { throw place.damaged("it is shorter than its footer says") }
+    let bytes = UnsafeRawBufferPointer(rebasing: file.bytes[start..<section.end])
+    guard Checksum.of(bytes) == section.checksum else {
+      throw place.damaged("the checksum of the bytes from there on differs")
+    }
+    return (bytes, place)
+  }
+
+  /// - Throws: `.io` for a section whose checksum differs.
+  func verify(_ file: MappedFile) throws {
+    for index in sections.indices {
+      try Interruption.check()
+      _ = try bytes(index, of: file)
+    }
+  }
+
+  /// The strings of a SYMBOL column, as a column without rows.
+  func symbols(_ file: MappedFile) throws -> SymbolVector {
+    let symbols = try SymbolVector(count: 0)
+    let (bytes, place) = try bytes(sections.count - 1, of: file)
+    try withExtendedLifetime(file) { try SymbolStrings.decode(bytes, at: place, into: symbols.dictionary) }
+    return symbols
+  }
+
+  /// Decodes some rows.
+  /// - Parameters:
+  ///   - ranges: of whole blocks.
+  ///   - symbols: the dictionary of a SYMBOL column.
+  /// - Throws: `.io` for a damaged block, `.memory`, `.interrupted`.
+  func values(in ranges: [Range<Int>], of file: MappedFile, symbols: SymbolDictionary?) throws -> Vector {
+    guard let plain = PackedColumn.plainType(type.storage) else { preconditionFailure("the type has been checked") }
+    let result = try FixedVector(symbols == nil ? type : .int, count: ranges.reduce(0) { $0 + $1.count }, scale: scale)
+    var target = result.raw
+    for range in ranges {
+      precondition(range.lowerBound % PackedColumn.blockRows == 0 && range.upperBound <= count, "no whole blocks")
+      for first in stride(from: range.lowerBound, to: range.upperBound, by: PackedColumn.blockRows) {
+        try Interruption.check()
+        let (bytes, place) = try bytes(first / PackedColumn.blockRows, of: file)
+        let rows = min(PackedColumn.blockRows, count - first)
+        precondition(first + rows <= range.upperBound, "no whole blocks")
+        try PackedColumn.decode(bytes, at: place, plain, count: rows, into: target)
+        if let symbols {
+          // An invalid code would crash the process.
+          let codes = UnsafeBufferPointer(start: target.assumingMemoryBound(to: UInt32.self), count: rows)
+          let largest = codes.reduce(0, max)
+          guard largest < symbols.count else { throw place.damaged("there is no symbol \(largest)") }
+        }
+        target += rows * plain.storage.width
+      }
+    }
+    return withExtendedLifetime(file) { symbols.map { SymbolVector(codes: result, dictionary: $0) } ?? result }
+  }
+
+  /// Writes the elements of a block in their own width.
+  private static func decode(
+    _ bytes: UnsafeRawBufferPointer, at place: FilePlace, _ plain: ElementType, count: Int,
+    into target: UnsafeMutableRawPointer
+  ) throws {
+    var decoder = ByteDecoder(bytes, at: place)
+    guard plain.storage.width < 8 else {
+      return try ColumnBlock.decode(&decoder, plain.storage, count: count, into: target)
+    }
+    let wide = try FixedVector(plain == .float ? .double : .long, count: count)
+    try ColumnBlock.decode(&decoder, plain.storage, count: count, into: wide.raw)
+    let narrow = try wide.cast(to: plain)
+    withExtendedLifetime(narrow) { target.copyMemory(from: narrow.raw, byteCount: count * plain.storage.width) }
+  }
+}
