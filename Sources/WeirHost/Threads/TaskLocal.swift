@@ -4,47 +4,56 @@ import Synchronization
 ///
 /// For `static let` only: slots of these variables are never reused.
 package struct TaskLocal<Value: AnyObject>: Sendable {
-  private let place = TaskLocalPlaces.count.wrappingAdd(1, ordering: .relaxed).oldValue
-  private let isInherited: Bool
+  private let slot: TaskSlot
 
   /// - Parameter isInherited: whether the helpers of a parallel loop see the value of the task that runs the loop.
-  package init(isInherited: Bool = false) { self.isInherited = isInherited }
+  package init(isInherited: Bool = false) { slot = TaskSlot(isInherited: isInherited) }
 
   /// The value in the calling task.
   package var value: Value? {
     get {
-      let context = TaskContext.current
-      return object(isInherited ? context.pointee.inheritedLocals : context.pointee.locals)
+      guard let object = slot.object else { return nil }
+      return unsafeDowncast(object, to: Value.self)
     }
-    nonmutating set {
-      let context = TaskContext.current
-      // Released last: its end may use other variables of the task.
-      let old = value
-      if isInherited {
-        set(newValue, in: &context.pointee.inheritedLocals)
-      } else {
-        set(newValue, in: &context.pointee.locals)
-      }
-      withExtendedLifetime(old) {}
-    }
+    nonmutating set { _ = slot.exchange(newValue) }
   }
 
   /// Runs `body` with the variable set to `value` in this task.
   package func withValue<Result: ~Copyable>(_ value: Value, _ body: () throws -> Result) rethrows -> Result {
-    let outer = self.value
-    self.value = value
-    defer { self.value = outer }
+    let outer = slot.exchange(value)
+    defer { _ = slot.exchange(outer) }
     return try body()
   }
+}
 
-  private func object(_ locals: [AnyObject?]) -> Value? {
-    guard place < locals.count, let object = locals[place] else { return nil }
-    return unsafeDowncast(object, to: Value.self)
+/// The storage of a `TaskLocal`. It is not generic: other modules would look up its types in each call.
+private struct TaskSlot {
+  private static let count = Atomic(0)
+
+  let index = TaskSlot.count.wrappingAdd(1, ordering: .relaxed).oldValue
+  let isInherited: Bool
+
+  var object: AnyObject? {
+    let context = TaskContext.current
+    if isInherited {
+      return index < context.pointee.inheritedLocals.count ? context.pointee.inheritedLocals[index] : nil
+    }
+    return index < context.pointee.locals.count ? context.pointee.locals[index] : nil
   }
 
-  private func set(_ value: Value?, in locals: inout [AnyObject?]) {
-    while locals.count <= place { locals.append(nil) }
-    locals[place] = value
+  /// - Returns: the earlier object. The caller releases it, after the change: its end may use variables of the task.
+  @inline(never)
+  func exchange(_ object: AnyObject?) -> AnyObject? {
+    let context = TaskContext.current
+    return isInherited
+      ? exchange(object, in: &context.pointee.inheritedLocals) : exchange(object, in: &context.pointee.locals)
+  }
+
+  private func exchange(_ object: AnyObject?, in locals: inout [AnyObject?]) -> AnyObject? {
+    while locals.count <= index { locals.append(nil) }
+    var other = object
+    swap(&other, &locals[index])
+    return other
   }
 }
 
@@ -64,8 +73,4 @@ package struct InheritedValues: @unchecked Sendable {
     defer { context.pointee.inheritedLocals = outer }
     return try body()
   }
-}
-
-private enum TaskLocalPlaces {
-  static let count = Atomic(0)
 }
