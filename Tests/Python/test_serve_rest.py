@@ -43,6 +43,15 @@ def test_columns_have_their_declared_types(server):
     assert server.rows("delete from d.t where ts > 1704187800000123") == [[1]]
 
 
+def test_members_of_json_tags_arrive_as_json(server):
+    server.start().rows("create database d")
+    server.rows("create stable d.s (ts timestamp, v int) tags (j json)")
+    tag = '{"text": "7", "number": 1.25, "truth": true, "empty": "", "nothing": null}'
+    server.rows(f"insert into d.t using d.s tags ('{tag}') values (1, 1)")
+    members = ", ".join(f"j->'{name}'" for name in ["text", "number", "truth", "empty", "nothing", "absent"])
+    assert server.rows(f"select {members} from d.s") == [["7", 1.25, True, "", None, None]]
+
+
 def test_zones_and_rows_as_objects(server):
     server.start(zone="America/New_York").rows("create database d")
     server.rows("create stable d.s (ts timestamp, v int) tags (j json)")

@@ -15,6 +15,8 @@ package final class DeclaredColumns {
     /// The ticks of a timestamp since 1970 UTC; nil for other types.
     package let instants: Vector?
     package let ticksPerSecond: Int64
+    /// The members of a JSON tag as JSON, where the table has their plain texts; nil for other columns.
+    package fileprivate(set) var documents: Vector?
 
     init(_ column: SeriesColumn, values: Vector, _ precision: TimePrecision) {
       let type = column.type
@@ -45,9 +47,13 @@ package final class DeclaredColumns {
     return columns
   }
 
-  static func record(_ result: SeriesResult, _ precision: TimePrecision, shownAs shown: TableSnapshot) {
+  static func record(_ result: SeriesResult, _ precision: TimePrecision, shownAs shown: TableSnapshot) throws {
     guard let recorder = ofTask.value else { return }
-    let columns = zip(result.columns, result.values).map { Column($0, values: $1, precision) }
+    var columns = zip(result.columns, result.values).map { Column($0, values: $1, precision) }
+    for index in columns.indices where result.columns[index].type == .jsonMember {
+      let batch = RowBatch(result.values, count: result.count, now: 0)
+      columns[index].documents = try VectorExpression.column(index, .jsonMember).document.values(batch)
+    }
     recorder.last = (columns, shown)
   }
 }

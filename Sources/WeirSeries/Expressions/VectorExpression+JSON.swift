@@ -56,6 +56,19 @@ extension VectorExpression {
   /// A member as its text; any other expression itself.
   var plain: VectorExpression { memberTexts { $0 != .null } }
 
+  /// A member as JSON, as TDengine sends it: a string in quotes, a number with nine decimal places.
+  var document: VectorExpression {
+    .scalars([self], .text) { values in
+      guard let (kind, text) = values[0].member else { return .null }
+      switch kind {
+      case .null: return .text("null")
+      case .bool: return .text(text)
+      case .number: return .text(Double(text).flatMap { $0.isFinite ? NumberText.fixed($0, digits: 9) : nil } ?? text)
+      case .string: return .text(SeriesResult.quoted(text))
+      }
+    }
+  }
+
   /// A member as its text where it is a string; any other expression itself.
   var onlyStrings: VectorExpression { memberTexts { $0 == .string } }
 

@@ -72,7 +72,7 @@ struct SeriesResult {
     let stored = try zip(result.columns, result.values).map { try clock.shown($1, $0.type) }
     var snapshot = try TableSnapshot(names: names, columns: stored)
     snapshot.isTimeSeries = true
-    DeclaredColumns.record(result, clock.precision, shownAs: snapshot)
+    try DeclaredColumns.record(self, clock.precision, shownAs: snapshot)
     return Table(snapshot)
   }
 }

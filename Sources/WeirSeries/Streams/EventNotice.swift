@@ -74,7 +74,8 @@ extension SeriesResult {
     }
   }
 
-  private static func quoted(_ text: String) -> String {
+  /// A string of JSON.
+  static func quoted(_ text: String) -> String {
     var quoted = "\""
     for letter in text.unicodeScalars {
       switch letter {
