@@ -36,6 +36,8 @@ package final class Invariants {
   /// By server and term.
   @exclusivity(unchecked) private var promisedVotes: [Int: NodeID] = [:]
   @exclusivity(unchecked) var contacts: Contacts
+  /// False when events are missing, such as those of an earlier process. The checks need all, so they are skipped.
+  @exclusivity(unchecked) package var knowsHistory = true
 
   package init(serverCount: Int, settings: RaftSettings) {
     self.settings = settings
@@ -46,6 +48,7 @@ package final class Invariants {
   /// - Returns: the promise that the server has broken with its last event.
   func check(_ id: NodeID, _ servers: [SimulatedServer]) -> String? {
     if let failure = servers[id].node.failure { return "server \(id): \(failure)" }
+    guard knowsHistory else { return nil }
     let isNew = seen[id].life != servers[id].life
     let violation =
       checkProgress(id, servers, isNew) ?? checkMessages(id, servers)

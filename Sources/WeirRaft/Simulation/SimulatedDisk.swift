@@ -5,6 +5,8 @@ package struct SimulatedDisk {
   package private(set) var durable: PersistentState
   private var current: RaftWrite?
   package var isSlow = false
+  /// Whether a write takes no time unless a fault delays it.
+  package var isInstant = false
   /// How long each write takes, in nanoseconds; nil for a usual disk.
   package var syncDelay: Int64?
   /// Writes that fail by chance; nil for none.

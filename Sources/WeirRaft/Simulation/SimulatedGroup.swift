@@ -127,7 +127,7 @@ extension SimulatedGroup {
     servers[id].wakeTime = .max
     if servers[id].pausedUntil > time { return wake(id, at: servers[id].pausedUntil) }
     step(id, .wake)
-    if let violation = invariants.checkQuorum(of: id, servers) { fail(violation) }
+    if invariants.knowsHistory, let violation = invariants.checkQuorum(of: id, servers) { fail(violation) }
   }
 
   private mutating func wake(_ id: NodeID, at moment: Int64) {
@@ -174,7 +174,9 @@ extension SimulatedGroup {
     let event = ServerEvent.written(server: id, life: servers[id].life)
     if self.write(write, of: id, then: event) { return }
     let slowest = settings.electionTimeout / (servers[id].disk.isSlow ? 1 : 100)
-    let duration = servers[id].disk.syncDelay ?? 50_000 + Int64(diskRandom.next(below: UInt64(slowest)))
+    let isInstant = servers[id].disk.isInstant && !servers[id].disk.isSlow
+    let fixed = servers[id].disk.syncDelay ?? (isInstant ? 0 : nil)
+    let duration = fixed ?? 50_000 + Int64(diskRandom.next(below: UInt64(slowest)))
     schedule(event, at: time + duration)
   }
 

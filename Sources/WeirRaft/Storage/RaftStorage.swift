@@ -45,6 +45,16 @@ package final class RaftStorage {
     return (storage, state)
   }
 
+  /// Checks that a storage has all of its log files, without opening it.
+  /// - Throws: `.io` with the name of a missing file.
+  package static func requireFiles(in directory: String, on disk: any Disk) throws {
+    let folder = LogLoss.logDirectory(directory, try LogLoss.read(directory, on: disk))
+    guard try onDisk({ try disk.exists(folder) }), try SegmentedLog.hasFiles(in: folder, on: disk) else {
+      throw KernelError(.io, "the Raft log '\(folder)' is missing")
+    }
+    try SegmentedLog.requireFiles(in: folder, on: disk)
+  }
+
   /// Returns when everything is on the disk.
   /// - Throws: `.io`. The server then has to restart. A failed sync is never repeated, because the system may have
   ///   dropped the unwritten bytes.
