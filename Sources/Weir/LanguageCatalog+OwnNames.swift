@@ -3,6 +3,7 @@ extension LanguageCatalog {
   package static let ownNames = Set(
     """
     addRaftMember advanceSimTime checkSimInvariants checkpointStreamingRaft clogNode closeHaSession crashDataNode
+    getClusterLiveDataNodes
     createSimCluster cutLink dropMessages dropSimCluster getRaftLog getRaftStatus getSimHash getSimNodes getSimTime
     getSimTrace haAppend healNetwork holdMessages openHaSession partitionNetwork pauseDataNode plotSimTrace
     promoteRaftLearner raftReadBarrier releaseMessages removeRaftMember restoreLink resumeDataNode runOnNode

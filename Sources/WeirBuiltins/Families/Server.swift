@@ -87,18 +87,19 @@ extension StandardCatalog {
       .string(try workingDirectory(call))
     },
     Builtin(
-      "getControllerAlias()", summary: "The alias of the node that leads the cluster: of this process.",
+      "getControllerAlias()", summary: "The alias of the controller of `weir serve --cluster`, else of this process.",
       example: Example("rpc(getControllerAlias(), sum, 1 2 3)", gives: "6")
-    ) { call in .string(call.session.site.alias) },
+    ) { call in .string(call.session.servedSites.first?.alias ?? call.session.site.alias) },
     Builtin("getNodeHost()", summary: "The host of `localSite`.", example: Example("getNodeHost()", gives: "localhost"))
-    { call in .string(call.session.site.address.host) },
+    { call in .string(call.session.servedSite?.host ?? call.session.site.address.host) },
     Builtin("getNodePort()", summary: "The port of `localSite`.", example: Example("getNodePort()", gives: "8848")) {
-      call in .int(call.session.site.address.port)
+      call in .int(call.session.servedSite?.port ?? call.session.site.address.port)
     },
     Builtin(
-      "getNodeType()", summary: "What this process is among nodes: 3, a single one.",
+      "getNodeType()",
+      summary: "The kind of this node: 3 for a single one; in a served cluster 0, or 2 for the controller.",
       example: Example("getNodeType()", gives: "3")
-    ) { _ in .int(3) },
+    ) { call in .int(call.session.servedSite?.mode ?? 3) },
     Builtin(
       "isLoggedIn(userId)", summary: "Whether `userId` is the user of this session.",
       example: Example("login(\"ann\", \"secret\")\nisLoggedIn(\"ann\")", gives: "true")
@@ -184,18 +185,28 @@ extension StandardCatalog {
     },
     Builtin(
       "getClusterPerf([includeMaster=false])",
-      summary: "The same as a table with a row for each node, which is this process.",
+      summary: "The same as a table with a row for each node: this process, or the nodes of a served cluster.",
       example: Example(
         "select name, mode, state from getClusterPerf()",
         gives: "name      mode state\n--------- ---- -----\nlocal8848 3    1    ")
     ) { call in
-      _ = try call.bool(0, default: false)
+      let includesController = try call.bool(0, default: false)
       let report = try ServerReport(call.session)
+      let sites = call.session.servedSites.filter { includesController || !$0.isController }
+      guard sites.isEmpty else { return .table(try report.table(of: sites)) }
       return .table(
         try Table(
           names: ServerReport.nodeColumns,
           columns: try ServerReport.nodeColumns.map { try Vector.repeating(report.measure($0), count: 1) }))
     },
+    Builtin(
+      "getClusterLiveDataNodes([includeMaster=false])",
+      summary: "The addresses `host:port` of the running nodes, among which the Java client spreads a pool.",
+      example: Example("getClusterLiveDataNodes()", gives: "[\"localhost:8848\"]")
+    ) { call in
+      let includesController = try call.bool(0, default: false)
+      return .vector(try StringVector(try ServerReport(call.session).liveAddresses(includesController)))
+    }.givingWay,
     Builtin(
       "getSessionMemoryStat()",
       summary: "How many bytes shared objects and the variables of this session take, as a table.",

@@ -4,7 +4,7 @@ import WeirTables
 
 /// Facts about this process for functions that list the nodes and sessions of a server.
 struct ServerReport {
-  private let session: SessionContext
+  let session: SessionContext
   let jobs: (running: Int, waiting: Int)
 
   init(_ session: SessionContext) throws {

@@ -39,6 +39,13 @@ final class ClusterBoard: SiteService {
   func checkRemoval(of name: String) {}
   func settle() {}
 
+  /// The nodes of a served cluster have their files in the home, and so in its backup.
+  func writeQueuedRows() throws {
+    for cluster in clusters.withLock({ $0 }) where cluster.service?.home != nil {
+      for node in cluster.nodes { try node.life?.site.services.writeQueuedRows() }
+    }
+  }
+
   func finish(isWanted: Bool) -> [ScriptError] {
     closeAll()
     return []

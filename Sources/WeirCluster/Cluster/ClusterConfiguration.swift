@@ -99,6 +99,20 @@ struct ClusterConfiguration {
       .flatMap { words($0).dropFirst() }.filter { seen.insert($0).inserted }
   }
 
+  /// The same, checked for a cluster of the command.
+  /// - Throws: `.value` without a group, and for a name that is no alias.
+  static func requireNodes(in configuration: Configuration) throws -> [String] {
+    let names = nodesOfGroups(in: configuration)
+    guard !names.isEmpty else {
+      throw KernelError.value(
+        "no Raft group is configured; add a line such as streamingRaftGroups=11:NODE1:NODE2:NODE3")
+    }
+    if let name = names.first(where: { !ClusterNode.isAlias($0) }) {
+      throw KernelError.value("the name of a node has letters, digits and `_` only, got `\(name)`")
+    }
+    return names
+  }
+
   private static func words(_ text: Substring) -> [String] {
     text.split(separator: ":", omittingEmptySubsequences: false).map { String($0.filter { $0 != " " }) }
   }

@@ -6,12 +6,30 @@ import WeirTables
 
 /// A node of a cluster: a site with a clock and a disk of its own. What its sessions share goes when it stops.
 final class ClusterNode: @unchecked Sendable {
-  // Unchecked: what changes does so while nobody else uses the node: when it is named, at its start and its end.
+  // Unchecked: `state` has its mutex. The name and the settings change before the first start, the rest under the
+  // monitor of the event loop.
 
   /// What a node has from its start to its end.
   struct Life {
     let site: Site
+    /// Nil for a node without a port.
+    let gate: NodeGate?
     fileprivate let consoles = Consoles()
+
+    /// Ends all that runs at the site.
+    /// - Parameter isWanted: whether subscriptions get the rows first that wait for them.
+    func end(isWanted: Bool) {
+      site.incomingCalls.end()
+      site.jobs.cancelAll()
+      _ = site.services.finish(isWanted: isWanted)
+      site.network = nil
+      site.close()
+    }
+  }
+
+  private struct State {
+    var life: Life?
+    var isPaused = false
   }
 
   /// The sessions in which other sessions run scripts here: one for each of them, so that its variables stay. Sessions
@@ -46,28 +64,58 @@ final class ClusterNode: @unchecked Sendable {
   let clock: NodeClock
   private var settings: SiteSettings
   private let catalog: FunctionCatalog
-  private(set) var life: Life?
+  private let state = Mutex(State())
+  var life: Life? { state.withLock { $0.life } }
+  /// The address on which the node listens; nil for a node without a port.
+  private var endpoint: (host: String, port: Int)?
+  /// Whether the site of a served node is still closing, so that the node cannot start yet.
+  var isEnding = false
   /// Gets what scripts print here.
-  private var print: (String) -> Void = { _ in }
+  private let print: (String) -> Void
   /// Whether the node answers nobody for a while, and its scripts stand still.
-  var isPaused = false {
-    didSet { life?.site.incomingCalls.processes.isSuspended = isPaused }
+  var isPaused: Bool {
+    get { state.withLock { $0.isPaused } }
+    set {
+      state.withLock { $0.isPaused = newValue }
+      life?.site.incomingCalls.processes.isSuspended = newValue
+      life?.gate?.setPaused(newValue)
+    }
   }
 
   /// - Parameters:
   ///   - base: whose threads and time the node uses.
   ///   - settings: without the configuration, which comes with the name.
-  init(_ id: NodeID, on base: Host, seed: UInt64, _ settings: SiteSettings, _ catalog: FunctionCatalog) {
+  ///   - ownDisk: nil for a disk in memory.
+  ///   - print: gets what scripts print here.
+  init(
+    _ id: NodeID, on base: Host, seed: UInt64, _ settings: SiteSettings, _ catalog: FunctionCatalog,
+    ownDisk: (any Disk)? = nil, print: @escaping (String) -> Void
+  ) {
+    self.print = print
     (self.id, self.settings, self.catalog) = (id, settings, catalog)
     clock = NodeClock(base.clock)
-    host = Host(clock: clock, disk: disk, entropy: SeededEntropy(seed: seed), threads: base.threads)
+    // Salts and nonces of logins must not follow from a seed.
+    let entropy = settings.commonLogins == nil ? SeededEntropy(seed: seed) : base.entropy
+    host = Host(clock: clock, disk: ownDisk ?? disk, entropy: entropy, threads: base.threads)
   }
 
   /// Gives the node its alias and its part of the configuration, before its first start.
   /// - Throws: `.value` for a setting of this node that is invalid.
-  func name(_ alias: String, in configuration: ClusterConfiguration) throws {
-    let site = "localSite=localhost:\(Self.port(of: id)):\(alias)"
-    settings.configuration = try Configuration(configuration.text(for: alias) + "\n" + site, path: alias)
+  func name(_ alias: String, in configuration: ClusterConfiguration, served: ClusterService? = nil) throws {
+    var lines = [configuration.text(for: alias), "localSite=localhost:\(Self.port(of: id)):\(alias)"]
+    if let served {
+      let port = served.ports.port(of: alias)
+      endpoint = (served.host, port)
+      // `localSite` has no room for the colons of an IPv6 address.
+      lines.append("localSite=\(served.host.contains(":") ? "localhost" : served.host):\(port):\(alias)")
+      settings.remote.addresses = ["localhost:\(port)", "127.0.0.1:\(port)"]
+      if let home = served.home {
+        settings.home = home.folder(of: alias)
+        // A directory of the configuration would be the same for all nodes, and outside of backups.
+        lines += ["persistenceDir=persistence", "persistenceOffsetDir=streamlog"]
+      }
+    }
+    settings.configuration = try Configuration(lines.joined(separator: "\n"), path: alias)
     self.alias = alias
   }
 
@@ -78,16 +126,23 @@ final class ClusterNode: @unchecked Sendable {
 
   static func port(of id: NodeID) -> Int { 8901 + id }
 
-  /// `host:port:alias`
-  var address: String { "localhost:\(Self.port(of: id)):\(alias)" }
+  var port: Int { endpoint?.port ?? Self.port(of: id) }
 
-  /// - Parameter print: gets what scripts print here.
-  func start(in network: any SiteNetwork, print: @escaping (String) -> Void) {
+  /// `host:port:alias`. During the request of a client it has the host that the client has reached.
+  var address: String { "\(endpoint.map { ClusterRequest.current?.host ?? $0.host } ?? "localhost"):\(port):\(alias)" }
+
+  /// Whether a name is its alias, `host:port` or `host:port:alias`.
+  func isNamed(_ name: String) -> Bool {
+    let addresses = [address, "localhost:\(port):\(alias)"]
+    return name == alias || addresses.contains(name) || addresses.contains("\(name):\(alias)")
+  }
+
+  func start(in network: any SiteNetwork) {
     guard life == nil else { return }
-    let site = Site(on: host, alias: alias, addresses: ["localhost:\(Self.port(of: id))"], settings: settings)
+    let site = Site(on: host, alias: alias, addresses: ["localhost:\(port)"], settings: settings)
     site.network = network
-    self.print = print
-    life = Life(site: site)
+    let life = Life(site: site, gate: endpoint == nil ? nil : NodeGate(site, node: id))
+    state.withLock { $0.life = life }
   }
 
   /// The connection by which a session runs scripts here.
@@ -109,15 +164,13 @@ final class ClusterNode: @unchecked Sendable {
 
   /// Ends all that runs here.
   /// - Parameter isWanted: whether subscriptions get the rows first that wait for them.
-  func stop(isWanted: Bool = false) {
-    guard let life else { return }
+  func stop(isWanted: Bool = false) { takeLife()?.end(isWanted: isWanted) }
+
+  /// Marks the node as down. The caller ends its life.
+  func takeLife() -> Life? {
+    life?.gate?.close()
     isPaused = false
-    self.life = nil
-    life.site.incomingCalls.end()
-    life.site.jobs.cancelAll()
-    _ = life.site.services.finish(isWanted: isWanted)
-    life.site.network = nil
-    life.site.close()
+    return state.withLock { $0.life.take() }
   }
 
   var isReachable: Bool { life != nil && !isPaused }

@@ -19,14 +19,7 @@ package final class NodeSessions {
   /// time of the client, real or simulated.
   /// - Throws: `.value` for an invalid configuration; `.io` when a log or a thread is refused.
   package func startCluster(_ settings: Configuration, seed: UInt64) throws {
-    let names = ClusterConfiguration.nodesOfGroups(in: settings)
-    guard !names.isEmpty else {
-      throw KernelError.value(
-        "no Raft group is configured; add a line such as streamingRaftGroups=11:NODE1:NODE2:NODE3")
-    }
-    if let name = names.first(where: { !ClusterNode.isAlias($0) }) {
-      throw KernelError.value("the name of a node has letters, digits and `_` only, got `\(name)`")
-    }
+    let names = try ClusterConfiguration.requireNodes(in: settings)
     let board = ClusterBoard.of(client)
     try board.makeRoom(for: names.count)
     try client.asTask {

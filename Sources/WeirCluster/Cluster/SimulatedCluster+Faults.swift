@@ -16,7 +16,9 @@ extension SimulatedCluster {
 
   /// Called by scripts for an orderly end, else also by events.
   func end(_ node: ClusterNode, _ ending: Ending) {
+    if ending == .stop { node.life?.gate?.drain() }
     loop.perform {
+      if let service { endLife(of: node, isWanted: ending == .stop, service) }
       loop.note("\(node.alias) \(ending == .stop ? "stops" : "crashes")")
       for group in groups { group.stopServer(node.id, losesPower: ending == .power) }
       if ending == .power {
@@ -24,7 +26,7 @@ extension SimulatedCluster {
         node.disk.inject(node.diskFaults)
       }
     }
-    node.stop(isWanted: ending == .stop)
+    if service == nil { node.stop(isWanted: ending == .stop) }
   }
 
   func pause(_ node: ClusterNode) {

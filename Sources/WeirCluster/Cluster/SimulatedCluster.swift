@@ -11,8 +11,8 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   let host: Host
   let loop: EventLoop
   let configuration: ClusterConfiguration
-  /// Shows the client what scripts print on the nodes.
-  private let print: (String) -> Void
+  /// The ports and the home; nil for a cluster that only scripts reach.
+  let service: ClusterService?
   /// The nodes, then spare ones that `addNode` can start. Groups and networks have room for all of them.
   private var slots: [ClusterNode] = []
   private let nodeCount = Atomic(0)
@@ -34,13 +34,16 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   /// - Parameters:
   ///   - session: the client of the cluster. When it runs in simulated time, the cluster does in the same.
   ///   - spareCount: how many nodes can be added later.
-  /// - Throws: `.io` when the system refuses a thread.
+  /// - Throws: `.io` when the system refuses a thread, or a log cannot be opened.
   init(
     _ configuration: ClusterConfiguration, seed: UInt64, isSimulated: Bool, spareCount: Int = 0,
-    for session: SessionContext
+    service: ClusterService? = nil, for session: SessionContext
   ) throws {
     (self.configuration, self.seed) = (configuration, seed)
-    print = { [weak session] text in
+    self.service = service
+    let print: (String) -> Void = { [weak session] text in
+      // The output of a server's session belongs to its start script.
+      if service != nil { return session?.site.settings.notify(text) ?? () }
       if let session { session.output.print(text, value: .string(text), in: session) }
     }
     usesOwnTime = isSimulated && !session.host.isSimulated
@@ -53,15 +56,18 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
       lateMax: configuration.raft.electionTimeout, entropy.makeRandom(for: "network"))
     var settings = SiteSettings(home: "/weir")
     (settings.databaseDisk, settings.notify) = (databases, session.site.settings.notify)
+    if let service { settings = service.nodeSettings() }
     for (id, alias) in (configuration.nodes + Array(repeating: "", count: spareCount)).enumerated() {
-      let node = ClusterNode(id, on: host, seed: entropy.nextSeed(for: "node " + alias), settings, session.catalog)
-      if !alias.isEmpty { try node.name(alias, in: configuration) }
+      let node = ClusterNode(
+        id, on: host, seed: entropy.nextSeed(for: "node " + alias), settings, session.catalog,
+        ownDisk: service?.home?.disk, print: print)
+      if !alias.isEmpty { try node.name(alias, in: configuration, served: service) }
       slots.append(node)
     }
     nodeCount.store(configuration.nodes.count, ordering: .releasing)
     for definition in configuration.groups {
       let seed = entropy.nextSeed(for: "group \(definition.id)")
-      groups.append(try ReplicationGroup(definition, configuration, slots, loop, seed: seed))
+      groups.append(try ReplicationGroup(definition, configuration, slots, loop, seed: seed, isServed: service != nil))
     }
     if !isSimulated, !host.isSimulated { try openLogs() }
     for group in groups {
@@ -75,7 +81,10 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   }
 
   private func openLogs() throws {
-    do { for group in groups { try group.openLogs(configuration, on: host) } } catch {
+    do {
+      guard let service else { return try groups.forEach { try $0.openLogs(configuration, on: host) } }
+      try service.home?.open(groups, configuration, on: host)
+    } catch {
       for group in groups { group.close() }
       throw error
     }
@@ -105,14 +114,16 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   var nodeNames: [String] { nodes.map(\.alias) }
   private var nodeList: String { nodeNames.joined(separator: ", ") }
 
-  /// - Returns: false for a node that runs already.
+  /// - Returns: false for a node that runs already, or cannot start yet.
   @discardableResult
   func start(_ node: ClusterNode) -> Bool {
     loop.perform {
       guard node.life == nil else { return false }
+      if let service, !prepareStart(of: node, service) { return false }
       loop.note("\(node.alias) starts")
-      node.start(in: ClusterLink(self), print: print)
+      node.start(in: ClusterLink(self))
       for group in groups { group.startServer(node.id) }
+      if let service { admitClients(to: node, service) }
       return true
     }
   }
@@ -123,6 +134,7 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   func close() {
     isClosed = true
     host.threads.asTask {
+      if service != nil { endServedNodes() }
       for node in nodes { node.stop() }
       loop.close()
       for group in groups { group.close() }
@@ -150,7 +162,7 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
 
   /// The node that a name means: an alias, `host:port` or `host:port:alias`.
   func findNode(_ name: String) -> ClusterNode? {
-    nodes.first { $0.alias == name || $0.address == name || $0.address == "\(name):\($0.alias)" }
+    nodes.first { $0.isNamed(name) }
   }
 
   /// - Throws: `.name` where there is no such node.
@@ -210,12 +222,17 @@ final class ClusterLink: PublishingNetwork, @unchecked Sendable {
 
   func makeSession(at name: String, for session: SessionContext, output: any OutputSink) throws -> SessionContext? {
     let cluster = try cluster()
+    if let controller = cluster.service?.controller, controller.names.contains(name) {
+      return SessionFactory(forClient: session).makeSession(at: controller, output: output)
+    }
     guard let node = cluster.findNode(name) else { return nil }
     guard cluster.loop.perform({ cluster.reaches(cluster.node(of: session)?.id, node.id) }) else {
       throw KernelError(.io, "The node \(node.alias) cannot be reached.")
     }
     return SessionFactory(forClient: session).makeSession(at: try node.requireLife().site, output: output)
   }
+
+  func servedSites(for session: SessionContext) -> [ServedSite] { target?.servedSites(for: session) ?? [] }
 
   func hint(forUnknownName name: String) -> String? {
     guard let cluster = target else { return nil }

@@ -16,6 +16,13 @@ extension Call {
     return try link.cluster()
   }
 
+  /// The same for a fault, or a change of the cluster. Clients of a served cluster need to be administrators for it.
+  func administeredCluster() throws -> SimulatedCluster {
+    let cluster = try cluster()
+    if cluster.service != nil { try session.requireAdministrator(name) }
+    return cluster
+  }
+
   /// The group that an argument names by its number or its alias, with tables of a kind.
   func group(
     _ index: Int, in cluster: SimulatedCluster, with content: ClusterConfiguration.Content

@@ -124,7 +124,11 @@ extension ClusterCatalog {
 
   /// - Throws: `.unsupported` on a node, which is in its cluster for good.
   private static func requireClient(_ call: borrowing Call) throws {
-    guard let cluster = try? call.cluster(), cluster.node(of: call.session) != nil else { return }
+    guard let cluster = try? call.cluster() else { return }
+    guard cluster.service == nil else {
+      throw KernelError.unsupported("\(call.name): a server with --cluster cannot use another cluster")
+    }
+    guard cluster.node(of: call.session) != nil else { return }
     throw KernelError.unsupported("\(call.name): a node of a cluster cannot use another one")
   }
 

@@ -19,7 +19,7 @@ extension ClusterCatalog {
         group + "transferStreamingLeader(2, `NODE3)\nleader = getStreamingLeader(2)\ndropSimCluster(c)\nleader",
         gives: "NODE3")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let (group, node) = (try call.group(0, in: cluster), try cluster.node(try call.string(1)))
       guard group.loop.perform({ group.membership.voters.contains(node.id) }) else {
         throw group.notMember(node.alias)
@@ -38,7 +38,7 @@ extension ClusterCatalog {
         group + "addRaftMember(2, `NODE4)\nvoters = getRaftStatus(2).voters[0]\ndropSimCluster(c)\nvoters",
         gives: "NODE1,NODE2,NODE3,NODE4")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let (group, node) = (try call.group(0, in: cluster), try cluster.node(try call.string(1)))
       let isLearner = try call.bool(2, default: false)
       group.loop.perform { group.startServer(node.id, isNew: true) }
@@ -70,7 +70,7 @@ extension ClusterCatalog {
           + "checkpointStreamingRaft(2)\nisThere = getRaftStatus(2).snapshotIndex[0] > 0\ndropSimCluster(c)\nisThere",
         gives: "true")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let group = try call.group(0, in: cluster)
       group.loop.perform { group.writeSnapshots() }
       return .missing
@@ -152,7 +152,7 @@ extension ClusterCatalog {
   }
 
   private static func change(_ call: borrowing Call, _ change: (NodeID) -> MembershipChange) throws -> Cell {
-    let cluster = try call.cluster()
+    let cluster = try call.administeredCluster()
     let (group, node) = (try call.group(0, in: cluster), try cluster.node(try call.string(1)))
     guard group.loop.perform({ group.membership.members.contains(node.id) }) else { throw group.notMember(node.alias) }
     let change = change(node.id)
@@ -163,6 +163,7 @@ extension ClusterCatalog {
   private static func append(_ call: borrowing Call) throws -> Int {
     let cluster = try call.cluster()
     let name = try call.string(0)
+    try call.session.shared.require(.insert, to: name)
     let found = cluster.loop.perform {
       cluster.groups.lazy.compactMap { group in group.table(name).map { (group: group, id: $0.id, table: $0.table) } }
         .first

@@ -14,7 +14,7 @@ extension ClusterCatalog {
           + "try { runScriptOnNode(`NODE1, \"rpc(`NODE2, getNodeAlias)\") } catch(ex) { answer = ex[1] }\ndropSimCluster(c)\nanswer",
         gives: "rpc: The node NODE2 cannot be reached.")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let parts = try parts(call, cluster)
       let links = parts.enumerated().flatMap { place, part in
         parts[..<place].flatMap { other in part.flatMap { a in other.flatMap { b in [(a, b), (b, a)] } } }
@@ -31,7 +31,7 @@ extension ClusterCatalog {
         "c = createSimCluster(2)\ncutLink(`NODE1, `NODE2)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s the link from NODE1 to NODE2 is cut")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let (from, to) = (try cluster.node(try call.string(0)), try cluster.node(try call.string(1)))
       cluster.changeNetwork("the link from \(from.alias) to \(to.alias) is cut") {
         $0.cut(linkTag(from, to), [(from.id, to.id)])
@@ -45,7 +45,7 @@ extension ClusterCatalog {
           + "alias = runScriptOnNode(`NODE1, \"rpc(`NODE2, getNodeAlias)\")\ndropSimCluster(c)\nalias",
         gives: "NODE2")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let (from, to) = (try cluster.node(try call.string(0)), try cluster.node(try call.string(1)))
       cluster.changeNetwork("the link from \(from.alias) to \(to.alias) is restored") { $0.restore(linkTag(from, to)) }
       return .missing
@@ -57,7 +57,7 @@ extension ClusterCatalog {
           + "dropSimCluster(c)\nalias",
         gives: "NODE2")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       cluster.release(nil)
       cluster.changeNetwork("the network heals") { $0.restoreAll() }
       return .missing
@@ -70,7 +70,7 @@ extension ClusterCatalog {
         "c = createSimCluster(2)\nsetLinkFault(\"\", `NODE2, 0.5)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s links change")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let (senders, receivers) = (try call.anyNode(0, in: cluster), try call.anyNode(1, in: cluster))
       let quality = try linkQuality(call)
       cluster.changeNetwork("links change") { network in
@@ -86,7 +86,7 @@ extension ClusterCatalog {
         "c = createSimCluster(2)\nclogNode(`NODE1)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s NODE1 is clogged")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let node = try cluster.node(try call.string(0))
       cluster.changeNetwork("\(node.alias) is clogged") { network in
         network.add(MessageTrap(from: node.id, to: nil, kind: nil, count: .max, isHolding: true))
@@ -100,7 +100,7 @@ extension ClusterCatalog {
         "c = createSimCluster(2)\nclogNode(`NODE1)\nunclogNode(`NODE1)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s held messages go on")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       cluster.release(try cluster.node(try call.string(0)).id)
       return .missing
     },
@@ -125,7 +125,7 @@ extension ClusterCatalog {
         "c = createSimCluster(2)\nreleaseMessages()\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s held messages go on")
     ) { call in
-      try call.cluster().release(nil)
+      try call.administeredCluster().release(nil)
       return .missing
     },
   ]
@@ -165,7 +165,7 @@ extension ClusterCatalog {
   }
 
   private static func addTrap(_ call: borrowing Call, isHolding: Bool) throws -> Cell {
-    let cluster = try call.cluster()
+    let cluster = try call.administeredCluster()
     let kind = try call.string(2)
     guard kind.isEmpty || RaftMessage.kinds.contains(kind) else {
       throw call.invalid(2, "must be one of \(RaftMessage.kinds.joined(separator: ", ")), got '\(kind)'")

@@ -14,8 +14,11 @@ extension ClusterCatalog {
           + "dropSimCluster(c)\nanswer",
         gives: "The node NODE2 is not running.")
     ) { call in
-      let cluster = try call.cluster()
-      for node in try call.nodes(0, in: cluster) { cluster.whileTaken { cluster.end(node, .stop) } }
+      let cluster = try call.administeredCluster()
+      for node in try call.nodes(0, in: cluster) {
+        cluster.whileTaken { cluster.end(node, .stop) }
+        try cluster.awaitEnd(of: node)
+      }
       return .missing
     },
     Builtin(
@@ -24,8 +27,8 @@ extension ClusterCatalog {
         "c = createSimCluster(2)\nstopDataNode(`NODE2)\nstartDataNode(`NODE2)\nalias = runOnNode(`NODE2, getNodeAlias)\ndropSimCluster(c)\nalias",
         gives: "NODE2")
     ) { call in
-      let cluster = try call.cluster()
-      for node in try call.nodes(0, in: cluster) { cluster.start(node) }
+      let cluster = try call.administeredCluster()
+      for node in try call.nodes(0, in: cluster) { try cluster.startWhenEnded(node) }
       return .missing
     },
     Builtin(
@@ -37,7 +40,7 @@ extension ClusterCatalog {
           + "isThere = runScriptOnNode(`NODE1, \"defined(`shared, SHARED)\")\ndropSimCluster(c)\nisThere",
         gives: "false")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let mode = try call.string(1, default: "power")
       guard mode == "power" || mode == "process" else {
         throw call.invalid(1, "must be \"power\" or \"process\", got '\(mode)'")
@@ -57,7 +60,7 @@ extension ClusterCatalog {
           + "dropSimCluster(c)\nalias",
         gives: "NODE1")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       for node in try call.nodes(0, in: cluster) { cluster.pause(node) }
       return .missing
     },
@@ -67,7 +70,7 @@ extension ClusterCatalog {
         "c = createSimCluster(1)\npauseDataNode(`NODE1)\nresumeDataNode(`NODE1)\nalias = runOnNode(`NODE1, getNodeAlias)\ndropSimCluster(c)\nalias",
         gives: "NODE1")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       for node in try call.nodes(0, in: cluster) { cluster.resume(node) }
       return .missing
     },
@@ -79,7 +82,7 @@ extension ClusterCatalog {
         "c = createSimCluster(2)\nsetDiskFault(`NODE1, 50ms)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s the disk of NODE1 changes")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let node = try cluster.node(try call.string(0))
       var trouble = DiskTrouble()
       trouble.syncDelay = call.has(1) && !call[1].isVoid ? min(try call.nanoseconds(1), syncDelayMax) : nil
@@ -105,7 +108,7 @@ extension ClusterCatalog {
         "c = createSimCluster(1)\nsetNodeClock(`NODE1, 1H)\nt = runOnNode(`NODE1, now)\ndropSimCluster(c)\nt",
         gives: "2000.01.01T01:00:00.000")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let node = try cluster.node(try call.string(0))
       let drift = call.has(2) ? try call.int(2) : nil
       guard -100_000...100_000 ~= drift ?? 0 else { throw call.invalid(2, "must be within 100000 millionths") }

@@ -36,6 +36,7 @@ extension ClusterCatalog {
           "Failed to create the HA stream table \(definition.name). Please configure parameter persistenceDir for the publisher.RefId: S03022"
         )
       }
+      if ClusterRequest.current?.node == node.id { try group.requireLead(on: node.id) }
       // The other groups of the cluster: `haAppend` and shared names tell tables by their names alone.
       if let owner = cluster.loop.perform({ cluster.groups.first { $0.table(definition.name) != nil } }) {
         throw KernelError.value(TableMachine.existing(definition.name, in: owner.id))

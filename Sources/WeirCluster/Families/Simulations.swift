@@ -14,7 +14,7 @@ extension ClusterCatalog {
           + "stepSim(5)\nisLater = getSimTime() > 2000.01.01T00:00:00.000\ndropSimCluster(c)\nisLater",
         gives: "true")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let count = try call.int(0, default: 1)
       guard (1...1_000_000).contains(count) else { throw call.invalid(0, "must be 1 to 1000000") }
       try cluster.whileTaken { try cluster.loop.step(count) }
@@ -91,6 +91,10 @@ extension ClusterCatalog {
     ) { call in
       let cluster = try call.cluster()
       if let violation = cluster.violation { throw KernelError.value("seed \(cluster.seed): \(violation)") }
+      guard cluster.groups.allSatisfy(\.invariants.knowsHistory) else {
+        throw KernelError.unsupported(
+          "\(call.name): a served cluster is checked only in its first process, and for a million entries")
+      }
       return .missing
     },
     Builtin(
@@ -103,7 +107,7 @@ extension ClusterCatalog {
           + "terms = max(getRaftStatus(2).term)\ndropSimCluster(c)\nterms > 1",
         gives: "true")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       let rates = try faultRates(call)
       cluster.loop.perform {
         cluster.nemesis?.stop()
@@ -118,7 +122,7 @@ extension ClusterCatalog {
           + "count = size(getSimTrace())\ndropSimCluster(c)\ncount",
         gives: "1")
     ) { call in
-      let cluster = try call.cluster()
+      let cluster = try call.administeredCluster()
       cluster.loop.perform {
         cluster.nemesis?.stop()
         cluster.nemesis = nil

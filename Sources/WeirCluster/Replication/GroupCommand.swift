@@ -21,10 +21,12 @@ enum GroupCommand {
   case setOffset(String, Int)
   /// Of MVCC tables.
   case versions(VersionCommand)
+  /// A write of a request that its client may send again. It takes effect once.
+  indirect case once(WriteID, GroupCommand)
 
   private enum Kind: UInt8 {
     case createTable = 1, dropTable, append, setFilterColumn, setTimestampColumn, subscribe, unsubscribe, setOffset
-    case versions
+    case versions, once
   }
 
   var name: String {
@@ -38,6 +40,22 @@ enum GroupCommand {
     case .unsubscribe: "unsubscribe"
     case .setOffset: "setOffset"
     case .versions(let command): command.name
+    case .once(_, let command): command.name
+    }
+  }
+
+  var changesCatalog: Bool {
+    switch self {
+    case .createTable, .dropTable: true
+    default: false
+    }
+  }
+
+  /// The same change of rows, with its number where the running request of a client has one.
+  func numbered() -> GroupCommand {
+    switch self {
+    case .append, .versions(.changeRows): ClusterRequest.current?.nextWrite().map { .once($0, self) } ?? self
+    default: self
     }
   }
 
@@ -46,6 +64,7 @@ enum GroupCommand {
     switch self {
     case .append(_, let columns): columns.first?.count ?? 0
     case .versions(let command): command.rowCount
+    case .once(_, let command): command.rowCount
     default: nil
     }
   }
@@ -53,6 +72,11 @@ enum GroupCommand {
   /// - Throws: `.unsupported` for values that cannot be written down.
   func encoded() throws -> [UInt8] {
     var encoder = ByteEncoder()
+    try encode(into: &encoder)
+    return encoder.bytes
+  }
+
+  private func encode(into encoder: inout ByteEncoder) throws {
     switch self {
     case .createTable(let definition):
       encoder.add(Kind.createTable.rawValue)
@@ -72,8 +96,11 @@ enum GroupCommand {
     case .versions(let command):
       encoder.add(Kind.versions.rawValue)
       try command.encode(into: &encoder)
+    case .once(let write, let command):
+      encoder.add(Kind.once.rawValue)
+      write.encode(into: &encoder)
+      try command.encode(into: &encoder)
     }
-    return encoder.bytes
   }
 
   /// - Throws: `.io`
@@ -92,6 +119,7 @@ enum GroupCommand {
       case .setTimestampColumn: return .setTimestampColumn(table: try decoder.count(), name: try decoder.text())
       case .subscribe, .unsubscribe, .setOffset: return try Self.subscriptionCommand(bytes, at: place)
       case .versions: return .versions(try VersionCommand(from: &decoder))
+      case .once: return .once(try WriteID(from: &decoder), try GroupCommand(Array(try decoder.rest()), at: place))
       case nil: throw place.damaged("there is no such command")
       }
     }

@@ -46,6 +46,7 @@ extension ReplicationGroup {
   ///   is unknown, and for a node outside of the group.
   func commit(_ command: GroupCommand, on node: NodeID) throws -> CommandResult {
     guard loop.perform({ membership.members.contains(node) }) else { throw notMember(nodes[node].alias) }
+    if isServed { return try result(of: try commitAsLeader(command, on: node)) }
     let bytes = try command.encoded()
     let answer = try ask(node, atMost: patience) { .propose(.command(session: 0, sequence: 0, bytes), ticket: $0) }
     switch answer {
@@ -89,10 +90,16 @@ extension ReplicationGroup {
       {
       case .applied(let outcome): return outcome
       case .refused, .lost: clock.sleep(nanoseconds: Self.retryInterval)
-      case .read, .unknown, nil: if !isRepeatable { throw Self.unknownOutcome }
+      case .read, .unknown, nil: if !isRepeatable { throw timeOut() }
       }
     }
     throw notLeader(nil)
+  }
+
+  /// The error for an unknown outcome.
+  func timeOut() -> KernelError {
+    ClusterRequest.current?.noteUnknownOutcome()
+    return Self.unknownOutcome
   }
 
   private static let retryInterval: Int64 = 10_000_000
@@ -116,7 +123,9 @@ extension ReplicationGroup {
     from.map { network.reaches($0, to) && network.reaches(to, $0) } ?? true
   }
 
+  /// The request of a client is not forwarded: the client goes to the leader itself.
   func commitAnywhere(_ command: GroupCommand, for node: NodeID?) throws -> CommandResult {
+    if let node, command.changesCatalog, ClusterRequest.current?.node == node { return try commit(command, on: node) }
     let content = LogEntry.Content.command(session: 0, sequence: 0, try command.encoded())
     return try result(of: try commit(content, for: node, isRepeatable: false))
   }
@@ -126,7 +135,8 @@ extension ReplicationGroup {
   func append(
     _ columns: [Vector], to table: Int, session: Int, sequence: Int, for node: NodeID?
   ) throws -> Int {
-    let bytes = try GroupCommand.append(table: table, columns).encoded()
+    let command = GroupCommand.append(table: table, columns)
+    let bytes = try (session == 0 ? command.numbered() : command).encoded()
     let content = LogEntry.Content.command(session: session, sequence: sequence, bytes)
     guard
       case .appended(_, let count) = try result(of: try commit(content, for: node, isRepeatable: session != 0))
@@ -164,18 +174,32 @@ extension ReplicationGroup {
 
 /// Hands the rows that a script appends on a node to the server there.
 final class TableReplicator: RowReplicator {
-  private let group: ReplicationGroup
-  private let node: NodeID
-  private let table: Int
+  let group: ReplicationGroup
+  let node: NodeID
+  let table: Int
+  /// The types of the table's columns.
+  private let types: [ElementType]
 
-  init(_ group: ReplicationGroup, _ node: NodeID, table: Int) {
+  init(_ group: ReplicationGroup, _ node: NodeID, table: Int, types: [ElementType]) {
+    self.types = types
     (self.group, self.node, self.table) = (group, node, table)
   }
 
   func append(_ columns: [Vector]) throws -> Int {
+    let columns = group.isServed ? try withSymbols(columns) : columns
     guard case .appended(_, let count) = try group.commit(.append(table: table, columns), on: node) else { return 0 }
     return count
   }
+
+  /// Converts the strings of a batch for SYMBOL columns. Otherwise each replica would look up each row's string.
+  private func withSymbols(_ columns: [Vector]) throws -> [Vector] {
+    guard columns.first?.count ?? 0 >= Self.batchRowsMin else { return columns }
+    return try zip(columns, types).map { column, type in
+      type == .symbol && column.type == .string ? try column.converted(to: .symbol, scale: 0) : column
+    }
+  }
+
+  private static let batchRowsMin = 32
 
   func setFilterColumn(_ name: String) throws {
     _ = try group.commitAnywhere(.setFilterColumn(table: table, name: name), for: node)

@@ -29,6 +29,12 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   let settings: RaftSettings
   /// Whether queries wait until the node has the latest rows.
   let readsLatestRows: Bool
+  /// Whether the nodes have ports. Messages and writes then take no simulated time.
+  let isServed: Bool
+  /// The subscriptions of clients, which end when their node loses the lead.
+  var publications: [ReplicaPublication] = []
+  /// The nodes that have ended such a subscription.
+  var formerPublishers: NodeSet = []
   var servers: [SimulatedServer] = []
   var network: SimulatedNetwork
   var invariants: Invariants
@@ -37,8 +43,12 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   /// The promise that was broken.
   private(set) var violation: String?
   private var states: [ReplicatedState<TableMachine>] = []
-  /// Of the state behind each entry; the first server that applies it decides.
+  /// Of the state behind each entry from `digestBase` on; the first server that applies it decides.
   private var digests: [UInt64] = [0]
+  /// The index of the latest snapshot that an earlier process has left.
+  private var digestBase = 0
+  /// Whether an earlier process has run the group.
+  private(set) var isRestored = false
   /// By node: what waits for the end of a pause.
   private var postponed: [[ServerEvent]]
   /// By node: its log on the disk of this machine; nil for a simulated disk.
@@ -48,13 +58,17 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   /// What the subscriptions of the group do, by name. The log has their names: functions are not written down.
   var subscriptions: [String: GroupSubscription] = [:]
   /// The nodes whose subscriptions run because they lead.
-  private var leading: NodeSet = []
+  private(set) var leading: NodeSet = []
   private var lastTicket = 0
   /// Of tickets for which a script waits; nil before there is one.
   private var answers: [Int: Answer?] = [:]
 
   /// Entries after which a server writes a snapshot.
   private static let snapshotInterval = 10_000
+  /// A served group also writes one after entries of this size, because the log is in memory.
+  private static let snapshotBytes = 64 << 20
+  /// The checks of invariants keep about 100 bytes for each entry, so a served group ends them after this index.
+  private static let checkedEntriesMax = 1_000_000
   /// By node: bytes of entries applied since the last snapshot. The next one is due when they exceed the size of the
   /// last snapshot, so that the total cost stays linear.
   private var bytesSinceSnapshot: [Int]
@@ -63,8 +77,9 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
 
   init(
     _ definition: ClusterConfiguration.Group, _ configuration: ClusterConfiguration, _ nodes: [ClusterNode],
-    _ loop: EventLoop, seed: UInt64
+    _ loop: EventLoop, seed: UInt64, isServed: Bool
   ) throws {
+    self.isServed = isServed
     (id, alias, content) = (definition.id, definition.alias, definition.content)
     (settings, readsLatestRows) = (configuration.raft, configuration.readsLatestRows)
     (self.nodes, self.loop) = (nodes, loop)
@@ -78,10 +93,16 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
       entropy.makeRandom(for: "network"))
     invariants = Invariants(serverCount: nodes.count, settings: settings)
     (serverRandom, diskRandom) = (entropy.makeRandom(for: "servers"), entropy.makeRandom(for: "disks"))
+    if isServed {
+      // Time still has to advance, or an exchange of messages could keep the timers from firing.
+      network.usual.delayMin = 1000
+      network.usual.delayMax = 1
+    }
     let first = RaftMembership(voters: definition.members, learners: definition.learners)
     for node in nodes {
       let membership = first.members.contains(node.id) ? first : RaftMembership(voters: [])
-      let disk = try SimulatedDisk(PersistentState(membership: membership), hasFiles: false)
+      var disk = try SimulatedDisk(PersistentState(membership: membership), hasFiles: false)
+      disk.isInstant = isServed
       servers.append(
         SimulatedServer(id: node.id, settings, disk: disk, clock: SimulatedClock(offset: 0, driftMillionths: 0)))
       states.append(emptyState(of: node.id))
@@ -97,6 +118,21 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
       logs[node.id] = try ServerLog(
         FilePath.join(directory, "\(node.alias).\(id)"), servers[node.id].disk.durable.log.membership, on: host)
     }
+  }
+
+  /// Keeps the logs in a home, and reads those of an earlier process.
+  /// - Precondition: no server has started.
+  /// - Throws: `.io`
+  func openLogs(in home: ClusterHome, on host: Host) throws {
+    for node in nodes {
+      let membership = servers[node.id].disk.durable.log.membership
+      let log = try ServerLog(home.logFolder(of: node.alias, group: id), membership, isKept: true, on: host)
+      logs[node.id] = log
+      servers[node.id].disk.load(try log.reopen())
+    }
+    isRestored = servers.contains { $0.disk.durable.hardState.term > 0 }
+    invariants.knowsHistory = !isRestored
+    digestBase = servers.compactMap { $0.disk.durable.snapshot?.lastIndex }.max() ?? 0
   }
 
   func hasRealDisk(_ id: NodeID) -> Bool { logs[id] != nil }
@@ -172,6 +208,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     for waiting in servers[id].waiting { answer(waiting.call, .unknown) }
     postponed[id] = []
     leading.remove(id)
+    withdrawPublications { $0.node == id }
     var group = self
     group.crash(id, losesPower: losesPower)
     noteState(of: id)
@@ -230,7 +267,8 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   }
 
   func name(of id: NodeID) -> String { nodes[id].alias }
-  func note(_ text: @autoclosure () -> String) { loop.note("group \(id): \(text())") }
+  /// The trace of a served cluster leaves out the messages, which would cost more than the appends.
+  func note(_ text: @autoclosure () -> String) { if !isServed { loop.note("group \(id): \(text())") } }
 
   /// Stops a node after a failed write.
   var stopNode: ((NodeID) -> Void)?
@@ -253,7 +291,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   }
 
   func machine(of node: NodeID) -> TableMachine { states[node].machine }
-  func digest(of node: NodeID) -> UInt64 { digests[states[node].appliedIndex] }
+  func digest(of node: NodeID) -> UInt64 { digests[max(0, states[node].appliedIndex - digestBase)] }
 
   func appliedIndex(of id: NodeID) -> LogIndex { states[id].appliedIndex }
   func clearState(of id: NodeID) {
@@ -282,18 +320,25 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   func apply(_ entry: LogEntry, at index: LogIndex, on id: NodeID) {
     let outcome = states[id].apply(entry, at: index)
     bytesSinceSnapshot[id] += entry.byteCount
-    var digest = Digest.of(entry, behind: digests[index - 1])
-    if case .result(let bytes) = outcome { digest = Digest.of(bytes, behind: digest) }
-    if index == digests.count {
-      digests.append(digest)
-      if case .command = entry.content { loop.timeline.noteCommit(at: time) }
-    }
-    guard digests[index] == digest else {
+    guard index <= digestBase || agrees(entry, outcome, at: index - digestBase) else {
       return fail("the tables of \(nodes[id].alias) behind entry \(index) differ from those of another node")
     }
+    if isServed { answerCallsOfAllNodes(index, entry.term, outcome) }
+    if isServed, index > Self.checkedEntriesMax { invariants.knowsHistory = false }
     answerCalls(on: id, index, entry.term, outcome)
     for listener in listeners[id] { loop.add(at: time, listener.action) }
     listeners[id] = []
+  }
+
+  /// Whether an entry has had the same outcome on the servers that applied it before.
+  private func agrees(_ entry: LogEntry, _ outcome: ReplicatedState<TableMachine>.Outcome, at position: Int) -> Bool {
+    var digest = Digest.of(entry, behind: digests[position - 1])
+    if case .result(let bytes) = outcome { digest = Digest.of(bytes, behind: digest) }
+    if position == digests.count {
+      digests.append(digest)
+      if case .command = entry.content { loop.timeline.noteCommit(at: time) }
+    }
+    return digests[position] == digest
   }
 
   /// Calls `action` once: when a node has applied its next entry, or at `end`.
@@ -308,7 +353,8 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
 
   func writeSnapshotIfDue(on id: NodeID) {
     let snapshot = servers[id].node.snapshot
-    guard appliedIndex(of: id) - (snapshot?.lastIndex ?? 0) >= Self.snapshotInterval,
+    let isLarge = isServed && bytesSinceSnapshot[id] >= Self.snapshotBytes
+    guard isLarge || appliedIndex(of: id) - (snapshot?.lastIndex ?? 0) >= Self.snapshotInterval,
       bytesSinceSnapshot[id] >= snapshot?.state.count ?? 0
     else { return }
     writeSnapshot(on: id)
@@ -334,6 +380,8 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
       && servers[id].node.log.term(at: appliedIndex(of: id)) == servers[id].node.currentTerm
     guard leads != leading.contains(id) else { return true }
     if leads { leading.insert(id) } else { leading.remove(id) }
+    if !leads { withdrawPublications { $0.node == id } }
+    if isServed { loop.announce() }
     for subscription in machine(of: id).subscriptions.compactMap({ subscriptions[$0.name] }) {
       if leads { subscription.begin(on: nodes[id]) } else { subscription.end(on: nodes[id]) }
     }
@@ -356,6 +404,20 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
       answer(call.call, (call.index, call.term) == (index, term) ? .applied(outcome) : .lost)
     }
     servers[id].waiting.removeAll { $0.index <= index }
+  }
+
+  /// A served node learns the outcome of a write from whichever server commits, also while it is cut off. An entry is
+  /// lost once another one has its index, or an entry of a later term comes before it.
+  private func answerCallsOfAllNodes(
+    _ index: LogIndex, _ term: Term, _ outcome: ReplicatedState<TableMachine>.Outcome
+  ) {
+    for server in servers where !server.waiting.isEmpty {
+      server.waiting.removeAll { call in
+        guard call.index == index || call.index > index && call.term < term else { return false }
+        answer(call.call, call.term == term ? .applied(outcome) : .lost)
+        return true
+      }
+    }
   }
 
   private func answer(_ ticket: Int, _ answer: Answer) {

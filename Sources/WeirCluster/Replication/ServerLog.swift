@@ -16,6 +16,8 @@ final class ServerLog: @unchecked Sendable {
   private let directory: String
   private let membership: RaftMembership
   private let host: Host
+  /// Whether the files outlive the cluster.
+  private let isKept: Bool
   private let monitor = Monitor()
   private var storage: RaftStorage
   private var job: Job?
@@ -26,10 +28,11 @@ final class ServerLog: @unchecked Sendable {
   private static let stackBytes = 1 << 20
 
   /// - Parameter membership: see `RaftStorage.open`.
-  /// - Throws: `.io`, also where the directory exists: it may have the log of another cluster.
-  init(_ directory: String, _ membership: RaftMembership, on host: Host) throws {
+  /// - Throws: `.io`, also where the directory of a log that is not kept exists: it may be that of another cluster.
+  init(_ directory: String, _ membership: RaftMembership, isKept: Bool = false, on host: Host) throws {
+    self.isKept = isKept
     (self.directory, self.membership, self.host) = (directory, membership, host)
-    guard try !onDisk({ try host.disk.exists(directory) }) else {
+    guard try isKept || !onDisk({ try host.disk.exists(directory) }) else {
       throw KernelError(.io, "'\(directory)' exists: it may be the Raft log of another cluster")
     }
     storage = try RaftStorage.open(directory, on: host.disk, clock: host.clock, membership: membership).storage
@@ -57,7 +60,7 @@ final class ServerLog: @unchecked Sendable {
     return state
   }
 
-  /// Ends the thread, and removes the log.
+  /// Ends the thread, and removes a log that is not kept.
   func close() {
     monitor.withLock {
       isClosed = true
@@ -67,7 +70,7 @@ final class ServerLog: @unchecked Sendable {
     thread = nil
     // Clusters are also closed when the process ends, where nobody hears of an error. A directory that could not be
     // removed makes the next cluster fail with its path.
-    try? host.disk.removeTree(directory)
+    if !isKept { try? host.disk.removeTree(directory) }
   }
 
   // MARK: The thread

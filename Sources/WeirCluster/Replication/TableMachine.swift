@@ -27,6 +27,7 @@ struct TableMachine: StateMachine {
   private(set) var subscriptions: [(name: String, offset: Int)] = []
 
   private(set) var versions: VersionMachine
+  private var writes = AppliedWrites()
 
   init(_ group: ReplicationGroup, on node: NodeID) {
     (self.group, self.node, site) = (group, node, group.nodes[node].life?.site)
@@ -82,6 +83,7 @@ struct TableMachine: StateMachine {
       guard let place = members.firstIndex(where: { $0.definition.name == name }) else {
         return .refused("Can't find stream table \(name)")
       }
+      group.withdrawPublications { [node, id = members[place].id] in $0.node == node && $0.table == id }
       let files = members.remove(at: place).files
       site?.shared.remove(name)
       // Remaining files do no harm: the directory has the number of the table in its name.
@@ -119,6 +121,11 @@ struct TableMachine: StateMachine {
         member.definition.timestampColumn = name
       }
     case .versions(let command): return try versions.apply(command, at: index)
+    case .once(let write, let command):
+      if let earlier = try writes.result(of: write, rowCount: command.rowCount ?? 0) { return earlier }
+      let result = try apply(command, at: index)
+      writes.record(write, result, at: index)
+      return result
     }
   }
 
@@ -149,7 +156,7 @@ struct TableMachine: StateMachine {
     if !definition.timestampColumn.isEmpty {
       try Self.stamp(table, definition.timestampColumn, at: site)
     }
-    table.beReplicated(by: TableReplicator(group, node, table: id))
+    table.beReplicated(by: TableReplicator(group, node, table: id, types: definition.shape.columns.map(\.type)))
     try site?.shared.share(definition.name, .table(table))
     members.append(Member(id: id, definition: definition, table: table, files: openFiles(definition, id, from: offset)))
   }
@@ -194,6 +201,7 @@ struct TableMachine: StateMachine {
       for column in rows.columns { try encoder.add(column) }
     }
     try versions.encode(into: &encoder)
+    if !writes.isEmpty { writes.encode(into: &encoder) }
   }
 
   mutating func restore(from decoder: inout ByteDecoder) throws {
@@ -211,5 +219,6 @@ struct TableMachine: StateMachine {
       try add(definition, id: id, rows: try definition.shape.names.map { _ in try decoder.vector() }, from: offset)
     }
     try versions.restore(from: &decoder)
+    writes = decoder.isAtEnd ? AppliedWrites() : try AppliedWrites(from: &decoder)
   }
 }

@@ -84,9 +84,18 @@ extension ClusterLink {
       },
       last: Self.portable("unsubscribeTable", call, without: 3) { $0[3] = .bool(false) },
       call.session.site.settings.notify)
-    _ = try group.commit(.subscribe(name), on: node.id)
+    // After a restart of the process the log has the name and the offset of a subscription, but not its handler.
+    let stored = group.loop.perform { () -> Int? in
+      guard group.isRestored, group.subscriptions[name] == nil else { return nil }
+      return group.machine(of: node.id).subscriptions.first { $0.name == name }?.offset
+    }
+    if stored == nil { _ = try group.commit(.subscribe(name), on: node.id) } else { try group.requireLead(on: node.id) }
     group.loop.perform { group.subscriptions[name] = subscription }
-    do { return try subscription.begin(in: call.session, isNew: true) } catch {
+    do { return try subscription.begin(in: call.session, isNew: stored ?? -1 < 0) } catch {
+      guard stored == nil else {
+        group.loop.perform { group.subscriptions[name] = nil }
+        throw error
+      }
       _ = try group.commitAnywhere(.unsubscribe(name), for: node.id)
       throw error
     }

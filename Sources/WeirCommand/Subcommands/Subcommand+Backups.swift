@@ -1,3 +1,4 @@
+import WeirCluster
 import WeirHost
 import WeirRuntime
 import WeirSearch
@@ -87,6 +88,18 @@ extension CommandLineTool {
 
   /// Checks a home or a copy, and prints each failure.
   private func reportDamage(in folder: String) throws -> HomeCheck {
+    let check = try damage(in: folder)
+    // The folder of each node is a home of its own.
+    for node in try ClusterHome(in: check.directory, on: host.disk).verifyFiles(check) {
+      try check.attempt {
+        for failure in try damage(in: node).failures { try check.attempt { throw KernelError(.io, failure) } }
+      }
+    }
+    for failure in check.failures { streams.report("weir: \(failure)") }
+    return check
+  }
+
+  private func damage(in folder: String) throws -> HomeCheck {
     let check = HomeCheck(FilePath.normalized(folder), on: host.disk)
     try check.checkFiles { [host] in try StreamHub.verifyOffset(in: $0, on: host.disk) }
     try WideCheck.verifyFiles(check)
@@ -95,7 +108,6 @@ extension CommandLineTool {
     reader.site.home = folder
     reader.site.isReadOnly = true
     if let engine = reader.engine() as? SessionEngine { try SeriesSite.of(engine.session).verifyFiles(check) }
-    for failure in check.failures { streams.report("weir: \(failure)") }
     return check
   }
 

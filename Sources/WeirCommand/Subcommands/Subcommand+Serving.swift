@@ -1,4 +1,5 @@
 import Synchronization
+import WeirCluster
 import WeirHost
 import WeirRuntime
 import WeirSeries
@@ -39,6 +40,7 @@ private struct ServeRequest {
       --time-limit SECONDS     stop a request after this time (no limit)
       --max-request-bytes N    the size of a request, also after decompression (1 GiB)
       --max-connections N      the connections of both ports together (512)
+      --cluster FILE           run the Raft groups of FILE, with a port for each node (8901, …); --home keeps them
       --home DIR, --read-only, --module-dir DIR, --config FILE    as for a script
 
     """
@@ -61,13 +63,16 @@ private struct ServeRequest {
     guard (options.certificateFile == nil) == (options.keyFile == nil) else {
       throw UsageError(description: "'--tls-cert' and '--tls-key' need each other")
     }
-    guard settings.simulationSeed == nil, settings.simulationStart == nil, settings.clusterPath == nil else {
-      throw UsageError(description: "'serve' runs one node in real time, without --simulate and --cluster")
+    guard settings.simulationSeed == nil, settings.simulationStart == nil else {
+      throw UsageError(description: "'serve' runs in real time, without --simulate")
+    }
+    guard self.settings.clusterPath == nil || self.settings.home == nil || !self.settings.isReadOnly else {
+      throw UsageError(description: "the nodes of '--cluster' write into '--home', so it cannot be '--read-only'")
     }
   }
 
   private func takesValue(_ name: String) -> Bool {
-    ServerOptions.names.contains(name) || ["--home", "--module-dir", "--config"].contains(name)
+    ServerOptions.names.contains(name) || ["--home", "--module-dir", "--config", "--cluster"].contains(name)
   }
 
   private mutating func take(_ word: String) throws(UsageError) {
@@ -86,6 +91,7 @@ private struct ServeRequest {
     switch name {
     case "--home": settings.home = value
     case "--module-dir": settings.moduleDirectories.append(value)
+    case "--cluster": settings.clusterPath = value
     case "--config": settings.configurationPath = value
     default: do { try options.set(name, to: value) } catch { throw UsageError(description: "\(error)") }
     }
@@ -136,18 +142,23 @@ extension CommandLineTool {
       }
     }
     let (native, rest) = (try listen(on: options.port, "--port"), try listen(on: options.restPort, "--rest-port"))
+    let plan = try clusterPlan()
+    let nodePorts = try plan.map { try NodePorts($0, options, main: native, resources) }
     if let native { site.remote.addresses = [native.endpoint, "localhost:\(native.port)", "127.0.0.1:\(native.port)"] }
     if !options.isLoopback, tls == nil {
       streams.report("weir: there is no TLS, so passwords and data travel in the clear; give --tls-cert and --tls-key")
     }
     guard let engine = engine(of: request.script) as? SessionEngine else { return .usage }
-    let server = WorkspaceServer(engine.session.site, resources, moduleDirectories: modules)
+    let server = WorkspaceServer(engine.session.site, resources, moduleDirectories: modules, nodePorts: nodePorts)
     let isEnding = EndRequest()
     server.console = .builtIn(version: version)
     // The default home is opened at its first use, so that servers which store nothing can run side by side.
     if request.settings.home ?? HomeDirectory.named != nil {
       _ = try engine.session.site.databases.home.open()
       try engine.session.asTask { try SeriesSite.of(engine.session).open() }
+    }
+    if let plan, let nodePorts {
+      try plan.start(for: engine.session, nodePorts, keepsDisks: request.settings.home != nil)
     }
     return interrupts.whileCalling({
       isEnding.raise()
@@ -158,6 +169,17 @@ extension CommandLineTool {
       if status == .success { takeBackupRequests(server, until: isEnding) }
       if isEnding.isRaised { status = .success }
       return close(server, engine, status)
+    }
+  }
+
+  /// Reads the file of `--cluster`; nil without that option.
+  private func clusterPlan() throws -> ClusterPlan? {
+    guard let path = settings.clusterPath else { return nil }
+    do { return try ClusterPlan(try configuration(at: path), path: path, controller: site) } catch let error
+      as KernelError
+      where error.kind != .io
+    {
+      throw UsageError(description: error.description)
     }
   }
 
@@ -188,7 +210,8 @@ extension CommandLineTool {
     if let damage = server.site.users.damage {
       streams.report("weir: \(damage.text)" + (damage.hint.map { "; " + $0 } ?? ""))
     }
-    streams.output.writeLine("ready wire=\(native?.endpoint ?? "off") rest=\(rest?.endpoint ?? "off")")
+    let nodes = server.nodePorts?.endpoints.map { " \($0.node)=\($0.endpoint)" }.joined() ?? ""
+    streams.output.writeLine("ready wire=\(native?.endpoint ?? "off")\(nodes) rest=\(rest?.endpoint ?? "off")")
     streams.output.flush()
     return .success
   }

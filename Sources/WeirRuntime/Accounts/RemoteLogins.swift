@@ -6,7 +6,7 @@ import WeirTables
 package final class RemoteLogins: Sendable {
   /// The password of `admin` and `root`; nil when the defaults hold.
   private let filePassword: String?
-  private let users: UserDirectory
+  let users: UserDirectory
   /// The monotonic time at which the last failure of an address is answered.
   private let delays = Mutex<[String: Int64]>([:])
 

@@ -45,8 +45,8 @@ package final class Site: Sendable {
     Site.prepareHome(settings, on: host.disk)
     self.host = host
     remoteHost = settings.remote.guarding(host)
-    users = UserDirectory(settings, on: host)
-    logins = RemoteLogins(password: settings.remote.password, users)
+    users = settings.commonLogins?.users ?? UserDirectory(settings, on: host)
+    logins = settings.commonLogins ?? RemoteLogins(password: settings.remote.password, users)
     let own = settings.configuration.localSite
     self.alias = own?.alias ?? alias
     self.settings = settings
@@ -94,6 +94,7 @@ package final class Site: Sendable {
 
 extension SessionContext {
   package var databases: DatabaseCatalog {
-    isRemote ? DatabaseCatalog(site.databases, guardedBy: site.remoteHost.disk) : site.databases
+    let catalog = site.settings.commonDatabases ?? site.databases
+    return isRemote ? DatabaseCatalog(catalog, guardedBy: site.remoteHost.disk) : catalog
   }
 }

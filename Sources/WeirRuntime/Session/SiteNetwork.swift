@@ -22,4 +22,35 @@ package protocol SiteNetwork: AnyObject, Sendable {
   /// - Returns: false, with nothing done, when an ordinary sleep is right for `session`.
   /// - Throws: `.interrupted`
   func sleep(nanoseconds: Int64, in session: SessionContext) throws -> Bool
+
+  /// The controller and then the nodes, where each of them has a port; else empty.
+  func servedSites(for session: SessionContext) -> [ServedSite]
+}
+
+/// The controller or a node of `weir serve --cluster`, as clients see it.
+package struct ServedSite: Sendable {
+  package let alias: String
+  /// The address under which the client has reached the server.
+  package let host: String
+  package let port: Int
+  package var isController = false
+  package var isRunning = true
+  package var connectionCount = 0
+  package var connectionsMax = 0
+
+  package init(alias: String, host: String, port: Int) {
+    self.alias = alias
+    self.host = host
+    self.port = port
+  }
+
+  /// `host:port:alias`
+  package var address: String { "\(host):\(port):\(alias)" }
+}
+
+extension SessionContext {
+  /// See `SiteNetwork.servedSites`.
+  package var servedSites: [ServedSite] { site.network?.servedSites(for: self) ?? [] }
+  /// The site of this session among them; nil outside of a served cluster.
+  package var servedSite: ServedSite? { servedSites.first { $0.alias == site.alias } }
 }

@@ -68,7 +68,7 @@ package struct SiteServices: ~Copyable, Sendable {
   func willReplace(_ name: String) throws { for service in all { try service.willReplace(name) } }
   func didRemove(_ name: String) { for service in all { service.didRemove(name) } }
   func settle() throws { for service in all { try service.settle() } }
-  func writeQueuedRows() throws { for service in all { try service.writeQueuedRows() } }
+  package func writeQueuedRows() throws { for service in all { try service.writeQueuedRows() } }
 
   func drain(patienceMilliseconds: Int) -> [String] {
     all.flatMap { $0.drain(patienceMilliseconds: patienceMilliseconds) }

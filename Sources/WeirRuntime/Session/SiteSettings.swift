@@ -12,6 +12,10 @@ package struct SiteSettings: Sendable {
   package var configuration: Configuration
   /// The disk of `dfs://` databases, which the nodes of a cluster share; nil for that of the host.
   package var databaseDisk: (any Disk)?
+  /// The catalog of `dfs://` databases that a served node shares with other sites; nil for that of its own home.
+  package var commonDatabases: DatabaseCatalog?
+  /// The accounts of the controller, on a served node; nil for accounts of its own.
+  package var commonLogins: RemoteLogins?
   /// Prints lines that belong to no statement, such as the output of a subscription's handler.
   package var notify: @Sendable (String) -> Void = { print($0) }
   /// Whether a person reads those lines at a terminal, so that advice is wanted.
@@ -49,7 +53,7 @@ package struct SiteSettings: Sendable {
     return values
   }
 
-  func databases(on disk: any Disk) -> DatabaseCatalog {
+  package func databases(on disk: any Disk) -> DatabaseCatalog {
     .shared(
       DatabaseHome(
         directory, on: databaseDisk ?? disk, isReadOnly: isReadOnly, newValues: configuration.newValues,

@@ -68,6 +68,13 @@ package final class ListeningPort: Sendable {
     try channel.setOption(.autoRead, value: true).wait()
   }
 
+  /// Returns when the port refuses connections. Not for an event loop.
+  func close() {
+    channel.close(promise: nil)
+    // This future never fails.
+    try? channel.closeFuture.wait()
+  }
+
   /// Begins to serve HTTP, with a responder for each connection.
   /// - Parameters:
   ///   - prepare: adds the handlers that come before those of HTTP.

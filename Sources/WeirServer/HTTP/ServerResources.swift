@@ -119,7 +119,10 @@ package final class ServerResources: Sendable {
 
   func giveBack(bytes: Int) { bytesInFlight.subtract(bytes, ordering: .relaxed) }
 
-  func add(listener: any Channel) { state.withLock { $0.listeners.append(listener) } }
+  func add(listener: any Channel) {
+    state.withLock { $0.listeners.append(listener) }
+    listener.closeFuture.whenComplete { [self] _ in state.withLock { $0.listeners.removeAll { $0 === listener } } }
+  }
 
   /// Closes the ports, lets running work end, and closes all connections. Not for a worker thread or an event loop.
   /// - Parameters:

@@ -1,3 +1,4 @@
+import WeirCluster
 import WeirHost
 import WeirRuntime
 import WeirStreams
@@ -20,17 +21,25 @@ extension NativeConversation {
         guard try call.int(1) == 0, takesMessages else {
           throw KernelError.unsupported("publishTable: the server does not connect back to subscribers; use port 0")
         }
-        let publication = try Publication(call, for: conversation.session.peer)
+        let (publication, sites) = try Publication.ofLeader(call, for: conversation.session.peer)
         conversation.publication = publication
-        return .vector(try StringVector(publication.columnNames))
+        conversation.firstTopics = conversation.schemaTopics(of: publication, for: request)
+        let names = try StringVector(publication.columnNames)
+        // Given several sites, the Java client forgets its offset and refuses a leader that it has had before.
+        guard let sites, !conversation.isJavaSubscriber else { return .vector(names) }
+        let answer = AnyVector(capacity: 2)
+        answer.push(.vector(names))
+        answer.push(.vector(try StringVector(sites)))
+        return .vector(answer)
       })
   }
 
   /// Sends the schema and then rows, until the subscription or the connection ends.
   func stream(_ publication: Publication, decimalsAsDoubles: Bool) throws {
-    func send(_ message: borrowing Cell, offset: Int = -1) throws {
+    func send(_ message: borrowing Cell, offset: Int = -1, topics: String? = nil) throws {
+      try awaitNode()
       try WireAnswer.write(
-        message: message, topic: publication.topic, offset: offset,
+        message: message, topic: topics ?? publication.topic, offset: offset,
         sentMilliseconds: session.context.host.clock.wallNanoseconds() / 1_000_000,
         decimalsAsDoubles: decimalsAsDoubles,
         to: writer)
@@ -41,10 +50,12 @@ extension NativeConversation {
       session.close()
     }
     try transport.stopping(onClose: stop) {
-      try send(try publication.schema())
+      try send(try publication.schema(), topics: firstTopics)
       while true {
         let next: (message: EmbeddedValue, offset: Int)?
         do { next = try nextMessage(of: publication) } catch {
+          // Clients look for the new leader when the connection closes, and give up after an error message.
+          guard !publication.isWithdrawn else { return }
           let error = ScriptError.list(error)[0]
           if transport.isWebSocket { return try send(.string("error.\(error.kind.rawValue): \(error)")) }
           // Other clients take a string for a broken protocol, and would never subscribe again.

@@ -17,6 +17,9 @@ final class NativeConversation {
   var scram: ScramExchange?
   /// The subscription that the current request has made.
   var publication: Publication?
+  /// The topics of its first message.
+  var firstTopics: String?
+  var isJavaSubscriber = false
   /// The condition of that subscription, from the address of a WebSocket.
   var condition: SubscriberCondition?
 
@@ -44,7 +47,9 @@ final class NativeConversation {
         return false
       }
       let start = port.server.requests.now
-      let answer = answer(request)
+      let visit = try beginVisit(request)
+      defer { visit?.end() }
+      let answer = visit?.refusal.map(WireAnswer.error) ?? answer(request)
       record(request, answer, since: start)
       guard request.wantsAnswer else {
         if case .error(let text) = answer, !session.needsLogin {
@@ -56,6 +61,7 @@ final class NativeConversation {
         // Asynchronous requests may follow. They run also after the client has gone.
         guard transport.isGone else { throw error }
       }
+      visit?.end()
       if let publication { try stream(publication, decimalsAsDoubles: request.flags.contains(.decimalsAsDoubles)) }
       return publication == nil && !session.mustClose
     } catch {
@@ -79,17 +85,20 @@ final class NativeConversation {
       transport: .dolphindb, action: action, peer: session.peer, user: session.context.user, text: text)
     if case .error(let line) = answer {
       let words = line.split(separator: " ", maxSplits: 2)
-      record.error = words.count > 1 && words[1] == "error:" ? String(words[0]) : "login"
+      record.error = words.count > 1 && words[1] == "error:" ? String(words[0]) : line.hasPrefix("<") ? "io" : "login"
     }
     port.server.requests.add(record, since: start)
   }
 
-  private func send(_ answer: WireAnswer) throws { try answer.write(session: Int64(session.peer.id), to: writer) }
+  private func send(_ answer: WireAnswer) throws {
+    try awaitNode()
+    try answer.write(session: Int64(session.peer.id), to: writer)
+  }
 
   func failure(_ error: any Error) -> WireAnswer {
     // Clients look for this text as it is.
     if (error as? KernelError)?.text == RemoteLogins.failure.text { return .error(RemoteLogins.failure.text) }
-    return WireAnswer(error, in: session.context.sources)
+    return Self.inCluster(WireAnswer(error, in: session.context.sources))
   }
 
   /// The value of a function or of metacode among the arguments.
@@ -112,7 +121,7 @@ final class NativeConversation {
     do {
       if let answer = try answerLogin(request) { return answer }
       guard request.isNumbered, !request.flags.contains(.streaming) else { return attempt(request) }
-      return try port.answers.answer(request, of: session.context.user) { attempt(request) }
+      return try port.answers.answer(request, of: session.context.user, isFinal: Self.isFinal) { attempt(request) }
     } catch { return failure(error) }
   }
 
@@ -167,6 +176,7 @@ final class NativeConversation {
   /// The name in a request may be any expression whose value is a function.
   private func function(_ name: String, _ request: WireRequest, in context: SessionContext) throws -> Function {
     if name == "publishTable" { return publishTable(request) }
+    if name == "getSubscriptionTopic" { try prepareTopic(for: request, in: context) }
     if !context.globals.isDefined(name), let function = context.function(named: name) { return function }
     if SessionContext.isIdentifier(name), !context.globals.isDefined(name) { throw Self.unknownFunction(name) }
     try context.run(name, name: "function")

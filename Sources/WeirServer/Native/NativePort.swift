@@ -14,16 +14,21 @@ final class NativePort: Sendable {
   /// The salts of SCRAM are derived from it.
   let secret: [UInt8]
   private let key = Mutex<LoginKey?>(nil)
+  private let controller: NativePort?
 
-  init(_ server: WorkspaceServer) {
+  /// - Parameter controller: the main port, for the port of a node. A client may repeat a request on any of them.
+  init(_ server: WorkspaceServer, beside controller: NativePort? = nil) {
     self.server = server
-    (answers, jobs) = (AnswerLedger(clock: server.site.host.clock), ConsoleJobs.of(server.site))
-    secret = ScramExchange.randomBytes(server.site.host.entropy)
+    self.controller = controller
+    answers = controller?.answers ?? AnswerLedger(clock: server.site.host.clock)
+    jobs = ConsoleJobs.of(server.site)
+    secret = controller?.secret ?? ScramExchange.randomBytes(server.site.host.entropy)
   }
 
   /// The key is generated at the first use, which takes about 0.1 s.
   func loginKey() throws -> LoginKey {
-    try key.withLock { key in
+    if let controller { return try controller.loginKey() }
+    return try key.withLock { key in
       let known = try key ?? LoginKey()
       key = known
       return known

@@ -1,6 +1,7 @@
 import NIOCore
 import Synchronization
 import Weir
+import WeirCluster
 import WeirRuntime
 
 /// Serves one site on the ports of `weir serve`.
@@ -20,8 +21,23 @@ package final class WorkspaceServer: Sendable {
   }
   private let tlsFailures = Mutex<(count: Int, nextReport: Int64)>((0, .min))
 
-  package init(_ site: Site, _ resources: ServerResources, moduleDirectories: [String]) {
+  /// The gate of the node whose site is served; nil for a single server, and for a controller.
+  let gate: NodeGate?
+  /// The ports of the nodes, on a controller; else nil.
+  package let nodePorts: NodePorts?
+
+  package init(
+    _ site: Site, _ resources: ServerResources, moduleDirectories: [String], nodePorts: NodePorts? = nil,
+    gate: NodeGate? = nil
+  ) {
     (self.site, self.resources, self.moduleDirectories) = (site, resources, moduleDirectories)
+    self.nodePorts = nodePorts
+    self.gate = gate
+  }
+
+  /// A server for a node of the cluster that this one controls.
+  func server(behind gate: NodeGate) -> WorkspaceServer {
+    WorkspaceServer(gate.site, resources, moduleDirectories: moduleDirectories, gate: gate)
   }
 
   /// Begins to accept connections.
@@ -32,11 +48,12 @@ package final class WorkspaceServer: Sendable {
       try encrypt(channel)
       try nativePort.accept(channel)
     }
+    try nodePorts?.serve(beside: nativePort)
     let restPort = RestPort(self)
     try rest?.serveHTTP(after: { [self] in try encrypt($0) }, { RestResponder(restPort, $0, $1) })
   }
 
-  private func encrypt(_ channel: any Channel) throws {
+  func encrypt(_ channel: any Channel) throws {
     guard let tls = resources.tls else { return }
     let client = channel.remoteAddress?.ipAddress ?? "a client"
     try channel.pipeline.syncOperations.addHandler(TLSHandler(server: tls) { [self] in noteTLSFailure($0, of: client) })
@@ -66,19 +83,20 @@ package final class WorkspaceServer: Sendable {
   /// - Returns: false when the server stops, so that the request must not run.
   func noteBeginning(of session: RemoteSession) -> Bool {
     running.withLock { $0[ObjectIdentifier(session)] = session }
-    return !resources.isStopping
+    return !resources.isStopping && gate?.isClosed != true
   }
 
   func noteEnd(of session: RemoteSession) { running.withLock { $0[ObjectIdentifier(session)] = nil } }
 
-  private func stopRequestsOfEndedUsers() {
+  func stopRequestsOfEndedUsers() {
     for session in running.withLock({ Array($0.values) }) where session.endedUser != nil { session.cancel() }
   }
 
   /// Closes the ports, cancels the running requests and closes the connections. The site stays open.
   package func stop() {
-    resources.shutDown(within: 1500, grace: 300) {
-      for session in running.withLock({ Array($0.values) }) { session.close() }
-    }
+    nodePorts?.shutDown()
+    resources.shutDown(within: 1500, grace: 300, cancel: closeRunningSessions)
   }
+
+  func closeRunningSessions() { for session in running.withLock({ Array($0.values) }) { session.close() } }
 }

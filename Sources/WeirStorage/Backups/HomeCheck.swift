@@ -70,7 +70,8 @@ package final class HomeCheck {
     let names = path.split(separator: "/")
     guard let name = names.last, let folder = names.first else { return nil }
     if path == "catalogs" || path == "accounts" { return .manifest }
-    guard names.count > 2, folder == "wide" || folder == "persistence" else { return nil }
+    guard names.count > 2, folder == "wide" || folder == "persistence" || folder == "raft" else { return nil }
+    if folder == "raft", name == "snapshot" { return .manifest }
     if name == "schema" || name == "table" { return .manifest }
     return name != "index.log" && (name.hasSuffix(".log") || name.hasSuffix(".rows")) ? .log : nil
   }

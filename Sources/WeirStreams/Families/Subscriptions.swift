@@ -92,7 +92,10 @@ extension StreamCatalog {
       let table = try SubscriptionArguments.streamTable(name, call.session)
       let topic = AnyVector(capacity: 2)
       let hub = try StreamHub.of(call.session)
-      topic.push(.string(hub.topic(name, try call.string(1, default: ""), at: nil, call.session.site)))
+      let action = try call.string(1, default: "")
+      let served = call.session.peer == nil ? nil : call.session.servedSite
+      let published = served.map { StreamHub.topic(name, action, publisher: $0.address) }
+      topic.push(.string(published ?? hub.topic(name, action, at: nil, call.session.site)))
       topic.push(.vector(try StringVector(table.columnNames)))
       return .vector(topic)
     },

@@ -28,6 +28,7 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
   private var kept: ArraySlice<MessageBlock> = []
   private var isWaiting = false
   private var endReason: String?
+  private var isSilent = false
 
   private static let messageRowsMax = 8192
   private static let keptBlocksMax = 1 << 16
@@ -40,7 +41,8 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
     namedAddress = "\(try call.string(0)):\(try call.int(1))"
     tableName = try call.string(2)
     actionName = call.has(3) && !call[3].isVoid ? try call.string(3) : ""
-    topic = StreamHub.topic(tableName, actionName, publisher: StreamHub.publisher(session.site))
+    let publisher = session.servedSite?.address ?? StreamHub.publisher(session.site)
+    topic = StreamHub.topic(tableName, actionName, publisher: publisher)
     guard !topic.utf8.contains(UInt8(ascii: ",")) else { throw call.invalid(3, "must not contain a comma") }
     table = try SubscriptionArguments.streamTable(tableName, session)
     filter = try SubscriptionArguments.filter(call, 5, hub.filterColumn(of: table)).map(FilterRunner.init)
@@ -48,8 +50,9 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
     guard wanted >= MessageBlock.latest || wanted == MessageBlock.earliest else {
       throw call.invalid(4, "must be the offset of a row, -1 for the next row or -3 for the first one, got \(wanted)")
     }
+    let stored = (table.replicator as? any ReplicaHistory)?.firstStoredOffset
     try table.observe(with: self) { rows in
-      let first = try StreamHub.firstOffset(wanted, of: table, rows)
+      let first = try StreamHub.firstOffset(wanted, of: table, rows, stored: stored)
       monitor.withLock {
         (offset, endOffset) = (first, rows.firstOffset + rows.rowCount)
         if rows.dropsRows, let block = MessageBlock(rows, from: max(first, rows.firstOffset)) { keep(block) }
@@ -79,6 +82,18 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
       monitor.wakeAll()
     }
   }
+
+  /// Ends the subscription without an error message, so that the client looks for another publisher. It only wakes the
+  /// thread of the connection, which calls `end`.
+  package func withdraw() {
+    monitor.withLock {
+      isSilent = true
+      endReason = endReason ?? "Another node publishes the table."
+      monitor.wakeAll()
+    }
+  }
+
+  package var isWithdrawn: Bool { monitor.withLock { isSilent } }
 
   /// The rows that pass the filter: a tuple of columns, or a table after a filter function; nil for none.
   /// - Parameters:
@@ -119,6 +134,12 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
     let rows = table.snapshot
     if wanted.lowerBound >= rows.firstOffset { return MessageBlock(rows, wanted, columnCount: rows.names.count) }
     if let oldest, oldest.offsets.contains(wanted.lowerBound) { return oldest.clamped(to: wanted) }
+    if let history = table.replicator as? any ReplicaHistory,
+      let columns = try history.storedRows(from: wanted.lowerBound, rowsMax: wanted.count),
+      let count = columns.first?.count
+    {
+      return MessageBlock(names: rows.names, columns: columns, offsets: wanted.lowerBound..<wanted.lowerBound + count)
+    }
     let files = (table.sink as? TablePersistence)?.files
     guard let stored = try files?.rows(from: wanted.lowerBound, rowsWanted: wanted.count) else {
       throw MessageBlock.gone(wanted.lowerBound, first: rows.firstOffset)

@@ -39,6 +39,15 @@ package protocol PublishingNetwork: SiteNetwork {
   func offsetStore(_ table: String, _ action: String, at site: Site) -> (any OffsetStore)?
 }
 
+/// The replicator of a table whose earlier rows are on the disk of its node. Callers hold no lock of the table.
+package protocol ReplicaHistory {
+  /// The offset of the first row on disk; nil while there is none.
+  var firstStoredOffset: Int? { get }
+  /// The stored rows from an offset on, one vector per column; nil where that row is not on disk.
+  /// - Throws: `.io`
+  func storedRows(from offset: Int, rowsMax: Int) throws -> [Vector]?
+}
+
 /// A subscription as its publisher knows it.
 package struct TableSubscriber {
   package let tableName: String

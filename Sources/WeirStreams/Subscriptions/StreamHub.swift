@@ -183,11 +183,12 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   }
 
   /// The offset of the first row for a subscriber that asks for `offset`.
+  /// - Parameter stored: the first offset in the files of a replicated table.
   /// - Throws: `.value` when that row is not there.
-  static func firstOffset(_ offset: Int, of table: Table, _ rows: TableSnapshot) throws -> Int {
+  static func firstOffset(_ offset: Int, of table: Table, _ rows: TableSnapshot, stored: Int? = nil) throws -> Int {
     let end = rows.firstOffset + rows.rowCount
     let files = (table.sink as? TablePersistence)?.files
-    let available = min(rows.firstOffset, files?.offsets.lowerBound ?? rows.firstOffset)
+    let available = min(rows.firstOffset, files?.offsets.lowerBound ?? stored ?? rows.firstOffset)
     let first = offset == MessageBlock.latest ? end : offset == MessageBlock.earliest ? available : offset
     guard first >= available else { throw MessageBlock.gone(first, first: available) }
     guard first <= end else {

@@ -15,6 +15,7 @@ package final class AnswerLedger: @unchecked Sendable {
     let awaitsOriginal: Bool
     /// Nil while the request runs.
     var answer: [UInt8]?
+    var isForgotten = false
     var endNanoseconds = Int64.max
 
     init(_ sequence: Int) { (number, awaitsOriginal) = (abs(sequence), sequence < 0) }
@@ -34,13 +35,23 @@ package final class AnswerLedger: @unchecked Sendable {
   package init(clock: any Clock) { self.clock = clock }
 
   /// Runs a numbered request, or waits for its earlier run and gives the answer of that.
+  /// - Parameter isFinal: whether an answer is kept. If not, a repetition of the request runs again.
   /// - Throws: `.interrupted` while it waits.
-  package func answer(_ request: WireRequest, of user: String, run: () -> WireAnswer) throws -> WireAnswer {
+  package func answer(
+    _ request: WireRequest, of user: String, isFinal: (WireAnswer) -> Bool = { _ in true }, run: () -> WireAnswer
+  ) throws -> WireAnswer {
     let entry = Entry(request.sequence)
-    if let earlier = try monitor.withLock({ try begin(entry, Client(user: user, id: request.clientID)) }) {
-      return .recorded(earlier)
-    }
+    let client = Client(user: user, id: request.clientID)
+    if let earlier = try monitor.withLock({ try begin(entry, client) }) { return .recorded(earlier) }
     let answer = run()
+    guard isFinal(answer) else {
+      monitor.withLock {
+        entries[client]?.removeAll { $0 === entry }
+        entry.isForgotten = true
+        monitor.wakeAll()
+      }
+      return answer
+    }
     var recorded = Array(" 0 1\n\(AnswerLedger.lostAnswer)\n".utf8)
     defer {
       monitor.withLock {
@@ -66,10 +77,10 @@ package final class AnswerLedger: @unchecked Sendable {
       entries[client] = (entries[client] ?? []).suffix(AnswerLedger.entriesPerClient - 1) + [entry]
       return nil
     }
-    while earlier.answer == nil {
+    while earlier.answer == nil, !earlier.isForgotten {
       try Interruption.explaining { () throws(WaitFailure) in try monitor.waitInterruptibly(for: "an earlier request") }
     }
-    return earlier.answer
+    return try earlier.answer ?? begin(entry, client)
   }
 
   /// Forgets old answers, and the clients that were idle longest when there are too many.
