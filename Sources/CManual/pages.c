@@ -38,6 +38,9 @@ static const WeirManualPage pages[] = {
   {"failover", (const unsigned char[]){
 #embed "../../docs/failover.md" suffix(, 0)
   }},
+  {"failover-clients", (const unsigned char[]){
+#embed "../../docs/failover-clients.md" suffix(, 0)
+  }},
   {"meters", (const unsigned char[]){
 #embed "../../docs/meters.md" suffix(, 0)
   }},
