@@ -3,7 +3,7 @@ import WeirTables
 
 /// The declared type of a class attribute: `name :: type`.
 package struct AttributeType: Sendable {
-  enum Kind: Sendable {
+  package enum Kind: Sendable {
     /// `ANY`: accepts every value.
     case any
     /// `INT`, `DECIMAL64(3)`.
@@ -16,9 +16,14 @@ package struct AttributeType: Sendable {
     case instance(String)
   }
 
-  let kind: Kind
+  package let kind: Kind
   /// The type as written in the class.
   package let text: String
+
+  package init(_ kind: Kind, text: String) {
+    self.kind = kind
+    self.text = text
+  }
 
   /// - Throws: `.type` when the words name neither a type nor a class that `isClass` knows.
   init(_ name: TypeName, isClass: (String) -> Bool) throws {
@@ -62,7 +67,7 @@ package struct AttributeType: Sendable {
 
   /// `value` as the attribute keeps it: numbers go into numbers of another width, nothing else changes its type.
   /// - Throws: `.type` when it does not go into the attribute.
-  func converted(_ value: consuming Cell, attribute: String) throws -> Cell {
+  package func converted(_ value: consuming Cell, attribute: String) throws -> Cell {
     switch kind {
     case .any: return value
     case .scalar(let type, let scale):

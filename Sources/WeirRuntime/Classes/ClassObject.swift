@@ -26,6 +26,7 @@ package final class ClassObject: Function, @unchecked Sendable {
     constructorParameters: FunctionParameters
   ) {
     self.definition = definition
+    ownName = definition.name.text
     self.base = base
     self.attributes = (base?.attributes ?? []) + attributes
     methods = base?.methods ?? [:]
@@ -36,11 +37,14 @@ package final class ClassObject: Function, @unchecked Sendable {
   func setConstructor(_ function: ScriptFunction) { constructor = function }
 
   /// The name without its module.
-  package var ownName: String {
-    String(name[(name.lastIndex(of: ":").map { name.index(after: $0) } ?? name.startIndex)...])
-  }
+  package let ownName: String
 
-  func index(ofAttribute name: String) -> Int? { attributes.firstIndex { $0.name == name } }
+  /// `CEPMonitor`, the base class of monitors. It has no members, so all sessions share it.
+  static let monitorBase = ClassObject(
+    ClassDefinition(name: Identifier("CEPMonitor", span: .none), base: nil, attributes: [], methods: []),
+    name: "CEPMonitor", base: nil, attributes: [], constructorParameters: FunctionParameters([]))
+
+  package func index(ofAttribute name: String) -> Int? { attributes.firstIndex { $0.name == name } }
 
   /// The names that can stand behind the dot of an instance.
   var memberNames: [String] { attributes.map(\.name) + methodNames }
@@ -89,7 +93,13 @@ enum ReceiverCall {
 package final class BoundMethod: Function, @unchecked Sendable {
   // Unchecked: as `Function`.
   let method: ScriptFunction
-  let instance: InstanceObject
+  package let instance: InstanceObject
+
+  /// The same method of another instance of the class.
+  package func bound(to other: InstanceObject) -> BoundMethod {
+    precondition(other.classObject === instance.classObject, "a method is bound to an instance of another class")
+    return BoundMethod(method, other)
+  }
 
   init(_ method: ScriptFunction, _ instance: InstanceObject) {
     self.method = method

@@ -9,6 +9,8 @@ package final class InstanceObject: HeapObject, InstanceRepresentable, @unchecke
   let fields: UnsafeMutablePointer<Cell>
   /// The text that the class's method gave, during the display of the instance.
   private var ownText: String?
+  /// Set when this object only stands for an instance of another session.
+  @exclusivity(unchecked) package private(set) var proxy: (any InstanceProxy)?
 
   /// - Throws: errors of default values.
   init(_ classObject: ClassObject, _ session: SessionContext) throws {
@@ -20,6 +22,23 @@ package final class InstanceObject: HeapObject, InstanceRepresentable, @unchecke
       let value = try attribute.initial.map { $0.value.copiedForAssignment() } ?? attribute.type.initial()
       fields[index] = try attribute.type.converted(value, attribute: attribute.name)
     }
+  }
+
+  /// An instance whose constructor does not run.
+  /// - Parameter value: gives the attribute at an index, already in its declared type.
+  package init(_ classObject: ClassObject, fields value: (Int) throws -> Cell) rethrows {
+    self.classObject = classObject
+    let count = classObject.attributes.count
+    fields = .allocate(capacity: max(count, 1))
+    for index in 0..<count { (fields + index).initialize(to: .missing) }
+    for index in 0..<count { fields[index] = try value(index) }
+  }
+
+  /// An object whose members `proxy` reads and writes. No method of the class runs on it.
+  package static func standing(for proxy: any InstanceProxy, of classObject: ClassObject) -> InstanceObject {
+    let instance = InstanceObject(classObject) { _ in .void }
+    instance.proxy = proxy
+    return instance
   }
 
   /// Another instance with the same values.
@@ -37,14 +56,14 @@ package final class InstanceObject: HeapObject, InstanceRepresentable, @unchecke
 
   package func copiedForAssignment() -> Cell { cell }
 
-  package func method(_ name: String) -> ScriptFunction? { classObject.methods[name] }
+  package func method(_ name: String) -> ScriptFunction? { proxy == nil ? classObject.methods[name] : nil }
 
   /// The method as a function bound to this instance.
   package func bound(_ name: String) -> Function? { method(name).map { BoundMethod($0, self) } }
 
   /// Assigns an attribute.
   /// - Throws: `.type` when the value does not go into it.
-  func assign(_ index: Int, _ value: consuming Cell) throws {
+  package func assign(_ index: Int, _ value: consuming Cell) throws {
     let attribute = classObject.attributes[index]
     fields[index] = try attribute.type.converted(value, attribute: attribute.name)
   }
@@ -54,7 +73,7 @@ package final class InstanceObject: HeapObject, InstanceRepresentable, @unchecke
     guard let index = classObject.index(ofAttribute: name) else {
       throw unknown(name, "attribute", classObject.attributes.map(\.name))
     }
-    return fields[index].copy()
+    return try proxy?.member(name) ?? fields[index].copy()
   }
 
   /// Assigns an attribute from outside of the class.
@@ -63,11 +82,13 @@ package final class InstanceObject: HeapObject, InstanceRepresentable, @unchecke
     guard let index = classObject.index(ofAttribute: name) else {
       throw unknown(name, "attribute", classObject.attributes.map(\.name))
     }
+    if let proxy { return try proxy.assign(name, value) }
     try assign(index, value.copiedForAssignment())
   }
 
   /// `a.name`: the value of an attribute, or a method bound to the instance.
   package func member(_ name: String) throws -> Cell {
+    if let proxy { return try proxy.member(name) }
     if let index = classObject.index(ofAttribute: name) { return fields[index].copy() }
     if let method = classObject.methods[name] { return .function(BoundMethod(method, self)) }
     throw unknown(name, "attribute or method", classObject.memberNames)
@@ -100,6 +121,13 @@ package final class InstanceObject: HeapObject, InstanceRepresentable, @unchecke
   package var className: String { classObject.name.contains("::") ? classObject.name : "::" + classObject.name }
   package var fieldNames: [String] { classObject.attributes.map(\.name) }
   package func field(at index: Int) -> Cell { fields[index].copy() }
+}
+
+/// Access to an instance that another session owns, such as a monitor of an event engine. Values are copied.
+package protocol InstanceProxy: AnyObject {
+  /// An attribute, or a function that calls the method in the owner's session.
+  func member(_ name: String) throws -> Cell
+  func assign(_ name: String, _ value: borrowing Cell) throws
 }
 
 extension Cell {

@@ -36,6 +36,7 @@ extension Lowerer {
       name.isQualified
       ? qualifiedFunction(name, at: span) : function(named: name.text).map { ConstantNode(.function($0), span: span) }
     if let base = (node as? ConstantNode)?.value.function as? ClassObject { return base }
+    if name.text == ClassObject.monitorBase.name { return .monitorBase }
     report(ScriptError(.name, "there is no class `\(name.text)` to derive from", at: span))
     return nil
   }
@@ -53,6 +54,7 @@ extension Lowerer {
       do {
         let type = try AttributeType(attribute.type) {
           $0 == definition.name.text || function(named: $0) is ClassObject || classNames.contains($0)
+            || $0 == ClassObject.monitorBase.name
         }
         return .init(name: name.text, type: type, initial: attribute.defaultValue.flatMap { constantValue($0) })
       } catch {

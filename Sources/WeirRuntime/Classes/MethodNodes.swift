@@ -94,9 +94,9 @@ final class MethodCallNode: Node {
 
   /// An attribute that holds a function, or a function such as `setAttr` that takes the instance.
   private func callMember(_ instance: InstanceObject, _ value: borrowing Cell, _ frame: Frame) throws -> Cell {
-    if let index = instance.classObject.index(ofAttribute: name) {
+    if instance.classObject.index(ofAttribute: name) != nil || instance.classObject.methods[name] != nil {
       return try DynamicCallNode(
-        ConstantNode(instance.field(at: index), span: span), arguments, fallback: nil, span: span
+        ConstantNode(try instance.member(name), span: span), arguments, fallback: nil, span: span
       ).eval(frame)
     }
     if let function { return try call(function, value, frame) }

@@ -110,6 +110,8 @@ package final class Builtin: @unchecked Sendable {
   package let running: RunningForm?
   /// The parameters whose texts become names of databases on disk: later statements may write `catalog.schema.table`.
   @exclusivity(unchecked) package private(set) var namesSchemas: [String] = []
+  /// The parameter that takes `x` of `x.f(…)`, where that is not the first one.
+  @exclusivity(unchecked) package private(set) var receiver: String?
   /// Whether a script may define a function of this name, which many do.
   @exclusivity(unchecked) package private(set) var givesWay = false
   /// Whether `pivot by` calls the function with the pivoted matrix instead of the source columns.
@@ -169,6 +171,12 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `namesSchemas`.
   package func namingSchemas(_ parameters: String...) -> Builtin {
     namesSchemas = parameters
+    return self
+  }
+
+  /// Sets `receiver`.
+  package func receiving(as parameter: String) -> Builtin {
+    receiver = parameter
     return self
   }
 

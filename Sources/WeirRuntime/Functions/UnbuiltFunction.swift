@@ -66,6 +66,10 @@ package final class UnbuiltNames: Sendable {
   /// `mysql::connect`; nil where no plug-in has the module's name.
   func function(_ name: String, ofPlugIn module: String) -> UnbuiltFunction? {
     guard UnbuiltNames.words(plugIns.lowercased()).contains(module.lowercased()) else { return nil }
-    return UnbuiltFunction(name: "\(module)::\(name)", advice: "it belongs to a plug-in, and there are no plug-ins")
+    let advice =
+      ["Backtest", "MatchingEngineSimulator"].contains(module)
+      ? "backtests run on bars of stocks and futures, with `Backtest::createBacktester`"
+      : "it belongs to a plug-in, and there are no plug-ins"
+    return UnbuiltFunction(name: "\(module)::\(name)", advice: advice)
   }
 }

@@ -211,6 +211,9 @@ extension SessionContext {
 
   private func receivedClass(_ definition: ClassDefinition) -> Function? {
     let lowerer = Lowerer(session: self)
+    // Its methods may name tables that are shared later, and methods of classes that are not lowered yet.
+    lowerer.allowsLateNames = true
+    for other in receivedClasses.values { lowerer.announce(other) }
     lowerer.announce(definition)
     _ = lowerer.defineClass(definition, Scope(enclosing: nil, isTopLevel: true), at: definition.name.span)
     arrivals[definition.name.text] = definition.name.span

@@ -289,6 +289,10 @@ extension Lowerer {
       return MethodCallNode(
         lower(target, scope), method.text, argumentNodes(arguments, scope), function: function, hint: hint, span: span)
     }
+    if let receiver = (function(named: method.text) as? BuiltinFunction)?.declaration.receiver, !method.isQualified {
+      let last = Argument(keyword: Identifier(receiver, span: target.span), value: target)
+      return call(Expression(.name(method), span: span), arguments + [last], scope, at: span)
+    }
     return call(Expression(.name(method), span: span), [Argument(value: target)] + arguments, scope, at: span)
   }
 

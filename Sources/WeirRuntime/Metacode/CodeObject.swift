@@ -10,8 +10,11 @@ package final class CodeObject: HeapObject, TextRepresentable, @unchecked Sendab
   package let variables: CapturedVariables
   /// How many pieces of metacode are put together one around the other.
   let depth: Int
+  /// The `< … >` that made this code; nil for code that functions or macros have assembled.
+  package let literal: CodeLiteral?
 
-  package init(_ content: Metacode, variables: CapturedVariables = [:], depth: Int = 0) {
+  package init(_ content: Metacode, variables: CapturedVariables = [:], depth: Int = 0, literal: CodeLiteral? = nil) {
+    self.literal = literal
     self.content = content
     self.variables = variables
     self.depth = depth

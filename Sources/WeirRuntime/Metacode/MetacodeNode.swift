@@ -1,6 +1,14 @@
 import WeirSyntax
 import WeirTables
 
+/// The identity of one `< … >` in a script. All code that it makes has the same tree.
+package final class CodeLiteral: Sendable {
+  /// The captured names that are attributes of the class around it.
+  package let attributeNames: Set<String>
+
+  init(attributeNames: Set<String>) { self.attributeNames = attributeNames }
+}
+
 /// `< … >`: makes the code, with the present values of the local variables that it names and with the columns that its
 /// macros stand for.
 final class MetacodeNode: Node {
@@ -11,6 +19,7 @@ final class MetacodeNode: Node {
   let functions: [(name: String, function: Function)]
   /// The variables behind `_$x` and `_$$x`.
   let macros: [(name: String, node: Node)]
+  private let literal: CodeLiteral?
 
   init(
     _ content: Metacode, captured: [(name: String, place: Place)], functions: [(name: String, function: Function)],
@@ -20,6 +29,8 @@ final class MetacodeNode: Node {
     self.captured = captured
     self.functions = functions
     self.macros = macros
+    let attributes = captured.filter { if case .field = $0.place.kind { true } else { false } }
+    literal = macros.isEmpty ? CodeLiteral(attributeNames: Set(attributes.map(\.name))) : nil
     super.init(span: span)
   }
 
@@ -29,7 +40,7 @@ final class MetacodeNode: Node {
     for (name, place) in captured where !place.cell(frame).pointee.isMissing {
       variables[name] = EmbeddedValue(place.cell(frame).pointee.copy())
     }
-    return .code(CodeObject(try expanded(frame), variables: variables))
+    return .code(CodeObject(try expanded(frame), variables: variables, literal: literal))
   }
 
   private func expanded(_ frame: Frame) throws -> Metacode {

@@ -10,6 +10,20 @@ extension SessionContext {
     try run(code, lowered: { $0.lowerContent(code.content, $1) }) { runnable, frame, _ in try runnable.run(frame) }
   }
 
+  /// Lowers an expression once, as the body of a function with these parameters.
+  /// - Throws: `ScriptError` for an unknown name.
+  package func makeFunction(of expression: Expression, parameters names: [String]) throws -> Function {
+    let definition = FunctionDefinition(
+      name: nil, parameters: names.map { Parameter(name: Identifier($0, span: expression.span)) },
+      body: .expression(expression), span: expression.span,
+      source: sources[expression.span] ?? SourceText(name: "code", text: "", file: SourceLibrary.noFile))
+    let lowerer = Lowerer(session: self)
+    let code = FunctionCode(definition, module: nil)
+    lowerer.lowerBody(definition, into: code, Scope(enclosing: nil, isTopLevel: false))
+    if let error = lowerer.errors.first { throw placeable(error) }
+    return ScriptFunction(name: "", parameters: lowerer.parameters(definition), code: code)
+  }
+
   /// Lowers a part of `code` and runs `body` with it, in a frame that holds the variables of `code`.
   func run<Lowered>(
     _ code: CodeObject, lowered lower: (Lowerer, Scope) -> Lowered, _ body: (Lowered, Frame, Scope) throws -> Cell

@@ -58,9 +58,14 @@ extension SessionContext {
   /// - Throws: `.arguments` for too few or too many arguments, and what the function throws.
   package func callFromOutside(_ function: Function, _ arguments: UnsafeMutablePointer<Cell>, count: Int) throws -> Cell
   {
+    try enterFromOutside { try call(function, arguments, count: count) }
+  }
+
+  /// Prepares the calling thread for `body`, which may call any number of functions.
+  package func enterFromOutside<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
     measureStack()
     defer { leases.end() }
-    return try asTask { try call(function, arguments, count: count) }
+    return try asTask(body)
   }
 
   /// The names that the parser has to know: functions that no variable hides.

@@ -25,7 +25,7 @@ package final class WireReader {
   /// The longest STRING; by default as in DolphinDB.
   @exclusivity(unchecked) var textBytesMax = 256 << 10
   /// The size of the message so far, after decompression.
-  @exclusivity(unchecked) private(set) var consumed = 0
+  @exclusivity(unchecked) package private(set) var consumed = 0
   @exclusivity(unchecked) package var isBigEndian = false
 
   package init(_ source: any WireSource, limit: Int = .max) { (self.source, self.limit) = (source, limit) }
