@@ -1,22 +1,24 @@
 /// An element of an `IndexedHeap`.
-protocol IndexedHeapElement {
+package protocol IndexedHeapElement {
   func precedes(_ other: Self) -> Bool
   /// Tells the element its index, by which it can be removed.
   func didMove(to index: Int)
 }
 
 /// A binary min-heap from which any element can be removed in O(log n).
-struct IndexedHeap<Element: IndexedHeapElement> {
+package struct IndexedHeap<Element: IndexedHeapElement> {
   private(set) var elements: [Element] = []
 
-  var first: Element? { elements.first }
+  package init() {}
 
-  mutating func insert(_ element: Element) {
+  package var first: Element? { elements.first }
+
+  package mutating func insert(_ element: Element) {
     elements.append(element)
     sift(element, from: elements.count - 1)
   }
 
-  mutating func remove(at index: Int) {
+  package mutating func remove(at index: Int) {
     let last = elements.removeLast()
     if index < elements.count { sift(last, from: index) }
   }

@@ -7,7 +7,22 @@ extension EngineBoard {
     let kinds = EngineKind.allCases.filter { kind in engines.contains { $0.engineKind == kind } }
     let tables = AnyVector(capacity: kinds.count)
     for kind in kinds { tables.push(.table(try EngineBoard.table(kind, engines.filter { $0.engineKind == kind }))) }
-    return try DictionaryObject(keys: try StringVector(kinds.map(\.rawValue)), values: tables, isOrdered: true)
+    let others = Dictionary(grouping: allNamed.compactMap { $0 as? any ReportingEngine }, by: \.kindName)
+      .sorted { $0.key < $1.key }
+    for (_, engines) in others { tables.push(.table(try EngineBoard.table(of: try engines.map { try $0.status() }))) }
+    let names = kinds.map(\.rawValue) + others.map(\.key)
+    return try DictionaryObject(keys: try StringVector(names), values: tables, isOrdered: true)
+  }
+
+  /// A table with a row for each dictionary.
+  /// - Precondition: there is at least one, and all have the same keys and types.
+  private static func table(of rows: [DictionaryObject]) throws -> Table {
+    var columns = StatusColumns(try rows.map { try $0.values })
+    let names = try rows[0].keys
+    for index in 0..<names.count {
+      try columns.add(names.text(at: index), columns.rows[0].cell(at: index).elementType) { $0.cell(at: index) }
+    }
+    return try columns.table()
   }
 
   private static func table(_ kind: EngineKind, _ engines: [StreamEngine]) throws -> Table {

@@ -271,7 +271,7 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
     return rows
   }
 
-  private static func converted(_ column: Vector, like model: Vector) throws -> Vector {
+  static func converted(_ column: Vector, like model: Vector) throws -> Vector {
     if column.type == model.type, column.scale == model.scale, column.storage == model.storage { return column }
     let converted = try model.emptyLike(capacity: column.count)
     try converted.append(contentsOf: column)
@@ -379,6 +379,11 @@ final class EngineInput: HeapObject, RowTarget, TextRepresentable, @unchecked Se
   func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
   func columnShape() throws -> TableSnapshot { engine.shape(ofInput: index) }
   func append(_ columns: [Vector]) throws -> Int { try engine.append(columns, input: index) }
+}
+
+extension StreamEngine: NamedEngine {
+  var kindName: String { engineKind.rawValue }
+  var usesClock: Bool { core.usesClock }
 }
 
 extension StreamEngine: NamedObject {

@@ -67,7 +67,7 @@ extension Call {
     return (0..<tuple.count).map { codeText(tuple.cell(at: $0)) }.joined(separator: ", ")
   }
 
-  func engineName() throws -> String {
+  package func engineName() throws -> String {
     let place = index(of: "name")
     let name = try string(place)
     let isLetter = { (byte: UInt8) in UInt8(ascii: "a")...UInt8(ascii: "z") ~= byte | 0x20 }
@@ -94,6 +94,7 @@ extension Call {
     to handler: Function, asTable: Bool, names: [String], timing: EngineOutput.Timing = .none
   ) throws -> EngineOutput {
     try session.checkArgumentCount(handler, 1)
+    let handler = session.scope?.confined(handler) ?? handler
     let home = SessionFactory.engineHelper(of: session, output: session.output)
     return EngineOutput(
       to: try PortableCall(sharing: handler, of: session).makeFunction(in: home), in: home, asTable: asTable,
@@ -101,7 +102,7 @@ extension Call {
   }
 
   /// - Throws: `.type` for what takes no rows.
-  func target(_ place: Int) throws -> any RowTarget {
+  package func target(_ place: Int) throws -> any RowTarget {
     guard let target = self[place].rowTarget else { throw expected(place, "a table") }
     return target
   }
@@ -109,33 +110,33 @@ extension Call {
   // MARK: Arguments by name
 
   /// Whether the function has the parameter and the call a value for it.
-  func isGiven(_ parameter: String) -> Bool {
+  package func isGiven(_ parameter: String) -> Bool {
     hasParameter(parameter) && has(index(of: parameter)) && !self[index(of: parameter)].isVoid
   }
 
-  func flag(_ parameter: String, default fallback: Bool = false) throws -> Bool {
+  package func flag(_ parameter: String, default fallback: Bool = false) throws -> Bool {
     hasParameter(parameter) ? try bool(index(of: parameter), default: fallback) : fallback
   }
 
   /// Nil for a number that is left out, or null.
-  func number(_ parameter: String) throws -> Int? {
+  package func number(_ parameter: String) throws -> Int? {
     let place = index(of: parameter)
     return isGiven(parameter) && !self[place].isNull ? try int(place) : nil
   }
 
   /// The columns of a table of any kind, without rows.
-  func shape(_ parameter: String) throws -> TableSnapshot {
+  package func shape(_ parameter: String) throws -> TableSnapshot {
     let shape = try target(index(of: parameter)).columnShape()
     return try TableSnapshot(names: shape.names, columns: shape.columns.map { $0.slice(0, 0) })
   }
 
   /// The indices of the columns that an argument names; none where it is left out.
-  func columns(_ parameter: String, of shape: TableSnapshot) throws -> [Int] {
+  package func columns(_ parameter: String, of shape: TableSnapshot) throws -> [Int] {
     isGiven(parameter) ? try strings(index(of: parameter)).map { try Table.require($0, in: shape) } : []
   }
 
   /// Metacode, or a tuple of it.
-  func metacode(_ parameter: String) throws -> [CodeObject] {
+  package func metacode(_ parameter: String) throws -> [CodeObject] {
     let place = index(of: parameter)
     return try metacode(self[place], place)
   }
@@ -152,7 +153,7 @@ extension Call {
   }
 
   /// Metacode of one condition; nil where it is left out.
-  func condition(_ parameter: String) throws -> CodeObject? {
+  package func condition(_ parameter: String) throws -> CodeObject? {
     guard isGiven(parameter) else { return nil }
     let codes = try metacode(parameter)
     guard codes.count == 1 else { throw expected(index(of: parameter), "metacode of one condition") }

@@ -131,7 +131,7 @@ extension StreamCatalog {
         "t = table(1:0, [`x], [INT]); createReactiveStateEngine(`found, <cumsum(x)>, t, table(1:0, [`total], [LONG]))\n"
           + "engine = getStreamEngine(`found); dropStreamEngine(`found); typestr(engine)",
         gives: "RESOURCE")
-    ) { call in .engine(try EngineBoard.of(call.session).engine(try call.string(0))) },
+    ) { call in try EngineBoard.of(call.session).named(try call.string(0)).copiedForAssignment() },
     Builtin(
       "dropStreamEngine(name)", aliases: ["dropAggregator"],
       summary: "Takes the name of a stream engine away and lets its states go.",
@@ -147,12 +147,12 @@ extension StreamCatalog {
       "getStreamEngineList()", summary: "The stream engines: type, name and user.",
       example: Example("exec count(*) from getStreamEngineList()", gives: "0")
     ) { call in
-      let engines = EngineBoard.of(call.session).all
+      let engines = EngineBoard.of(call.session).allNamed
       return .table(
         try Table(
           names: ["engineType", "engineName", "user"],
           columns: [
-            try StringVector(engines.map(\.engineKind.rawValue)), try StringVector(engines.map(\.name)),
+            try StringVector(engines.map(\.kindName)), try StringVector(engines.map(\.name)),
             try StringVector(engines.map(\.user)),
           ]))
     },

@@ -176,7 +176,9 @@ enum SubscriptionArguments {
   private static func handler(_ call: borrowing Call, needsOffset: Bool) throws -> MessageHandler {
     if let function = call[Place.handler].function {
       try call.session.checkArgumentCount(function, needsOffset ? 2 : 1)
-      return .function(try PortableCall(sharing: function, of: call.session))
+      let isMethod = ((function as? PartialFunction)?.target ?? function) is BoundMethod
+      let handler = isMethod ? call.session.scope?.confined(function) ?? function : function
+      return .function(try PortableCall(sharing: handler, of: call.session))
     }
     guard call[Place.handler].rowTarget != nil else { throw call.expected(Place.handler, "a function or a table") }
     guard !needsOffset || call[Place.handler].engine != nil else {

@@ -19,6 +19,8 @@ final class HandlerRunner: @unchecked Sendable {
   private let session: SessionContext
   private let source: Table
   private var handlerFunction: Function?
+  /// Whether the handler is an engine that may run scripts, which `cancellation` has to stop.
+  private let feedsScripts: Bool
 
   /// - Parameter notify: gets what the handler prints.
   init(
@@ -27,6 +29,7 @@ final class HandlerRunner: @unchecked Sendable {
   ) {
     (handler, filter, options) = (request.handler, request.filter.map(FilterRunner.init), request.options)
     source = request.table
+    feedsScripts = if case .target(let value) = handler { value.cell.rowTarget is any ReportingEngine } else { false }
     self.session = SessionFactory(inheriting: session).makeSession(
       at: session.site, output: HandlerOutput(topic, subscriber: session, notify), cancellation: cancellation)
   }
@@ -57,6 +60,8 @@ final class HandlerRunner: @unchecked Sendable {
     case .target(let value):
       if options.needsOffset, let engine = value.cell.engine {
         _ = try engine.append(block.columns, message: Int64(block.offsets.upperBound - 1))
+      } else if feedsScripts {
+        _ = try session.asTask { try value.cell.rowTarget?.append(block.columns) }
       } else {
         _ = try value.cell.rowTarget?.append(block.columns)
       }

@@ -1,0 +1,138 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The task that wakes the engines of a site at their `wakeTime`.
+final class EngineClock: @unchecked Sendable {
+  // Unchecked: everything that changes is read and written under the monitor.
+  typealias Waking = @Sendable (any NamedEngine) throws -> Void
+
+  private let monitor = Monitor()
+  private let host: Host
+  /// Writes lines for the person at the terminal.
+  private let notify: @Sendable (String) -> Void
+  private var alarms: [ObjectIdentifier: Alarm] = [:]
+  /// The alarms that have a time.
+  private var order = IndexedHeap<Alarm>()
+  private var alarmCount = 0
+  private var task: (any RunningThread)?
+  /// Stops the scripts that a wake runs.
+  private let cancellation = Cancellation()
+  private var isEnding = false
+
+  /// A time at which an engine is not overdue yet. It is corrected when it comes first and the engine's is later.
+  private final class Alarm: IndexedHeapElement {
+    let engine: any NamedEngine
+    let waking: Waking
+    /// Orders engines of one name, which inner boards have.
+    let number: Int
+    var time: Int64?
+    var index = 0
+    /// Whether an error of a wake was reported.
+    var hasFailed = false
+
+    init(_ engine: any NamedEngine, _ waking: @escaping Waking, number: Int) {
+      self.engine = engine
+      self.waking = waking
+      self.number = number
+    }
+
+    func precedes(_ other: Alarm) -> Bool {
+      guard time == other.time else { return time ?? .max < other.time ?? .max }
+      return (engine.name, number) < (other.engine.name, other.number)
+    }
+
+    func didMove(to index: Int) { self.index = index }
+  }
+
+  init(_ host: Host, notify: @escaping @Sendable (String) -> Void) {
+    self.host = host
+    self.notify = notify
+  }
+
+  /// - Throws: `.io` when there is no thread.
+  func watch(_ engine: any NamedEngine, waking: @escaping Waking) throws {
+    try monitor.withLock {
+      try start()
+      alarmCount += 1
+      let alarm = Alarm(engine, waking, number: alarmCount)
+      alarms[ObjectIdentifier(engine)] = alarm
+      set(alarm, to: engine.wakeTime)
+      monitor.wakeAll()
+    }
+  }
+
+  func forget(_ engine: any NamedEngine) {
+    monitor.withLock { if let alarm = alarms.removeValue(forKey: ObjectIdentifier(engine)) { set(alarm, to: nil) } }
+  }
+
+  func wakeTimeChanged(of engine: any NamedEngine) {
+    monitor.withLock {
+      guard let alarm = alarms[ObjectIdentifier(engine)] else { return }
+      set(alarm, to: engine.wakeTime)
+      monitor.wakeAll()
+    }
+  }
+
+  /// Stops a wake that is under way, and ends the task.
+  func finish() {
+    let running = monitor.withLock {
+      defer { task = nil }
+      isEnding = true
+      monitor.wakeAll()
+      return task
+    }
+    cancellation.request()
+    running?.join()
+    cancellation.reset()
+  }
+
+  /// - Precondition: the monitor is held.
+  private func set(_ alarm: Alarm, to time: Int64?) {
+    if alarm.time != nil { order.remove(at: alarm.index) }
+    alarm.time = time
+    if time != nil { order.insert(alarm) }
+  }
+
+  /// - Precondition: the monitor is held.
+  private func start() throws {
+    guard task == nil else { return }
+    isEnding = false
+    do {
+      task = try host.threads.start(name: "weir engines", stackBytes: sessionStackBytes) { [self] in
+        EngineLock.cancellationOfClock.withValue(cancellation) { while let alarm = nextDue() { wake(alarm) } }
+      }
+    } catch { throw KernelError(.io, "a thread for engines cannot be started: \(error)") }
+  }
+
+  /// Waits until an engine is due.
+  /// - Returns: nil at the end of the script.
+  private func nextDue() -> Alarm? {
+    monitor.withLock {
+      while !isEnding {
+        guard let next = order.first, let time = next.time else {
+          monitor.wait()
+          continue
+        }
+        guard next.engine.wakeTime == time else {
+          set(next, to: next.engine.wakeTime)
+          continue
+        }
+        let now = host.clock.monotonicNanoseconds()
+        if time <= now { return next }
+        monitor.wait(milliseconds: Int((time - now) / 1_000_000) + 1)
+      }
+      return nil
+    }
+  }
+
+  /// Reports the first error of an engine, because no statement gets it.
+  private func wake(_ alarm: Alarm) {
+    do { try alarm.waking(alarm.engine) } catch {
+      let failure = ScriptError(error, at: .none)
+      guard !alarm.hasFailed, failure.kind != .interrupted || !cancellation.isRequested else { return }
+      alarm.hasFailed = true
+      notify("weir: the engine \(alarm.engine.name) failed: \(failure.text)")
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import WeirRuntime
+import WeirTables
+
+/// An engine on an `EngineBoard`: a `StreamEngine`, or an engine of a module above this one.
+package protocol NamedEngine: HeapObject, Sendable {
+  var name: String { get }
+  var user: String { get }
+  /// The key of its table in `getStreamEngineStat`.
+  var kindName: String { get }
+  /// The name that drops all engines of its pipeline.
+  var pipeline: String? { get }
+  /// Whether `wakeTime` may ever be set.
+  var usesClock: Bool { get }
+  /// The time of the next `wake`, in nanoseconds of the monotonic clock; nil for never. Read without a lock.
+  var wakeTime: Int64? { get }
+  func wake() throws
+  /// Called when a script has dropped the engine.
+  func didDrop() throws
+  /// Called at the end of the site, when no task uses the engine. It runs no script.
+  func didClose()
+}
+
+extension NamedEngine {
+  package var pipeline: String? { nil }
+  package func didDrop() throws {}
+  package func didClose() {}
+}
+
+/// An engine that is no `StreamEngine`, and makes its own row of `getStreamEngineStat`.
+package protocol ReportingEngine: NamedEngine {
+  /// Scalars by the names of their columns.
+  func status() throws -> DictionaryObject
+}
+
+/// The owner of the engines that a monitor of event processing makes.
+package protocol EngineScope: AnyObject {
+  var board: EngineBoard { get }
+  /// A function that any session may call. It runs `handler` in the monitor's session, under its engine's lock.
+  func confined(_ handler: Function) -> Function
+}
+
+extension SessionContext {
+  var scope: (any EngineScope)? { engineScope.flatMap { $0 as? any EngineScope } }
+}
