@@ -1,0 +1,73 @@
+import WeirHost
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+/// The built-in functions of complex event processing.
+///
+/// - Source: DolphinDB documentation 3.00.5, "Complex Event Processing".
+package enum EventCatalog {
+  package static let declarations: [Builtin] = engines + monitors + dataViews
+
+  /// An example with the class `Tick`, and the engine `ticks` of the monitor `Watch`, which has appended `Tick(7)`.
+  /// - Parameters:
+  ///   - handler: the body of the method that gets each `Tick` as `e`.
+  ///   - value: the last expression, which sees the monitor as `watch`.
+  static func example(_ handler: String, then value: String, gives result: String) -> Example {
+    Example(
+      """
+      class Tick { n :: INT; def Tick(v) { n = v } }
+      class Watch : CEPMonitor {
+        total :: INT
+        def Watch() { total = 0 }
+        def count(e) { total += e.n }
+        def take(e) { \(handler) }
+        def onload() { addEventListener(take, "Tick") }
+      }
+      rows = table(1:0, `type`bytes, [STRING, BLOB]); writer = streamEventSerializer(`tickRows, Tick, rows)
+      engine = createCEPEngine(`ticks, <Watch()>, rows, Tick, outputTable=writer); appendEvent(engine, Tick(7))
+      watch = getCEPEngineMonitor(engine, `ticks, `Watch); result = \(value)
+      dropStreamEngine(`ticks); dropStreamEngine(`tickRows); result
+      """, gives: result)
+  }
+}
+
+extension Call {
+  /// The monitor whose code is running; nil outside of monitors.
+  var presentMonitor: EventMonitor? { session.engineScope.map { unsafeDowncast($0, to: EventMonitor.self) } }
+
+  /// - Throws: `.value` outside of monitors.
+  func requireMonitor() throws -> EventMonitor {
+    guard let monitor = presentMonitor else {
+      throw KernelError.value("\(name) can be called only in a monitor of a CEP engine")
+    }
+    return monitor
+  }
+
+  /// The monitor of the parameter `monitor`, which `m.f(…)` sets; else the present one.
+  func receivingMonitor() throws -> EventMonitor {
+    guard isGiven("monitor") else { return try requireMonitor() }
+    let place = index(of: "monitor")
+    guard let instance = self[place].instance else { throw expected(place, "a monitor") }
+    if let proxy = instance.proxy as? MonitorProxy { return proxy.monitor }
+    let present = try requireMonitor()
+    if present.instance === instance { return present }
+    guard let monitor = present.subEngine.monitor(of: instance) else {
+      throw invalid(place, "is no living monitor of this sub-engine")
+    }
+    return monitor
+  }
+
+  /// The object of a handle, or the engine of a name.
+  func engineObject(_ place: Int) throws -> AnyObject? {
+    guard let name = self[place].stringValue else { return self[place].resource }
+    return try EngineBoard.of(session).named(name)
+  }
+
+  func eventEngine(_ place: Int) throws -> EventEngine {
+    guard let engine = try engineObject(place) as? EventEngine else {
+      throw expected(place, "a CEP engine or its name")
+    }
+    return engine
+  }
+}
