@@ -1,0 +1,174 @@
+import WeirHost
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+// Functions that make, feed and drop backtests.
+extension BacktestCatalog {
+  private static let cash = "Backtest::getAvailableCash(engine)"
+
+  static let runs: [Builtin] = [
+    Builtin(
+      "Backtest::createBacktester(name, config, eventCallbacks, [jit=false], [securityReference])",
+      summary: "Makes a backtest of stocks or futures on bars, and returns its handle. `jit` changes nothing.",
+      example: example(cash, gives: "8000")
+    ) { call in
+      let given = try call.dictionary(2)
+      let (names, values) = (try given.keys, try given.values)
+      var callbacks: [Strategy.Callback: Function] = [:]
+      for row in 0..<names.count { try add(values.cell(at: row), as: names.text(at: row), to: &callbacks) }
+      return try create(call, callbacks, contracts: call.isGiven("securityReference") ? 4 : nil, isOldForm: false)
+    },
+    Builtin(
+      "Backtest::createBacktestEngine(name, config, [securityReference], [initialize], [beforeTrading], [onBar], "
+        + "[onSnapshot], [onOrder], [onTrade], [afterTrading], [finalize])",
+      summary: "The old form of `Backtest::createBacktester`. Without `securityReference`, the callbacks may begin "
+        + "in its place.",
+      example: example(cash, making: "createBacktestEngine(`sample, config, , , , buy)", gives: "8000")
+    ) { call in
+      let first = call[2].function != nil ? 2 : 3
+      guard first == 3 || call.count <= 10 else { throw call.expected(2, "a table") }
+      var callbacks: [Strategy.Callback: Function] = [:]
+      for index in first..<max(call.count, first) {
+        try add(call[index], as: call.parameterName(index - first + 3), to: &callbacks)
+      }
+      return try create(
+        call, callbacks, contracts: first == 3 && call.isGiven("securityReference") ? 2 : nil, isOldForm: true)
+    },
+    Builtin(
+      "Backtest::dropBacktestEngine(engine)", summary: "Drops a backtest and its results.",
+      example: example(cash, gives: "8000")
+    ) { call in
+      BacktestBoard.of(call.session).remove(try call.backtest())
+      return .missing
+    },
+    Builtin(
+      "Backtest::getBacktestEngineList()", summary: "The handles of the user's backtests by their names.",
+      example: example("Backtest::getBacktestEngineList().keys()", gives: "[\"sample\"]")
+    ) { call in
+      let list = try DictionaryObject(keyType: .string, valueType: .long, isOrdered: true)
+      for backtest in BacktestBoard.of(call.session).all
+      where backtest.user == call.session.user || call.session.isAdministrator {
+        try list.set(.string(backtest.name), .long(backtest.id))
+      }
+      return .dictionary(list)
+    },
+    function(
+      "appendQuotationMsg(engine, msg)",
+      summary: "Runs the strategy over a table of bars in the order of time. A row with the symbol END ends the run.",
+      example: example(cash, gives: "8000")
+    ) { backtest, call in
+      try backtest.append(try BarTable(try call.table(1).snapshot), in: call.session)
+      return .missing
+    },
+    function(
+      "appendEndMarker(engine)", summary: "Ends a run: closes the last day and calls `finalize`.",
+      example: example("Backtest::getBacktestEngineStat(engine).status", gives: "[\"END\"]")
+    ) { backtest, call in
+      try backtest.end(in: call.session)
+      return .missing
+    },
+    function(
+      "subscribeIndicator(engine, marketDataType, metrics)",
+      summary: "Adds indicators of \"kline\": a dictionary from names to the metacode of a reactive state engine.",
+      example: example(
+        "Backtest::getContextDict(engine).seen.A.mean",
+        after: "Backtest::subscribeIndicator(engine, `kline, {mean: <mavg(close, 2)>})", gives: "11")
+    ) { backtest, call in
+      let kind = try call.string(1)
+      guard kind == "kline" || kind == "ohlc" else {
+        throw KernelError.unsupported("\(call.name): indicators of '\(kind)' are not built: use \"kline\" or \"ohlc\"")
+      }
+      try backtest.indicators.subscribe(try call.dictionary(2))
+      return .missing
+    },
+    function(
+      "setUniverse(engine, symbolList)", summary: "Drops the bars of all other symbols from now on.",
+      example: example(cash, after: "Backtest::setUniverse(engine, [`B])", gives: "10000")
+    ) { backtest, call in
+      let symbols = try call.strings(1)
+      for instrument in backtest.exchange.instruments { instrument.isInUniverse = false }
+      for symbol in symbols { backtest.exchange.instrument(symbol).isInUniverse = true }
+      backtest.hasUniverse = true
+      return .missing
+    },
+    function(
+      "setSecurityReference(engine, securityReferenceData)",
+      summary: "Sets the terms of futures contracts before the first bar. Stocks need none.",
+      example: example(cash, after: "Backtest::setSecurityReference(engine, table(`A as symbol))", gives: "8000")
+    ) { backtest, call in
+      guard !backtest.hasStarted, backtest.exchange.account.instruments.isEmpty, backtest.exchange.orders.isEmpty else {
+        throw KernelError.value("\(call.name) must be called before the first bar, order and position")
+      }
+      try setContracts(try call.table(1).snapshot, of: backtest)
+      return .missing
+    },
+  ]
+
+  /// Callbacks of ticks and snapshots are accepted: bars never cause them.
+  private static func add(
+    _ value: borrowing Cell, as name: String, to callbacks: inout [Strategy.Callback: Function]
+  ) throws {
+    guard !value.isMissing, !value.isNull, !["onTick", "onSnapshot", "onTransaction"].contains(name) else { return }
+    guard name != "onTimer" else { throw KernelError.unsupported("the callback `onTimer` is not built") }
+    guard let callback = Strategy.Callback(rawValue: name) else {
+      let known = Strategy.Callback.allCases.map(\.rawValue).joined(separator: ", ")
+      throw KernelError(.name, "there is no callback `\(name)`; there are \(known)")
+    }
+    guard let function = value.function else {
+      throw KernelError.type("the callback `\(name)` must be a function, got \(ValueDescription.short(value))")
+    }
+    callbacks[callback] = function
+  }
+
+  /// An error of `initialize` leaves no backtest.
+  private static func create(
+    _ call: borrowing Call, _ callbacks: [Strategy.Callback: Function], contracts: Int?, isOldForm: Bool
+  ) throws -> Cell {
+    guard let name = try call.optionalText(0) else { throw call.invalid(0, "must not be empty") }
+    let settings = try BacktestSettings(try call.dictionary(1))
+    guard contracts != nil || isOldForm || !settings.rules.isFutures else {
+      throw KernelError.arguments("\(call.name): futures need `securityReference`")
+    }
+    let board = BacktestBoard.of(call.session)
+    let backtest = try Backtester(
+      id: board.nextID(), name: name, settings, try Strategy(callbacks, of: call.session), isOldForm: isOldForm,
+      user: call.session.user)
+    if let contracts { try setContracts(try call.table(contracts).snapshot, of: backtest) }
+    try backtest.lock.hold {
+      try board.add(backtest)
+      do { try backtest.initialize(in: call.session) } catch {
+        board.remove(backtest)
+        throw error
+      }
+    }
+    return .long(backtest.id)
+  }
+
+  private static func setContracts(_ rows: TableSnapshot, of backtest: Backtester) throws {
+    guard backtest.settings.rules.isFutures else { return }
+    let symbols = rows.columns[try BarTable.require("symbol", in: rows)]
+    let numbers = try ["multiplier", "marginRatio", "commission", "deliveryCommissionMode"].map { name in
+      _ = try BarTable.require(name, in: rows)
+      return try DoubleColumn(name, in: rows)
+    }
+    let deliveryPrices = try DoubleColumn("deliveryPrice", in: rows)
+    let lastDays = try rows.columnIndex("lastTradingDay").map { try rows.columns[$0].cast(to: .date) }
+    let contracts = try (0..<rows.rowCount).map { row in
+      guard numbers[0][row] > 0, numbers[1][row] >= 0, numbers[2][row] >= 0, [1, 2].contains(numbers[3][row]) else {
+        throw KernelError.value(
+          "row \(row) of `securityReference` needs a positive `multiplier`, no negative `marginRatio` or "
+            + "`commission`, and 1 or 2 as `deliveryCommissionMode`")
+      }
+      return Contract(
+        multiplier: numbers[0][row], marginRatio: numbers[1][row], commission: numbers[2][row],
+        isCommissionPerLot: numbers[3][row] == 1,
+        lastTradingDay: lastDays.flatMap { $0.isNull(at: row) ? nil : $0.cell(at: row).moment(.date) },
+        deliveryPrice: deliveryPrices[row])
+    }
+    for (row, contract) in contracts.enumerated() {
+      backtest.exchange.instrument(symbols.text(at: row)).contract = contract
+    }
+    backtest.hasContracts = true
+  }
+}

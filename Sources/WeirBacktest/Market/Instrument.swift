@@ -1,0 +1,105 @@
+import WeirTables
+
+/// The values of one bar that matching reads. A missing price is 0.
+struct Bar {
+  /// A TIMESTAMP.
+  var time = Int64.min
+  /// The trading day, as a DATE.
+  var day = Int64.min
+  var open = 0.0
+  var low = 0.0
+  var high = 0.0
+  var close = 0.0
+  var volume = 0.0
+  var upperLimit = 0.0
+  var lowerLimit = 0.0
+  var settlement = 0.0
+}
+
+/// The terms of a futures contract: a row of `securityReference`. The defaults are those of a stock.
+struct Contract {
+  var multiplier = 1.0
+  var marginRatio = 1.0
+  var commission = 0.0
+  /// Whether `commission` is for each lot, and not a share of the value.
+  var isCommissionPerLot = false
+  var lastTradingDay: Int64?
+  /// 0 for none.
+  var deliveryPrice = 0.0
+}
+
+/// The long or the short side of a position.
+struct Holding {
+  var quantity: Int64 = 0
+  var lastDayQuantity: Int64 = 0
+  /// The part of `quantity` that open orders are closing.
+  var offered: Int64 = 0
+  /// Without fees; 0 without a position.
+  var averagePrice = 0.0
+}
+
+/// The quantity and value of the fills of one direction on one day.
+struct Turnover {
+  var quantity: Int64 = 0
+  var value = 0.0
+}
+
+/// All that a backtest knows of one symbol.
+final class Instrument {
+  let symbol: String
+  /// Nil for a future that `securityReference` does not have.
+  @exclusivity(unchecked) var contract: Contract?
+  @exclusivity(unchecked) var bar = Bar()
+  /// The part of the volume of `bar` that fills have taken.
+  @exclusivity(unchecked) var takenVolume: Int64 = 0
+  /// The price at which the position is valued; 0 before the first bar or fill.
+  @exclusivity(unchecked) var lastPrice = 0.0
+  @exclusivity(unchecked) var long = Holding()
+  @exclusivity(unchecked) var short = Holding()
+  /// Today's fills by `Direction.index`.
+  @exclusivity(unchecked) var today = [Turnover](repeating: Turnover(), count: 4)
+  /// Realized profit less fees.
+  @exclusivity(unchecked) var closedProfit = 0.0
+  /// `profit` at the last close of a day.
+  @exclusivity(unchecked) var lastDayProfit = 0.0
+  /// Oldest first.
+  @exclusivity(unchecked) var openOrders: [Order] = []
+  @exclusivity(unchecked) var wasTraded = false
+  @exclusivity(unchecked) var isInUniverse = false
+
+  init(_ symbol: String, contract: Contract?) {
+    self.symbol = symbol
+    self.contract = contract
+  }
+
+  var multiplier: Double { contract?.multiplier ?? 1 }
+  var isHeld: Bool { long.quantity > 0 || short.quantity > 0 }
+
+  /// The value of both sides at the last price.
+  var marketValue: Double { (Double(long.quantity) + Double(short.quantity)) * lastPrice * multiplier }
+
+  var floatingProfit: Double {
+    let gain = (lastPrice - long.averagePrice) * Double(long.quantity)
+    return (gain + (short.averagePrice - lastPrice) * Double(short.quantity)) * multiplier
+  }
+
+  var profit: Double { closedProfit + floatingProfit }
+
+  /// The side that a direction opens or closes.
+  subscript(side direction: Direction) -> Holding {
+    get { direction.isLong ? long : short }
+    set { if direction.isLong { long = newValue } else { short = newValue } }
+  }
+
+  /// Today's purchases or sales, of both sides.
+  func turnover(buying: Bool) -> Turnover {
+    let opened = today[(buying ? Direction.buyToOpen : .sellToOpen).index]
+    let closed = today[(buying ? Direction.buyToClose : .sellToClose).index]
+    return Turnover(quantity: opened.quantity + closed.quantity, value: opened.value + closed.value)
+  }
+}
+
+extension Double {
+  /// The price, or `fallback` for a missing one.
+  func orPrice(_ fallback: Double) -> Double { self != 0 ? self : fallback }
+}

@@ -1,0 +1,79 @@
+/// Cash, positions and fees.
+///
+/// Invariant: `equity == rules.cash + realizedProfit + floatingProfit - fees`.
+struct TradingAccount {
+  private let rules: MarketRules
+  /// Stocks: the money that is not in shares. Futures: the first cash and the realized profit, less fees.
+  private var balance: Double
+  private(set) var realizedProfit = 0.0
+  private(set) var fees = 0.0
+  /// The value of all fills.
+  private(set) var tradedValue = 0.0
+  /// The cash that open orders have reserved.
+  var frozen = 0.0
+  /// All instruments that ever had a position, in the order of their first one.
+  private(set) var instruments: [Instrument] = []
+
+  init(_ rules: MarketRules) {
+    self.rules = rules
+    balance = rules.cash
+  }
+
+  var floatingProfit: Double { instruments.reduce(0) { $0 + $1.floatingProfit } }
+  var marketValue: Double { instruments.reduce(0) { $0 + $1.marketValue } }
+  var margin: Double { instruments.reduce(0) { $0 + $1.marketValue * ($1.contract?.marginRatio ?? 0) } }
+  var equity: Double { balance + (rules.isFutures ? floatingProfit : marketValue) }
+  var availableCash: Double { (rules.isFutures ? equity - margin : balance) - frozen }
+
+  func fee(_ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double) -> Double {
+    let value = abs(price) * Double(quantity) * instrument.multiplier
+    guard rules.isFutures, let contract = instrument.contract else {
+      return max(value * rules.commission, rules.commissionMin) + (direction.isBuy ? 0 : value * rules.tax)
+    }
+    return contract.commission * (contract.isCommissionPerLot ? Double(quantity) : value)
+  }
+
+  /// The cash that opening a position needs: its value or margin, and its fee. Closing needs none.
+  func cost(_ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double) -> Double {
+    guard direction.opens else { return 0 }
+    let value = abs(price) * Double(quantity) * instrument.multiplier
+    return value * (instrument.contract?.marginRatio ?? 1)
+      + fee(instrument, direction, quantity: quantity, price: price)
+  }
+
+  /// Whether the available cash and `reserved` pay for `cost`, but for rounding errors.
+  func covers(_ cost: Double, reserved: Double = 0) -> Bool { cost <= 0 || cost <= availableCash + reserved + 1e-6 }
+
+  /// Books a change of a position.
+  /// - Precondition: a closing quantity is held.
+  mutating func book(_ instrument: Instrument, _ direction: Direction, quantity: Int64, price: Double, fee: Double) {
+    var side = instrument[side: direction]
+    precondition(direction.opens || quantity <= side.quantity, "more is closed than is held")
+    let units = Double(quantity) * instrument.multiplier
+    var profit = 0.0
+    if direction.opens {
+      let total = Double(side.quantity) + Double(quantity)
+      side.averagePrice += (price - side.averagePrice) * (Double(quantity) / total)
+      side.quantity += quantity
+    } else {
+      profit = (direction.isLong ? price - side.averagePrice : side.averagePrice - price) * units
+      side.quantity -= quantity
+      if side.quantity == 0 { side.averagePrice = 0 }
+    }
+    instrument[side: direction] = side
+    balance += (rules.isFutures ? profit : direction.isBuy ? -price * units : price * units) - fee
+    realizedProfit += profit
+    fees += fee
+    instrument.closedProfit += profit - fee
+    instrument.lastPrice = instrument.lastPrice.orPrice(price)
+    if !instrument.wasTraded { instruments.append(instrument) }
+    instrument.wasTraded = true
+  }
+
+  /// Counts a fill in the statistics of its day.
+  mutating func count(_ fill: Turnover, _ instrument: Instrument, _ direction: Direction) {
+    instrument.today[direction.index].quantity += fill.quantity
+    instrument.today[direction.index].value += fill.value
+    tradedValue += abs(fill.value)
+  }
+}
