@@ -60,13 +60,17 @@ let package = Package(
       dependencies: [
         "WeirStreams", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
       ]),
+    .target(
+      name: "WeirEvents",
+      dependencies: ["WeirWire", "WeirStreams", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
+    .target(name: "WeirBacktest", dependencies: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
     .target(name: "CWeir"),
     .target(name: "WeirArrow", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost", "CWeir"]),
     .target(
       name: "Weir",
       dependencies: [
         "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables",
-        "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow",
+        "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest",
       ]),
     .target(name: "CTLS"),
     .target(

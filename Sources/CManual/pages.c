@@ -62,6 +62,12 @@ static const WeirManualPage pages[] = {
   {"queries", (const unsigned char[]){
 #embed "../../docs/queries.md" suffix(, 0)
   }},
+  {"events", (const unsigned char[]){
+#embed "../../docs/events.md" suffix(, 0)
+  }},
+  {"backtests", (const unsigned char[]){
+#embed "../../docs/backtests.md" suffix(, 0)
+  }},
   {"functions", (const unsigned char[]){
 #embed "../../docs/functions.md" suffix(, 0)
   }},

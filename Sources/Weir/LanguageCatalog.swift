@@ -1,6 +1,8 @@
 import WeirArrow
+import WeirBacktest
 import WeirBuiltins
 import WeirCluster
+import WeirEvents
 import WeirRuntime
 import WeirSearch
 import WeirSeries
@@ -14,6 +16,7 @@ package enum LanguageCatalog {
     StandardCatalog.declarations + StreamCatalog.declarations + [streamTopology]
     + SeriesCatalog.declarations + ClusterCatalog.declarations + WideCatalog.declarations
     + SearchCatalog.declarations + WireCatalog.declarations + ParquetCatalog.declarations
+    + EventCatalog.declarations + BacktestCatalog.declarations
 
   package static let functions = FunctionCatalog(
     declarations, unbuilt: StandardCatalog.unbuilt, foreignNames: { StandardCatalog.foreignNames },

@@ -50,30 +50,28 @@ extension StandardCatalog {
       UnbuiltNames.Group(
         advice: "there are other stream engines, such as `createReactiveStateEngine` and `createTimeSeriesEngine`",
         names: """
-          addEventListener appendEvent
-          appendEventWithResponse appendForPrediction appendOrcaStreamTable
+          appendForPrediction appendOrcaStreamTable
           changelogStreamTable
-          createCEPEngine
-          createCryptoOrderBookEngine createDataViewEngine createDeviceEngine
+          createCryptoOrderBookEngine createDeviceEngine
           createGPLearnEngine
           createOrcaHaKeyedStreamTable createOrcaHaStreamTable createOrcaKeyedStreamTable
           createOrcaLatestKeyedStreamTable createOrcaStreamTable createOrderBookSnapshotEngine
           createOrderReconstituteEngine createSSEOrderReconstructionEngine createStreamGraph
-          createYieldCurveEngine deleteDataViewItems
-          destroyMonitor dropDataViewEngine dropOrcaStreamTable dropStreamGraph emitEvent
+          createYieldCurveEngine
+          dropOrcaStreamTable dropStreamGraph
           forceTriggerOrderBookSnapshot
-          genOutputColumnsForOBSnapshotEngine getCEPEngineMonitor getCEPEngineStat
-          getCEPEngineSubMonitor getDataViewEngine getEventListener getOrcaCheckpointConfig
+          genOutputColumnsForOBSnapshotEngine
+          getOrcaCheckpointConfig
           getOrcaCheckpointJobInfo getOrcaCheckpointSubjobInfo getOrcaDataLineage getOrcaStateMachineEventTaskStatus
           getOrcaStreamEngineMeta getOrcaStreamTableMeta getOrcaStreamTaskSubscriptionMeta
           getStreamGraph getStreamGraphInfo getStreamGraphMeta
           getStreamingSQLSubscriptionInfo
           getStreamTableChangelog
           getUdfEngineVariable
-          purgeStreamGraphRecords resubmitStreamGraph resumeTimerEngine routeEvent sendEvent
-          setOrcaCheckpointConfig spawnMonitor startStreamGraph stateMavg
-          stopStreamGraph stopSubEngine stopTimerEngine streamEventSerializer
-          updateDataViewItems updateOrderBookEngineParams
+          purgeStreamGraphRecords resubmitStreamGraph resumeTimerEngine
+          setOrcaCheckpointConfig startStreamGraph stateMavg
+          stopStreamGraph stopTimerEngine
+          updateOrderBookEngineParams
           useOrcaStreamEngine useOrcaStreamTable warmupOrcaStreamEngine
           """),
       UnbuiltNames.Group(
@@ -176,7 +174,7 @@ extension StandardCatalog {
           matchPrefixSuffix matchSpan matchSuffix matchUnorderedSpan optionVolPredict parseInstrument
           parseMktData portfolioPricer
           refCount runExternalQuery setDatanodeRestartInterval setGpFitnessFunc
-          terminate tokenizeBert unloadVocab
+          tokenizeBert unloadVocab
           """),
     ],
     plugIns: """

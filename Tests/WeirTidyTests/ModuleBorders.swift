@@ -19,7 +19,11 @@ enum ModuleBorders {
     "WeirWire": ["WeirStreams", "WeirAnalytics"],
     "WeirArrow": ["WeirRuntime", "WeirAnalytics", "CWeir"],
     "WeirCluster": ["WeirStreams", "WeirRaft"],
-    "Weir": ["WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow"],
+    "WeirEvents": ["WeirWire"],
+    "WeirBacktest": ["WeirStreams"],
+    "Weir": [
+      "WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide", "WeirSearch", "WeirEvents", "WeirBacktest", "WeirArrow",
+    ],
     "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"],
     "WeirEditor": ["Weir"],
     "WeirFlink": ["WeirServer"],

@@ -58,12 +58,17 @@ package enum ParquetCatalog {
 
   private static func plugInFunction(_ signature: String) -> Builtin {
     Builtin(
-      signature, summary: "Does nothing for \"parquet\", whose functions are built in. There are no other plug-ins.",
+      signature,
+      summary: "Does nothing for \"parquet\", \"Backtest\" and \"MatchingEngineSimulator\", which are built in. "
+        + "There are no other plug-ins.",
       example: Example("\(signature.prefix { $0 != "(" })(\"parquet\")\n1", gives: "1")
     ) { call in
       let name = try call.string(0)
-      guard ["parquet", "pluginparquet.txt"].contains(name.lowercased().split(separator: "/").last) else {
-        throw KernelError.unsupported("\(call.name): there are no plug-ins but \"parquet\", got '\(name)'")
+      let file = String(name.lowercased().split(separator: "/").last ?? "")
+      let builtIn = ["parquet", "backtest", "matchingenginesimulator"]
+      guard builtIn.contains(where: { file == $0 || file == "plugin\($0).txt" }) else {
+        throw KernelError.unsupported(
+          "\(call.name): there are no plug-ins but \"parquet\" and \"Backtest\", got '\(name)'")
       }
       return .missing
     }.givingWay
