@@ -114,6 +114,7 @@ def test_a_database_with_meta_and_streams(server: Server) -> None:
     server.rows("create topic everything with meta as database d; create topic plain as database d")
     meta, plain = Consumer(server, "everything"), Consumer(server, "plain", reset="latest")
     first, second, rows = meta.drain()
+    assert Consumer(server, "everything", "lists", enable_batch_meta="1").drain()[0]["metas"] == [first]
     assert (first["tableType"], second["using"], second["tags"][0]["value"], rows) == ("super", "s", '"east"', ("a", 2))
     server.rows(
         "create table n (ts timestamp, v int); alter table n add column w int; insert into n values (1, 2, 3)", "/d"

@@ -28,6 +28,8 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
   private var settings: RestSocketRequest?
   private var message: Message?
   private var lastMessageID: UInt64 = 0
+  /// `msg.enable.batchmeta`: whether the client expects meta messages in a list.
+  private var listsMeta = false
   /// Nil without automatic commits.
   private var autoCommit: (intervalMilliseconds: Int, due: Deadline)?
 
@@ -118,6 +120,7 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
     }
     session.list(settings)
     self.settings = settings
+    listsMeta = !["0", "false"].contains(setting("msg.enable.batchmeta", "enable_batch_meta") ?? "0")
     autoCommit = commits ? (interval, Deadline(milliseconds: interval)) : nil
     shared.withLock { $0.consumer = consumer }
     return Self.version
@@ -209,7 +212,9 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
     }
     let id = ",\"message_id\":\(last.id)"
     switch request.action {
-    case "fetch_json_meta": return .members(id + ",\"data\":\(last.meta ?? "")")
+    case "fetch_json_meta":
+      let meta = last.meta ?? ""
+      return .members(id + ",\"data\":" + (listsMeta ? "{\"tmq_meta_version\":\"1.0\",\"metas\":[\(meta)]}" : meta))
     case "fetch_raw_data":
       return .binary(request.answer(message: last.id, data: try ConsumerBlock.encoded(last.blocks), timing: timing))
     case "fetch_raw":
