@@ -19,6 +19,17 @@ package enum QueryDialect: String, CaseIterable, Sendable {
     return try rewriter(session).rewrite(content)
   }
 
+  /// The script of a client that has chosen this dialect, if it is one query or expression; nil for other scripts.
+  package func query(in script: String, _ session: SessionContext) throws -> Metacode? {
+    let text = self == .oracle ? QueryDialect.withoutDashComments(script) : script
+    let source = SourceText(name: "script", text: text, file: SourceLibrary.noFile)
+    let parsed = parseUnit(source, options: session.parserOptions())
+    guard self != .ddb, parsed.diagnostics.isEmpty, parsed.unit.statements.count == 1,
+      case .expression(let expression) = parsed.unit.statements[0].kind
+    else { return nil }
+    return try rewriter(session).rewrite(Metacode.expression(expression))
+  }
+
   /// `--` begins a comment, as `//` does.
   private static func withoutDashComments(_ text: String) -> String {
     text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
@@ -89,8 +100,7 @@ package enum QueryDialect: String, CaseIterable, Sendable {
     switch self {
     case .ddb: nil
     case .oracle:
-      lowercased == "decode" || lowercased != "sysdate" && QueryDialect.definitions[lowercased] != nil
-        ? lowercased : nil
+      lowercased == "decode" || QueryDialect.definitions[lowercased] != nil ? lowercased : nil
     case .mysql: lowercased == "sysdate" ? lowercased : nil
     }
   }

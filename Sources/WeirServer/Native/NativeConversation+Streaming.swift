@@ -9,6 +9,7 @@ import WeirWire
 extension NativeConversation {
   /// The function that subscribes this connection. It is not in the catalog, because a script cannot call it.
   func publishTable(_ request: WireRequest) -> Function {
+    if let function = publishQuery(request) { return function }
     let takesMessages = request.wantsAnswer && (transport.isWebSocket || request.flags.contains(.streaming))
     // The function is called on this thread, and does not outlive the request.
     nonisolated(unsafe) let conversation = self
@@ -58,14 +59,19 @@ extension NativeConversation {
           guard !publication.isWithdrawn else { return }
           let error = ScriptError.list(error)[0]
           if transport.isWebSocket { return try send(.string("error.\(error.kind.rawValue): \(error)")) }
-          // Other clients take a string for a broken protocol, and would never subscribe again.
-          guard !transport.isGone else { return }
-          let notice = "weir: the subscription \(publication.topic) of a client has ended: \(error)"
-          return port.server.site.settings.notify(ControlCharacters.escaped(notice))
+          return report(error, ending: publication.topic)
         }
         if let next { try send(next.message.cell, offset: next.offset) }
       }
     }
+  }
+
+  /// Tells the operator why a subscription has ended. Clients on TCP cannot be told: they take a string for a broken
+  /// protocol, and would never subscribe again.
+  func report(_ error: ScriptError, ending topic: String) {
+    guard !transport.isGone else { return }
+    let notice = "weir: the subscription \(topic) of a client has ended: \(error)"
+    port.server.site.settings.notify(ControlCharacters.escaped(notice))
   }
 
   /// - Returns: nil when the filter has let no rows pass.

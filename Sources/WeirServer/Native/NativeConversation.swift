@@ -22,6 +22,8 @@ final class NativeConversation {
   var isJavaSubscriber = false
   /// The condition of that subscription, from the address of a WebSocket.
   var condition: SubscriberCondition?
+  /// The subscription to a query that the current request has made.
+  var feed: QueryFeed?
 
   init(_ transport: NativeTransport, _ client: ServerClient, _ port: NativePort) {
     (self.transport, self.client, self.port) = (transport, client, port)
@@ -36,6 +38,7 @@ final class NativeConversation {
   /// - Returns: false when the connection has to close.
   func serveRequest() -> Bool {
     defer { publication.take()?.end(because: "The connection is closed.") }
+    defer { feed.take()?.end(because: "The connection is closed.") }
     let limit = session.needsLogin ? ServerLimits.requestBytesBeforeLogin : .max
     reader.begin(limit: min(limit, client.slot.requestBytesMax))
     do {
@@ -63,7 +66,8 @@ final class NativeConversation {
       }
       visit?.end()
       if let publication { try stream(publication, decimalsAsDoubles: request.flags.contains(.decimalsAsDoubles)) }
-      return publication == nil && !session.mustClose
+      if let feed { try stream(feed) }
+      return publication == nil && feed == nil && !session.mustClose
     } catch {
       // The connection is closed or a message is incomplete, so the client cannot be told.
       return false
@@ -161,6 +165,7 @@ final class NativeConversation {
     switch request.command {
     case .connect, .login: return .missing
     case .script(let text, let firstLine):
+      if let query = try request.dialect?.query(in: text, context) { return try context.evaluate(CodeObject(query)) }
       try context.run(text, name: "script", linesBefore: firstLine - 1)
       return output.takeResult()
     case .function(let name): return try call(try function(name, request, in: context), request, in: context)

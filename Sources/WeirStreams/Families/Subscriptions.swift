@@ -63,8 +63,9 @@ extension StreamCatalog {
         if site.names.contains(address), try hub.unsubscribe(topic) {
           if try call.bool(4, default: true) { _ = try hub.removeOffset(of: topic) }
         } else if network?.stopPublishing(table, action, to: address, at: site) != true,
-          !hub.stopPublishing(table, action, to: address, for: call.session)
+          !hub.stopPublishing(table, action, to: address, for: call.session), call.session.peer == nil
         {
+          // A client gets no error: it cannot know whether its subscription has ended already.
           throw KernelError.value("The subscription of \(address) to \(table)/\(action) doesn't exist.")
         }
       }
@@ -81,13 +82,14 @@ extension StreamCatalog {
       return .bool(hub.hasSubscription(topic))
     },
     Builtin(
-      "getSubscriptionTopic(tableName, [actionName])",
+      "getSubscriptionTopic(tableName, [actionName], [streamingSQL=false])",
       summary:
         "The topic that a subscription of a stream table has or would have, and the names of the table's columns.",
       example: Example(
         "share streamTable(10:0, `a`b, [INT, INT]) as topicExample\ngetSubscriptionTopic(`topicExample, `agg)[1]",
         gives: "[\"a\",\"b\"]")
     ) { call in
+      if try call.bool(2, default: false) { return .vector(try QueryFeed.topic(call)) }
       let name = try call.publisherName(0)
       let table = try SubscriptionArguments.streamTable(name, call.session)
       let topic = AnyVector(capacity: 2)

@@ -24,7 +24,11 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
     /// The result and its sources while there is a subscription.
     var result: Table?
     var tables: [Table] = []
+    /// The subscriptions of clients in other processes.
+    var feeds: [QueryFeed] = []
     var lastError = ""
+
+    var isSubscribed: Bool { result != nil || !feeds.isEmpty }
   }
 
   init(_ id: String, _ text: String, over sources: [String], in session: SessionContext) {
@@ -37,12 +41,12 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
   var status: (name: String, lastError: String) {
     state.withLock { state in
       (
-        !state.lastError.isEmpty ? "INTERNAL_ERROR" : state.result == nil ? "SQL_REGISTERED" : "SQL_RUNNING",
+        !state.lastError.isEmpty ? "INTERNAL_ERROR" : state.isSubscribed ? "SQL_RUNNING" : "SQL_REGISTERED",
         state.lastError
       )
     }
   }
-  var isSubscribed: Bool { state.withLock { $0.result != nil } }
+  var isSubscribed: Bool { state.withLock { $0.isSubscribed } }
 
   // MARK: Subscriptions
 
@@ -58,8 +62,15 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
     return result
   }
 
+  var feeds: [QueryFeed] { state.withLock { $0.feeds } }
+  func add(_ feed: QueryFeed) { state.withLock { $0.feeds.append(feed) } }
+  func remove(_ feed: QueryFeed) { state.withLock { $0.feeds.removeAll { $0 === feed } } }
+
   /// The result stays as it is now.
   func unsubscribe(in session: SessionContext) {
+    // A client unsubscribes on another connection, so several subscriptions of one user cannot be told apart.
+    let own = feeds.filter { $0.user == session.user }
+    if session.peer != nil, own.count == 1 { own[0].end(because: "The subscription to \(id) was stopped.") }
     // A query that fails by now leaves the last rows. `getStreamingSQLStatus` shows the error.
     if let result = state.withLock({ $0.result }) { try? prepare(result, for: session) }
     let tables = state.withLock { state in
@@ -87,7 +98,7 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
     }
   }
 
-  private func rows(in session: SessionContext) throws -> TableSnapshot {
+  func rows(in session: SessionContext) throws -> TableSnapshot {
     do {
       let value = try session.evaluate(CodeObject(try session.parseMetacode(text, of: "subscribeStreamingSQL")))
       guard let table = value.table else { throw KernelError.type("the query must give a table") }

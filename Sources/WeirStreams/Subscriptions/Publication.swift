@@ -199,7 +199,7 @@ extension StreamHub {
     }
     // Several subscribers with one name cannot be told apart. Each ends its subscription by closing its connection.
     if found.count == 1 { found[0].end(because: "The subscription to \(table)/\(action) was stopped.") }
-    return !found.isEmpty || caller != nil && address.hasSuffix(":0")
+    return !found.isEmpty
   }
 
   /// Ends the subscriptions of clients to a table, or to all tables.

@@ -192,7 +192,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     let first = offset == MessageBlock.latest ? end : offset == MessageBlock.earliest ? available : offset
     guard first >= available else { throw MessageBlock.gone(first, first: available) }
     guard first <= end else {
-      throw KernelError.value("The offset \(first) is beyond the last row: the next one gets the offset \(end).")
+      throw KernelError.value("Can't find the message with offset [\(first)]. The next row gets the offset \(end).")
     }
     return first
   }

@@ -61,6 +61,18 @@ package struct WireRequest {
     refusal = refusal ?? decoder.refusal
   }
 
+  /// DolphinDB keeps the priority 9 for itself.
+  private static let priorityMax = 8
+
+  /// The dialect that the client has chosen with `sqlStd`; nil for the script language.
+  package var dialect: QueryDialect? {
+    switch flags.rawValue >> 19 & 3 {
+    case 1: .oracle
+    case 2: .mysql
+    default: nil
+    }
+  }
+
   package var isNumbered: Bool { sequence != 0 && !clientID.isEmpty }
 
   /// `connect` is answered also on an asynchronous connection.
@@ -102,7 +114,7 @@ package struct WireRequest {
       guard let number = WireRequest.number(field) else { return nil }
       switch index {
       case 0: flags = Flags(rawValue: number)
-      case 2: priority = number
+      case 2: priority = min(number, WireRequest.priorityMax)
       case 3: parallelism = number
       case 5: fetchRows = max(0, number)
       default: sequence = number
