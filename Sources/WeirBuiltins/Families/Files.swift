@@ -10,7 +10,7 @@ extension StandardCatalog {
   private static let directories: [Builtin] = [
     Builtin(
       "exists(path)",
-      summary: "Whether there is a file or directory under a path; under `dfs://`, a database or a partition with rows.",
+      summary: "Whether there is a file or directory under a path; under `dfs://`, a database or a used partition.",
       example: Example("exists(\"/no/such/file\")", gives: "false")
     ) { call in
       guard let paths = call[0].vector else {

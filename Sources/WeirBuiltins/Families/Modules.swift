@@ -51,7 +51,8 @@ extension StandardCatalog {
     ) { call in
       guard try !call.bool(2, default: false) else { throw call.invalid(2, "must be false: modules are not encrypted") }
       let (text, overwrites) = (try call.string(0), try call.bool(1, default: false))
-      return .string(try naming(call.name) { try call.session.modules.upload(text, overwriting: overwrites, call.session) })
+      let session = call.session
+      return .string(try naming(call.name) { try session.modules.upload(text, overwriting: overwrites, session) })
     }.givingWay,
     Builtin(
       "clearCachedModules()", summary: "Forgets the modules that were loaded: the next `use` reads their files again.",

@@ -99,7 +99,8 @@ struct ServerReport {
     func start(_ job: ConsoleJob) -> Cell { .integer((job.startNanoseconds + toLocal) / 1_000_000, .timestamp) }
     try add("node", .string) { _ in .string(session.site.alias) }
     try add("userID", .string) { .string($0.user) }
-    try add("rootJobId", .uuid) { .wide($0.id, .uuid) }
+    // The JDBC driver casts this column to strings when a statement times out.
+    try add("rootJobId", .string) { .string($0.idText) }
     try add("jobType", .string) { _ in .string("unknown") }
     try add("desc", .string) { .string(String($0.text.prefix(200))) }
     try add("priority", .int) { .int($0.priority) }

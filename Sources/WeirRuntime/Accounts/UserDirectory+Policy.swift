@@ -115,6 +115,9 @@ extension UserDirectory: AccessPolicy {
     case (.drop, _): return object.database.map { "delete table in \($0)" } ?? "drop \(subject)"
     case (.describe, _): return "use \(subject)"
     case (.read, _): return "read \(subject)"
+    // Clients look for these words.
+    case (.insert, _) where object.name.hasPrefix("dfs://"), (.update, _) where object.name.hasPrefix("dfs://"):
+      return "write data to \(subject)"
     case (.insert, _): return "insert into \(subject)"
     case (.update, _): return "update \(subject)"
     case (.delete, _): return "delete from \(subject)"

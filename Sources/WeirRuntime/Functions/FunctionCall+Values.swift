@@ -21,6 +21,14 @@ extension FunctionCall {
   package static func subscripted(
     _ value: borrowing Cell, _ indexes: UnsafeMutablePointer<Cell>, count: Int, session: SessionContext
   ) throws -> Cell {
+    if count > 1, value.function?.parameters.most == 1 {
+      // ``symbol[`a, `b]`` is a call without parentheses, with one vector.
+      let elements = AnyVector(capacity: count)
+      for index in 0..<count { elements.push(indexes[index].isMissing ? .void : indexes[index].copy()) }
+      let slab = ArgumentSlab(count: 1)
+      slab[0] = .vector(try ResultAssembly.collapsed(elements))
+      return try applyValue(value, slab.cells, count: 1, session: session)
+    }
     if value.heapKind == .function { return try applyValue(value, indexes, count: count, session: session) }
     if count > 1, let vector = value.vector { try Indexing.requireOneIndex(vector) }
     for index in 0..<count where indexes[index].code != nil {

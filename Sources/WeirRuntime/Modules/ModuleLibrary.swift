@@ -154,7 +154,7 @@ package final class ModuleLibrary {
       throw KernelError.value("the text must begin with `module NAME`")
     }
     let path = words.map(\.text)
-    guard path.allSatisfy(SessionContext.isIdentifier) else { throw KernelError.value("the module has an invalid name") }
+    guard path.allSatisfy(SessionContext.isIdentifier) else { throw KernelError.value("the name is invalid") }
     let (folder, disk) = (path.dropLast().reduce(directory) { FilePath.join($0, $1) }, session.host.disk)
     let target = FilePath.join(directory, path.joined(separator: "/") + ModuleLibrary.textEnding)
     guard try overwriting || !disk.exists(target) else {

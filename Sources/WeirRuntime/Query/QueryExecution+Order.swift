@@ -22,6 +22,9 @@ extension QueryExecution {
   /// - Parameter alignedColumns: as for `finish`.
   func order(_ result: inout QueryResult, _ alignedColumns: ((Int) throws -> Vector)?) throws {
     guard !statement.order.isEmpty else { return }
+    // The one row of aggregates has no order: `exec count(*) from t order by price`.
+    let isBySource = statement.order.allSatisfy { $0.expression.plainName.flatMap { source.index(of: $0) } != nil }
+    if result.isScalar, isBySource { return }
     try session.step("order by") {
       let sorter = ResultSorter(self, result, alignedColumns)
       let sorting = try sortPlan(result.names, alignedColumns != nil, sorter)

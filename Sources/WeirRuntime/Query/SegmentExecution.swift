@@ -55,7 +55,20 @@ struct SegmentExecution {
     }
   }
 
-  func run() throws -> QueryResult { try run(by: try chooseWay()) }
+  func run() throws -> QueryResult {
+    var result = try run(by: try chooseWay())
+    guard segments.view.countsAsLong, statement.items.contains(where: { Self.isCount($0.expression) }) else {
+      return result
+    }
+    let counts = try shape.items().filter { Self.isCount($0.value.expression) }.flatMap(\.names)
+    for (index, name) in result.names.enumerated() where counts.contains(name) {
+      guard result.columns[index].rowType == .int else { continue }
+      result.columns[index] = try result.columns[index].cast(to: .long)
+    }
+    return result
+  }
+
+  private static func isCount(_ expression: Expression) -> Bool { PlainCall(expression)?.name == "count" }
 
   private func chooseWay(canMerge: Bool = true) throws -> Way {
     guard pieces.count > 1 else { return .together(because: "no more than one partition has rows") }

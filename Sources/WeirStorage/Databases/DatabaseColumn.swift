@@ -208,8 +208,8 @@ package struct TableDefinition: Sendable {
 
   static let fewerColumns = KernelError.shape("The data to append contains fewer columns than the schema.")
 
-  /// Rows that are to be added, with nulls for the columns that are newer than they are, and in a partitioned table for
-  /// those that they leave out behind the ones that tell their partition.
+  /// Rows that are to be added, with nulls for the columns that are newer than they are, and for those that they
+  /// leave out after the partitioning columns, if there are any.
   /// - Throws: `.shape` once rows with the new columns came.
   func completed(_ columns: [Vector]) throws -> [Vector] {
     guard columns.count < self.columns.count else { return columns }
@@ -217,7 +217,7 @@ package struct TableDefinition: Sendable {
       guard acceptsOlderRows, columns.count >= olderCount else { throw TableDefinition.fewerColumns }
     } else {
       let given = self.columns[..<columns.count].map(\.name)
-      guard !partitionColumns.isEmpty, partitionColumns.allSatisfy(given.contains) else { return columns }
+      guard !columns.isEmpty, partitionColumns.allSatisfy(given.contains) else { return columns }
     }
     let count = columns.first?.count ?? 0
     return try columns + self.columns[columns.count...].map { try $0.nulls(count) }

@@ -19,10 +19,14 @@ struct DatabaseTableView: PartitionView {
   /// The place of a partition at each of the three levels that a database can have; `Int.max` for none.
   private struct Rank {
     var places = SIMD4<Int>.zero
+    /// The labels of the VALUE levels of strings, whose partitions are in the order of their bytes; else empty.
+    private var words: [String] = []
 
     init(_ labels: [String], _ levels: [DatabaseLevel]) {
       for (index, (label, level)) in zip(places.indices, zip(labels, levels)) {
         places[index] = level.place(of: label) ?? .max
+        guard level.scheme.kind == .value, level.scheme.type.isLiteral else { continue }
+        words += Array(repeating: "", count: index - words.count) + [label]
       }
     }
 
@@ -30,7 +34,8 @@ struct DatabaseTableView: PartitionView {
 
     func precedes(_ other: Rank, paths: @autoclosure () -> (String, String)) -> Bool {
       for level in places.indices where places[level] != other.places[level] {
-        return places[level] < other.places[level]
+        let isByWord = level < words.count && !words[level].isEmpty && !other.words[level].isEmpty
+        return isByWord ? words[level].bytesPrecede(other.words[level]) : places[level] < other.places[level]
       }
       // A SEQ database has no levels; `Part2` comes before `Part10`.
       let (first, second) = paths()
@@ -98,6 +103,7 @@ struct DatabaseTableView: PartitionView {
 
   var count: Int { partitions.count }
   var isExact: Bool { true }
+  var countsAsLong: Bool { true }
   func place(of partition: Int, at level: Int) -> Int { ranks[partition].places[level] }
   func path(of partition: Int) -> String { partitions[partition].path }
   func rowCount(of partition: Int) -> Int { partitions[partition].rowCount }

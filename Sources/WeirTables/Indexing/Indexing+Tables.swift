@@ -14,7 +14,8 @@ extension Indexing {
   }
 
   static func readTable(_ table: Table, _ index: borrowing Cell) throws -> Cell {
-    if index.areNames { try requireDirectAccess(table) }
+    // ``t[`x]`` reads a stream table too, as the tests of DolphinDB's Python client do. `t.x` does not.
+    if index.areNames, !table.kind.isStream { try requireDirectAccess(table) }
     return try readTable(table.snapshot, index)
   }
 

@@ -41,7 +41,8 @@ package enum ObjectEquality {
   ) -> Bool {
     let types = (left.elementType, right.elementType)
     if left.isNull || right.isNull {
-      return left.isNull && right.isNull && (ignoringType || areAlike(types.0, types.1) || types.0 == .void || types.1 == .void)
+      let isUntyped = types.0 == .void || types.1 == .void
+      return left.isNull && right.isNull && (ignoringType || isUntyped || areAlike(types.0, types.1))
     }
     if types.0 == types.1 {
       guard types.0.isFloating, tolerance > 0 else { return left.scale == right.scale && KeyHash.equals(left, right) }
@@ -55,7 +56,8 @@ package enum ObjectEquality {
   }
 
   private static func areAlike(_ left: ElementType, _ right: ElementType) -> Bool {
-    left == right || areIntegers(left, right) || (left, right) == (.string, .symbol) || (left, right) == (.symbol, .string)
+    left == right || areIntegers(left, right)
+      || (left == .string || left == .symbol) && (right == .string || right == .symbol)
   }
 
   private static func areIntegers(_ left: ElementType, _ right: ElementType) -> Bool {

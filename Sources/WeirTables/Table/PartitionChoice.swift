@@ -53,6 +53,7 @@ private struct ChosenView: PartitionView {
   var levels: [PartitionLevel] { view.levels }
   var count: Int { chosen.count }
   var isExact: Bool { view.isExact }
+  var countsAsLong: Bool { view.countsAsLong }
   func place(of partition: Int, at level: Int) -> Int { view.place(of: chosen[partition], at: level) }
   func path(of partition: Int) -> String { view.path(of: chosen[partition]) }
   func rowCount(of partition: Int) -> Int { view.rowCount(of: chosen[partition]) }

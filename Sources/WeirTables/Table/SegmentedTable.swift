@@ -49,6 +49,8 @@ package protocol PartitionView: RowSource {
   /// Whether every row lies in the partition that the levels say. A partition that scripts can write to by itself may
   /// hold others.
   var isExact: Bool { get }
+  /// Whether `count` in a query gives a LONG, as it does for a table of a database on disk.
+  var countsAsLong: Bool { get }
 
   /// The place of a partition in the scheme of a level.
   func place(of partition: Int, at level: Int) -> Int
@@ -103,6 +105,7 @@ extension PartitionRows {
 
 extension PartitionView {
   package var all: [Int] { Array(0..<count) }
+  package var countsAsLong: Bool { false }
   package var takesBounds: Bool { false }
   package func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView { self }
 }

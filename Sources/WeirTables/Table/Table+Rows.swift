@@ -88,13 +88,13 @@ extension RowTarget {
       })
   }
 
-  /// The length of the first vector for a plain column; without one a single row, or without any plain column as many
-  /// as a nested value holds.
+  /// The length of the first vector for a plain column; else that of an array vector, or without any plain column that
+  /// of a tuple; else a single row.
   private static func rowCount(_ values: AnyVector, _ columns: [Vector]) -> Int {
     let plain = columns.indices.filter { !columns[$0].storage.isNested }
     for index in plain { if let vector = values.cell(at: index).vector { return vector.count } }
-    guard plain.isEmpty else { return 1 }
-    return columns.indices.lazy.compactMap { values.cell(at: $0).vector }.first { $0.storage.isNested }?.count ?? 1
+    let vectors = columns.indices.compactMap { values.cell(at: $0).vector }
+    return vectors.first { plain.isEmpty ? $0.storage.isNested : $0.storage == .array }?.count ?? 1
   }
 
   private static func column(of value: borrowing Cell, like column: Vector, rows: Int) throws -> Vector {

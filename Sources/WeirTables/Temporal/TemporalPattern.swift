@@ -32,7 +32,9 @@ package struct TemporalPattern: Sendable {
       if TemporalPattern.isPart(letter) {
         while end < bytes.count, bytes[end] == letter { end += 1 }
         if elements.last?.part != nil { elements[elements.count - 1].hasFixedWidth = true }
-        elements.append(Element(part: try TemporalPattern.part(letter, width: end - index, format), width: end - index))
+        // DolphinDB takes `sss` for `ss`.
+        let width = letter == UInt8(ascii: "s") && end - index == 3 ? 2 : end - index
+        elements.append(Element(part: try TemporalPattern.part(letter, width: width, format), width: width))
       } else {
         elements.append(Element(literal: letter))
       }

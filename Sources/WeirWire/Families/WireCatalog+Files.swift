@@ -18,7 +18,8 @@ extension WireCatalog {
     },
     Builtin(
       "readObject(handle)",
-      summary: "The next value of an open file, or the first one of the file at a path. Tables come back as plain ones.",
+      summary:
+        "The next value of an open file, or the first one of the file at a path. Tables come back as plain ones.",
       example: Example(
         "f = file(\"/tmp/weirExample.bin\", \"w\")\nf.writeObject(\"x\")\nf.writeObject(2.5)\nf.close()\n"
           + "f = file(\"/tmp/weirExample.bin\")\nf.readObject()\nf.readObject()", gives: "2.5")
@@ -49,7 +50,7 @@ extension WireCatalog {
     try writer.endMessage()
   }
 
-  /// Whether DolphinDB's format keeps the value whole. It has no strings with a NUL, and no marks on matrices or tuples.
+  /// Whether DolphinDB's format keeps the value whole. It has no NUL in strings, and no marks on matrices or tuples.
   private static func fitsTheWire(_ value: borrowing Cell) throws -> Bool {
     if value.matrix?.isIndexed == true || value.tuple?.isColumnar == true { return false }
     do { try WireEncoder.check(value, isInColumn: true) } catch let error as KernelError

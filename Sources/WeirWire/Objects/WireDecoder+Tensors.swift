@@ -3,13 +3,11 @@ import WeirTables
 
 // The language has no tensors. One dimension becomes a vector, and each further one a tuple around it.
 extension WireDecoder {
-  private static let dimensionsMax = 10
-
-  mutating func tensor(_ code: UInt8) throws -> Vector {
+  mutating func tensor(_ code: UInt8, dimensionsMax: Int) throws -> Vector {
     // The kind of tensor, its device and its flags.
     try reader.withBytes(6) { _ in }
     let dimensions = try reader.count()
-    guard 1...Self.dimensionsMax ~= dimensions else { throw reader.malformed("a tensor has \(dimensions) dimensions") }
+    guard 1...dimensionsMax ~= dimensions else { throw reader.malformed("a tensor has \(dimensions) dimensions") }
     var sizes: [Int] = []
     for _ in 0..<2 * dimensions { sizes.append(try tensorSize()) }
     let (shape, strides) = (sizes[..<dimensions], sizes[dimensions...])

@@ -100,7 +100,7 @@ package struct WireDecoder {
       try reader.reserve(keys.count * 48)
       return build { .dictionary(try DictionaryObject(keys: keys, values: values, isOrdered: true)) }
     case .table: return try table()
-    case .tensor: return .vector(try tensor(code))
+    case .tensor: return .vector(try tensor(code, dimensionsMax: min(10, depthMax - depth + 1)))
     }
   }
 

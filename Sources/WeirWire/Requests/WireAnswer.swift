@@ -22,7 +22,13 @@ package enum WireAnswer {
     let asDoubles = request.flags.contains(.decimalsAsDoubles)
     // Other sessions may change a table between the check and the end of the answer.
     let rows = result.table?.snapshot
-    let value = EmbeddedValue(rows.map { .table(Table($0)) } ?? result.copy())
+    var value = EmbeddedValue(rows.map { .table(Table($0)) } ?? result.copy())
+    if let durations = result.vector, durations.rowType == .duration {
+      // DolphinDB has no vector of DURATION, and Java cannot read one.
+      let tuple = AnyVector(capacity: durations.count)
+      for row in 0..<durations.count { tuple.push(durations.cell(at: row)) }
+      value = EmbeddedValue(.vector(tuple))
+    }
     try WireEncoder.check(value.cell)
     if request.fetchRows == 0 {
       self = value.cell.isMissing || value.cell.isNothing ? .done : .value(value, decimalsAsDoubles: asDoubles)

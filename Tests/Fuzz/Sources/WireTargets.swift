@@ -44,8 +44,10 @@ enum WireTargets {
     return ["wire-object": (objects + compressed).map { [0xFE] + $0 }, "wire-request": requests]
   }
 
-  /// INT vectors of LZ4 and of differences. The encoder makes none.
+  /// A tensor, and INT vectors of LZ4 and of differences. The encoder makes none.
   private static let compressed: [[UInt8]] = [
+    "040a000000000000020000000100000000000000020000000000000002000000000000000100000000000000"
+      + "000000000000000002000000000000000700000008000000",
     "1a0125000000010000000001ff01040400000000000003000000ffffffff0d000000c0010000000200000003000000",
     "1a0138000000010000000001ff020c0800000000000006000000ffffffff20000000c02982c98c010080190000000000002"
       + "0ffffffffffef8b050000000000f0ffff",
