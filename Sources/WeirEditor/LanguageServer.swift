@@ -53,8 +53,14 @@ package final class LanguageServer {
         let complete = diagnostics(of: document)
         if EditorJSON.array(complete).text != document.published { publish(complete, for: document) }
       }
+      // Few editors report the changes of files that they have not opened.
+      while phase == .serving, !input.waitForBytes(milliseconds: Self.idleMilliseconds) {
+        workspace.checkFilesOnDisk()
+        publishDiagnostics()
+      }
       let bytes = try input.nextChunk()
       if bytes.isEmpty { break }
+      workspace.checkFilesOnDisk()
       receive(bytes)
     }
     publishDiagnostics()
@@ -146,6 +152,9 @@ package final class LanguageServer {
     case (_, "textDocument/references"):
       let withDefinition = parameters.member(at: "context", "includeDeclaration")?.isTrue ?? true
       return try cursor(parameters).flatMap { references(at: $0, withDefinition: withDefinition) } ?? .null
+    case (_, "textDocument/rename"):
+      guard let cursor = try cursor(parameters) else { return .null }
+      return try rename(at: cursor, to: parameters.member("newName")?.text ?? "")
     default: throw EditorRequestError(.methodNotFound, "there is no method `\(method)`")
     }
   }
@@ -191,6 +200,7 @@ package final class LanguageServer {
       "positionEncoding": "utf-16", "textDocumentSync": synchronization, "completionProvider": completion,
       "signatureHelpProvider": signatures, "hoverProvider": true, "definitionProvider": true,
       "referencesProvider": true, "documentHighlightProvider": true, "documentSymbolProvider": true,
+      "renameProvider": true,
     ]
   }
 

@@ -1,5 +1,7 @@
 """`weir lsp` with a real client, pytest-lsp. A `|` in a text marks the cursor."""
 
+import asyncio
+
 import pytest
 import pytest_lsp
 from lsprotocol import types
@@ -102,6 +104,25 @@ async def test_a_case_may_expect_its_error(client):
     assert [start(item) for item in await diagnostics(client, text)] == [(3, 4)]
 
 
+async def test_a_lone_return_ends_a_line(client):
+    assert [start(item) for item in await diagnostics(client, "z = 1\rq = mavg(z)")] == [(1, 4)]
+
+
+async def test_renaming_across_use(client):
+    cursor = await show(client, "use fin::prices\nvw|ap(1, 2)")
+    edit = await client.text_document_rename_async(types.RenameParams(**cursor, new_name="mean2"))
+    places = {uri.split("/")[-1]: [start(change) for change in changes] for uri, changes in edit.changes.items()}
+    assert places == {"main.dos": [(1, 0)], "prices.dos": [(2, 4), (3, 22)]}
+
+
+async def test_a_module_that_changes_on_disk_is_read_again(client):
+    uri = (await show(client, "use fin::prices\nnewer()"))["text_document"].uri
+    assert len(client.diagnostics[uri]) == 1
+    (client.root / "modules/fin/prices.dos").write_text(PRICES + "def newer() { return 1 }\n")
+    while client.diagnostics[uri]:
+        await asyncio.wait_for(client.wait_for_notification(types.TEXT_DOCUMENT_PUBLISH_DIAGNOSTICS), 60)
+
+
 async def test_no_code_runs(client):
     mark = client.root / "ran.txt"
     call = f'saveText(1 2, "{mark}")'
@@ -135,6 +156,8 @@ COMPLETIONS = [
     ("use fin::prices\nfin::prices::|", "vwap spread", "sum"),
     (TRADES + "select | from trades", "sym price", ""),
     (TRADES + "select pr|", "price prod", ""),
+    (TRADES + "r = select prcie from trades\nselect pr|", "price", "pr prcie"),
+    (TRADES + "r = select pr| from trades", "price", "pr"),
     (TRADES + "select * from trades\nwhere pr|", "price", ""),
     (TRADES + "select t.| from trades t", "sym price", "sum"),
     (TRADES + "trades.|", "sym price", "sum"),

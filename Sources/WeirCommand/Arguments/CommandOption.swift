@@ -4,7 +4,7 @@ package struct CommandOption: Sendable {
   package enum Kind: Sendable {
     case text, json, mode, check, moduleDirectory, home, readOnly, stay, simulate, configuration, noInit, completions,
       manual, cluster,
-      version, help, simulateAt, portable
+      version, help, simulateAt, portable, strict, licenses
   }
 
   /// What follows an option on the command line.
@@ -54,7 +54,10 @@ package struct CommandOption: Sendable {
       summary: "parse only: report the errors and warnings of files and folders; with --json as one record each"),
     CommandOption(
       kind: .portable, names: ["--portable"], operand: .none,
-      summary: "with --check or lsp: warn of functions that only Weir has"),
+      summary: "with --check or lsp: warn of functions, arguments and SQL that only Weir has"),
+    CommandOption(
+      kind: .strict, names: ["--strict"], operand: .none,
+      summary: "with --check: fail on unknown names, wrong calls and the warnings of --portable"),
     CommandOption(
       kind: .moduleDirectory, names: ["--module-dir"], operand: .directory,
       summary: "look for modules in DIR, otherwise in the folder modules beside the script and in the working directory"
@@ -95,6 +98,7 @@ package struct CommandOption: Sendable {
       kind: .completions, names: ["--completions"], operand: .oneOf(Shell.allCases.map(\.rawValue), name: "SHELL"),
       summary: "print the completions for bash, zsh or fish"),
     CommandOption(kind: .manual, names: ["--man"], operand: .none, summary: "print the manual, for man -l -"),
+    CommandOption(kind: .licenses, names: ["--licenses"], operand: .none, summary: "print the licences of all parts"),
     CommandOption(kind: .version, names: ["--version", "-V"], operand: .none, summary: "print the version"),
     CommandOption(kind: .help, names: ["--help", "-h"], operand: .none, summary: "print this"),
   ]

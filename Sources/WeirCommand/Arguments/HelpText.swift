@@ -2,7 +2,7 @@
 let usageLines =
   [
     "weir [--home DIR] [--module-dir DIR]... [--simulate[=SEED]] [--json | --mode MODE] [FILE | -c SCRIPT | -] [ARGUMENT...]",
-    "weir [--json] [--portable] --check FILE...", GroupSimulation.usage, DataxRequest.usage,
+    "weir [--json] [--portable] [--strict] --check FILE...", GroupSimulation.usage, DataxRequest.usage,
   ] + Subcommand.all.map(\.usage)
 
 /// What `weir --help` prints.

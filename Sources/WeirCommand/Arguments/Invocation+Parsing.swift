@@ -22,12 +22,13 @@ extension Invocation {
       case .noInit: readsInit = false
       // These are taken out before.
       case .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster,
-        .portable:
+        .portable, .strict:
         throw UsageError(description: "'\(word)' stands too late")
       case .text: self = try Self.runText(&reader, format); return
       case .check: self = try Self.checkFiles(&reader, format); return
       case .completions: self = .completions(try Self.shell(&reader)); return
       case .manual: self = .manual; return
+      case .licenses: self = .licenses; return
       case .version: self = .version; return
       case .help: self = .help; return
       }
@@ -47,10 +48,12 @@ extension Invocation {
     }
   }
 
-  /// - Throws: for `--portable` beside a script that would run unchecked.
-  func requireChecking() throws(UsageError) {
+  /// - Throws: for `--portable` or `--strict` beside a script that would run unchecked.
+  func requireChecking(isStrict: Bool) throws(UsageError) {
     switch self {
-    case .check, .subcommand("lsp", _), .help: return
+    case .check, .help: return
+    case _ where isStrict: throw UsageError(description: "'--strict' goes with '--check'")
+    case .subcommand("lsp", _): return
     default: throw UsageError(description: "'--portable' goes with '--check' or 'lsp'")
     }
   }

@@ -10,6 +10,7 @@ package enum Invocation: Equatable, Sendable {
   case subcommand(String, arguments: [String])
   case completions(Shell)
   case manual
+  case licenses
   case version
   case help
 }

@@ -7,6 +7,8 @@ package struct RunSettings: Equatable, Sendable {
   package var isReadOnly = false
   /// Whether checks warn of functions that only Weir has.
   package var isPortable = false
+  /// Whether `--check` fails on notes, and on the warnings of `--portable`.
+  package var isStrict = false
   /// What a script has started goes on until Ctrl-C.
   package var stays = false
   package var configurationPath: String?
@@ -35,6 +37,7 @@ package struct RunSettings: Equatable, Sendable {
       let word = words.remove(at: place)
       switch option.operand {
       case .none where option.kind == .portable: isPortable = true
+      case .none where option.kind == .strict: isStrict = true
       case .none: if option.kind == .stay { stays = true } else { isReadOnly = true }
       case .number: simulationSeed = try Self.number(of: word)
       default:
@@ -45,14 +48,16 @@ package struct RunSettings: Equatable, Sendable {
       }
     }
     // The files of `--check` have no arguments that the option could be one of.
-    if words[..<place].contains("--check"), words.contains("--portable") {
-      words.removeAll { $0 == "--portable" }
-      isPortable = true
+    if words[..<place].contains("--check") {
+      isPortable = isPortable || words.contains("--portable")
+      isStrict = isStrict || words.contains("--strict")
+      words.removeAll { $0 == "--portable" || $0 == "--strict" }
     }
   }
 
   private static let kinds: Set<CommandOption.Kind> = [
     .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster, .portable,
+    .strict,
   ]
 
   static let usualSeed: UInt64 = 1

@@ -224,7 +224,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
       session.modules.clear()
     }
     let analysis = session.analyze(unit.text, name: unit.name)
-    let findings = analysis.findings + (options.isPortable ? analysis.portabilityWarnings : [])
+    let findings = analysis.unexpected(analysis.findings + (options.isPortable ? analysis.portabilityWarnings : []))
     return findings.sorted { $0.error.span.start < $1.error.span.start }.map { finding in
       let label = finding.severity == .error ? nil : finding.severity.rawValue
       return CheckFinding(finding.severity, failure(finding.error, in: unit, severity: label))

@@ -6,7 +6,7 @@ extension CommandLineTool {
   static let scriptEndings = [".dos", ".sql"]
 
   /// Reports what is wrong with scripts, and with those in folders, without running them. Notes and warnings do not
-  /// change the status.
+  /// change the status, except with `--strict`.
   func check(_ sources: [ScriptSource], _ format: OutputFormat) -> ExitCode {
     var status = ExitCode.success
     let records = JSONOutput(streams.output)
@@ -19,7 +19,7 @@ extension CommandLineTool {
         for finding in findings {
           if format == .json { records.report(finding, in: source.name) } else { streams.report(finding.failure) }
         }
-        if status == .success, findings.contains(where: { $0.severity == .error }) { status = .scriptError }
+        if status == .success, findings.contains(where: fails) { status = .scriptError }
       } catch { refuse("\(error)") }
     }
     func refuse(_ reason: String) {
@@ -39,6 +39,12 @@ extension CommandLineTool {
       } catch { refuse("\(error)") }
     }
     return status
+  }
+
+  private func fails(_ finding: CheckFinding) -> Bool {
+    guard settings.isStrict else { return finding.severity == .error }
+    // The warnings of `--portable` are those about something unsupported.
+    return finding.severity != .warning || finding.failure.code == "SYSTEM_Unsupported"
   }
 
   /// For a script in a folder: the folders `modules` from the script up to that folder and in the working directory,

@@ -1,3 +1,4 @@
+import CManual
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -37,7 +38,9 @@ package struct CommandLineTool: Sendable {
         tool.host = tool.simulatedHost(seed: tool.settings.simulationSeed ?? RunSettings.usualSeed)
       }
       let invocation = try Invocation(parsing: rest, isScript: isScript)
-      if tool.settings.isPortable { try invocation.requireChecking() }
+      if tool.settings.isPortable || tool.settings.isStrict {
+        try invocation.requireChecking(isStrict: tool.settings.isStrict)
+      }
       if let failure = tool.readConfiguration() { status = failure } else { status = try tool.run(invocation) }
     } catch {
       streams.report("weir: \(error)\nTry 'weir --help'.")
@@ -86,6 +89,7 @@ package struct CommandLineTool: Sendable {
     switch invocation {
     case .version: write("weir \(version)\n")
     case .help: write(helpText)
+    case .licenses: write(String(cString: weir_licenses()))
     case .check(let sources, let format): check(sources, format)
     case .simulateGroup(let request): simulate(request)
     case .datax(let request): runJob(request)

@@ -18,6 +18,8 @@ final class EditorWorkspace {
   private(set) var documents: [EditorDocument] = []
   /// Whether functions that only Weir has get a warning.
   var isPortable = false
+  /// The size and time of each file when an analysis last asked for it.
+  private var versions: [String: [Int64]] = [:]
   /// A replaced analysis, kept until the client has its answer: freeing it takes time.
   var retired: EditorDocument.Revision?
   private let settings: SiteSettings
@@ -61,6 +63,21 @@ final class EditorWorkspace {
   /// Analyses again all documents that read other files.
   func noteChangeOnDisk() {
     for document in documents where !document.dependencies.isEmpty { document.noteChangedDependency() }
+  }
+
+  /// Notes a change on disk if a module or included file of an open document has changed, come or gone.
+  func checkFilesOnDisk() {
+    let paths = Set(documents.flatMap(\.dependencies))
+    let present = Dictionary(uniqueKeysWithValues: paths.map { ($0, version(of: $0)) })
+    if present.contains(where: { path, version in versions[path].map { $0 != version } ?? false }) {
+      noteChangeOnDisk()
+    }
+    versions = present
+  }
+
+  /// Empty for a file that is missing, or whose error the analysis reports.
+  private func version(of path: String) -> [Int64] {
+    (try? host.disk.status(of: path)).map { [Int64($0.size), $0.modified] } ?? []
   }
 
   /// The URI under which the client knows a file.
@@ -110,12 +127,17 @@ final class EditorWorkspace {
     options.isEditing = true
     options.textOfFile = { [unowned self] path in
       dependencies.insert(path)
+      versions[path] = versions[path] ?? version(of: path)
       return try documents.first { $0.path == path }?.text.string ?? fileText(path)
     }
     let directories = searchDirectories(for: document)
     let session = SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: directories)
       .makeSession(at: Site(on: host, settings: settings))
     var bytes = document.text.bytes.count <= Self.fileBytesMax ? document.text.bytes : []
+    // A lone CR ends a line, as it does when the file runs.
+    for index in bytes.indices where bytes[index] == 13 && (index + 1 == bytes.count || bytes[index + 1] != 10) {
+      bytes[index] = 10
+    }
     for body in bodies where !bytes.isEmpty {
       for index in body where bytes[index] != 10 { bytes[index] = 32 }
     }

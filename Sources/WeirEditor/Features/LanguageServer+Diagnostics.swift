@@ -30,13 +30,10 @@ extension LanguageServer {
 
   /// The findings to show, in the order of their locations in the document.
   private func placed(_ findings: [AnalysisFinding], in analysis: ScriptAnalysis) -> [PlacedFinding] {
-    let expected = findings.isEmpty ? [] : casesThatExpectErrors(in: analysis.source)
     var reportedImports: Set<SourceSpan> = []
-    let entries = findings.compactMap { finding -> PlacedFinding? in
+    let entries = analysis.unexpected(findings).compactMap { finding -> PlacedFinding? in
       let error = finding.error
-      guard error.span.file != analysis.source.file else {
-        return expected.contains { $0.contains(Int(error.span.start)) } ? nil : (finding, error.span, error.description)
-      }
+      guard error.span.file != analysis.source.file else { return (finding, error.span, error.description) }
       // The first error of a module or included file is shown at the statement that reads the file.
       let span = error.notes.last { $0.span.file == analysis.source.file }?.span ?? .none
       guard finding.severity != .warning, let other = analysis.source(of: error.span),
@@ -45,18 +42,6 @@ extension LanguageServer {
       return (finding, span, "\(other.name):\(other.position(of: error.span.start).line): \(error.description)")
     }
     return entries.sorted { $0.span.start < $1.span.start }
-  }
-
-  /// The byte ranges of the test cases with `exception=1` or `syntaxError=1`.
-  private func casesThatExpectErrors(in source: SourceText) -> [Range<Int>] {
-    var end = 0
-    return TestCaseSplitter.parts(of: String(decoding: source.bytes, as: UTF8.self)).compactMap { part in
-      let start = end
-      end += part.text.utf8.count
-      let head = part.text.prefix { !$0.isNewline }.filter { !$0.isWhitespace }
-      let expects = head.hasPrefix("@testing") && (head.contains("exception=1") || head.contains("syntaxError=1"))
-      return expects ? start..<end : nil
-    }
   }
 
   /// 1 is an error, 2 a warning. An unknown name stops the script, unless statements before a `go` define it when they
@@ -71,8 +56,34 @@ extension LanguageServer {
 }
 
 extension ScriptAnalysis {
-  /// A warning for each use of a function that DolphinDB does not have.
+  /// Leaves out the findings that their test case asks for: all with `syntaxError=1`, and with `exception=1` all but
+  /// syntax errors and unknown names.
+  package func unexpected(_ findings: [AnalysisFinding]) -> [AnalysisFinding] {
+    guard !findings.isEmpty else { return [] }
+    var (end, left) = (0, findings)
+    for part in TestCaseSplitter.parts(of: String(decoding: source.bytes, as: UTF8.self)) {
+      let range = end..<end + part.text.utf8.count
+      end = range.upperBound
+      let head = part.text.prefix { !$0.isNewline }.filter { !$0.isWhitespace }
+      let wantsSyntaxError = head.contains("syntaxError=1")
+      guard head.hasPrefix("@testing"), wantsSyntaxError || head.contains("exception=1") else { continue }
+      left.removeAll { finding in
+        finding.error.span.file == source.file && range.contains(Int(finding.error.span.start))
+          && (wantsSyntaxError || ![.syntax, .name].contains(finding.error.kind))
+      }
+    }
+    return left
+  }
+
+  /// A warning for each function, argument and form of SQL that DolphinDB does not have.
   package var portabilityWarnings: [AnalysisFinding] {
+    ownFunctionWarnings
+      + ownForms.sorted { ($0.key.start, $0.key.end) < ($1.key.start, $1.key.end) }.map { span, form in
+        AnalysisFinding(severity: .warning, error: ScriptError(.unsupported, "only Weir has \(form)", at: span))
+      }
+  }
+
+  private var ownFunctionWarnings: [AnalysisFinding] {
     uses.filter { $0.symbol.kind == .builtin }.sorted { $0.span.start < $1.span.start }.compactMap { use in
       // An alias may be Weir's own, and a query may write a name in any case.
       let names = [source.text(use.span), use.symbol.name]

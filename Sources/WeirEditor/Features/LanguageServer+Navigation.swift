@@ -93,6 +93,31 @@ extension LanguageServer {
     return .array(locations)
   }
 
+  /// The edits that rename a variable, parameter or function. Columns and members may be named where the analysis does
+  /// not know their table or class, so they are refused.
+  func rename(at cursor: EditorCursor, to name: String) throws(EditorRequestError) -> EditorJSON {
+    let own = workspace.analysis(of: cursor.document)
+    guard let symbol = target(at: cursor, in: own)?.symbol,
+      [.variable, .constant, .parameter, .function].contains(symbol.kind)
+    else { throw EditorRequestError(.invalidParams, "only variables, parameters and your functions can be renamed") }
+    guard name.first?.isLetter == true, name.allSatisfy({ $0.isLetter || $0.isNumber || $0 == "_" }),
+      Keyword(rawValue: name) == nil
+    else { throw EditorRequestError(.invalidParams, "`\(name)` is no name") }
+    let key = SymbolKey(symbol, in: own)
+    var changes: [String] = []
+    func collect(_ document: EditorDocument) {
+      let edits = spans(of: key, in: workspace.analysis(of: document)).map { span -> EditorJSON in
+        ["range": document.text.range(of: span), "newText": .string(name)]
+      }
+      if !edits.isEmpty { changes.append("\(EditorJSON.string(document.uri).text):\(EditorJSON.array(edits).text)") }
+    }
+    collect(cursor.document)
+    if symbol.kind != .parameter, key.path != nil {
+      forEachOtherScript(than: cursor.document, thatMayName: key, collect)
+    }
+    return ["changes": .raw("{\(changes.joined(separator: ","))}")]
+  }
+
   /// Reads the scripts of the project, one at a time, that contain the name of a symbol and that of its file.
   private func forEachOtherScript(
     than document: EditorDocument, thatMayName key: SymbolKey, _ body: (EditorDocument) -> Void

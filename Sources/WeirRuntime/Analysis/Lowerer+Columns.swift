@@ -111,6 +111,12 @@ extension Lowerer {
       case .star, .starOf: return source
       default:
         let name = naming.name(item.expression)
+        // A word that names nothing is a slip, or is still being typed.
+        if case .name(let word) = item.expression.kind, !source.isEmpty, source.named(name) == nil,
+          resolve(word, scope, recorder) == nil
+        {
+          return []
+        }
         return [source.named(name) ?? ScriptSymbol(name, .column, at: item.expression.span)]
       }
     }

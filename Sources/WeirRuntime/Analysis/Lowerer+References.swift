@@ -51,6 +51,7 @@ extension Lowerer {
 
   /// Records the references of one node of the tree. Its operands come by themselves.
   func observe(_ expression: Expression, _ scope: Scope, _ late: LateBinding? = nil, _ recorder: SymbolRecorder) {
+    checkCall(in: expression, scope, late, recorder)
     switch expression.kind {
     case .name(let name):
       let symbol = symbol(of: expression, scope, late, recorder)
@@ -113,6 +114,7 @@ extension Lowerer {
   // MARK: Queries and metacode
 
   func observe(_ query: SelectStatement, _ scope: Scope, _ outer: LateBinding?, _ recorder: SymbolRecorder) {
+    noteOwnForms(of: query, recorder)
     var rest = query
     (rest.commonTables, rest.setOperations) = ([], [])
     for other in query.commonTables.map(\.query) + query.setOperations.map(\.query) {

@@ -15,7 +15,8 @@ package struct AnalysisFinding {
   package enum Severity: String, Sendable {
     /// The text cannot run.
     case error
-    /// The text cannot run by itself: another script may define the name, another version run the statement.
+    /// The statement cannot run by itself: another script may define the name, another version run it, or `try` catch
+    /// its wrong call.
     case note
     /// The text runs, and probably does something else than was meant.
     case warning
@@ -51,7 +52,10 @@ package final class ScriptAnalysis {
       return AnalysisFinding(severity: isNote ? .note : .error, error: error.explained(in: session.sources))
     }
     let warnings = recorder.warnings.values.sorted { $0.span.end < $1.span.end }
-    findings = (errors + warnings.map { AnalysisFinding(severity: .warning, error: $0) }).sorted {
+    let calls = recorder.wrongCalls.values.sorted { $0.span.end < $1.span.end }.map {
+      AnalysisFinding(severity: .note, error: $0)
+    }
+    findings = (errors + calls + warnings.map { AnalysisFinding(severity: .warning, error: $0) }).sorted {
       $0.error.span.start < $1.error.span.start
     }
     firstUnitEnd = statements.first { $0.isGo && $0.span.file == source.file }?.span.start
@@ -70,6 +74,9 @@ package final class ScriptAnalysis {
 
   /// All references and definitions in the text, in no order.
   package var uses: some Collection<SymbolUse> { recorder.uses.values }
+
+  /// The arguments and forms of SQL in the text that DolphinDB does not have, in no order.
+  package var ownForms: [SourceSpan: String] { recorder.ownForms.filter { $0.key.file == source.file } }
 
   /// The definitions at the top level of the text, in order.
   package var outline: [ScriptSymbol] { recorder.outline.filter { $0.span.file == source.file } }

@@ -30,6 +30,12 @@ final class SymbolRecorder {
   /// Variables of closures that hide a variable around them.
   var shadows: [ScriptSymbol] = []
   private(set) var warnings: [SourceSpan: ScriptError] = [:]
+  /// Calls whose arguments do not fit their function.
+  var wrongCalls: [SourceSpan: ScriptError] = [:]
+  /// The calls before `over`, which have arguments of their own.
+  var analyticCalls: Set<SourceSpan> = []
+  /// The arguments and forms of SQL that only Weir has, each as a message names it.
+  var ownForms: [SourceSpan: String] = [:]
   /// How many more errors get a suggestion, which takes a search through all names.
   var hintsLeft = Int.max
   private var functions: [ObjectIdentifier: ScriptSymbol] = [:]
