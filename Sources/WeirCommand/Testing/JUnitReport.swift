@@ -9,7 +9,12 @@ enum JUnitReport {
     var lines = [#"<?xml version="1.0" encoding="UTF-8"?>"#, "<testsuites \(counts(files.flatMap(\.records)))>"]
     for file in files {
       lines.append("  <testsuite name=\(quoted(file.path)) \(counts(file.records))>")
-      for record in file.records { lines += testCase(record, in: file.path).map { "    " + $0 } }
+      var names: Set<String> = []
+      for var record in file.records {
+        // GitLab shows only the first of the cases with one name.
+        while !names.insert(record.name).inserted { record.name += " (line \(record.line))" }
+        lines += testCase(record, in: file.path).map { "    " + $0 }
+      }
       lines.append("  </testsuite>")
     }
     return (lines + ["</testsuites>", ""]).joined(separator: "\n")

@@ -1,4 +1,5 @@
 import Synchronization
+import Weir
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -9,24 +10,33 @@ final class TestFileRun {
   private let tool: CommandLineTool
   private let engine: SessionEngine
   private let unit: SourceUnit
+  private let request: TestRequest
   private let output = TestOutputSink()
   /// Durations are real, also in simulated time.
   private let clock = Host.system.clock
   private var caseStart: Int64
 
-  init(tool: CommandLineTool, engine: SessionEngine, unit: SourceUnit) {
+  init(tool: CommandLineTool, engine: SessionEngine, unit: SourceUnit, request: TestRequest) {
+    self.request = request
     (self.tool, self.engine, self.unit) = (tool, engine, unit)
     file = TestedFile(path: unit.name)
     caseStart = clock.monotonicNanoseconds()
   }
 
-  /// - Parameter selected: for each case, whether it runs.
+  /// - Parameter names: of all cases of the file.
   /// - Returns: false after Ctrl-C.
-  func run(_ selected: [Bool]) -> Bool {
+  func run(_ names: [String?]) -> Bool {
     let session = SessionFactory.isolatedHelper(of: engine.session, output: output)
+    var running: String?
+    func begins(_ index: Int) -> Bool {
+      running = names[index]
+      return request.selects(names[index])
+    }
     let stop = tool.interruptibly(engine) { () -> ScriptError? in
       do {
-        try session.test(unit.text, name: unit.name, selecting: { selected[$0] }) { add($0, session.sources) }
+        try session.test(unit.text, name: unit.name, selecting: begins, within: withinLimit) {
+          add($0, session.sources)
+        }
         return nil
       } catch { return ScriptError.list(error)[0] }
     }
@@ -34,14 +44,34 @@ final class TestFileRun {
     if var stop {
       // Otherwise `exit(0)` would let the remaining cases pass.
       if let exitStatus { stop.text = "the test called `exit(\(exitStatus))`, so the remaining cases did not run" }
-      add(TestRecord(name: "(stopped)", failures: [TestRecord.Problem(stop, in: session.sources)]))
+      let name = running.map { "\($0) (stopped)" } ?? "(stopped)"
+      add(TestRecord(name: name, failures: [TestRecord.Problem(stop, in: session.sources)]))
     }
     var late = TestRecord(name: "(after the cases)")
-    let status = tool.finish(engine, after: stop == nil ? .success : .interrupted) {
-      late.failures.append(TestRecord.Problem($0))
+    var status = ExitCode.success
+    do {
+      try withinLimit {
+        status = tool.finish(engine, after: stop == nil ? .success : .interrupted) {
+          late.failures.append(TestRecord.Problem($0))
+        }
+      }
+    } catch {
+      late.failures.append(TestRecord.Problem(ScriptError(error, at: .none), in: session.sources))
+      if stop == nil { status = .scriptError }
     }
     if late.hasFailed { add(late) }
     return status != .interrupted || exitStatus != nil
+  }
+
+  /// - Throws: `.interrupted` when `body` has taken longer than `--time-limit`, at the location where it was stopped.
+  private func withinLimit(_ body: () throws -> Void) throws {
+    guard let seconds = request.limitSeconds else { return try body() }
+    let start = clock.monotonicNanoseconds()
+    let outcome = Result { try TimeLimit.watching(.seconds(seconds), engine.session.cancellation, on: .system, body) }
+    guard Double(clock.monotonicNanoseconds() - start) >= seconds * 1e9 else { return try outcome.get() }
+    var late = ScriptError(.interrupted, "the time limit of \(Cell.double(seconds).text) s is over", at: .none)
+    if case .failure(let error) = outcome { late.span = ScriptError.list(error)[0].span }
+    throw late
   }
 
   private func add(_ result: TestCaseResult, _ sources: SourceLibrary) {

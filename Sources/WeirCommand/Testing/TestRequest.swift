@@ -5,6 +5,10 @@ struct TestRequest {
   private(set) var filters: [String] = []
   private(set) var junitPath: String?
   private(set) var format = OutputFormat.console
+  /// The real time that each case may take; nil for no limit.
+  private(set) var limitSeconds: Double?
+  /// Whether each file gets a temporary home.
+  private(set) var isolates = false
   /// `--simulate`, `--home` and `--module-dir`, which may also follow the word `test`.
   private(set) var settings = RunSettings()
 
@@ -28,6 +32,13 @@ struct TestRequest {
       switch parts[0] {
       case "--filter": filters.append(try operand())
       case "--junit": junitPath = try operand()
+      case "--time-limit":
+        let text = try operand()
+        guard let seconds = Double(text), seconds > 0, seconds <= 1e9 else {
+          throw UsageError(description: "'--time-limit' takes a positive number of seconds, not '\(text)'")
+        }
+        limitSeconds = seconds
+      case "--isolate" where parts.count == 1: isolates = true
       case "--json" where parts.count == 1: format = .json
       case "--simulate": runOptions.append(word)
       case "--home", "--module-dir": runOptions += [parts[0], try operand()]
@@ -39,6 +50,9 @@ struct TestRequest {
     settings = try RunSettings(taking: &runOptions)
     if let junitPath, Self.endings.contains(where: junitPath.hasSuffix) {
       throw UsageError(description: "'--junit' needs the name of the report, and would overwrite '\(junitPath)'")
+    }
+    if isolates, settings.home != nil {
+      throw UsageError(description: "'--isolate' makes a home for each file, so it cannot go with '--home'")
     }
     if paths.isEmpty { throw UsageError(description: "'test' needs a file or folder") }
   }

@@ -57,16 +57,35 @@ struct TestRun {
         code: "SYSTEM_Io", message: "\(error)", rendered: ControlCharacters.escaped("weir: \(error)"))
       return TestedFile(path: path, records: [TestRecord(name: "(reading the file)", failures: [problem])])
     }
-    let selected = SessionContext.testCaseNames(in: unit.text).map(request.selects)
-    if selected.isEmpty, !mayBeData { withoutCases.append(path) }
-    guard selected.contains(true) else { return nil }
-    let engine = SessionEngine(settings(for: unit, root: root))
+    let names = SessionContext.testCaseNames(in: unit.text)
+    if names.isEmpty, !mayBeData { withoutCases.append(path) }
+    guard names.contains(where: request.selects) else { return nil }
+    var settings = settings(for: unit, root: root)
+    guard request.isolates else { return test(unit, names, settings, &status) }
+    var file: TestedFile?
+    do {
+      let home = try SystemProcess.makeTemporaryDirectory(prefix: "weir-test-")
+      settings.site.home = home
+      file = test(unit, names, settings, &status)
+      try tool.host.disk.removeTree(home)
+    } catch {
+      tool.streams.report("weir: \(error)")
+      status = .inputOutput
+    }
+    return file
+  }
+
+  /// - Parameter names: of all cases of the file.
+  private func test(
+    _ unit: SourceUnit, _ names: [String?], _ settings: EngineSettings, _ status: inout ExitCode
+  ) -> TestedFile? {
+    let engine = SessionEngine(settings)
     if let failure = tool.startCluster(on: engine) {
       status = failure
       return nil
     }
-    let run = TestFileRun(tool: tool, engine: engine, unit: unit)
-    if !run.run(selected) || tool.interrupts.isEnding { status = .interrupted }
+    let run = TestFileRun(tool: tool, engine: engine, unit: unit, request: request)
+    if !run.run(names) || tool.interrupts.isEnding { status = .interrupted }
     return run.file
   }
 

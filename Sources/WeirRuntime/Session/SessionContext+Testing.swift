@@ -10,8 +10,8 @@ package struct TestCaseResult: Sendable {
   package let line: Int
   /// Failed assertions, and the error that ended the case.
   package internal(set) var failures: [TestFailure] = []
-  /// Assertions that hold only because they compared an empty vector.
-  package private(set) var warnings: [ScriptError] = []
+  /// Unknown attributes, and assertions that hold only because they compared an empty vector.
+  package fileprivate(set) var warnings: [ScriptError] = []
 
   mutating func noteEmptyAssertion(at span: SourceSpan) {
     guard !warnings.contains(where: { $0.span == span }) else { return }
@@ -41,40 +41,45 @@ extension SessionContext {
   /// one.
   /// - Parameters:
   ///   - isSelected: whether the case of an index runs. The statements before the first case always do.
+  ///   - limit: runs the statements of each case, and may interrupt them. An interruption that it withdraws afterwards
+  ///     fails that case alone.
   ///   - report: gets each result, first that of the statements before the first case.
   /// - Throws: an interruption.
   package func test(
     _ text: String, name: String, selecting isSelected: (Int) -> Bool = { _ in true },
-    report: (TestCaseResult) -> Void
+    within limit: (() throws -> Void) throws -> Void = { try $0() }, report: (TestCaseResult) -> Void
   ) throws {
     measureStack()
     try asTask {
       for (index, part) in TestCaseSplitter.parts(of: text).enumerated() where index == 0 || isSelected(index - 1) {
         let source = addSource(part.text, name: name, linesBefore: part.linesBefore)
         let (statements, errors) = UnitReader(self).readSound(source)
-        report(try runCase(statements.filter { !$0.isGo }, errors, isCase: index > 0, line: part.linesBefore + 1))
+        let own = statements.filter { !$0.isGo }
+        report(try runCase(own, errors, isCase: index > 0, line: part.linesBefore + 1, within: limit))
       }
     }
   }
 
   private func runCase(
-    _ statements: [Statement], _ syntaxErrors: [ScriptError], isCase: Bool, line: Int
+    _ statements: [Statement], _ syntaxErrors: [ScriptError], isCase: Bool, line: Int,
+    within limit: (() throws -> Void) throws -> Void
   ) throws -> TestCaseResult {
     let annotation = statements.first?.testAnnotation
     let name = annotation?.argument("case")?.constantText
     testCase = name
-    let expectsError = annotation?.isSet("exception") ?? false || annotation?.isSet("syntaxError") ?? false
     var result = TestCaseResult(isCase: isCase, name: name, line: line)
+    result.warnings = annotation?.unknownAttributes ?? []
     runningCase = result
     defer { runningCase = nil }
-    var errors: [ScriptError] = []
-    do { if syntaxErrors.isEmpty { try run(statements) } else { errors = syntaxErrors } } catch {
+    var errors = syntaxErrors + statements.compactMap(\.misspeltMarker)
+    var expected = ExpectedError(annotation, session: self)
+    expected.stage = errors.count > syntaxErrors.count ? .marking : errors.isEmpty ? .running : .parsing
+    do { if errors.isEmpty { try limit { try run(statements) } } } catch {
       guard !cancellation.isRequested else { throw error }
       errors = ScriptError.list(error)
+      if error is UnitErrors { expected.stage = .lowering }
     }
-    if expectsError {
-      errors = errors.isEmpty ? [ScriptError(.assertion, "an error was expected", at: statements[0].span)] : []
-    }
+    errors = expected.failures(errors, at: statements.first?.span)
     result = runningCase ?? result
     result.failures += errors.map { TestFailure(name: name ?? "(no case)", error: $0.explained(in: sources)) }
     return result
@@ -87,10 +92,84 @@ extension Statement {
     guard case .annotation(let annotation) = kind, annotation.name.text == "testing" else { return nil }
     return annotation
   }
+
+  /// The error for an annotation such as `@tesing: case="x"`, whose statements would join the case before it.
+  fileprivate var misspeltMarker: ScriptError? {
+    guard case .annotation(let annotation) = kind, annotation.name.text != "testing",
+      Suggestion.nearest(to: annotation.name.text.lowercased(), among: ["testing"]) != nil
+        || ["testing", "test"].contains(annotation.name.text.lowercased())
+    else { return nil }
+    return ScriptError(
+      .syntax, "`@\(annotation.name.text)` begins no test case", at: annotation.name.span, hint: "write `@testing`")
+  }
+}
+
+/// The errors that `exception=1` and `syntaxError=1` ask for.
+///
+/// - Source: DolphinDB's guide to unit tests, which keeps the two apart; an unknown name is a syntax error there.
+private struct ExpectedError {
+  enum Stage { case marking, parsing, lowering, running }
+
+  /// The stage at which the errors of the case were found.
+  var stage = Stage.running
+  private let wantsException: Bool
+  private let wantsSyntaxError: Bool
+  private let span: SourceSpan
+  private let session: SessionContext
+
+  init(_ annotation: Annotation?, session: SessionContext) {
+    wantsException = annotation?.isSet("exception") ?? false
+    wantsSyntaxError = annotation?.isSet("syntaxError") ?? false
+    span = annotation?.name.span ?? .none
+    self.session = session
+  }
+
+  /// The failures of a case that has ended with these errors.
+  func failures(_ errors: [ScriptError], at statement: SourceSpan?) -> [ScriptError] {
+    guard wantsException || wantsSyntaxError, stage != .marking else { return errors }
+    guard var first = errors.first else {
+      return [ScriptError(.assertion, "an error was expected", at: statement ?? span)]
+    }
+    let isUnbuilt = first.kind == .unsupported && session.catalog.unbuilt.contains(word(at: first.span))
+    guard first.kind != .interrupted, !isUnbuilt else { return errors }
+    let isMistake = isMistakeOfText(first)
+    if wantsException, !isMistake { return [] }
+    if wantsSyntaxError, isMistake || stage == .lowering || [.syntax, .name, .arguments].contains(first.kind) {
+      return []
+    }
+    let advice =
+      isMistake
+      ? "`exception=1` expects an error of code that runs; `syntaxError=1` expects this one"
+      : "`syntaxError=1` expects code that cannot run; `exception=1` expects this error"
+    first.notes.append(ScriptError.Note(text: advice, span: .none))
+    return [first] + errors.dropFirst()
+  }
+
+  /// Whether the case does not parse, or has an unknown name. A query finds its functions only when it runs.
+  private func isMistakeOfText(_ error: ScriptError) -> Bool {
+    guard stage == .running else { return stage == .parsing || [.name, .unsupported].contains(error.kind) }
+    guard error.kind == .name, error.span.file == span.file, error.text.hasPrefix("Cannot recognize the token"),
+      let source = session.sources[error.span]
+    else { return false }
+    return source.bytes.dropFirst(Int(error.span.end)).first == UInt8(ascii: "(")
+  }
+
+  private func word(at span: SourceSpan) -> String {
+    String(session.text(of: span).prefix { $0.isLetter || $0.isNumber || "_!:".contains($0) })
+  }
 }
 
 extension Annotation {
+  private static let attributes = ["case", "exception", "syntaxError"]
+
   fileprivate func argument(_ name: String) -> Argument? { arguments.first { $0.keyword?.text == name } }
+
+  fileprivate var unknownAttributes: [ScriptError] {
+    arguments.compactMap(\.keyword).filter { !Self.attributes.contains($0.text) }.map { name in
+      let hint = Suggestion.nearest(to: name.text, among: Self.attributes).map { "did you mean `\($0)`?" }
+      return ScriptError(.arguments, "the attribute `\(name.text)` has no effect", at: name.span, hint: hint)
+    }
+  }
 
   /// Whether it has `name=1`.
   fileprivate func isSet(_ name: String) -> Bool {

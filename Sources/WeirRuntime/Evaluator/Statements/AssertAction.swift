@@ -34,6 +34,11 @@ final class AssertAction: Action {
   /// A vector holds when all its elements do.
   private func holds(_ frame: Frame) throws -> Bool {
     let value = try condition.eval(frame)
+    guard value.table == nil else {
+      throw ScriptError(
+        .type, "an assertion needs true or false, got a table", at: condition.span,
+        hint: "`eqObj(a, b)` compares two tables, and `exec` instead of `select` gives a value")
+    }
     guard let vector = value.vector, vector.storage.isFixedWidth else {
       return try Node.isTrue(value, at: condition.span)
     }
