@@ -159,6 +159,7 @@ if Context.environment["WEIR_STATIC"] != nil {
 // new after a release build. It exports the functions of `weir.h`.
 if Context.environment["WEIR_SHARED"] != nil {
   package.products.append(.library(name: "weir-shared", type: .dynamic, targets: ["WeirC"]))
+  package.targets.append(.target(name: "CTermcap"))
   let options = [
     "-soname=libweir.so", "--version-script=\(Context.packageDirectory)/Sources/Python/libweir.map", "--gc-sections",
   ]
@@ -166,9 +167,10 @@ if Context.environment["WEIR_SHARED"] != nil {
     switch target.name {
     case "WeirC":
       target.linkerSettings = [.unsafeFlags(["-static-stdlib", "-use-ld=lld"] + options.flatMap { ["-Xlinker", $0] })]
-    // Debian's libtinfo.a cannot go into a shared library.
+      // Debian's libtinfo.a cannot go into a shared library.
+      target.dependencies.append("CTermcap")
     case "CEditLine":
-      target.linkerSettings = [":libedit.a", ":libbsd.a", ":libmd.a", "tinfo"].map { .linkedLibrary($0) }
+      target.linkerSettings = [":libedit.a", ":libbsd.a", ":libmd.a"].map { .linkedLibrary($0) }
     default: break
     }
   }

@@ -12,7 +12,7 @@ import pytest
 
 ROOT = Path(__file__).parents[2]
 # Every Linux with glibc and bash has these.
-SYSTEM_LIBRARIES = {"libc", "libm", "libgcc_s", "libstdc++", "libz", "libtinfo", "ld-linux-x86-64", "ld-linux-aarch64"}
+SYSTEM_LIBRARIES = {"libc", "libm", "libgcc_s", "libstdc++", "libz", "ld-linux-x86-64", "ld-linux-aarch64"}
 
 
 @pytest.fixture(scope="module")
@@ -50,6 +50,20 @@ def test_contents(wheel):
     names = zipfile.ZipFile(wheel).namelist()
     assert {"weir/py.typed", "weir/include/weir.h", "weir/examples/notebook.ipynb"} <= set(names)
     assert [name for name in names if ".so" in name] == ["weir/libweir.so"]
+
+
+def test_the_notices_of_linked_libraries(wheel, run):
+    archive = zipfile.ZipFile(wheel)
+    (name,) = [name for name in archive.namelist() if name.endswith("licenses/NOTICES")]
+    for text in (archive.read(name).decode(), run("weir", "--licenses")):
+        assert [mark for mark in ("libedit", "Regents", "libbsd", "SwiftNIO", "llhttp") if mark not in text] == []
+
+
+def test_auditwheel_agrees_with_the_tag(wheel):
+    report = subprocess.check_output([sys.executable, "-m", "auditwheel", "show", wheel], text=True)
+    needed = re.search(r'platform\s+tag:\s+"manylinux_2_(\d+)_', report)
+    assert needed, report
+    assert int(needed[1]) <= int(re.search(r"manylinux_2_(\d+)", wheel.name)[1])
 
 
 def test_the_library_exports_the_header_and_needs_only_the_system(venv):
