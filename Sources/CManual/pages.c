@@ -14,6 +14,9 @@ static const WeirManualPage pages[] = {
   {"files", (const unsigned char[]){
 #embed "../../docs/files.md" suffix(, 0)
   }},
+  {"zones", (const unsigned char[]){
+#embed "../../docs/zones.md" suffix(, 0)
+  }},
   {"charts", (const unsigned char[]){
 #embed "../../docs/charts.md" suffix(, 0)
   }},

@@ -20,5 +20,6 @@ package enum LanguageCatalog {
 
   package static let functions = FunctionCatalog(
     declarations, unbuilt: StandardCatalog.unbuilt, foreignNames: { StandardCatalog.foreignNames },
+    files: { try FileSources.open($0, in: $1) },
     timeSeries: { SeriesSite.of($0) }, wideFeed: { try WideSite.of($1).feed(named: $0) })
 }

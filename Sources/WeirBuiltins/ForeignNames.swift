@@ -153,6 +153,9 @@ extension StandardCatalog {
     ForeignName("toStartOfMonth", "monthBegin(X)"),
     ForeignName("json_agg json_object row_to_json", "toStdJson(X)"),
     // Files.
+    ForeignName("read_parquet scan_parquet load_parquet", "parquet::loadParquet(file)"),
+    ForeignName("to_parquet write_parquet save_parquet", "parquet::saveParquet(table, file)"),
+    ForeignName("extract_parquet_schema", "parquet::extractParquetSchema(file)"),
     ForeignName("read_csv read_table load_csv import_csv", "loadText(file)"),
     ForeignName("to_csv write_csv save_csv export_csv", "saveText(t, file)"),
     ForeignName("read_json", "parseJsonTable(text)"),

@@ -192,8 +192,6 @@ def test_time_series_results_tell_empty_from_null(s):
         pa.array([-(2**63)]),
         pa.array([-128], pa.int8()),
         pa.array([[-(2**31)]], pa.list_(pa.int32())),
-        pa.array([dt.datetime(2263, 1, 1)]),
-        pa.array([dt.datetime(2040, 1, 1)], pa.timestamp("s")),
         pa.array([2**62], pa.duration("s")),
         pa.array([Decimal(1)], pa.decimal256(50, 0)),
         pa.array([0], pa.timestamp("s", "Mars/Olympus")),

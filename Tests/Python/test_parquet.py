@@ -1,6 +1,7 @@
 """The functions `parquet::`, checked against pyarrow."""
 
 import datetime as dt
+import json
 import uuid
 from decimal import Decimal
 
@@ -64,13 +65,15 @@ def test_many_rows_and_none(s):
 
 
 def test_schema_and_columns(s):
-    pq.write_table(pa.table({"a": [1, 300], "odd": [{"x": 1}] * 2, "c": ["x", "y"]}), "a.parquet")
+    pq.write_table(
+        pa.table({"a": [1, 300], "odd": pa.array([1, 2], pa.decimal256(50, 9)), "c": ["x", "y"]}), "a.parquet"
+    )
     assert s.run('parquet::extractParquetSchema("a.parquet").type').to_list() == ["LONG", None, "STRING"]
     assert s.run('parquet::loadParquet("a.parquet", , 2 0)').fetchall() == [("x", 1), ("y", 300)]
     table = s.run('parquet::loadParquet("a.parquet", table(`n`sym as name, `INT`SYMBOL as type), 0 2)')
     assert [(name, table[name].type) for name in table.columns] == [("n", "INT"), ("sym", "SYMBOL")]
     for arguments, text in [
-        ("", "column `odd`"),
+        ("", "column `odd`.*`columnsToLoad`"),
         (", table([`a] as name, [`CHAR] as type)", "column `a`: the value 300"),
         (", table([`c] as name, [`INT] as type)", "column `c`"),
         (", , 3", "not among the 3 columns"),
@@ -106,6 +109,73 @@ def test_a_failed_save_keeps_the_old_file(s, tmp_path):
 
 def test_other_ways_lead_here(s):
     pq.write_table(pa.table({"a": [1]}), "a.parquet")
-    for script in ('loadText("a.parquet")', 'select * from "a.parquet"'):
-        with pytest.raises(weir.Error, match=r'parquet::loadParquet\("a.parquet"\)'):
+    for script in ('loadText("a.parquet")', 'loadParquet("a.parquet")'):
+        with pytest.raises(weir.Error, match=r"parquet::loadParquet\("):
             s.run(script)
+    with pytest.raises(weir.Error, match="is a folder; `select"):
+        s.run('parquet::loadParquet(".")')
+
+
+def test_times_in_lists_and_structs_keep_zone_and_unit(s):
+    kinds = [pa.timestamp("us", "Asia/Tokyo"), pa.timestamp("ms"), pa.duration("s"), pa.time32("ms")]
+    plain = pa.table({f"c{index}": pa.array([5], kind) for index, kind in enumerate(kinds)})
+    lists = pa.table({name: pa.ListArray.from_arrays([0, 1], plain[name].chunk(0)) for name in plain.column_names})
+    pq.write_table(lists.append_column("s", plain.to_struct_array()), "a.parquet")
+    s["plain"] = plain
+    (row,) = s["plain"].fetchall()
+    assert s.run('parquet::loadParquet("a.parquet")').fetchall() == [(*([value] for value in row), *row)]
+
+
+def test_structs_become_columns_and_other_nests_json(s):
+    columns = {
+        "s": [{"a": 1, "in ner": {"b": "x"}}, None],
+        "s_a": [7, 8],
+        "m": pa.array([[("k", 1)], None], pa.map_(pa.string(), pa.int64())),
+        "l": [[[1], []], None],
+    }
+    pq.write_table(pa.table(columns), "a.parquet")
+    table = s.run('parquet::loadParquet("a.parquet")')
+    assert table.columns == ["s_a_1", "s_in ner_b", "s_a", "m", "l"]
+    first, second = table.fetchall()
+    assert (*first[:3], *map(json.loads, first[3:])) == (1, "x", 7, {"k": 1}, [[1], []])
+    assert second == (None, None, 8, None, None)
+    assert s.run('parquet::loadParquet("a.parquet", , [1])').columns == ["s_a"]
+    assert s.run('parquet::loadParquet("a.parquet", , `s)').columns == table.columns[:2]
+
+
+@pytest.mark.parametrize(
+    ("stored", "value", "name", "wanted"),
+    [
+        ("timestamp[us]", dt.datetime(9999, 12, 31), None, dt.datetime(9999, 12, 31)),
+        ("timestamp[us]", dt.datetime(9999, 12, 31, 1), "DATE", dt.date(9999, 12, 31)),
+        ("int8", -128, "INT", -128),
+        ("uint64", 2**64 - 1, "DOUBLE", 2.0**64),
+        ("uint64", 2**64 - 1, "STRING", str(2**64 - 1)),
+    ],
+)
+def test_the_wanted_type_decides_what_fits(s, stored, value, name, wanted):
+    pq.write_table(pa.table({"a": pa.array([value], stored)}), "a.parquet")
+    schema = f", table([`a] as name, [`{name}] as type)" if name else ""
+    assert s.run(f'parquet::loadParquet("a.parquet"{schema})').fetchall() == [(wanted,)]
+
+
+def test_nanoseconds_of_a_day_are_saved_or_refused(s):
+    try:
+        s.run('parquet::saveParquet(table([01:02:03.000000004] as t), "a.parquet")')
+    except weir.Error as error:
+        assert "would cut the column `t`" in error.message
+    else:
+        assert s.run('parquet::loadParquet("a.parquet").t[0] == 01:02:03.000000004')
+
+
+def test_a_changed_byte_of_the_footer_ends_no_process(s, tmp_path):
+    pq.write_table(pa.table({"a": [1, 2], "s": [{"x": "y"}] * 2}), "a.parquet", store_schema=False)
+    whole = (tmp_path / "a.parquet").read_bytes()
+    refused = 0
+    for place in range(len(whole) - 8 - int.from_bytes(whole[-8:-4], "little"), len(whole), 3):
+        (tmp_path / "b.parquet").write_bytes(whole[:place] + b"\xff" + whole[place + 1 :])
+        try:
+            s.run('select * from "b.parquet" where a > 1')
+        except weir.Error:
+            refused += 1
+    assert refused > 10

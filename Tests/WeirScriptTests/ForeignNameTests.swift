@@ -8,7 +8,7 @@ import WeirBuiltins
     let catalog = LanguageCatalog.functions
     for call in StandardCatalog.foreignNames.flatMap(\.calls) {
       for part in call.split(separator: "(").dropLast() {
-        let name = part.split { !$0.isLetter && !$0.isNumber && $0 != "!" }.last.map(String.init) ?? ""
+        let name = part.split { !$0.isLetter && !$0.isNumber && $0 != "!" && $0 != ":" }.last.map(String.init) ?? ""
         #expect(catalog.function(name) != nil, "\(call)")
       }
     }

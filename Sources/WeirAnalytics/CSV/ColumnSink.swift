@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// Stores the parsed cells of one column, for one piece of the file.
@@ -148,7 +149,7 @@ extension ColumnSink {
       let value = double(bytes)
       storeDouble(value ?? .null, row)
       fits = value != nil
-    case .temporal: fits = storeTemporal(try temporal(bytes) ?? .null, row)
+    case .temporal: fits = storeTemporal(try temporal(bytes, format.zone) ?? .null, row)
     case .symbol: return storeCode(symbolCode(field), row)
     case .string: return storeText(field, row)
     case .other:
@@ -203,12 +204,12 @@ extension ColumnSink {
     return double(text).flatMap { Int64(exactly: $0.rounded(.towardZero)) }
   }
 
-  private func temporal(_ bytes: UnsafeBufferPointer<UInt8>) throws -> Int64? {
+  private func temporal(_ bytes: UnsafeBufferPointer<UInt8>, _ zone: TimeZone?) throws -> Int64? {
     guard !bytes.isEmpty else { return nil }
     if let pattern = column.pattern {
       return try pattern.parse(bytes).map { try TemporalConversion.convert($0, from: pattern.type, to: column.type) }
     }
-    if let value = TemporalParser.parse(bytes, as: column.type, isExact: isSampled) { return value }
+    if let value = TemporalParser.parse(bytes, as: column.type, isExact: isSampled, zone: zone) { return value }
     guard hasDate, !isSampled || column.type != .month, let day = LooseDate.parse(bytes) else { return nil }
     return try TemporalConversion.convert(day, from: .date, to: column.type)
   }

@@ -109,9 +109,11 @@ final class TextAssembly {
     return first
   }
 
+  var rowCount: Int { rows.reduce(0, +) }
+
   /// The columns with all rows.
   func vectors(_ threads: any Threads) throws -> [Vector] {
-    let total = rows.reduce(0, +)
+    let total = rowCount
     return try columns.indices.map { position in
       let column = columns[position]
       guard let buffer = buffers[position] else { return try joinedOthers(column) }

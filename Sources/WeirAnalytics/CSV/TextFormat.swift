@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// The format of a text file: delimiters and header.
@@ -10,6 +11,8 @@ package struct TextFormat: Sendable {
   package var skippedLines = 0
   /// Whether the first record holds names; nil leaves it to the text, see `TextLoader`.
   package var hasHeader: Bool?
+  /// Timestamps with an offset become the wall clock of this zone; nil for UTC, with a notice.
+  package var zone: TimeZone?
   /// The delimiter of the values in an array cell.
   package var arrayDelimiter: UInt8 = UInt8(ascii: ",")
   /// Stand around an array cell.

@@ -56,10 +56,11 @@ extension TextLoader {
     }
   }
 
-  private func parse(_ columns: [TextColumn]) throws -> TextAssembly {
+  /// - Parameter all: the columns of the file, if `columns` are only some of them.
+  func parse(_ columns: [TextColumn], of all: [TextColumn]? = nil) throws -> TextAssembly {
     let assembly = try TextAssembly(columns, pieces, cellCount: cellCount)
     // A record like the header is data where all its cells fit their columns.
-    let isData = columns.allSatisfy { $0.type.isLiteral || !textNames.contains($0.index) }
+    let isData = (all ?? columns).allSatisfy { $0.type.isLiteral || !textNames.contains($0.index) }
     let failed = assembly.parse(format, header: isData ? nil : header, threads)
     try requireAllBytes()
     if let (piece, failure) = failed {
@@ -68,7 +69,7 @@ extension TextLoader {
     return assembly
   }
 
-  private func requireAllBytes() throws {
+  func requireAllBytes() throws {
     if text.hasLostBytes { throw DecodedText.shorterError(path) }
   }
 
@@ -88,7 +89,7 @@ extension TextLoader {
     return errors
   }
 
-  private func error(_ cell: TextField, _ piece: Int, _ column: TextColumn, _ advice: String) -> KernelError {
+  func error(_ cell: TextField, _ piece: Int, _ column: TextColumn, _ advice: String) -> KernelError {
     .value(
       "'\(path)', line \(line(of: cell.start, piece)): '\(cell.text)' is no \(column.type.name), the type of "
         + "`\(names[column.index])`; \(advice)")

@@ -8,7 +8,10 @@ extension TextLoader {
   package static func notices(_ loaders: [TextLoader], _ columns: [TextColumn]) -> [String] {
     var notices: [String] = []
     for column in columns where !column.isPreferred {
-      guard let (cell, text) = column.sample?.notice(name: column.name, column.marks) else { continue }
+      let hasZone = loaders[0].format.zone != nil
+      guard let (cell, text) = column.sample?.notice(name: column.name, column.marks, hasZone: hasZone) else {
+        continue
+      }
       let location = loaders.lazy.compactMap { $0.location(of: cell.address) }.first
       notices.append("\(location ?? "'\(loaders[0].path)'"): \(text)")
     }
@@ -43,11 +46,13 @@ extension TextLoader {
 
 extension ColumnSample {
   /// The notice about the column and the cell that it names; nil when there is nothing to say.
-  fileprivate func notice(name: String, _ marks: NumberMarks) -> (cell: SampleEvidence.Example, text: String)? {
+  fileprivate func notice(
+    name: String, _ marks: NumberMarks, hasZone: Bool
+  ) -> (cell: SampleEvidence.Example, text: String)? {
     guard let first = evidence.first else { return nil }
     let reading = reading(marks)
     guard reading.type.isLiteral else {
-      if reading.type.isTemporal, let cell = evidence.shifted {
+      if reading.type.isTemporal, !hasZone, let cell = evidence.shifted {
         return (cell, "`\(name)` is converted to UTC, because cells such as '\(cell.text)' have an offset")
       }
       guard kind == .digitDate, reading.type == .date, first.text.utf8.count == 6 else { return nil }

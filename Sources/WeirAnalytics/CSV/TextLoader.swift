@@ -23,7 +23,7 @@ package struct TextLoader {
   let threads: any Threads
   package private(set) var names: [String]
   /// Where the first record that is data begins.
-  private let body: UnsafePointer<UInt8>
+  let body: UnsafePointer<UInt8>
   /// Lines before the first piece.
   let linesBefore: Int
   package var hasHeader: Bool { header != nil }
@@ -172,11 +172,11 @@ package struct TextLoader {
     return first.columns(sample.columns, sample.marks)
   }
 
-  private func columns(_ samples: [ColumnSample], _ marks: NumberMarks) -> [TextColumn] {
+  func columns(_ samples: [ColumnSample], _ marks: NumberMarks) -> [TextColumn] {
     names.indices.map { TextColumn(names[$0], samples[$0], marks, index: $0) }
   }
 
-  private func sample(
+  func sample(
     from start: UnsafePointer<UInt8>, isBrief: Bool = false, hasGivenTypes: Bool = false
   ) -> TextSample {
     TextSample(

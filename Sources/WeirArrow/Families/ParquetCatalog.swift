@@ -16,12 +16,12 @@ package enum ParquetCatalog {
       example: Example(saved + "sum(parquet::loadParquet(\"/tmp/weirExample.parquet\").a)", gives: "6")
     ) { call in
       try naming(call) {
-        let reader = try ParquetReader(try call.string(0), in: call.session)
-        let (names, columns) = try ParquetArguments.columns(call, of: reader.columns)
-        if !call.has(2) || call[2].isVoid {
-          call.session.site.notifyOnce(ParquetArguments.indexNotices(reader, besides: columns, try call.string(0)))
-        }
-        return .table(try Table(names: names, columns: try reader.read(columns)))
+        let file = try ParquetArguments(call)
+        var (names, columns) = try file.columns(call)
+        if !call.has(2) || call[2].isVoid { call.session.site.notifyOnce(file.indexNotices(besides: columns)) }
+        for index in columns.indices { call.session.arrowTimes.apply(to: &columns[index].field, column: names[index]) }
+        let vectors = try file.reader.read(columns, rows: 0..<file.footer.rowCount, isWhole: true)
+        return .table(try Table(names: names, columns: vectors))
       }
     },
     Builtin(
@@ -30,9 +30,9 @@ package enum ParquetCatalog {
       example: Example(saved + "parquet::extractParquetSchema(\"/tmp/weirExample.parquet\").type[0]", gives: "INT")
     ) { call in
       try naming(call) {
-        let reader = try ParquetReader(try call.string(0), in: call.session)
-        let columns = ParquetArguments.withoutIndex(reader.columns)
-        let types = try StringVector(columns.map { reader.typeName(of: $0) ?? "" })
+        let file = try ParquetArguments(call)
+        let columns = file.shown
+        let types = try StringVector(columns.map { file.typeName(of: $0) ?? "" })
         return .table(try Table(names: ["name", "type"], columns: [try StringVector(columns.map(\.name)), types]))
       }
     },
@@ -86,43 +86,67 @@ package enum ParquetCatalog {
   }
 }
 
-/// The arguments `schema` and `columnsToLoad` of `loadParquet`.
-private enum ParquetArguments {
-  static func withoutIndex(_ columns: [ParquetColumn]) -> [ParquetColumn] {
-    columns.filter { !ArrowReader.isPandasIndex($0.name) }
+/// The arguments of `loadParquet`: the file, `schema` and `columnsToLoad`.
+private struct ParquetArguments {
+  let reader: ParquetReader
+  let footer: ParquetFooter
+  /// The columns of the file, without an unnamed index of pandas.
+  let shown: [ParquetColumn]
+  private let hidden: [ParquetColumn]
+  /// The disk of a remote session refuses the files of time zones.
+  private let zoneDisk: any Disk
+
+  init(_ call: borrowing Call) throws {
+    let host = call.session.site.host
+    reader = try ParquetReader(try call.string(0), on: call.session.host.disk, DuckDBConnection(on: host))
+    footer = try ParquetFooter(reader.file, path: reader.path)
+    var all = ParquetColumn.all(of: footer, try reader.fields(footer))
+    for index in all.indices where all[index].hasFarTimestamps(in: footer) { all[index].field.milliseconds = .exact }
+    shown = all.filter { !ArrowReader.isPandasIndex($0.name) }
+    hidden = all.filter { ArrowReader.isPandasIndex($0.name) }
+    zoneDisk = host.disk
+  }
+
+  /// Nil when Weir has no type for a column. That error is reported when the column is read.
+  func typeName(of column: ParquetColumn) -> String? {
+    (try? column.emptyVector(on: zoneDisk)).map { TypeDesignator.name(of: $0) }
   }
 
   /// A notice for each unnamed index that is not read, unless it has integers, which only number the rows.
-  static func indexNotices(_ reader: ParquetReader, besides read: [ParquetColumn], _ path: String) -> [String] {
-    reader.columns.filter { column in
-      ArrowReader.isPandasIndex(column.name) && !read.contains { $0.name == column.name }
-        && !["CHAR", "SHORT", "INT", "LONG"].contains(reader.typeName(of: column))
+  func indexNotices(besides read: [ParquetColumn]) -> [String] {
+    hidden.filter { column in
+      !read.contains { $0.name == column.name } && !["CHAR", "SHORT", "INT", "LONG"].contains(typeName(of: column))
     }
-    .map { "the unnamed pandas index of '\(path)' is left out; to read it, name \"\($0.name)\" in `columnsToLoad`" }
+    .map {
+      "the unnamed pandas index of '\(reader.path)' is left out; to read it, name \"\($0.name)\" in `columnsToLoad`"
+    }
   }
 
   /// The columns to read, and their names in the result. A schema whose names are all in the file chooses by name;
   /// another one has a row for each column that is read, or for each column of the file. An unnamed index of pandas
   /// is read only where it is named.
-  static func columns(_ call: borrowing Call, of all: [ParquetColumn]) throws -> ([String], [ParquetColumn]) {
-    let shown = withoutIndex(all)
-    let columns = shown + all.filter { ArrowReader.isPandasIndex($0.name) }
-    let listed = try indices(call, among: columns, shownCount: shown.count)
+  func columns(_ call: borrowing Call) throws -> ([String], [ParquetColumn]) {
+    let columns = shown + hidden
+    let listed = try indices(call)
     var chosen = listed ?? Array(shown.indices)
-    var rows = try schema(call)
+    var rows = try Self.schema(call)
     if let given = rows {
       let named = given.compactMap { row in columns.firstIndex { $0.name == row.name } }
+      let tops = topIndices
       if listed == nil, named.count == given.count {
         chosen = named
       } else if listed == nil, given.count == shown.count(where: \.isStored) {
         chosen = Array(given.indices)
       } else if given.count != chosen.count {
-        guard given.count >= shown.count(where: \.isStored), given.count <= shown.count,
-          chosen.allSatisfy(given.indices.contains)
+        // A schema of the whole file may have one row for a struct that is not read.
+        let hasStructRows = given.count == tops.count && tops.count != shown.count
+        let places = chosen.map { hasStructRows ? tops.firstIndex(of: columns[$0].topIndex) ?? -1 : $0 }
+        guard hasStructRows || given.count >= shown.count(where: \.isStored), given.count <= shown.count,
+          places.allSatisfy(given.indices.contains), !hasStructRows || Set(places).count == places.count
         else {
           throw call.invalid(1, "has \(given.count) rows, but \(chosen.count) columns are read")
         }
-        rows = chosen.map { given[$0] }
+        rows = places.map { given[$0] }
       }
     }
     guard !chosen.isEmpty else { throw KernelError.value("there is no column to read") }
@@ -131,12 +155,21 @@ private enum ParquetArguments {
       guard let type = TypeDesignator.read(named: row.type), type.type.category != .other else {
         throw call.invalid(1, "has no type for the column `\(row.name)`: '\(row.type)'")
       }
-      read[index].type = type
-      // A schema may ask for the numbers of periods.
-      if type.type.category == .integral { read[index].field.periodFrequency = nil }
+      read[index].request(type)
+    }
+    for column in read {
+      do { _ = try ArrowColumnReader(column.field, on: zoneDisk) } catch let error as KernelError
+        where error.kind == .type
+      {
+        let reason = error.text.prefix { $0 != ";" }
+        throw KernelError(.type, "column `\(column.name)`: \(reason)", hint: "leave it out with `columnsToLoad`")
+      }
     }
     return (rows?.map(\.name) ?? read.map(\.name), read)
   }
+
+  /// The columns of the file that are shown; a struct counts once.
+  private var topIndices: [Int] { Set(shown.map(\.topIndex)).sorted() }
 
   private static func schema(_ call: borrowing Call) throws -> [(name: String, type: String)]? {
     guard call.has(1), !call[1].isVoid else { return nil }
@@ -147,17 +180,18 @@ private enum ParquetArguments {
     return (0..<schema.rowCount).map { (schema.columns[names].text(at: $0), schema.columns[types].text(at: $0)) }
   }
 
-  private static func indices(_ call: borrowing Call, among columns: [ParquetColumn], shownCount: Int) throws -> [Int]?
-  {
+  /// The indices among all columns. The index or name of a struct stands for all its fields.
+  private func indices(_ call: borrowing Call) throws -> [Int]? {
     guard call.has(2), !call[2].isVoid else { return nil }
-    let wanted = try call.vectorOrScalar(2)
-    return try (0..<wanted.count).map { row in
+    let (wanted, columns, tops) = (try call.vectorOrScalar(2), shown + hidden, topIndices)
+    return try (0..<wanted.count).flatMap { row -> [Int] in
       let text = wanted.text(at: row)
-      let index = wanted.type.isLiteral ? columns.firstIndex { $0.name == text } : Int(text)
-      guard let index, wanted.type.isLiteral || (0..<shownCount).contains(index) else {
-        throw call.invalid(2, "has '\(text)', which is not among the \(shownCount) columns of the file")
+      if wanted.type.isLiteral, let index = columns.firstIndex(where: { $0.name == text }) { return [index] }
+      let numbered = Int(text).flatMap { tops.indices.contains($0) ? tops[$0] : nil }
+      guard let top = wanted.type.isLiteral ? footer.nodes.firstIndex(where: { $0.name == text }) : numbered else {
+        throw call.invalid(2, "has '\(text)', which is not among the \(tops.count) columns of the file")
       }
-      return index
+      return columns.indices.filter { columns[$0].topIndex == top }
     }
   }
 }

@@ -9,10 +9,12 @@ final class ArrowColumnReader {
   }
 
   private let lists: Lists?
-  private let values: ArrowValueReader
+  private var values: ArrowValueReader
+  /// Takes over from `values` at the first timestamp that their type does not hold.
+  private var wider: ArrowValueReader?
   /// Reads the indices of a dictionary; nil for plain values.
   private let indices: ArrowValueReader?
-  private let elements: Vector
+  private var elements: Vector
   private var listEnds = [0]
 
   /// - Throws: `.type` when Weir has no such type.
@@ -24,7 +26,12 @@ final class ArrowColumnReader {
     guard ArrowColumnReader.lists(element.format) == nil else {
       throw KernelError.type("Weir has no type for lists of lists; convert or drop the column")
     }
-    values = try ArrowValueReader(element.dictionary.first ?? element, on: disk)
+    var stored = element.dictionary.first ?? element
+    values = try ArrowValueReader(stored, on: disk)
+    if stored.milliseconds == .ifNeeded, ["tss:", "tsu:"].contains(stored.format.prefix(4)) {
+      stored.milliseconds = .exact
+      wider = try ArrowValueReader(stored, on: disk)
+    }
     indices = element.dictionary.isEmpty ? nil : try ArrowValueReader(element, on: disk)
     let plain = try values.makeVector()
     elements = indices != nil && plain.type == .string ? try SymbolVector(count: 0) : plain
@@ -40,6 +47,19 @@ final class ArrowColumnReader {
 
   /// - Throws: `.range` for a value that does not fit. The reader is of no use then.
   func append(_ rows: ArrowRows) throws {
+    let count = elements.count
+    do { try appendOnce(rows) } catch let error as KernelError where error.kind == .range {
+      guard let wider = wider.take() else { throw error }
+      let earlier = elements.slice(0, count)
+      let losesDigits = { (row: Int) in !earlier.isNull(at: row) && earlier.cell(at: row).rawInteger % 1_000_000 != 0 }
+      guard earlier.type == .datetime || !(0..<count).contains(where: losesDigits) else { throw error }
+      elements = try earlier.cast(to: .timestamp)
+      values = wider
+      try appendOnce(rows)
+    }
+  }
+
+  private func appendOnce(_ rows: ArrowRows) throws {
     guard rows.count > 0 else { return }
     guard let lists else { return try append(rows, to: elements) }
     let ranges = try (0..<rows.count).mapRows { try range($0, of: rows, lists) }

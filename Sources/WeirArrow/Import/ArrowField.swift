@@ -4,6 +4,17 @@ import WeirTables
 
 /// A copy of an `ArrowSchema`.
 struct ArrowField {
+  /// When timestamps in seconds or microseconds are read as TIMESTAMP, which holds more years than DATETIME and
+  /// NANOTIMESTAMP.
+  enum Milliseconds {
+    /// From the first value on that needs it, as `exact`.
+    case ifNeeded
+    /// Always. A value that NANOTIMESTAMP holds must not lose digits.
+    case exact
+    /// Always, also for nanoseconds; finer digits are cut off.
+    case cut
+  }
+
   var name: String
   var format: String
   var extensionName: String?
@@ -15,8 +26,13 @@ struct ArrowField {
   /// The type of the dictionary's values, if the array holds indices. At most one element.
   var dictionary: [ArrowField] = []
 
-  /// A table of lists of dictionaries has four levels. Deeper types are refused without being read.
-  private static let levelsMax = 4
+  var milliseconds = Milliseconds.ifNeeded
+
+  /// Deeper types are refused without being read.
+  private static let levelsMax = 32
+
+  /// The zone of a timestamp; nil for one without, and for other types.
+  var zone: String? { format.hasPrefix("ts") && format.count > 4 ? String(format.dropFirst(4)) : nil }
 
   init(name: String, format: String) { (self.name, self.format) = (name, format) }
 

@@ -26,6 +26,11 @@ enum ArrowLayout {
     let parts = field.format.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let parameter = parts.count > 1 ? String(parts[1]) : ""
     if parts[0] == "d" { return try decimal(parameter) }
+    if field.milliseconds != .ifNeeded, let units = timestampUnitsPerSecond[parts[0]] {
+      let zone = try ArrowZone(parameter, on: disk)
+      let (factor, divisor) = (max(1000 / units, 1), max(units / 1000, 1))
+      return (.time(unitsPerSecond: units, zone: zone, factor: factor, divisor: divisor), .timestamp, 0)
+    }
     guard let (layout, type) = try plain(parts[0], parameter) ?? temporal(parts[0], parameter, disk) else {
       let names = ["+s": "a struct", "+m": "a map", "+u": "a union", "+r": "run-end encoding", "ti": "an interval"]
       let kind = names[String(field.format.prefix(2))] ?? "the Arrow format '\(field.format)'"
@@ -34,6 +39,10 @@ enum ArrowLayout {
     if type == .blob, field.extensionName == ArrowColumn.uuidExtension { return (layout, .uuid, 0) }
     return (layout, type == .char && field.extensionName == "arrow.bool8" ? .bool : type, 0)
   }
+
+  private static let timestampUnitsPerSecond: [Substring: Int64] = [
+    "tss": 1, "tsm": 1000, "tsu": 1_000_000, "tsn": 1_000_000_000,
+  ]
 
   private static func periods(_ frequency: String) throws -> (ArrowLayout, ElementType, Int) {
     switch frequency {
@@ -110,14 +119,17 @@ enum ArrowZone {
   case offset(seconds: Int)
   case named(TimeZone)
 
+  static let utcNames = ["", "UTC", "Etc/UTC", "Z", "+00:00", "-00:00", "+0000", "+00"]
+
   /// Nil for no zone and for UTC.
-  /// - Parameter name: a name of the zone database, or an offset such as `+08:00`.
+  /// - Parameter name: a name of the zone database, or an offset such as `+08:00`, `+0800` or `+08`.
   /// - Throws: `.value` for an unknown zone.
   init?(_ name: String, on disk: any Disk) throws {
-    guard !["", "UTC", "Etc/UTC", "Z"].contains(name) else { return nil }
-    let numbers = name.dropFirst().split(separator: ":").map { UInt8($0) }
-    if name.first == "+" || name.first == "-", numbers.count == 2, let hours = numbers[0], let minutes = numbers[1] {
-      self = .offset(seconds: (name.first == "-" ? -60 : 60) * (Int(hours) * 60 + Int(minutes)))
+    guard !ArrowZone.utcNames.contains(name) else { return nil }
+    let digits = name.utf8.dropFirst().filter { $0 != UInt8(ascii: ":") }.map { Int($0) - 48 }
+    if name.first == "+" || name.first == "-", [2, 4, 6].contains(digits.count), digits.allSatisfy((0...9).contains) {
+      let seconds = zip(digits, [36_000, 3600, 600, 60, 10, 1]).reduce(0) { $0 + $1.0 * $1.1 }
+      self = .offset(seconds: name.first == "-" ? -seconds : seconds)
     } else if let zone = TimeZone.named(name, on: disk) {
       self = .named(zone)
     } else {

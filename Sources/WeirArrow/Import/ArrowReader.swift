@@ -27,14 +27,23 @@ package final class ArrowReader {
       : [try ArrowColumnReader(field, on: host.disk)]
   }
 
+  private convenience init(_ schema: ArrowSchema, _ times: ArrowTimes?, on host: Host) throws {
+    var field = try ArrowField(schema)
+    times?.apply(to: &field, column: field.name)
+    try self.init(field, on: host)
+  }
+
   /// pandas adds these columns for an index without a name, as a filter leaves it.
   static func isPandasIndex(_ name: String) -> Bool {
     name.hasPrefix("__index_level_") && name.hasSuffix("__") && Int(name.dropFirst(14).dropLast(2)) != nil
   }
 
   /// Reads a stream to its end, and releases it.
+  /// - Parameter times: nil outside of a session.
   /// - Throws: `.type` and `.range` with the name of the column; `.io` for a failure of the producer.
-  package static func read(_ stream: UnsafeMutablePointer<ArrowArrayStream>, on host: Host) throws -> Cell {
+  package static func read(
+    _ stream: UnsafeMutablePointer<ArrowArrayStream>, times: ArrowTimes? = nil, on host: Host
+  ) throws -> Cell {
     defer { stream.pointee.releaseOnce() }
     guard stream.pointee.release != nil, let getSchema = stream.pointee.get_schema,
       let getNext = stream.pointee.get_next
@@ -47,7 +56,7 @@ package final class ArrowReader {
     var schema = ArrowSchema()
     try check(getSchema(stream, &schema))
     defer { schema.releaseOnce() }
-    let reader = try ArrowReader(ArrowField(schema), on: host)
+    let reader = try ArrowReader(schema, times, on: host)
     while true {
       var array = ArrowArray()
       try check(getNext(stream, &array))
@@ -59,11 +68,13 @@ package final class ArrowReader {
 
   /// Reads one array. The caller releases it.
   /// - Throws: as the reading of a stream.
-  package static func read(_ schema: ArrowSchema, _ array: ArrowArray, on host: Host) throws -> Cell {
+  package static func read(
+    _ schema: ArrowSchema, _ array: ArrowArray, times: ArrowTimes? = nil, on host: Host
+  ) throws -> Cell {
     guard schema.release != nil, array.release != nil else {
       throw KernelError.invalidArrow("the array is released already")
     }
-    let reader = try ArrowReader(ArrowField(schema), on: host)
+    let reader = try ArrowReader(schema, times, on: host)
     try reader.append(array)
     return try reader.finish()
   }

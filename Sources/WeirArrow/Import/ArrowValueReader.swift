@@ -6,9 +6,13 @@ struct ArrowValueReader {
   let layout: ArrowLayout
   private let type: ElementType
   private let scale: Int
+  private let isExact: Bool
 
   /// - Throws: `.type` when Weir has no such type.
-  init(_ field: ArrowField, on disk: any Disk) throws { (layout, type, scale) = try ArrowLayout.of(field, on: disk) }
+  init(_ field: ArrowField, on disk: any Disk) throws {
+    (layout, type, scale) = try ArrowLayout.of(field, on: disk)
+    isExact = field.milliseconds == .exact
+  }
 
   func makeVector() throws -> Vector { try .empty(type, scale: scale) }
 
@@ -84,7 +88,17 @@ struct ArrowValueReader {
       let scaled = shifted.partialValue.multipliedReportingOverflow(by: factor)
       return (scaled.partialValue, !shifted.overflow && !scaled.overflow && scaled.partialValue != .min)
     }
-    guard type.storage == .int32 else { return try transfer.convert(null: Int64.min) { (time: Int64) in local(time) } }
+    guard type.storage == .int32 || divisor > 1 else {
+      return try transfer.convert(null: Int64.min) { (time: Int64) in local(time) }
+    }
+    guard type.storage == .int32 else {
+      return try transfer.convert(null: Int64.min) { (time: Int64) in
+        let (value, fits) = local(time)
+        // The end of the year 9999 is often written with all digits.
+        let mayBeCut = !isExact || value.multipliedReportingOverflow(by: 1000).overflow
+        return (TemporalConversion.floorDivide(value, divisor), fits && (mayBeCut || value % divisor == 0))
+      }
+    }
     try transfer.convert(null: Int32.min) { (time: Int64) in
       let (value, fits) = local(time)
       let units = TemporalConversion.floorDivide(value, divisor)
@@ -179,6 +193,8 @@ private struct ArrowTransfer {
     let reason =
       switch type {
       case .nanotimestamp: "is outside the years 1677 to 2262 of NANOTIMESTAMP; convert the column to milliseconds"
+      case .timestamp where (value as? Int64)?.magnitude ?? .max < 1 << 54:
+        "has microseconds, but other values lie beyond the years 1677 to 2262; convert the column to milliseconds"
       case .datetime: "is outside the years 1901 to 2038 of DATETIME; convert the column to milliseconds"
       case _ where type.isNumeric && number.first == "-": "is not above the null of \(type.name); use a wider type"
       default: "is out of the range of \(type.name)"

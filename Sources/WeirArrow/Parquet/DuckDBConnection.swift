@@ -1,4 +1,5 @@
 import CWeir
+import Synchronization
 import WeirHost
 import WeirTables
 
@@ -12,30 +13,60 @@ struct DuckDBFailure: Error {
   }
 }
 
-/// An empty DuckDB database in memory, for one Parquet file.
-final class DuckDBConnection {
-  private let library: DuckDBLibrary
-  private let host: Host
-  private var database: OpaquePointer?
-  private var connection: OpaquePointer?
+/// An empty DuckDB database in memory.
+private final class DuckDBDatabase: @unchecked Sendable {
+  // Unchecked: the handle does not change, and DuckDB lets any thread connect.
+  let library: DuckDBLibrary
+  private(set) var handle: OpaquePointer?
 
-  init(on host: Host) throws {
+  init() throws {
     library = try DuckDBLibrary.shared()
+    guard library.open(nil, &handle) == 0 else { throw KernelError.memory("DuckDB cannot open a database in memory") }
+  }
+
+  deinit { library.close(&handle) }
+}
+
+/// A connection to an empty DuckDB database. One thread uses it at a time.
+final class DuckDBConnection {
+  private let database: DuckDBDatabase
+  private let host: Host
+  private var connection: OpaquePointer?
+  private var library: DuckDBLibrary { database.library }
+
+  /// By the ID of the process: a forked child must neither use nor close the database of its parent.
+  private static let serialDatabases = Mutex<[Int: DuckDBDatabase]>([:])
+
+  /// Connects to a new database, which has threads of its own.
+  convenience init(on host: Host) throws {
+    try self.init(DuckDBDatabase(), on: host)
+    // DuckDB must not download extensions, nor spill into the working directory. It would cache a file by its path,
+    // which is that of a descriptor here.
+    let options = ["autoinstall_known_extensions", "autoload_known_extensions", "enable_external_file_cache"]
+    for setting in options.map({ "\($0) = false" }) + ["temp_directory = ''"] { try run("set " + setting) }
+  }
+
+  private init(_ database: DuckDBDatabase, on host: Host) throws {
+    self.database = database
     self.host = host
-    guard library.open(nil, &database) == 0, library.connect(database, &connection) == 0 else {
+    guard database.library.connect(database.handle, &connection) == 0 else {
       throw KernelError.memory("DuckDB cannot open a database in memory")
     }
-    // DuckDB must not download extensions, nor spill into the working directory.
-    for setting in ["autoinstall_known_extensions = false", "autoload_known_extensions = false", "temp_directory = ''"]
-    {
-      try run("set " + setting)
-    }
   }
 
-  deinit {
-    library.disconnect(&connection)
-    library.close(&database)
+  /// Connects to the database of the process, which works on the calling thread alone. Opening a database takes longer
+  /// than reading a small file.
+  static func serial(on host: Host) throws -> DuckDBConnection {
+    let process = Int(SystemProcess.id)
+    if let database = serialDatabases.withLock({ $0[process] }) { return try DuckDBConnection(database, on: host) }
+    let connection = try DuckDBConnection(on: host)
+    try connection.run("set threads = 1")
+    let database = connection.database
+    serialDatabases.withLock { $0[process] = $0[process] ?? database }
+    return connection
   }
+
+  deinit { library.disconnect(&connection) }
 
   /// A string literal of SQL.
   static func literal(_ text: String) -> String {

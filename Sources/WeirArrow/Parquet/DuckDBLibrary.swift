@@ -90,7 +90,8 @@ package final class DuckDBLibrary: Sendable {
     throw KernelError(
       .unsupported,
       "Parquet needs DuckDB's library" + (reasons.isEmpty ? "" : " (\(reasons.joined(separator: "; ")))")
-        + ": run `pip install 'weirdb[parquet]'` and use that `weir`" + otherWay)
+        + ": install the wheel that `.ci/wheel` builds, then run `pip install 'weirdb[parquet]'` and use that `weir`"
+        + otherWay)
   }
 
   private static let systemName = "libduckdb.so"

@@ -35,7 +35,19 @@ enum ParquetWriter {
       guard let failure = error as? DuckDBFailure else { throw error }
       throw KernelError(.io, "cannot write '\(path)': \(failure.message(naming: staged, path))")
     }
+    try requireNanoseconds(of: table, in: ParquetFooter(staged, path: path))
     try destination.replace { try copy(staged, to: $0) }
+  }
+
+  /// DuckDB 1.4 writes times of day in microseconds.
+  private static func requireNanoseconds(of table: TableSnapshot, in footer: ParquetFooter) throws {
+    for (index, node) in footer.nodes.enumerated() where node.firstLeaf.unitsPerSecond == 1_000_000 {
+      let values = (table.columns[index] as? ArrayVector)?.values ?? table.columns[index]
+      guard values.type == .nanotime,
+        (0..<values.count).contains(where: { !values.isNull(at: $0) && values.cell(at: $0).rawInteger % 1000 != 0 })
+      else { continue }
+      throw KernelError.unsupported("this DuckDB would cut the column `\(node.name)` to microseconds; use a newer one")
+    }
   }
 
   private static func copyStatement(_ table: TableSnapshot, to path: String, compression: String) -> String {

@@ -5,6 +5,8 @@ struct StoredArrowField {
   /// `s`, `m`, `u` or `n` for a duration.
   var durationUnit: String?
   var isDictionary = false
+  /// The fields of a struct, or the element of a list.
+  var children: [StoredArrowField] = []
 
   static let key = "ARROW:schema"
 
@@ -12,11 +14,22 @@ struct StoredArrowField {
   /// - Source: `Message.fbs` and `Schema.fbs` of the Arrow format, which number the members and the types.
   static func fields(ofMessage message: [UInt8]) -> [StoredArrowField] {
     let buffer = FlatBuffer(bytes: message.dropFirst(message.starts(with: [255, 255, 255, 255]) ? 8 : 4))
-    guard let root = buffer.target(of: 0), let schema = buffer.object(2, of: root),
-      let list = buffer.object(1, of: schema), let count = buffer.number(at: list, width: 4), count < message.count
-    else { return [] }
+    guard let root = buffer.target(of: 0), let schema = buffer.object(2, of: root) else { return [] }
+    // Offsets of a damaged message may lead to one field again and again.
+    var budget = message.count
+    return fields(buffer.object(1, of: schema), in: buffer, level: 0, &budget)
+  }
+
+  private static let levelsMax = 32
+
+  private static func fields(_ list: Int?, in buffer: FlatBuffer, level: Int, _ budget: inout Int) -> [Self] {
+    guard let list, let count = buffer.number(at: list, width: 4), count < budget, level < levelsMax else { return [] }
+    budget -= count
     return (0..<count).compactMap { index in
-      buffer.target(of: list + 4 + 4 * index).map { StoredArrowField(at: $0, in: buffer) }
+      guard let position = buffer.target(of: list + 4 + 4 * index) else { return nil }
+      var field = StoredArrowField(at: position, in: buffer)
+      field.children = fields(buffer.object(5, of: position), in: buffer, level: level + 1, &budget)
+      return field
     }
   }
 

@@ -131,7 +131,8 @@ enum TextArguments {
     if let place = places.header, call.has(place), !call[place].isVoid {
       hasHeader = try call.bool(place, default: false)
     }
-    let (table, notices) = try JSONFiles.table(inputs, schema: schema, hasHeader: hasHeader)
+    let (table, notices) = try JSONFiles.table(
+      inputs, schema: schema, hasHeader: hasHeader, zone: call.session.timeSeriesZone)
     call.session.site.notifyOnce(notices)
     return table
   }
@@ -179,6 +180,7 @@ enum TextArguments {
   static func loaders(_ inputs: [TextInput], _ call: borrowing Call, _ places: Places) throws -> [TextLoader] {
     let delimiter = try call.string(places.delimiter, default: "")
     var format = try TextFormat(delimiter: delimiter.isEmpty ? nil : delimiter)
+    format.zone = call.session.timeSeriesZone
     format.skippedLines = try call.int(places.skipRows, default: 0)
     guard (0...1024).contains(format.skippedLines) else {
       throw call.invalid(places.skipRows, "must be 0 to 1024, got \(format.skippedLines)")

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirHost
 import WeirRuntime
 import WeirTables
 
@@ -11,6 +12,8 @@ struct JSONColumn {
   /// A row has a list of values.
   private let isArray: Bool
   private let pattern: TemporalPattern?
+  /// Timestamps with an offset become the wall clock of this zone; nil for UTC.
+  var zone: TimeZone?
 
   /// - Throws: `.type` for an unknown type.
   init(_ name: String, typeName: String, format: String = "") throws {
@@ -140,6 +143,12 @@ struct JSONColumn {
   }
 
   private func cell(_ value: JSONValue) throws -> Cell {
+    if let zone, pattern == nil, type.isTemporal, let text = value.text,
+      let time = Array(text.utf8).withUnsafeBufferPointer({ TemporalParser.parse($0, as: type, zone: zone) }),
+      time != .min
+    {
+      return .integer(time, type)
+    }
     switch value {
     case .string(let text) where pattern != nil:
       var text = text

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirHost
 import WeirRuntime
 import WeirTables
 
@@ -9,18 +10,21 @@ enum JSONFiles {
   /// - Parameters:
   ///   - schema: gives the types. It selects the keys of objects by name, and names the elements of arrays.
   ///   - hasHeader: whether the first of the rows that are arrays has the names of the columns.
-  static func table(_ inputs: [TextInput], schema: Table?, hasHeader: Bool) throws -> (table: Table, notices: [String])
-  {
+  ///   - zone: timestamps with an offset become its wall clock; nil for UTC.
+  static func table(
+    _ inputs: [TextInput], schema: Table?, hasHeader: Bool, zone: TimeZone?
+  ) throws -> (table: Table, notices: [String]) {
     let objects: [[JSONValue.Member]] = try inputs.flatMap {
       try $0.isJSONArrays ? JSONFiles.arrays(of: $0, schema: schema, hasHeader: hasHeader) : JSONFiles.objects(of: $0)
     }
-    let columns = try schema.map(JSONColumn.read) ?? JSONColumn.find(objects[...], isExact: true)
+    var columns = try schema.map(JSONColumn.read) ?? JSONColumn.find(objects[...], isExact: true)
+    for index in columns.indices { columns[index].zone = zone }
     guard !columns.isEmpty else { throw KernelError(.io, "'\(inputs[0].path)' has no records") }
     _ = try JSONColumn.fill(columns, objects, isExact: true)
     var notices = inputs.flatMap { $0.notices() }
     if schema == nil { notices += mixedColumnNotices(objects, path: inputs[0].path) }
     let vectors = try columns.map { column -> Vector in
-      guard schema == nil, let (values, shiftedRow) = try TemporalKind.column(of: column.values) else {
+      guard schema == nil, let (values, shiftedRow) = try TemporalKind.column(of: column.values, zone: zone) else {
         return column.values
       }
       if let row = shiftedRow {

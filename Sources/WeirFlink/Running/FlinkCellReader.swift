@@ -35,7 +35,13 @@ struct FlinkCellReader {
   }
 
   private func load(_ cells: [Int], as type: (Int) -> ElementType) throws -> [Vector] {
-    try loader.load(cells.map { TextColumn(name: loader.names[$0], type: type($0), index: $0) }).columns
+    do {
+      return try loader.load(cells.map { TextColumn(name: loader.names[$0], type: type($0), index: $0) }).columns
+    } catch let error as KernelError where error.text.contains("`format`") {
+      // The loader advises a schema, which this command does not take.
+      let reason = error.text.split(separator: ";").dropLast().joined(separator: ";")
+      throw KernelError(error.kind, reason, hint: "convert the file first, with `saveText(loadText(…, schema=…), …)`")
+    }
   }
 
   private func parsed(_ texts: Vector, _ column: Int, cell: Int) throws -> Vector {

@@ -55,6 +55,7 @@ final class OpenSource {
   private static func open(
     _ value: borrowing Cell, name: String?, at span: SourceSpan, _ frame: Frame
   ) throws -> OpenSource {
+    if let files = try TextAsTable.files(value, frame.session) { return try open(files, name: name, at: span, frame) }
     guard let view = try value.segmentedTable?.partitions() else {
       return OpenSource(try QuerySource.rows(value, name, at: span, frame), name: name, span: span)
     }

@@ -74,7 +74,7 @@ enum PartitionPruning {
   ) throws -> [Int] {
     guard !tests.isEmpty else { return view.all }
     for test in tests { try requireMoment(test, view) }
-    var left = view.all
+    var left = try RangePruning(view: view, session: session).partitions(tests)
     for (index, level) in view.levels.enumerated() {
       guard let column = view.shape.columnIndex(level.column) else { continue }
       let type = view.shape.columns[column].type

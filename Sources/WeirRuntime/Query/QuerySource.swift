@@ -48,8 +48,9 @@ indirect enum QuerySource {
   private static func open(
     _ node: Node, _ name: String?, _ plans: QueryPlans, _ frame: Frame, _ table: borrowing Cell
   ) throws -> Opened {
-    let value = table.isMissing ? try node.eval(frame) : table.copy()
+    var value = table.isMissing ? try node.eval(frame) : table.copy()
     do {
+      if let files = try TextAsTable.files(value, frame.session) { value = files }
       guard let view = try value.segmentedTable?.partitions() else {
         return .rows(try rows(value, name, at: node.span, frame))
       }

@@ -1,7 +1,16 @@
 import WeirTables
 
-/// Hints for a string used as a table, as other query languages read files and databases.
+/// A string used as a table: the files that it names, or a hint.
 enum TextAsTable {
+  /// The table of the files that a value after `from` names; nil for other values, and for a word that names no file.
+  static func files(_ value: borrowing Cell, _ session: SessionContext) throws -> Cell? {
+    guard let text = value.stringValue, !text.isEmpty, !text.hasPrefix(databasePrefix), let open = session.catalog.files
+    else { return nil }
+    // A remote session may be refused to look.
+    guard text.contains(where: "./*?".contains) || (try? session.host.disk.exists(text)) == true else { return nil }
+    return try open(text, session)
+  }
+
   /// - Parameter value: the value after `from`.
   static func hint(_ value: borrowing Cell) -> String? {
     guard let text = value.stringValue else { return messageHint(value) }
@@ -9,10 +18,8 @@ enum TextAsTable {
       let parts = text.dropFirst(databasePrefix.count).split(separator: "/")
       return loading(databasePrefix + (parts.first ?? "name"), parts.count > 1 ? String(parts[1]) : "table")
     }
-    if text.hasSuffix(".parquet") { return "`parquet::loadParquet(\"\(text)\")` reads a Parquet file" }
-    if text.hasSuffix(".xlsx") { return "save the file as CSV, which `loadText` reads" }
     return text.contains { $0 == "." || $0 == "/" }
-      ? "`loadText(\"\(text)\")` reads a file" : "the name of a table stands without quotes"
+      ? "`select * from \"\(text)\"` reads files" : "the name of a table stands without quotes"
   }
 
   /// For `"dfs://name"."table"`.

@@ -14,6 +14,8 @@ package final class FunctionCatalog: Sendable {
   package let timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)?
   /// Finds the stream table with the changes of a wide table, by its `publishedName`.
   package let wideFeed: (@Sendable (String, SessionContext) throws -> Table?)?
+  /// Opens the files that a string after `from` names, as a table.
+  let files: (@Sendable (String, SessionContext) throws -> Cell)?
   /// What other languages call the functions; asked for by errors and `.search` only.
   private let foreign: @Sendable () -> [ForeignName]
   /// Where the declaration of a name or alias stands.
@@ -26,11 +28,13 @@ package final class FunctionCatalog: Sendable {
   package init(
     _ declarations: [Builtin], unbuilt: UnbuiltNames = UnbuiltNames(),
     foreignNames: @escaping @Sendable () -> [ForeignName] = { [] },
+    files: (@Sendable (String, SessionContext) throws -> Cell)? = nil,
     timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)? = nil,
     wideFeed: (@Sendable (String, SessionContext) throws -> Table?)? = nil
   ) {
     self.declarations = declarations
     self.unbuilt = unbuilt
+    self.files = files
     self.timeSeries = timeSeries
     self.wideFeed = wideFeed
     foreign = foreignNames

@@ -49,7 +49,7 @@ package final class SessionContext: TableReader {
   package var timeSeriesDatabase: String?
   /// Whether statements are read as with a time-series database in use, also without one: for TDengine's clients.
   package var prefersTimeSeries = false
-  /// The zone that `set timezone` has named for statements on time-series tables.
+  /// The zone that `set timezone` has named: for time-series tables, and for zoned times from files and frames.
   package var timeSeriesZone: TimeZone?
   /// The catalog whose databases are found by their schemas alone; empty for none.
   package var schemaCatalog = ""

@@ -127,10 +127,10 @@ package struct Configuration: Sendable {
         }
         localSite = (String(words[0]), Int(port), String(words[2]))
       case "enableNullSafeJoin":
-        guard value == "true" || value == "false" else {
+        guard let isOn = Bool(value.lowercased()) else {
           throw KernelError.value(place + "enableNullSafeJoin is true or false, got `\(value)`")
         }
-        nullsJoin = value == "true"
+        nullsJoin = isOn
       case "strictTradingCalendars":
         guard let isStrict = Bool(value.lowercased()) else {
           throw KernelError.value(place + "strictTradingCalendars is true or false, got `\(value)`")
@@ -147,10 +147,10 @@ package struct Configuration: Sendable {
         }
         closeWaitMilliseconds = Int(seconds * 1000)
       case "enableQueryPlanner":
-        guard value == "true" || value == "false" else {
+        guard let isOn = Bool(value.lowercased()) else {
           throw KernelError.value(place + "enableQueryPlanner is true or false, got `\(value)`")
         }
-        plansQueries = value == "true"
+        plansQueries = isOn
       case "logLevel":
         guard let level = ProcessLog.Level.allCases.first(where: { $0.name == value }) else {
           throw KernelError.value(

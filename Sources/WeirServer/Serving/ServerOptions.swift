@@ -80,7 +80,9 @@ package struct ServerOptions: Sendable {
   /// The first line of the password file.
   package func readPassword(on disk: any Disk) throws -> String? {
     guard let passwordFile else { return nil }
-    var line = try disk.contents(of: passwordFile).prefix { $0 != UInt8(ascii: "\n") }
+    var bytes = try disk.contents(of: passwordFile)
+    if DecodedText.wideEncoding(of: bytes) != nil { bytes = Array(try disk.text(of: passwordFile).utf8) }
+    var line = bytes.prefix { $0 != UInt8(ascii: "\n") }
     if line.last == UInt8(ascii: "\r") { line.removeLast() }
     if line.starts(with: [0xEF, 0xBB, 0xBF]) { line.removeFirst(3) }
     guard let password = String(validating: line, as: UTF8.self) else {

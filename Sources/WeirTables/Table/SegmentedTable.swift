@@ -61,6 +61,9 @@ package protocol PartitionView: RowSource {
   var takesBounds: Bool { get }
   /// A view of the same partitions, with at least the rows that lie within all bounds. The query still tests each row.
   func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView
+  /// For each partition a value at or below all of a column's, and one at or above them; null for an unknown one. Nil
+  /// for a source without such statistics.
+  func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)?
 }
 
 /// A condition on one column that holds for all rows that a query selects.
@@ -107,6 +110,7 @@ extension PartitionView {
   package var all: [Int] { Array(0..<count) }
   package var countsAsLong: Bool { false }
   package var takesBounds: Bool { false }
+  package func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)? { nil }
   package func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView { self }
 }
 

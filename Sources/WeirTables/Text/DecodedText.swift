@@ -30,7 +30,9 @@ package struct DecodedText: Sendable {
       replace(with: try unit.utf8(of: bytes, path: path))
     } else if !bytes.starts(with: DecodedText.byteOrderMark) {
       guessedCodePage = encoding == nil ? CodePageText.guess(bytes) : nil
-      if let name = encoding ?? guessedCodePage, !["UTF-8", "UTF8"].contains(name.uppercased()) {
+      // Files that are called GB2312 often have characters of GBK. GB18030 contains both.
+      let given = encoding?.uppercased() == "GB2312" ? CodePageModel.simplifiedChinese.rawValue : encoding
+      if let name = given ?? guessedCodePage, !["UTF-8", "UTF8"].contains(name.uppercased()) {
         replace(with: try CodePageText.utf8(of: bytes, in: name, path: path))
       }
     }

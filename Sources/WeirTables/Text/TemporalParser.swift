@@ -1,24 +1,30 @@
+import WeirHost
+
 /// Parses temporal values: `2012.06.13`, `2012-06-13`, `2012/06/13`, `20120613`, `13:30:10.008`, `13:30m`, `2012.06M`,
 /// and a date and a time joined by `T` or a blank. A date and time with an offset, such as `-05:00`, gives UTC.
 package enum TemporalParser {
   /// The raw value of `type`, null for a moment that it cannot hold; nil when the text cannot be parsed. A finer text
   /// is truncated to a coarser type; a time of day has no date.
   ///
-  /// - Parameter isExact: answers nil for a text that says more than the type can hold.
+  /// - Parameters:
+  ///   - isExact: answers nil for a text that says more than the type can hold.
+  ///   - zone: a text with an offset or `Z` gives the wall clock there; nil for UTC.
   package static func parse(
-    _ bytes: UnsafeBufferPointer<UInt8>, as type: ElementType, isExact: Bool = false
+    _ bytes: UnsafeBufferPointer<UInt8>, as type: ElementType, isExact: Bool = false, zone: TimeZone? = nil
   ) -> Int64? {
     var scanner = Scanner(bytes: bytes)
     let unit = type.nanosecondsPerUnit
     if type.isTimeOfDay {
       // A date and time gives its time part.
-      if !isExact, let (_, nanoseconds) = scanner.dateAndClock(), let nanoseconds { return nanoseconds / unit }
+      if !isExact, let (_, nanoseconds) = scanner.dateAndClock(in: zone), let nanoseconds {
+        return nanoseconds / unit
+      }
       scanner.position = 0
       guard let nanoseconds = scanner.clock(), scanner.isAtEnd, !isExact || nanoseconds % unit == 0 else { return nil }
       return nanoseconds / unit
     }
     if type == .month { return scanner.month().flatMap { !isExact || scanner.isAtEnd ? $0 : nil } }
-    guard let (day, clock) = scanner.dateAndClock() else { return nil }
+    guard let (day, clock) = scanner.dateAndClock(in: zone) else { return nil }
     if type == .date { return isExact && clock != nil ? nil : day }
     if isExact, let clock, clock % unit != 0 { return nil }
     let (midnight, overflow) = day.multipliedReportingOverflow(by: TemporalConversion.nanosecondsPerDay / unit)
@@ -79,6 +85,14 @@ package enum TemporalParser {
       guard let day = digits(2), separator != nil || day.count == 2 else { return nil }
       let civil = CivilDate(year: Int(year.value), month: Int(month.value), day: Int(day.value))
       return civil.isValid ? Int64(civil.daysSinceEpoch) : nil
+    }
+
+    mutating func dateAndClock(in zone: TimeZone?) -> (Int64, Int64?)? {
+      guard let (day, clock) = dateAndClock() else { return nil }
+      guard let zone, let clock, offsetSeconds != nil || bytes.last == UInt8(ascii: "Z") else { return (day, clock) }
+      let local = clock + Int64(zone.offsetSeconds(atUTC: day * 86_400 + clock / 1_000_000_000)) * 1_000_000_000
+      let days = TemporalConversion.floorDivide(local, TemporalConversion.nanosecondsPerDay)
+      return (day + days, local - days * TemporalConversion.nanosecondsPerDay)
     }
 
     mutating func dateAndClock() -> (Int64, Int64?)? {

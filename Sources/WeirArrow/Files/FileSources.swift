@@ -1,0 +1,136 @@
+import WeirAnalytics
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// Opens the files that a string after `from` names: a file, a pattern or a folder.
+package enum FileSources {
+  private static let parquetEndings = [".parquet", ".parq", ".pq"]
+  private static let textEndings = [".csv", ".tsv", ".csv.gz", ".tsv.gz"]
+
+  /// The files as a table. All of them are reached through the session's disk, so its rules hold.
+  /// - Throws: `.io` when there is no such file.
+  package static func open(_ name: String, in session: SessionContext) throws -> Cell {
+    let disk = session.host.disk
+    let paths = try paths(name, on: disk)
+    let files: any FileParts
+    if try isParquet(paths[0], on: disk) {
+      files = try ParquetParts(paths, in: session)
+    } else if try isJSON(paths[0], on: disk) {
+      return try loadWhole(name, in: session)
+    } else {
+      files = try TextParts(paths, in: session)
+    }
+    return Cell(object: try FileTable(files, threads: session.host.threads), kind: .resource)
+  }
+
+  /// At least one path, in the order of their names.
+  private static func paths(_ name: String, on disk: any Disk) throws -> [String] {
+    var paths: [String] = []
+    for path in try matches(name, on: disk) {
+      try Interruption.check()
+      guard let status = try disk.status(of: path) else { continue }
+      guard status.kind == .directory else {
+        // Spark leaves `_SUCCESS` beside its files, and files without rows.
+        if path == name || status.size > 0 && !isHidden(path) { paths.append(path) }
+        continue
+      }
+      let files = try entries(below: path, on: disk).filter { $0.status.kind == .file && $0.status.size > 0 }
+      let kinds = [parquetEndings, textEndings].map { endings in files.map(\.path).filter { has(endings, $0) } }
+      guard kinds.contains(where: \.isEmpty) else {
+        let pattern = FilePath.join(path, "**/*.parquet")
+        throw KernelError(
+          .io, "'\(path)' has both Parquet and CSV files", hint: "choose with a pattern: \"\(pattern)\"")
+      }
+      paths += kinds.joined()
+    }
+    guard paths.isEmpty else { return Array(Set(paths)).sorted() }
+    let isFolder = try disk.status(of: name)?.kind == .directory
+    throw KernelError(.io, isFolder ? "there is no Parquet or CSV file in '\(name)'" : "no file matches '\(name)'")
+  }
+
+  /// `**` stands for any number of folders.
+  private static func matches(_ pattern: String, on disk: any Disk) throws -> [String] {
+    let words = pattern.split(separator: "/", omittingEmptySubsequences: false)
+    guard let stars = words.firstIndex(of: "**") else { return try disk.paths(matching: pattern) }
+    let head = stars == 0 ? "." : words[..<stars].joined(separator: "/") + "/"
+    let tail = words[(stars + 1)...].joined(separator: "/")
+    return try disk.paths(matching: head).filter { try disk.status(of: $0)?.kind == .directory }.flatMap { root in
+      guard !tail.isEmpty else { return [root] }
+      let folders = try entries(below: root, on: disk).filter { $0.status.kind == .directory }.map(\.path)
+      return try ([root] + folders).flatMap { try matches(FilePath.join($0, tail), on: disk) }
+    }
+  }
+
+  /// The files and folders at any depth, without hidden ones. A folder that links lead to again is left out.
+  private static func entries(below root: String, on disk: any Disk) throws -> [(path: String, status: FileStatus)] {
+    var (found, folders) = ([(path: String, status: FileStatus)](), [root])
+    var seen: Set = [try disk.canonical(root)]
+    while let folder = folders.popLast() {
+      try Interruption.check()
+      for name in try disk.list(folder) where !isHidden(name) {
+        let path = FilePath.join(folder, name)
+        guard let status = try disk.status(of: path) else { continue }
+        if status.kind == .directory {
+          guard seen.insert(try disk.canonical(path)).inserted else { continue }
+          folders.append(path)
+        }
+        found.append((path, status))
+      }
+    }
+    return found
+  }
+
+  /// Writers keep their logs and unfinished files under names that begin with `.` or `_`.
+  private static func isHidden(_ path: String) -> Bool {
+    guard let name = path.split(separator: "/").last else { return false }
+    return name.hasPrefix(".") || name.hasPrefix("_") && !name.contains("=")
+  }
+
+  private static func has(_ endings: [String], _ path: String) -> Bool {
+    endings.contains(where: path.lowercased().hasSuffix)
+  }
+
+  private static func isParquet(_ path: String, on disk: any Disk) throws -> Bool {
+    if has(parquetEndings, path) || has(textEndings, path) { return has(parquetEndings, path) }
+    guard try disk.status(of: path)?.kind == .file else { return false }
+    let file = try disk.map(path)
+    return withExtendedLifetime(file) { file.bytes.starts(with: ParquetFooter.magic + [0x15]) }
+  }
+
+  /// Also true for a pipe, which can be read only once.
+  private static func isJSON(_ path: String, on disk: any Disk) throws -> Bool {
+    guard try disk.status(of: path)?.kind == .file else { return true }
+    guard !has(textEndings, path) else { return false }
+    let input = try TextInput(disk.map(path), path: path)
+    return input.isJSON || input.isJSONArrays
+  }
+
+  private static func loadWhole(_ name: String, in session: SessionContext) throws -> Cell {
+    guard let loadText = session.catalog.function("loadText") else { throw KernelError.unsupported("no `loadText`") }
+    let arguments = ArgumentSlab(count: 1)
+    arguments[0] = .string(name)
+    return try withExtendedLifetime(arguments) { try session.call(loadText, arguments.cells, count: 1) }
+  }
+}
+
+/// CSV files as parts.
+private final class TextParts: FileParts {
+  let shape: TableSnapshot
+  private let files: TextFileSet
+
+  init(_ paths: [String], in session: SessionContext) throws {
+    var format = try TextFormat()
+    format.zone = session.timeSeriesZone
+    files = try TextFileSet(paths, format, on: session.host)
+    shape = try TableSnapshot(names: files.columns.map(\.name), columns: files.columns.map { try .empty($0.type) })
+    session.site.notifyOnce(files.notices)
+  }
+
+  var paths: [String] { files.parts.map(\.path) }
+  func rowCount(of part: Int) throws -> Int { try files.read([], of: files.parts[part]).rowCount }
+  func read(_ columns: [Int], of part: Int) throws -> [Vector] {
+    try files.read(columns, of: files.parts[part]).columns
+  }
+  func valueRanges(of column: Int) -> (low: Vector, high: Vector)? { nil }
+}

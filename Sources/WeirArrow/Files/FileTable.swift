@@ -1,0 +1,172 @@
+import Synchronization
+import WeirHost
+import WeirTables
+
+/// Files of one format, cut into parts that are read by themselves. All methods are thread-safe.
+protocol FileParts: Sendable {
+  /// The columns, without rows.
+  var shape: TableSnapshot { get }
+  /// The file of each part.
+  var paths: [String] { get }
+  func rowCount(of part: Int) throws -> Int
+  func read(_ columns: [Int], of part: Int) throws -> [Vector]
+  /// See `PartitionView`.
+  func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)?
+}
+
+/// Files as a source of the engine: their columns, then the keys of their folders.
+///
+/// The engine asks for one column of one part at a time, and each read of a file has a fixed cost. So the table reads
+/// ahead the columns that it expects next, up to a limit, and forgets each column when it has handed it out.
+final class FileTable: SegmentedTable, PartitionView {
+  private struct Read {
+    let part: Int
+    var columns: [Int]
+  }
+
+  private struct State {
+    var rowCounts: [Int: Int] = [:]
+    /// The parts that are open and that nothing was read of.
+    var unread: Set<Int> = []
+    /// The columns that were asked for, by part and in order.
+    var asked: [Int: [Int]] = [:]
+    /// The part whose first column was asked for last.
+    var newestPart: Int?
+    /// The columns that were read ahead, by part.
+    var ahead: [Int: [Int: Vector]] = [:]
+    var aheadCells = 0
+  }
+
+  let shape: TableSnapshot
+  private let files: any FileParts
+  private let paths: [String]
+  /// A value for each part.
+  private let keys: [Vector]
+  private let threads: any Threads
+  private let state = Mutex(State())
+
+  /// 64 MB of doubles.
+  private static let aheadCellsMax = 1 << 23
+
+  init(_ files: any FileParts, threads: any Threads) throws {
+    self.files = files
+    self.threads = threads
+    paths = files.paths
+    // A column of the files hides a key of its name.
+    let own = try FolderKeys.columns(of: paths).filter { files.shape.columnIndex($0.name) == nil }
+    keys = own.map(\.values)
+    shape = try TableSnapshot(
+      names: files.shape.names + own.map(\.name),
+      columns: files.shape.columns + keys.map { try $0.emptyLike(capacity: 0) })
+  }
+
+  var count: Int { paths.count }
+  var levels: [PartitionLevel] { [] }
+  var isExact: Bool { true }
+  func place(of partition: Int, at level: Int) -> Int { partition }
+  func path(of partition: Int) -> String { paths[partition] }
+
+  /// A part that cannot be read reports that when it is opened.
+  func rowCount(of part: Int) -> Int { (try? countRows(of: part)) ?? 0 }
+
+  func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)? {
+    try key(column).map { ($0, $0) } ?? files.valueRanges(of: column)
+  }
+
+  func open(_ part: Int) throws -> any PartitionRows {
+    let rowCount = try countRows(of: part)
+    state.withLock { if $0.asked[part] == nil, $0.ahead[part] == nil, rowCount > 0 { $0.unread.insert(part) } }
+    return ComputedRows(rowCount: rowCount) { [self] column in
+      if let key = key(column) { return try key.gather(Array(repeating: part, count: rowCount)) }
+      return rowCount == 0 ? shape.columns[column].sharingHeader() : try read(column, of: part)
+    }
+  }
+
+  private func key(_ column: Int) -> Vector? {
+    column < files.shape.columns.count ? nil : keys[column - files.shape.columns.count]
+  }
+
+  private func countRows(of part: Int) throws -> Int {
+    if let known = state.withLock({ $0.rowCounts[part] }) { return known }
+    try Interruption.check()
+    let rowCount = try files.rowCount(of: part)
+    state.withLock { $0.rowCounts[part] = rowCount }
+    return rowCount
+  }
+
+  // MARK: Reading ahead
+
+  private func read(_ column: Int, of part: Int) throws -> Vector {
+    let reads = state.withLock { plan(column, of: part, &$0) }
+    if reads.count > 1 || reads.first?.columns.count ?? 0 > 1 {
+      threads.perform(count: reads.count) { index in
+        // A failure counts only if the query asks for that column, which is then read again below.
+        guard let vectors = try? checked(reads[index]) else { return }
+        state.withLock { state in
+          for (column, vector) in zip(reads[index].columns, vectors) {
+            let old = state.ahead[reads[index].part, default: [:]].updateValue(vector, forKey: column)
+            state.aheadCells += vector.count - (old?.count ?? 0)
+          }
+        }
+      }
+    }
+    let known = state.withLock { state in
+      let vector = state.ahead[part]?.removeValue(forKey: column)
+      state.aheadCells -= vector?.count ?? 0
+      return vector
+    }
+    return try known ?? checked(Read(part: part, columns: [column]))[0]
+  }
+
+  /// The reads that bring a column, and those that are expected after it. None if it has been read.
+  private func plan(_ column: Int, of part: Int, _ state: inout State) -> [Read] {
+    let earlier = state.asked[part] ?? []
+    let pattern = state.newestPart.flatMap { state.asked[$0] } ?? []
+    if earlier.isEmpty { state.newestPart = part }
+    state.asked[part, default: []].append(column)
+    state.unread.remove(part)
+    guard state.ahead[part]?[column] == nil else { return [] }
+    var read = Read(part: part, columns: [column])
+    if earlier.isEmpty {
+      // A query reads the same columns of each part.
+      read.columns += Set(pattern).subtracting([column]).sorted()
+    } else {
+      // `select *` reads the columns in order.
+      let run = zip(earlier.reversed(), stride(from: column - 1, through: 0, by: -1)).prefix { $0 == $1 }.count
+      if run > 2 { read.columns = Array(column..<min(column + run, files.shape.columns.count)) }
+    }
+    let next = pattern.isEmpty || !earlier.isEmpty ? [] : state.unread.filter { $0 > part }.sorted()
+    var room = FileTable.aheadCellsMax - state.aheadCells
+    return ([part] + next.prefix(threads.parallelism - 1)).compactMap { other in
+      room -= (state.rowCounts[other] ?? 0) * read.columns.count
+      guard room >= 0 else { return nil }
+      state.unread.remove(other)
+      return Read(part: other, columns: read.columns)
+    }
+  }
+
+  private func checked(_ read: Read) throws -> [Vector] {
+    let (vectors, rowCount) = (try files.read(read.columns, of: read.part), try countRows(of: read.part))
+    guard vectors.allSatisfy({ $0.count == rowCount }) else {
+      throw KernelError(.io, "'\(paths[read.part])' has changed")
+    }
+    return vectors
+  }
+
+  // MARK: As a table
+
+  var typeName: String { "FILES" }
+  var kind: TableKind { .regular }
+  func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
+  func columnShape() -> TableSnapshot { shape }
+  func partitions() -> any PartitionView { self }
+
+  private static let unchangeable = KernelError.unsupported("a query cannot change files")
+  func check(_ operation: TableOperation) throws { throw Self.unchangeable }
+  func append(_ columns: [Vector]) throws -> Int { throw Self.unchangeable }
+
+  func update(
+    _ operation: TableOperation, choosing choose: (any PartitionView) throws -> [Int],
+    _ change: (inout TableSnapshot) throws -> [Int]?
+  ) throws { throw Self.unchangeable }
+}

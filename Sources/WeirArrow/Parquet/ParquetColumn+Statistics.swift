@@ -1,0 +1,63 @@
+import WeirTables
+
+// The ranges of values that a file's footer states.
+extension ParquetColumn {
+  /// No zone is further from UTC.
+  private static let zoneMillisecondsMax: Int64 = 24 * 3600 * 1000
+
+  /// Whether the statistics show a timestamp in microseconds that NANOTIMESTAMP does not hold.
+  func hasFarTimestamps(in footer: ParquetFooter) -> Bool {
+    guard field.format.hasPrefix("tsu"), leaf?.unitsPerSecond == 1_000_000 else { return false }
+    return footer.rowGroups.compactMap(statistics).contains { statistics in
+      [statistics.least, statistics.greatest].contains {
+        Self.integer($0)?.multipliedReportingOverflow(by: 1000).overflow == true
+      }
+    }
+  }
+
+  /// Appends a value at or below all values of a row group, and one at or above them; null where that is unknown.
+  /// - Parameters:
+  ///   - low: has the type in which the column is read, as `high` has.
+  func appendRange(of group: ParquetFooter.RowGroup, low: Vector, high: Vector) throws {
+    let statistics = statistics(group)
+    // Null is the smallest value. NaN is null too, and the statistics do not count it.
+    let hasLeast = statistics?.mayHaveNulls == false && field.format != "g"
+    try low.append(try end(hasLeast ? statistics?.least : nil, isHigh: false, as: low.type))
+    try high.append(try end(statistics?.greatest, isHigh: true, as: high.type))
+  }
+
+  private func statistics(_ group: ParquetFooter.RowGroup) -> ParquetFooter.Statistics? {
+    leaf.flatMap { group.columns.dropFirst($0.leaf).first }
+  }
+
+  private func end(_ bytes: [UInt8]?, isHigh: Bool, as type: ElementType) throws -> Cell {
+    guard let bytes, let leaf, field.periodFrequency == nil else { return .null(type) }
+    if field.format == "u", type.isLiteral, let text = String(validating: bytes, as: UTF8.self) { return .string(text) }
+    guard let number = Self.integer(bytes) else { return .null(type) }
+    switch field.format {
+    case "c", "s", "i", "l":
+      guard type.category == .integral || type == .double else { break }
+      return try Cell.integer(number, .long).castScalar(to: type)
+    case "g":
+      let value = Double(bitPattern: UInt64(bitPattern: number))
+      if type == .double, bytes.count == 8, !value.isNaN { return .double(value) }
+    case "tdD" where type.hasDate || type == .month: return try Cell.integer(number, .date).castScalar(to: type)
+    case _ where field.format.hasPrefix("ts") && leaf.unitsPerSecond >= 1000 && type.hasDate:
+      let milliseconds = TemporalConversion.floorDivide(number, Int64(leaf.unitsPerSecond / 1000))
+      guard milliseconds.magnitude < 1 << 48 else { break }
+      let margin = ArrowZone.utcNames.contains(field.zone ?? "") ? 0 : Self.zoneMillisecondsMax
+      let rest: Int64 = leaf.unitsPerSecond > 1000 ? 1 : 0
+      return try Cell.integer(milliseconds + (isHigh ? margin + rest : -margin), .timestamp).castScalar(to: type)
+    default: break
+    }
+    return .null(type)
+  }
+
+  /// An INT32 or INT64.
+  private static func integer(_ bytes: [UInt8]?) -> Int64? {
+    bytes?.withUnsafeBytes { bytes in
+      bytes.count == 4
+        ? Int64(bytes.loadUnaligned(as: Int32.self)) : bytes.count == 8 ? bytes.loadUnaligned(as: Int64.self) : nil
+    }
+  }
+}

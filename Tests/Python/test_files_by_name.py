@@ -1,0 +1,127 @@
+"""`select … from "files"`, checked against the same rows in memory."""
+
+import datetime as dt
+import gzip
+import random
+from collections.abc import Iterator
+from pathlib import Path
+
+import pyarrow as pa
+import pyarrow.csv
+import pyarrow.dataset
+import pyarrow.parquet as pq
+import pytest
+
+import weir
+from conftest import Server
+
+
+@pytest.fixture
+def s(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[weir.Session]:
+    monkeypatch.chdir(tmp_path)
+    with weir.connect() as session:
+        yield session
+
+
+def ticks(day: int) -> pa.Table:
+    chance, start = random.Random(day), dt.datetime(2024, 1, day)
+    times = [start + dt.timedelta(microseconds=at) for at in (0, 999, 3_600_000_001, 86_399_999_999)]
+    return pa.table(
+        {
+            "date": [start.date()] * 4,
+            "time": pa.array(times, pa.timestamp("us")),
+            "zoned": pa.array(times, pa.timestamp("us", "Asia/Tokyo")),
+            "sym": [chance.choice([f"S{day}", f"S{day + 1}", "é", None]) for _ in times],
+            "qty": [chance.choice([day * 10, day * 10 + 5, None]) for _ in times],
+            "price": [chance.choice([day + 0.5, -day, float("nan")]) for _ in times],
+        }
+    )
+
+
+CONDITIONS = [
+    *(f"{column} {sign} {value}" for sign in ("=", "<", "<=", ">", ">=") for column, value in [
+        ("date", "2024.01.03"), ("date(time)", "2024.01.03"), ("time", "2024.01.03"), ("date(zoned)", "2024.01.04"),
+        ("time", "2024.01.03T23:59:59.999999000"), ("sym", "`S3"), ("qty", "30"), ("qty", "34.5"), ("price", "-3"),
+    ]),
+    "qty in [10, 55]", "date between 2024.01.02:2024.01.03", "month(date) = 2024.01M", "isNull(qty)", "qty = NULL",
+    "date = 2024.01.02 or qty > 50", "date > 2024.01.01, qty = max(qty)", "date = 2030.01.01",
+]  # fmt: skip
+
+
+def test_skipping_files_changes_no_answer(s: weir.Session) -> None:
+    for day in range(1, 7):
+        pq.write_table(ticks(day), f"{day}.parquet", row_group_size=3)
+    s["t"] = pa.concat_tables(map(ticks, range(1, 7)))
+    for condition in CONDITIONS:
+        for query in ("select * from {} where {}", "select count(*), sum(price) from {} where {} group by sym"):
+            got, wanted = (s.run(query.format(source, condition)) for source in ('"*.parquet"', "t"))
+            assert got.fetchall() == wanted.fetchall(), condition
+    for condition in ("date = 2024.01.03", "date(time) = 2024.01.01"):
+        assert "1 of 6 partitions" in s.run(f'explain select sum(qty) from "*.parquet" where {condition}')
+    joined = "select count(*) from {0} a join {0} b on a.date = b.date where a.qty in (select qty from {0})"
+    assert s.run(joined.format('"*.parquet"')).fetchall() == s.run(joined.format("t")).fetchall()
+
+
+@pytest.mark.parametrize("format", ["parquet", "csv"])
+def test_folders_become_columns_and_spare_their_files(s: weir.Session, format: str) -> None:
+    days = [dt.date(2024, 1, day) for day in (1, 1, 2, 3)]
+    rows = pa.table({"date": days, "sym": ["007", "a/b", None, "007"], "qty": [1, 2, 3, 4]})
+    pyarrow.dataset.write_dataset(rows, "d", format=format, partitioning=["date", "sym"], partitioning_flavor="hive")
+    Path("d/_SUCCESS").touch()
+    for name in ("d", "d/", f"d/**/*.{format}", "d/date=*"):
+        assert (
+            s.sql("select date, sym, qty from ? order by qty", [name]).fetchall()
+            == s.sql("select * from rows").fetchall()
+        )
+    next(Path("d/date=2024-01-03").rglob(f"*.{format}")).write_bytes(b"\0 damaged")
+    assert s.run('exec sum(qty) from "d" where date < 2024.01.03') == 6
+    with pytest.raises(weir.Error, match="date=2024-01-03"):
+        s.run('exec sum(qty) from "d"')
+
+
+def test_parquet_files_with_other_columns(s: weir.Session) -> None:
+    pq.write_table(pa.table({"a": pa.array([1], "int32"), "b": ["x"], "odd": [1], "none": [None]}), "1.parquet")
+    pq.write_table(pa.table({"odd": ["y"], "a": [2.5], "c": [{"x": [1, 2]}], "none": ["n"]}), "2.parquet")
+    rows = s.run('select a, b, c_x, none from "*.parquet"').fetchall()
+    assert rows == [(1.0, "x", None, None), (2.5, None, [1, 2], "n")]
+    with pytest.raises(weir.Error, match="`odd`: it is LONG in one file and STRING in another"):
+        s.run('select * from "*.parquet"')
+
+
+def test_a_long_file_is_read_in_parts(s: weir.Session) -> None:
+    pq.write_table(pa.table({"n": range(700_000), "m": range(700_000)}), "a.parquet", row_group_size=100_000)
+    assert s.run('select count(*), sum(n), max(m) from "a.parquet"').fetchall() == [(700_000, 244_999_650_000, 699_999)]
+    assert s.run('exec m from "a.parquet" where n between 299999:300000').to_list() == [299_999, 300_000]
+    assert "1 of 3 partitions" in s.run('explain select * from "a.parquet" where n = 650000')
+
+
+def test_a_file_that_is_written_again_is_read_again(s: weir.Session) -> None:
+    for value in range(5):
+        pq.write_table(pa.table({"a": [value]}), "a.parquet")
+        assert s.run('exec sum(a) from "a.parquet"') == value
+
+
+def test_a_late_cell_widens_its_column(s: weir.Session) -> None:
+    cells = ["1"] * 400_000
+    cells[399_000] = "0.5"
+    Path("a.csv").write_text("k,v\n" + "".join(f"a,{cell}\n" for cell in cells))
+    Path("b.csv.gz").write_bytes(gzip.compress(b"k,v\nb,2\n\nk,v\nb,3\n"))
+    assert s.run('select count(*), sum(v) from "." group by k').fetchall() == [("a", 400_000, 399_999.5), ("b", 2, 5.0)]
+
+
+def test_many_columns_come_as_loadtext_gives_them(s: weir.Session) -> None:
+    for file in range(5):
+        pyarrow.csv.write_csv(pa.table({f"c{n}": [file * n, n] for n in range(30)}), f"{file}.csv")
+    assert s.run('select * from "*.csv"').fetchall() == s.run('loadText("*.csv")').fetchall()
+
+
+def test_the_rules_of_a_server_hold(server: Server, tmp_path_factory: pytest.TempPathFactory) -> None:
+    outside, inside = tmp_path_factory.mktemp("outside"), server.directory / "data"
+    inside.mkdir()
+    (outside / "a.csv").write_text("v\n41\n")
+    (inside / "a.csv").write_text("v\n1\n")
+    (inside / "b.csv").symlink_to(outside / "a.csv")
+    server.start("--allow-files", inside)
+    assert server.rows(f'exec sum(v) from "{inside}"') == [[1]]
+    for name in (outside, outside / "a.csv", outside / "*.csv", inside / "b.csv"):
+        assert "only below a directory of --allow-files" in server.sql(f'exec sum(v) from "{name}"')["desc"]
