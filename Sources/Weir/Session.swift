@@ -61,18 +61,24 @@ public final class Session {
   }
 
   /// Runs a script, and gives the value of its last statement; nil when that has none.
-  package func valueOfLastStatement(_ script: String, name: String) throws -> Value? {
-    let values = try values(of: script, name: name, timeLimit: nil)
+  /// - Parameter show: gets the values of the statements before the last, in order with the printed lines.
+  package func valueOfLastStatement(_ script: String, name: String, show: ((Value) -> Void)? = nil) throws -> Value? {
+    let values = try values(of: script, name: name, timeLimit: nil, show: show)
     return values.statementsSinceLast == 1 ? values.last : nil
   }
 
-  private func values(of script: String, name: String, timeLimit: Swift.Duration?) throws -> LastValueSink.Values {
+  private func values(
+    of script: String, name: String, timeLimit: Swift.Duration?, show: ((Value) -> Void)? = nil
+  ) throws -> LastValueSink.Values {
     // The output of a script may evaluate another one.
     let outer = collector.values
-    collector.values = LastValueSink.Values()
+    collector.values = LastValueSink.Values(show: show)
     defer { collector.values = outer }
     return try run(timeLimit) {
-      try context.run(script, name: name)
+      do { try context.run(script, name: name) } catch {
+        collector.passOn()
+        throw error
+      }
       return collector.values
     }
   }
@@ -137,6 +143,8 @@ private final class LastValueSink: OutputSink {
     var last: Value?
     /// The number of statements that have ended since `last` was shown, its own included.
     var statementsSinceLast = 0
+    /// Gets `last` as soon as it is known not to be the value of the last statement.
+    var show: ((Value) -> Void)?
   }
 
   let output: (String) -> Void
@@ -145,7 +153,21 @@ private final class LastValueSink: OutputSink {
 
   init(output: @escaping (String) -> Void) { self.output = output }
 
-  func show(_ value: borrowing Cell, in session: SessionContext) { values = Values(last: Value(value.deepCopy())) }
-  func endStatement() { values.statementsSinceLast += 1 }
-  func print(_ text: String, value: borrowing Cell, in session: SessionContext) { output(text) }
+  func show(_ value: borrowing Cell, in session: SessionContext) {
+    passOn()
+    values.last = Value(value.deepCopy())
+    values.statementsSinceLast = 0
+  }
+
+  func endStatement() {
+    values.statementsSinceLast += 1
+    if values.statementsSinceLast > 1 { passOn() }
+  }
+
+  func print(_ text: String, value: borrowing Cell, in session: SessionContext) {
+    passOn()
+    output(text)
+  }
+
+  func passOn() { if let show = values.show, let last = values.last.take() { show(last) } }
 }

@@ -1,5 +1,6 @@
 import Synchronization
 import Weir
+import WeirArrow
 import WeirHost
 import WeirRuntime
 
@@ -35,6 +36,8 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   /// Marks the values that come from this session.
   let origin = ForeignOrigin()
   let drain: WorkspaceDrain
+  /// The name of the session's zone, as the last task has left it.
+  private let zone = Mutex<String?>(nil)
   private let processID = SystemProcess.id
   private let cancellation: Cancellation
   private let monitor = Monitor()
@@ -76,6 +79,12 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     try checkProcess()
     guard let workspace = monitor.withLock({ isClosed ? nil : workspace }) else { throw ForeignSession.closed }
     return workspace
+  }
+
+  /// The rules for Arrow data that goes to this session.
+  func arrowTimes() throws -> ArrowTimes {
+    let site = try openWorkspace().workspace?.site
+    return ArrowTimes(zone: zone.withLock { $0 }) { site?.notifyOnce([$0]) }
   }
 
   /// Queues a task. One that comes from a function of the running script is run at once.
@@ -170,6 +179,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
         return try work(session)
       }
     }
+    zone.withLock { $0 = session?.context.timeSeriesZone?.name }
     monitor.withLock {
       task.outcome = outcome
       if running === task { running = nil }

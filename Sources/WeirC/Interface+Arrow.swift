@@ -37,7 +37,10 @@ package func weir_import_stream(
   _ stream: UnsafeMutablePointer<ArrowArrayStream>?, _ result: ForeignResult?, _ session: OpaquePointer?
 ) -> Int32 {
   ForeignValue.give(result, ForeignSession.of(session)) {
-    ForeignValue(Value(try ArrowReader.read(required(stream, "stream"), on: ForeignWorkspace.host)))
+    let stream = try required(stream, "stream")
+    defer { stream.pointee.releaseOnce() }
+    let times = try ForeignSession.of(session)?.arrowTimes()
+    return ForeignValue(Value(try ArrowReader.read(stream, times: times, on: ForeignWorkspace.host)))
   }
 }
 
@@ -52,6 +55,8 @@ package func weir_import_array(
   }
   return ForeignValue.give(result, ForeignSession.of(session)) {
     let (schema, array) = (try required(schema, "schema"), try required(array, "array"))
-    return ForeignValue(Value(try ArrowReader.read(schema.pointee, array.pointee, on: ForeignWorkspace.host)))
+    let times = try ForeignSession.of(session)?.arrowTimes()
+    let value = try ArrowReader.read(schema.pointee, array.pointee, times: times, on: ForeignWorkspace.host)
+    return ForeignValue(Value(value))
   }
 }

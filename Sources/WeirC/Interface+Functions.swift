@@ -29,16 +29,46 @@ private final class ForeignCall {
   }
 }
 
+/// The context of a `weir_function`, which is released with the function.
+private final class ForeignContext: @unchecked Sendable {
+  // Unchecked: the host program makes its callbacks thread-safe.
+  let pointer: UnsafeMutableRawPointer?
+  let gate: CallbackGate
+  private let release: (@convention(c) (UnsafeMutableRawPointer?) -> Void)?
+
+  init(
+    _ pointer: UnsafeMutableRawPointer?, _ gate: CallbackGate,
+    release: (@convention(c) (UnsafeMutableRawPointer?) -> Void)?
+  ) {
+    self.pointer = pointer
+    self.gate = gate
+    self.release = release
+  }
+
+  deinit { if let release { gate.pass { [pointer] in release(pointer) } } }
+}
+
 @c @implementation
 package func weir_new_function(
   _ session: OpaquePointer?, _ signature: UnsafePointer<CChar>?, _ function: weir_function?,
   _ context: UnsafeMutableRawPointer?, _ result: ForeignResult?
 ) -> Int32 {
+  weir_new_owned_function(session, signature, function, context, nil, result)
+}
+
+@c @implementation
+package func weir_new_owned_function(
+  _ session: OpaquePointer?, _ signature: UnsafePointer<CChar>?, _ function: weir_function?,
+  _ context: UnsafeMutableRawPointer?, _ release: (@convention(c) (UnsafeMutableRawPointer?) -> Void)?,
+  _ result: ForeignResult?
+) -> Int32 {
   ForeignValue.give(result, ForeignSession.of(session)) {
     let (session, function) = (try required(ForeignSession.of(session), "session"), try required(function, "function"))
-    let (origin, gate, address) = (session.origin, try session.openWorkspace().gate, UInt(bitPattern: context))
+    let (origin, owned) = (session.origin, ForeignContext(context, try session.openWorkspace().gate, release: release))
     let made = try HostFunction.make(requiredText(signature, "signature")) { arguments in
-      try ForeignCall.perform(function, UnsafeMutableRawPointer(bitPattern: address), arguments, origin, gate)
+      try withExtendedLifetime(owned) {
+        try ForeignCall.perform(function, owned.pointer, arguments, origin, owned.gate)
+      }
     }
     return ForeignValue(Value(.function(made)))
   }

@@ -65,6 +65,33 @@ package func weir_start(_ session: OpaquePointer?, _ script: UnsafePointer<CChar
 }
 
 @c @implementation
+package func weir_start_with(
+  _ session: OpaquePointer?, _ script: UnsafePointer<CChar>?, _ names: UnsafePointer<UnsafePointer<CChar>?>?,
+  _ values: UnsafePointer<OpaquePointer?>?, _ count: Int, _ show: weir_show?, _ context: UnsafeMutableRawPointer?
+) -> OpaquePointer? {
+  start(session) { origin in
+    let script = try requiredText(script, "script")
+    let names = try (0..<max(count, 0)).map { try requiredText(names?[$0], "names") }
+    let values = try ForeignValue.all(values, count: count).map { try $0.value(for: origin) }
+    let gate = try required(ForeignSession.of(session), "session").openWorkspace().gate
+    func pass(_ value: Value) {
+      let pointer = ForeignValue(value, from: origin).retained()
+      gate.pass { show?(context, pointer) }
+      ForeignValue.taking(pointer)
+    }
+    return { session in
+      let globals = session.context.globals
+      let hidden = ArgumentSlab(count: names.count)
+      for (index, name) in names.enumerated() { hidden[index] = globals.value(name) ?? .missing }
+      for (name, value) in zip(names, values) { session[name] = value }
+      defer { for (index, name) in names.enumerated() { globals.set(name, hidden.cells[index].copy()) } }
+      let value = try session.valueOfLastStatement(script, name: "script", show: show == nil ? nil : pass)
+      return value.map { ForeignValue($0, from: origin) }
+    }
+  }
+}
+
+@c @implementation
 package func weir_start_call(
   _ session: OpaquePointer?, _ function: UnsafePointer<CChar>?, _ arguments: UnsafePointer<OpaquePointer?>?,
   _ count: Int

@@ -83,6 +83,16 @@ package func weir_value_values(_ value: OpaquePointer?, _ result: ForeignResult?
 }
 
 @c @implementation
+package func weir_value_labels(_ value: OpaquePointer?, _ axis: Int32, _ result: ForeignResult?) -> Int32 {
+  ForeignValue.give(result) {
+    let matrix = try ForeignValue.required(value).value.content.matrix
+    return (axis == 0 ? matrix?.rowLabels : matrix?.columnLabels).map {
+      ForeignValue(Value(.vector($0.sharingHeader())))
+    }
+  }
+}
+
+@c @implementation
 package func weir_value_svg(_ value: OpaquePointer?, _ result: ForeignResult?) -> Int32 {
   member("picture", of: value, result) { whole in whole.content.chartSVG.map { Value($0) } }
 }

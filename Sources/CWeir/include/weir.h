@@ -131,6 +131,12 @@ weir_task *weir_start(weir_session *session, const char *script);
 weir_task *weir_start_call(weir_session *session, const char *function, weir_value *const *arguments, size_t count);
 weir_task *weir_start_set(weir_session *session, const char *name, weir_value *value);
 weir_task *weir_start_get(weir_session *session, const char *name);
+/* Gets a borrowed value, on the session's thread. */
+typedef void (*weir_show)(void *context, weir_value *value);
+/* weir_start with `count` variables that exist only while the script runs. `show` may be NULL; it gets the values of the
+ * statements before the last. */
+weir_task *weir_start_with(weir_session *session, const char *script, const char *const *names,
+                           weir_value *const *values, size_t count, weir_show show, void *context);
 /* Waits up to `milliseconds`, and tells whether the task is done. */
 bool weir_wait(weir_task *task, int milliseconds);
 /* Stops this task, whether it runs or waits for its turn. */
@@ -152,6 +158,10 @@ int weir_register(weir_session *session, const char *signature, weir_function fu
 /* Makes a function as a value, for the workspace of `session`. */
 int weir_new_function(weir_session *session, const char *signature, weir_function function, void *context,
                       weir_value **result);
+/* The same. When no script and no value has the function any more, `release` gets `context`, unless the workspace has
+ * ended. It runs on any thread, and must not call Weir. */
+int weir_new_owned_function(weir_session *session, const char *signature, weir_function function, void *context,
+                            void (*release)(void *context), weir_value **result);
 /* Inside a weir_function: makes the call fail with this message. */
 void weir_fail(const char *message);
 /* Inside a weir_function: whether the running task of `session` has called it, and not a job or a subscription. */
@@ -200,6 +210,8 @@ int weir_value_column(weir_value *value, size_t index, weir_value **result);
 int weir_value_keys(weir_value *value, weir_value **result);
 /* The values of a dictionary, the elements of a pair or set, or those of a matrix column by column. */
 int weir_value_values(weir_value *value, weir_value **result);
+/* The labels of the rows (`axis` 0) or columns (1) of a matrix. `*result` is NULL when there are none. */
+int weir_value_labels(weir_value *value, int axis, weir_value **result);
 /* The SVG document of a chart, as a STRING. */
 int weir_value_svg(weir_value *value, weir_value **result);
 
@@ -224,7 +236,7 @@ int weir_export_stream(weir_value *value, struct ArrowArrayStream *stream);
 /* Exports the schema and the array of that stream. */
 int weir_export_array(weir_value *value, struct ArrowSchema *schema, struct ArrowArray *array);
 /* Copies a stream of structs into a table, any other stream into a vector. Releases the stream, also after a failure.
- * `session` gets the error, and may be NULL. */
+ * `session` may be NULL. It gets the error and the notices, and timestamps with a zone follow its `set timezone`. */
 int weir_import_stream(struct ArrowArrayStream *stream, weir_value **result, weir_session *session);
 /* Copies one array in the same way, and releases it and its schema. */
 int weir_import_array(struct ArrowSchema *schema, struct ArrowArray *array, weir_value **result,

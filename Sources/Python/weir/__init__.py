@@ -12,7 +12,7 @@ from typing import Any
 from . import _native
 from ._errors import Error, Interrupted, ParseError
 from ._paths import get_include, get_library_dir
-from ._session import Session, connect, default_session, run
+from ._session import Session, connect, default_session, run, sql
 from ._subscription import Subscription
 from ._values import Chart, Matrix, Table, Value, Vector
 
@@ -32,6 +32,7 @@ __all__ = [
     "get_include",
     "get_library_dir",
     "run",
+    "sql",
 ]
 
 __version__: str = _native.lib.weir_version().decode()

@@ -50,29 +50,30 @@ def export_array(value: Handle) -> tuple[object, object]:
     return schema, array
 
 
-def import_stream(capsule: object) -> Handle:
+def import_stream(capsule: object, session: c_void_p) -> Handle:
+    """Copies a stream. `session` gets the notices, and timestamps with a zone follow its zone."""
     result = Handle()
-    check(lib.weir_import_stream(capsule_pointer(capsule, b"arrow_array_stream"), byref(result), None))
+    check(lib.weir_import_stream(capsule_pointer(capsule, b"arrow_array_stream"), byref(result), session))
     return result
 
 
-def import_array(schema: object, array: object) -> Handle:
+def import_array(schema: object, array: object, session: c_void_p) -> Handle:
     result = Handle()
     structs = capsule_pointer(schema, b"arrow_schema"), capsule_pointer(array, b"arrow_array")
-    check(lib.weir_import_array(*structs, byref(result), None))
+    check(lib.weir_import_array(*structs, byref(result), session))
     return result
 
 
 _KEEP = _Release(lambda struct: None)
 
 
-def import_buffers(format: str, length: int, *addresses: int | None) -> Handle:
+def import_buffers(format: str, length: int, *addresses: int | None, session: c_void_p | None = None) -> Handle:
     """Copies an array from its buffers, of which the first is the validity bitmap or None."""
     schema = _Schema(format=format.encode(), release=_KEEP)
     buffers = (c_void_p * len(addresses))(*addresses)
     array = _Array(length, -1, 0, len(addresses), 0, buffers, release=_KEEP)
     result = Handle()
-    check(lib.weir_import_array(byref(schema), byref(array), byref(result), None))
+    check(lib.weir_import_array(byref(schema), byref(array), byref(result), session))
     return result
 
 

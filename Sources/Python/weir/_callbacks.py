@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
+import contextlib
 import ctypes
+import functools
 import itertools
 import sys
 import threading
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from . import _native
 from ._convert import Converter
 from ._errors import Error
 from ._native import Handle, c_string, lib
-from ._values import to_python
+from ._values import Vector, to_python
 
 
 def _print(context: int | None, start: int, length: int) -> None:
@@ -45,6 +47,8 @@ class _Function:
 # The functions of all open workspaces, by the number that the library has as their context.
 _functions: dict[int, _Function] = {}
 _numbers = itertools.count(1)
+# The functions that the library has released. It may hold locks then, so the next caller of a session drops them.
+_released: deque[int] = deque()
 # For each thread that is inside a function: its owner, and whether the owner's running script has called it.
 _running: dict[int, tuple[Functions, bool]] = {}
 
@@ -67,6 +71,62 @@ def _invoke(number: int, arguments: Any, count: int, result: Any) -> None:
 
 
 PRINT, NOTIFY, _INVOKE = _native.Output(_print), _native.Output(_notify), _native.Function(_invoke)
+_RELEASE = _native.Release(_released.append)
+
+
+# The receivers of the values that running scripts show, by the number that the library has as their context.
+_receivers: dict[int, Callable[[Any], None]] = {}
+
+
+def _show(number: int, value: int) -> None:
+    # A stopped script may outlast the wait of its caller.
+    if receiver := _receivers.get(number):
+        receiver(to_python(Handle(lib.weir_retain(value))))
+
+
+_SHOW = _native.Show(_show)
+
+
+@contextlib.contextmanager
+def showing(receiver: Callable[[Any], None] | None) -> Iterator[tuple[object, int]]:
+    """The `weir_show` and the context that call `receiver`."""
+    number = next(_numbers)
+    if receiver:
+        _receivers[number] = receiver
+    try:
+        yield (_SHOW if receiver else None), number
+    finally:
+        _receivers.pop(number, None)
+
+
+def drop_released() -> None:
+    while _released:
+        try:
+            number = _released.popleft()
+        except IndexError:
+            return
+        if function := _functions.pop(number, None):
+            function.owner.numbers.discard(number)
+
+
+def row_by_row(function: Callable[..., object]) -> Callable[..., object]:
+    """Calls `function` once for each element of the vectors among its arguments."""
+
+    @functools.wraps(function)
+    def call(*arguments: object, **named: object) -> object:
+        values = [*arguments, *named.values()]
+        counts = {len(value) for value in values if isinstance(value, Vector)}
+        if not counts:
+            return function(*arguments, **named)
+        if len(counts) > 1:
+            raise ValueError(f"the vectors have different lengths: {sorted(counts)}")
+        (count,) = counts
+        columns = [value.to_list() if isinstance(value, Vector) else [value] * count for value in values]
+        split = len(arguments)
+        rows = zip(*columns, strict=True)
+        return [function(*row[:split], **dict(zip(named, row[split:], strict=True))) for row in rows]
+
+    return call
 
 
 def is_in_function() -> bool:
@@ -85,33 +145,34 @@ class SessionHandle(ctypes.c_void_p):
 
 
 class Functions:
-    """The Python functions that one session has handed to scripts. They are kept until its workspace ends."""
+    """The Python functions that one session has handed to scripts. Each is kept while a script or value has it."""
 
     def __init__(self, session: SessionHandle, raised: deque[tuple[str, BaseException]]) -> None:
         self.session = session
         self._raised = raised
-        self._numbers: dict[int, int] = {}
+        self.numbers: set[int] = set()
 
     def convert(self, value: object) -> Handle:
-        return Converter(self.make)(value)
+        return Converter(self.make, self.session)(value)
 
     def make(self, function: Callable[..., object], name: str | None = None) -> Handle:
         """A function of the language that calls `function`."""
         names, parameters = _parameters(function)
-        number = self._numbers.setdefault(id(function), next(_numbers))
+        number = next(_numbers)
+        self.numbers.add(number)
         _functions[number] = _Function(function, names, self)
         if name is None:
             own_name = getattr(function, "__name__", "")
             name = own_name if own_name.isidentifier() else "python"
         signature = c_string(f"{name}({', '.join(parameters)})", "a name")
-        return Handle.of(lib.weir_new_function, self.session, signature, _INVOKE, number)
+        return Handle.of(lib.weir_new_owned_function, self.session, signature, _INVOKE, number, _RELEASE)
 
     def is_empty(self) -> bool:
-        return not self._numbers
+        return not self.numbers
 
     def forget(self) -> None:
-        while self._numbers:
-            del _functions[self._numbers.popitem()[1]]
+        while self.numbers:
+            _functions.pop(self.numbers.pop(), None)
 
     def remember(self, exception: BaseException) -> str:
         """Keeps an exception as the cause of a later error, and gives the message for the script."""
@@ -120,6 +181,8 @@ class Functions:
         except Exception:
             detail = "(its text cannot be shown)"
         message = type(exception).__name__ + (f": {detail}" if detail else "")
+        if isinstance(exception, (TypeError, ValueError, AttributeError)) and "Vector" in detail:
+            message += "; a query passes whole columns, unless the function is registered with `per_row=True`"
         if not isinstance(exception, _Stopped):
             self._raised.append((message, exception))
         return message

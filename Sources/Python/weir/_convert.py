@@ -5,9 +5,12 @@ from __future__ import annotations
 import array
 import datetime
 import itertools
+import os
 import sys
 import warnings
 from collections.abc import Callable, Collection, Mapping
+from ctypes import c_void_p
+from importlib.util import find_spec
 from typing import Any
 
 from . import _arrow, _native
@@ -16,14 +19,25 @@ from ._native import Handle, encode, lib, pointers
 from ._values import Value
 
 _LONG_MAX = 2**63 - 1
+_INT_MAX = 2**31 - 1
 _MICROSECOND = datetime.timedelta(microseconds=1)
+# The nanoseconds of each unit of a DURATION, from the longest.
+_DURATION_UNITS = {
+    "d": 86_400 * 10**9,
+    "H": 3600 * 10**9,
+    "m": 60 * 10**9,
+    "s": 10**9,
+    "ms": 10**6,
+    "us": 1000,
+    "ns": 1,
+}
 
 
 class Converter:
-    """Copies Python's values. `function` converts a callable, which belongs to a session."""
+    """Copies Python's values for a session, whose zone they follow. `function` converts a callable."""
 
-    def __init__(self, function: Callable[[Callable[..., object]], Handle]) -> None:
-        self._function = function
+    def __init__(self, function: Callable[[Callable[..., object]], Handle], session: c_void_p) -> None:
+        self._function, self._session = function, session
 
     def __call__(self, value: object) -> Handle:
         try:
@@ -34,12 +48,14 @@ class Converter:
     def _convert(self, value: Any) -> Handle:
         if isinstance(value, Value):
             return value._handle
-        if (scalar := _scalar(value)) is not None:
+        if (scalar := _scalar(value, self._session)) is not None:
             return scalar
+        if _is_extension_array(value):
+            value = sys.modules["pandas"].Series(value)
         if _is_instance(value, "numpy", "ndarray") or _is_instance(value, "numpy", "generic"):
             return self._numpy(value)
         if hasattr(type(value), "__arrow_c_stream__") or hasattr(type(value), "__arrow_c_array__"):
-            return _from_arrow(value)
+            return _from_arrow(value, self._session)
         if isinstance(value, Mapping):
             return self._dictionary(value)
         if isinstance(value, tuple):
@@ -63,6 +79,9 @@ class Converter:
         kinds = set(map(type, items)) - {type(None)}
         if kinds <= {int, float} or kinds == {str}:
             return _from_list(items, kinds)
+        if all(issubclass(kind, datetime.timedelta) for kind in kinds):
+            nanoseconds = [None if item is None else _nanoseconds(item) for item in items]
+            return _from_list(nanoseconds, {int}, "tDn", self._session)
         return self._collection(_native.VECTOR, _with_one_scale(items))
 
     def _list(self, items: list[Any]) -> Handle:
@@ -84,10 +103,13 @@ class Converter:
         numpy = sys.modules["numpy"]
         if value.ndim > 2:
             raise refusal("type", f"an array has at most 2 dimensions, got {value.ndim}")
+        if value.dtype.kind == "m" and value.ndim == 0 and not numpy.isnat(value):
+            length = _from_numbers(numpy.asanyarray(value).ravel(), numpy, None).element(0)
+            return _duration(lib.weir_value_integer(length), value)
         if value.dtype.kind in "OUST":
             vector = self._vector(value.ravel("F").tolist())
         else:
-            vector = _from_numbers(numpy.asanyarray(value).ravel("F"), numpy)
+            vector = _from_numbers(numpy.asanyarray(value).ravel("F"), numpy, self._session)
         if value.ndim == 2:
             return Handle.of(lib.weir_new_matrix, vector, *value.shape)
         return vector if value.ndim == 1 else vector.element(0)
@@ -96,6 +118,14 @@ class Converter:
 def _is_instance(value: object, module: str, name: str) -> bool:
     """Tests for a class without importing its module: if that is not loaded, there is no instance."""
     return module in sys.modules and isinstance(value, getattr(sys.modules[module], name, ()))
+
+
+def _is_extension_array(value: Any) -> bool:
+    """Tells an array or index of pandas whose type numpy lacks, such as `Int64` or times with a zone."""
+    pandas = sys.modules.get("pandas")
+    if pandas is None or not isinstance(value, (pandas.Index, pandas.api.extensions.ExtensionArray)):
+        return False
+    return isinstance(value.dtype, pandas.api.extensions.ExtensionDtype) and find_spec("pyarrow") is not None
 
 
 def _integer(kind: str, number: int, original: object) -> Handle:
@@ -109,7 +139,7 @@ def _text(kind: str, data: bytes) -> Handle:
     return Handle.of(lib.weir_new_text, kind.encode(), data, len(data))
 
 
-def _scalar(value: Any) -> Handle | None:
+def _scalar(value: Any, session: c_void_p) -> Handle | None:
     if value is None or type(value).__name__ in ("NAType", "NaTType"):
         return Handle.of(lib.weir_new_null)
     if isinstance(value, int):
@@ -120,29 +150,55 @@ def _scalar(value: Any) -> Handle | None:
         return Handle.of(lib.weir_new_double, value)
     if isinstance(value, str):
         return _text("STRING", encode(value))
+    if isinstance(value, os.PathLike):
+        return _text("STRING", os.fsencode(value))
     if isinstance(value, (bytes, bytearray)):
         return _text("BLOB", bytes(value))
     if _is_instance(value, "decimal", "Decimal"):
         return _decimal(value)
     if _is_instance(value, "uuid", "UUID"):
         return _text("UUID", str(value).encode())
-    return _time(value)
+    return _time(value, session)
 
 
-def _time(value: Any) -> Handle | None:
-    """A time with a zone becomes the wall clock there. pandas' subclasses add nanoseconds."""
+def _time(value: Any, session: c_void_p) -> Handle | None:
     if isinstance(value, datetime.datetime):
-        wall_clock = datetime.datetime.combine(value.date(), value.time())
-        nanoseconds = (wall_clock - _arrow.EPOCH) // _MICROSECOND * 1000 + getattr(value, "nanosecond", 0)
-        return _integer("NANOTIMESTAMP", nanoseconds, value)
+        return _timestamp(value, session)
     if isinstance(value, datetime.date):
         return _integer("DATE", (value - _arrow.EPOCH.date()).days, value)
     if isinstance(value, datetime.time):
         moment = datetime.datetime.combine(_arrow.EPOCH, value, tzinfo=None)
         return _integer("NANOTIME", (moment - _arrow.EPOCH) // _MICROSECOND * 1000, value)
     if isinstance(value, datetime.timedelta):
-        return _integer("LONG", value // _MICROSECOND * 1000 + getattr(value, "nanoseconds", 0), value)
+        return _duration(_nanoseconds(value), value)
     return None
+
+
+def _timestamp(value: datetime.datetime, session: c_void_p) -> Handle:
+    """A NANOTIMESTAMP, or a TIMESTAMP outside of its years. pandas' subclass adds nanoseconds."""
+    offset = value.utcoffset()
+    since_epoch = (
+        datetime.datetime.combine(value.date(), value.time()) - _arrow.EPOCH - (offset or datetime.timedelta())
+    )
+    nanoseconds = _nanoseconds(since_epoch) + getattr(value, "nanosecond", 0)
+    is_near = abs(nanoseconds) <= _LONG_MAX
+    number = nanoseconds if is_near else nanoseconds // 10**6
+    if offset is None:
+        return _integer("NANOTIMESTAMP" if is_near else "TIMESTAMP", number, value)
+    zone = datetime.timezone(offset).tzname(None).removeprefix("UTC") or "UTC"
+    return _from_list([number], {int}, f"ts{'n' if is_near else 'm'}:{zone}", session).element(0)
+
+
+def _nanoseconds(span: datetime.timedelta) -> int:
+    return span // _MICROSECOND * 1000 + getattr(span, "nanoseconds", 0)
+
+
+def _duration(nanoseconds: int, original: object) -> Handle:
+    """A DURATION in the longest unit that divides it."""
+    unit, size = next((unit, size) for unit, size in _DURATION_UNITS.items() if nanoseconds % size == 0)
+    if abs(nanoseconds // size) > _INT_MAX:
+        raise refusal("range", f"a DURATION has at most {_INT_MAX} units, and {original} has more {unit}; round it")
+    return _text("DURATION", f"{nanoseconds // size}{unit}".encode())
 
 
 def _decimal(value: Any) -> Handle:
@@ -168,8 +224,8 @@ def _with_one_scale(items: list[Any]) -> list[Any]:
     return [None if item is None else Value(_text(kind, format(item, "f").encode())) for item in items]
 
 
-def _from_list(items: list[Any], kinds: set[type]) -> Handle:
-    """A vector of strings, or of `int` and `float`; one without any is DOUBLE."""
+def _from_list(items: list[Any], kinds: set[type], format: str = "l", session: c_void_p | None = None) -> Handle:
+    """A vector of strings, or of `int` and `float`; one without any is DOUBLE. `format` is Arrow's for `int`."""
     if kinds == {str}:
         texts = [encode(item or "") for item in items]
         ends = array.array("q", itertools.accumulate(map(len, texts), initial=0))
@@ -185,7 +241,9 @@ def _from_list(items: list[Any], kinds: set[type]) -> Handle:
     except OverflowError:
         raise refusal("range", f"an integer is out of the range of {'LONG' if is_long else 'DOUBLE'}") from None
     bitmap = validity.buffer_info()[0] if validity else None
-    return _arrow.import_buffers("l" if is_long else "g", len(items), bitmap, numbers.buffer_info()[0])
+    return _arrow.import_buffers(
+        format if is_long else "g", len(items), bitmap, numbers.buffer_info()[0], session=session
+    )
 
 
 # Arrow's format for each of numpy's numeric dtypes, and for each of its units of time that Arrow has.
@@ -196,7 +254,7 @@ _NUMPY_FORMATS = {
 }
 
 
-def _from_numbers(values: Any, numpy: Any) -> Handle:
+def _from_numbers(values: Any, numpy: Any, session: c_void_p | None) -> Handle:
     """A vector from a flat array of numbers or times. NaN, NaT and masked elements become null."""
     nulls = getattr(values, "mask", numpy.False_)
     values = numpy.ascontiguousarray(values, values.dtype.newbyteorder("="))
@@ -212,7 +270,7 @@ def _from_numbers(values: Any, numpy: Any) -> Handle:
     data = numpy.packbits(values, bitorder="little") if format == "b" else values
     validity = numpy.packbits(~nulls, bitorder="little") if nulls.any() else None
     return _arrow.import_buffers(
-        format, len(values), None if validity is None else validity.ctypes.data, data.ctypes.data
+        format, len(values), None if validity is None else validity.ctypes.data, data.ctypes.data, session=session
     )
 
 
@@ -229,7 +287,41 @@ def _unnamed_index_types(value: Any) -> list[str]:
     return []
 
 
-def _from_arrow(value: Any) -> Handle:
+def _pandas_column(column: Any, name: object) -> Any:
+    """The column to export in the place of this one; None to keep it. Intervals, as of `pd.cut`, become strings."""
+    pandas, dtype = sys.modules["pandas"], column.dtype
+    if isinstance(dtype, pandas.IntervalDtype):
+        return column.astype("string")
+    if not isinstance(dtype, pandas.CategoricalDtype):
+        return None
+    has_intervals = isinstance(dtype.categories.dtype, pandas.IntervalDtype)
+    categories = dtype.categories.astype(str) if has_intervals else dtype.categories
+    if dtype.ordered and not categories.is_monotonic_increasing:
+        warnings.warn(f"weir sorts `{name}` by its values, not in the order of its categories", stacklevel=1)
+    return column.cat.rename_categories(categories) if has_intervals else None
+
+
+def _exportable(value: Any) -> Any:
+    """A frame or series whose export to Arrow keeps its meaning."""
+    if _is_instance(value, "pandas", "Series"):
+        column = _pandas_column(value, value.name)
+        return value if column is None else column
+    if _is_instance(value, "pandas", "DataFrame"):
+        for index, dtype in enumerate(value.dtypes):
+            is_special = dtype.name == "category" or dtype.name.startswith("interval")
+            if is_special and (column := _pandas_column(value.iloc[:, index], value.columns[index])) is not None:
+                value = value.copy(deep=False)
+                value.isetitem(index, column)
+    elif _is_instance(value, "polars", "DataFrame") or _is_instance(value, "polars", "Series"):
+        polars = sys.modules["polars"]
+        for name, dtype in value.schema.items() if hasattr(value, "schema") else [(value.name, value.dtype)]:
+            if dtype == polars.Object:
+                raise refusal("type", f"column `{name}`: Weir has no type for Python's objects; convert or drop it")
+    return value
+
+
+def _from_arrow(value: Any, session: c_void_p) -> Handle:
+    value = _exportable(value)
     for kind in _unnamed_index_types(value):
         advice = "to keep it, name it with `rename_axis`, or call `reset_index`"
         warnings.warn(f"weir leaves out the pandas index of {kind}, which has no name; {advice}", stacklevel=1)
@@ -241,7 +333,9 @@ def _from_arrow(value: Any) -> Handle:
         raise ImportError(f"{error} pip install 'weirdb[pandas]'") from error
     except Exception as error:
         raise refusal("type", _producer_failure(value, error)) from error
-    return _arrow.import_stream(*capsules) if len(capsules) == 1 else _arrow.import_array(*capsules)
+    if len(capsules) == 1:
+        return _arrow.import_stream(capsules[0], session)
+    return _arrow.import_array(capsules[0], capsules[1], session)
 
 
 def _producer_failure(value: Any, error: Exception) -> str:

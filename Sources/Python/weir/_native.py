@@ -18,6 +18,8 @@ TOO_DEEP = (RecursionError, ctypes.ArgumentError)
 Output = CFUNCTYPE(None, c_void_p, c_void_p, c_size_t)
 Function = CFUNCTYPE(None, c_void_p, POINTER(c_void_p), c_size_t, POINTER(c_void_p))
 Locator = CFUNCTYPE(c_void_p)
+Release = CFUNCTYPE(None, c_void_p)
+Show = CFUNCTYPE(None, c_void_p, c_void_p)
 
 
 class Options(Structure):
@@ -59,6 +61,7 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "close": (None, _P),
     "interrupt": (None, _P),
     "start": (Task, _P, c_char_p),
+    "start_with": (Task, _P, c_char_p, _P, _P, c_size_t, _P, _P),
     "start_call": (Task, _P, c_char_p, _P, c_size_t),
     "start_set": (Task, _P, c_char_p, _P),
     "start_get": (Task, _P, c_char_p),
@@ -66,7 +69,7 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "cancel": (None, _P),
     "finish": (c_int, _P, _P),
     "abandon": (None, _P),
-    "new_function": (c_int, _P, c_char_p, Function, _P, _P),
+    "new_owned_function": (c_int, _P, c_char_p, Function, _P, Release, _P),
     "fail": (None, c_char_p),
     "in_task": (c_bool, _P),
     "retain": (_P, _P),
@@ -83,6 +86,7 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "value_column": (c_int, _P, c_size_t, _P),
     "value_keys": (c_int, _P, _P),
     "value_values": (c_int, _P, _P),
+    "value_labels": (c_int, _P, c_int, _P),
     "value_svg": (c_int, _P, _P),
     "new_null": (c_int, _P),
     "new_integer": (c_int, c_char_p, c_int64, _P),

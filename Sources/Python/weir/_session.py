@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 import atexit
+import codecs
 import os
 import sys
 import threading
 import time
 import weakref
 from collections import deque
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from ctypes import byref, c_char_p
 from typing import Any, cast
 
-from . import _callbacks, _native, _subscription
+from . import _callbacks, _homes, _native, _subscription
 from ._callbacks import Functions, SessionHandle
 from ._errors import Error, Interrupted, refusal
 from ._native import Handle, Task, c_string, check, lib, pointers
+from ._query import Query, caller_variables
 from ._subscription import Subscription
 from ._values import Table, to_python
 
@@ -38,6 +40,7 @@ class _Workspace:
         self.raised: deque[tuple[str, BaseException]] = deque(maxlen=8)
         self.functions: set[Functions] = set()
         self.open_sessions: set[int] = set()
+        self.worker_home: str | None = None
 
 
 _open_sessions: weakref.WeakSet[Session] = weakref.WeakSet()
@@ -66,13 +69,39 @@ class Session:
         With `arguments`, `script` is a function to call with them, such as `tableInsert{t}`. After `timeout` seconds
         the script is stopped with `Interrupted`.
         """
-        if timeout is not None and not timeout >= 0:
-            raise ValueError(f"timeout must be a number of seconds that is not negative, got {timeout}")
+        _check_timeout(timeout)
         text = c_string(script, "a script")
         if not arguments:
             return to_python(self._perform(lib.weir_start, text, timeout=timeout))
         handles = [self._functions.convert(argument) for argument in arguments]
         return to_python(self._perform(lib.weir_start_call, text, pointers(handles), len(handles), timeout=timeout))
+
+    def sql(self, query: str, parameters: Sequence[object] = (), timeout: float | None = None) -> Any:
+        """Runs a query with a value for each `?`. It may name the caller's pandas, Polars and Arrow frames as tables.
+
+        A variable or shared table of the session hides a frame of its name. Frames and values do not stay.
+        """
+        return self._sql(Query(query, parameters), caller_variables(), timeout)
+
+    def _sql(self, query: Query, scope: Mapping[str, object], timeout: float | None) -> Any:
+        frames = {name: query.narrowed(name, frame) for name, frame in query.frames(scope).items() if name not in self}
+        return self._run_with(query.text, query.variables | frames, timeout=timeout)
+
+    def _run_with(
+        self,
+        script: str,
+        variables: Mapping[str, object],
+        timeout: float | None = None,
+        show: Callable[[Any], None] | None = None,
+        tick: Callable[[], None] | None = None,
+    ) -> Any:
+        """Runs a script with variables that do not stay. `show` gets the values of the statements before the last."""
+        _check_timeout(timeout)
+        names = (c_char_p * len(variables))(*map(_variable_name, variables))
+        handles = [self._functions.convert(value) for value in variables.values()]
+        with _callbacks.showing(show) as (callback, number):
+            arguments = c_string(script, "a script"), names, pointers(handles), len(handles), callback, number
+            return to_python(self._perform(lib.weir_start_with, *arguments, timeout=timeout, tick=tick))
 
     def upload(self, variables: Mapping[str, object]) -> None:
         """Copies values into variables. If one does not fit, no variable changes."""
@@ -100,12 +129,13 @@ class Session:
     def _get(self, name: str) -> Handle:
         return self._perform(lib.weir_start_get, c_string(name, "a name"))
 
-    def register(self, name: str, function: Callable[..., object]) -> None:
-        """Lets scripts call `function`. A query passes whole columns, as `Vector`s."""
+    def register(self, name: str, function: Callable[..., object], per_row: bool = False) -> None:
+        """Lets scripts call `function`. A query passes whole columns, as `Vector`s; with `per_row`, single values."""
         if not callable(function):
             raise TypeError(f"a function is expected, got {type(function).__name__}")
         encoded = _variable_name(name)
-        self._perform(lib.weir_start_set, encoded, self._functions.make(function, name))
+        made = self._functions.make(_callbacks.row_by_row(function) if per_row else function, name)
+        self._perform(lib.weir_start_set, encoded, made)
 
     def subscribe(
         self,
@@ -184,6 +214,8 @@ class Session:
             for functions in workspace.functions.copy():
                 functions.forget()
             workspace.raised.clear()
+            if workspace.worker_home:
+                _homes.remove(workspace.worker_home)
         elif self._functions.is_empty():
             workspace.functions.discard(self._functions)
 
@@ -200,13 +232,20 @@ class Session:
     def __reduce__(self) -> str:
         raise TypeError("a weir.Session cannot be copied or pickled; `session()` makes another one")
 
-    def _perform(self, start: Callable[..., Task], *arguments: object, timeout: float | None = None) -> Handle:
+    def _perform(
+        self,
+        start: Callable[..., Task],
+        *arguments: object,
+        timeout: float | None = None,
+        tick: Callable[[], None] | None = None,
+    ) -> Handle:
         """Starts a task, and waits for its value. An exception meanwhile, such as Ctrl-C, stops the task."""
+        _callbacks.drop_released()
         task = Task()
         try:
             with _subscription.handler_waits():
                 task = start(self._handle, *arguments)
-                is_late = not _wait(task, timeout)
+                is_late = not _wait(task, timeout, tick)
                 is_done = not is_late or self._stop(task)
         except BaseException:
             self._stop(task)
@@ -230,11 +269,19 @@ class Session:
         return _wait(task, _GRACE_SECONDS / 4)
 
 
-def _wait(task: Task, seconds: float | None) -> bool:
+def _check_timeout(timeout: float | None) -> None:
+    if timeout is not None and not timeout >= 0:
+        raise ValueError(f"timeout must be a number of seconds that is not negative, got {timeout}")
+
+
+def _wait(task: Task, seconds: float | None, tick: Callable[[], None] | None = None) -> bool:
+    """Tells whether the task has ended in time. `tick` is called after each slice of the wait."""
     deadline = float("inf") if seconds is None else time.monotonic() + seconds
     while not lib.weir_wait(task, int(min(_SLICE_MILLISECONDS, max(deadline - time.monotonic(), 0) * 1000 + 1))):
         if time.monotonic() >= deadline:
             return False
+        if tick:
+            tick()
     return True
 
 
@@ -250,13 +297,30 @@ def connect(
     read_only: bool = False,
     module_dirs: Iterable[Path] = (),
     config: Path | Mapping[str, object] | None = None,
+    timezone: str | None = None,
 ) -> Session:
     """Opens a session in a new workspace.
 
     `home` is the directory of databases; without it a temporary one is used, and removed at the end. `module_dirs` are
     searched by `use`. `config` is a configuration file, its lines `name=value`, or a dictionary of settings.
-    While this process writes to `home` already, the session joins that workspace.
+    While this process writes to `home` already, the session joins that workspace. `timezone` is the zone that all
+    times with a zone are converted to, as after `set timezone`.
     """
+    session = _open(home, read_only, module_dirs, config)
+    if timezone is not None:
+        try:
+            if set(str(timezone)) & set("'\\\n"):
+                raise refusal("value", f"there is no time zone {timezone!r}")
+            session.run(f"set timezone '{timezone}'")
+        except BaseException:
+            session.close()
+            raise
+    return session
+
+
+def _open(
+    home: Path | None, read_only: bool, module_dirs: Iterable[Path], config: Path | Mapping[str, object] | None
+) -> Session:
     is_one = isinstance(module_dirs, (str, os.PathLike))
     directories = [_path(path) for path in cast("Iterable[Path]", [module_dirs] if is_one else module_dirs)]
     options = _native.Options(
@@ -270,6 +334,8 @@ def connect(
     workspace = _Workspace(None if read_only else options.home, (directories, options.config))
     if writer := _writer_of(workspace):
         return writer.session()
+    if home is None and (worker_home := _homes.worker_home()):
+        workspace.worker_home, options.home = worker_home, _path(worker_home)
     handle = SessionHandle()
     check(lib.weir_open(byref(options), byref(handle)))
     return Session(handle, workspace)
@@ -302,14 +368,40 @@ def _configuration(config: Path | Mapping[str, object] | None) -> str:
     if isinstance(config, str) and "=" in config and not os.path.isfile(config):
         return config
     try:
-        with open(config, encoding="utf-8-sig", errors="surrogateescape") as file:
-            return file.read()
-    except OSError as error:
+        with open(config, "rb") as file:
+            data = file.read()
+        return data.decode(_encoding(data), errors="surrogateescape")
+    except (OSError, UnicodeError) as error:
         raise refusal("io", f"cannot read the configuration: {error}") from error
 
 
+def _encoding(data: bytes) -> str:
+    """The Unicode encoding of a text that begins with a byte order mark or an ASCII character."""
+    if data.startswith((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE)):
+        return "utf-32"
+    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return "utf-16"
+    return "utf-16-be" if data[:1] == b"\0" else "utf-16-le" if data[1:2] == b"\0" else "utf-8-sig"
+
+
 _default: Session | None = None
+_default_home: str | None = None
 _default_lock = threading.Lock()
+
+
+def _forget_default() -> None:
+    """A forked child cannot use the session, the home or the lock of its parent."""
+    global _default, _default_home, _default_lock
+    _default, _default_home, _default_lock = None, None, threading.Lock()
+
+
+os.register_at_fork(after_in_child=_forget_default)
+
+
+def follow_home_variable() -> None:
+    """Makes the next default session use the home of the command, if $WEIR_HOME names one."""
+    global _default_home
+    _default_home = os.environ.get("WEIR_HOME") or None
 
 
 def default_session() -> Session:
@@ -317,13 +409,18 @@ def default_session() -> Session:
     global _default
     with _default_lock:
         if _default is None or _default._has_ended:
-            _default = connect()
+            _default = connect(_default_home)
         return _default
 
 
 def run(script: str, *arguments: object, timeout: float | None = None) -> Any:
     """`Session.run` in the default session."""
     return default_session().run(script, *arguments, timeout=timeout)
+
+
+def sql(query: str, parameters: Sequence[object] = (), timeout: float | None = None) -> Any:
+    """`Session.sql` in the default session."""
+    return default_session()._sql(Query(query, parameters), caller_variables(), timeout)
 
 
 @atexit.register
@@ -334,3 +431,4 @@ def _close_all() -> None:
             session.close()
         except Error as error:
             print(f"weir: {error}", file=sys.stderr)
+    _homes.remove_homes_of_ended_workers()

@@ -69,6 +69,15 @@ class _Elements(Value):
     def __len__(self) -> int:
         return self._handle.count
 
+    def __bool__(self) -> bool:
+        elements = self.to_list() if len(self) <= 1 else None
+        if isinstance(self, Matrix) and elements:
+            elements = elements[0]
+        if elements is None or len(elements) > 1:
+            name = type(self).__name__
+            raise ValueError(f"a weir.{name} of several values is neither true nor false; use `all` or `any`")
+        return any(elements)
+
     def __iter__(self) -> Iterator[Any]:
         return iter(self.to_list())
 
@@ -119,13 +128,30 @@ class Vector(_Elements):
 
 
 class Matrix(_Elements):
-    """A matrix, without its labels. Its length is the number of rows."""
+    """A matrix. Its length is the number of rows."""
 
     __module__ = "weir"
 
     @property
     def shape(self) -> tuple[int, int]:
         return len(self), lib.weir_value_column_count(self._handle)
+
+    @property
+    def row_labels(self) -> Vector | None:
+        return self._labels(0)
+
+    @property
+    def column_labels(self) -> Vector | None:
+        return self._labels(1)
+
+    def _labels(self, axis: int) -> Vector | None:
+        handle = Handle.of(lib.weir_value_labels, self._handle, axis)
+        return Vector(handle) if handle else None
+
+    def df(self) -> Any:
+        """A `pandas.DataFrame`, with the labels as its index and columns."""
+        index, columns = (None if labels is None else labels._to_numpy() for labels in map(self._labels, (0, 1)))
+        return _optional_module("pandas", "pandas").DataFrame(self._to_numpy(), index, columns, copy=True)
 
     def to_list(self) -> list[Any]:
         """A list for each row."""
@@ -150,7 +176,9 @@ class Table(Value):
         return self._handle.count
 
     def __iter__(self) -> Iterator[tuple[Any, ...]]:
-        return iter(self.fetchall())
+        # pandas takes the names of its columns from `_fields`. `namedtuple` would refuse names such as `Adj Close`.
+        members = {"__slots__": (), "_fields": tuple(self.columns), "__reduce__": lambda row: (tuple, (tuple(row),))}
+        return map(type("Row", (tuple,), members), self.fetchall())
 
     def __getitem__(self, column: str) -> Vector:
         """A column by its name: an exact match, else one that ignores case, as in scripts."""
@@ -182,10 +210,20 @@ class Table(Value):
         return _optional_module("polars", "polars").DataFrame(self)
 
     def df(self) -> Any:
-        """A `pandas.DataFrame`. Integers and BOOL with nulls get pandas' nullable types; NANOTIME is `timedelta64`."""
+        """A `pandas.DataFrame`. Integers and BOOL with nulls get pandas' nullable types; NANOTIME is `timedelta64`.
+
+        A column of mixed values, as in a wide table, has objects.
+        """
         pandas, pyarrow = _optional_module("pandas", "pandas"), _optional_module("pyarrow", "pandas")
-        table = self.arrow()
-        series = {name: _series(table.column(index), pandas, pyarrow) for index, name in enumerate(table.column_names)}
+        try:
+            table = self.arrow()
+        except Error:
+            columns = {name: Vector(self._handle.column(index)) for index, name in enumerate(self.columns)}
+            if all(column.type != "ANY" for column in columns.values()):
+                raise
+            series = {name: _mixed_series(column, pandas, pyarrow) for name, column in columns.items()}
+        else:
+            series = {name: _series(table[index], pandas, pyarrow) for index, name in enumerate(table.column_names)}
         # The copy is writable, as users of pandas expect.
         return pandas.DataFrame(series, copy=True)
 
@@ -207,6 +245,12 @@ def _series(column: Any, pandas: Any, pyarrow: Any) -> Any:
     elif isinstance(kind, pyarrow.BaseExtensionType) or _has_null_integers(column, pyarrow):
         return pandas.Series(column.to_pylist(), dtype=object)
     return column.to_pandas()
+
+
+def _mixed_series(column: Vector, pandas: Any, pyarrow: Any) -> Any:
+    if column.type == "ANY":
+        return pandas.Series(column.to_list(), dtype=object)
+    return _series(pyarrow.chunked_array([pyarrow.array(column)]), pandas, pyarrow)
 
 
 def _has_null_integers(lists: Any, pyarrow: Any) -> bool:
