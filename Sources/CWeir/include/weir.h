@@ -133,8 +133,8 @@ weir_task *weir_start_set(weir_session *session, const char *name, weir_value *v
 weir_task *weir_start_get(weir_session *session, const char *name);
 /* Gets a borrowed value, on the session's thread. */
 typedef void (*weir_show)(void *context, weir_value *value);
-/* weir_start with `count` variables that exist only while the script runs. `show` may be NULL; it gets the values of the
- * statements before the last. */
+/* weir_start with `count` variables that exist only while the script runs. `show` may be NULL; it gets the values of
+ * the statements before the last. */
 weir_task *weir_start_with(weir_session *session, const char *script, const char *const *names,
                            weir_value *const *values, size_t count, weir_show show, void *context);
 /* Waits up to `milliseconds`, and tells whether the task is done. */

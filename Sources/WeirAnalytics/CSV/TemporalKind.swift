@@ -49,7 +49,11 @@ package enum TemporalKind {
     for row in 0..<strings.count {
       try Interruption.check(atRow: row)
       let value = TemporalParser.parse(strings.bytes(at: row), as: type, zone: zone)
-      if let value, value != .null { try values.append(.integer(value, type)) } else { try values.append(plain.cell(at: row)) }
+      if let value, value != .null {
+        try values.append(.integer(value, type))
+      } else {
+        try values.append(plain.cell(at: row))
+      }
     }
     return values
   }
