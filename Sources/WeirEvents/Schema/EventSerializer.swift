@@ -73,7 +73,9 @@ final class EventSerializer: ReportingEngine, TextRepresentable, @unchecked Send
       try columns[typeColumn].append(.string(type.name))
       for (column, fields) in fieldsOfColumns {
         let value = if column == 0, let time { time.cell.copy() } else { try type.value(fields[index], of: event) }
-        try columns[column].append(value)
+        // A row of an array vector has one null for an empty vector, as in `append!`.
+        let isEmptyRow = columns[column].storage == .array && value.vector?.count == 0
+        try columns[column].append(isEmptyRow ? .vector(try Vector.nulls(value.elementType, count: 1)) : value.copy())
       }
     }
     guard events.count > 0 else { return }
