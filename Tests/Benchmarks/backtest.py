@@ -34,16 +34,17 @@ def onBar(mutable context, msg, indicator) {
         Backtest::submitOrder(context.engine, (sym, context.tradeTime, 5, msg[sym].close, 100, direction))
     }
 }
-bars = loadText(args[0])
+bars = loadText(args()[0])
 config = {startDate: min(bars.tradeTime), endDate: max(bars.tradeTime), strategyGroup: "stock", dataType: 4,
-    cash: double(args[2]), matchingMode: 1, context: {lastDay: max(bars.tradeTime)}}
+    cash: double(args()[2]), matchingMode: 1, context: {lastDay: max(bars.tradeTime)}}
 start = now(true)
 engine = Backtest::createBacktester("crossing", config, {initialize: initialize, onBar: onBar})
 Backtest::appendQuotationMsg(engine, bars)
 Backtest::appendEndMarker(engine)
 print((now(true) - start) / 1e9)
-saveText(select symbol, int(date(tradeTime)) as day, iif(direction == 1, tradeQty, -tradeQty) as qty, tradePrice
-    from Backtest::getTradeDetails(engine) where orderStatus in 0 1, args[1])
+fills = select symbol, int(date(tradeTime)) as day, iif(direction == 1, tradeQty, -tradeQty) as qty, tradePrice
+    from Backtest::getTradeDetails(engine) where orderStatus in 0 1
+saveText(fills, args()[1])
 """
 Trade = tuple[str, int, int, float]
 

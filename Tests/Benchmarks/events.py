@@ -32,7 +32,7 @@ def measure(eventCount, listenerCount) {
     assert getCEPEngineMonitor(engine, "fills", "Counter").total == 3 * eventCount
     print(concat(string(long(eventCount * 1000.0 / times)), " "))
 }
-measure(int(args[0]), int(args[1]))
+measure(int(args()[0]), int(args()[1]))
 """
 WAYS = ["made and appended one by one", "in one vector", "as serialized rows"]
 
