@@ -1,6 +1,5 @@
 import WeirAnalytics
 import WeirHost
-import WeirSearch
 import WeirServer
 
 /// The REST interface of a job manager.
@@ -57,7 +56,7 @@ final class FlinkCluster {
     let advice = "--at takes the REST port of a running job manager, usually 8081"
     let overview: JSONValue?
     do { overview = try get("/overview") } catch {
-      throw KernelError(.runtime, "the Flink cluster does not answer: \(SearchFailure(error)); \(advice)")
+      throw KernelError(.runtime, "the Flink cluster does not answer: \(error); \(advice)")
     }
     guard let slots = overview?.integer("slots-total"), let managers = overview?.integer("taskmanagers") else {
       throw KernelError(.runtime, "\(address) answers, but not as a Flink cluster; \(advice)")
@@ -93,7 +92,7 @@ final class FlinkCluster {
       guard clock.monotonicNanoseconds() - lastAnswer > Self.silenceNanoseconds else { return [] }
       throw KernelError(
         .runtime,
-        "the connection to the Flink cluster is lost: \(SearchFailure(error)); when it is back, cancel the job "
+        "the connection to the Flink cluster is lost: \(error); when it is back, cancel the job "
           + "\(id) there and run the command again")
     }
     lastAnswer = clock.monotonicNanoseconds()
@@ -138,7 +137,7 @@ final class FlinkCluster {
 
   /// Nil for an answer that is an error or no JSON.
   private func get(_ path: String) throws -> JSONValue? {
-    let (status, body) = try SearchHTTPClient.get(host: host, port: port, path: path, seconds: 10)
+    let (status, body) = try HTTPClient.get(host: host, port: port, path: path, seconds: 10)
     // The callers report a missing member, whatever its cause.
     return status == 200 ? try? JSONParser.document(body) : nil
   }

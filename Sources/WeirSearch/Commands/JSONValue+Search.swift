@@ -3,33 +3,11 @@ import WeirRuntime
 import WeirTables
 
 extension JSONValue {
-  package static func fields(_ pairs: KeyValuePairs<String, JSONValue>) -> JSONValue {
-    .object(pairs.map { Member(name: $0.key, value: $0.value) })
-  }
-
-  static func fields(named pairs: [(String, JSONValue)]) -> JSONValue {
-    .object(pairs.map { Member(name: $0.0, value: $0.1) })
-  }
-
-  package static func whole(_ value: Int) -> JSONValue { .number(String(value)) }
-
-  /// This object with the members of another one after its own.
-  func merging(_ other: JSONValue) -> JSONValue {
-    guard case .object(let first) = self, case .object(let second) = other else { return self }
-    return .object(first + second)
-  }
-
   /// A member whose name is written in snake case or in camel case.
   func setting(_ name: String) -> JSONValue? {
     let words = name.split(separator: "_")
     let camel = String(words[0]) + words.dropFirst().map { $0.prefix(1).uppercased() + $0.dropFirst() }.joined()
     return (member(name) ?? member(camel)).flatMap { $0.isNull ? nil : $0 }
-  }
-
-  /// The text of a string, a number or a truth value.
-  var scalarText: String? {
-    if case .bool(let value) = self { return String(value) }
-    return text ?? number
   }
 
   /// Parses a file's text.

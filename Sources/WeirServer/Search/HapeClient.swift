@@ -91,7 +91,7 @@ package struct HapeClient {
       "key": .string(server.key), "words": .array(words.map(JSONValue.string)), "folder": .string(paths.folder),
       "config": .string(folder),
     ])
-    let (status, body) = try SearchHTTPClient.post(
+    let (status, body) = try HTTPClient.post(
       message.indentedText(), host: "127.0.0.1", port: server.port, path: "/")
     guard status == 200 else { throw SearchFailure("the server has answered with status \(status): \(body)") }
     let answer = try JSONParser.document(body)
@@ -118,7 +118,7 @@ package struct HapeClient {
     else { throw SearchFailure("--address is http://HOST:PORT, not '\(address)'") }
     let request = "{\"assemblyQuery\": \(JSONDisplay.string(assembly))}"
     report.output.append("POST http://\(authority)/QrsService/searchSql \(request)")
-    let (status, body) = try SearchHTTPClient.post(
+    let (status, body) = try HTTPClient.post(
       request, host: authority[..<colon].filter { $0 != "[" && $0 != "]" }, port: Int(port),
       path: "/QrsService/searchSql", timeout: .minutes(10))
     report.output.append(body.hasSuffix("\n") ? String(body.dropLast()) : body)
