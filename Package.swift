@@ -83,7 +83,7 @@ let package = Package(
     .target(
       name: "WeirFlink",
       dependencies: [
-        "WeirServer", "WeirWire", "WeirSearch", "WeirSeries", "WeirStreams", "WeirRuntime", "WeirAnalytics",
+        "WeirServer", "WeirWire", "WeirSeries", "WeirStreams", "WeirRuntime", "WeirAnalytics",
         "WeirSyntax", "WeirTables", "WeirHost",
       ]),
     .target(name: "CManual"),

@@ -18,7 +18,7 @@ extension LanguageCatalog {
     createWideTable deleteRow dropWideTable getWideTableChangelog loadWideTable putRow runDataxJob setChangelogHours
     updateRow
 
-    hape searchSql
+    hape searchSql createSearchTable existsSearchTable loadSearchTable wideRows
 
     getStreamTopology
 

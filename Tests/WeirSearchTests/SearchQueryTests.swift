@@ -24,7 +24,8 @@ import WeirSearch
     ("select n from (select id, hits + 1 n from t) where id = 3", "[[41]]"),
     ("select id, count(*) from t", "`id` has to stand in GROUP BY or in an aggregate"),
     ("select now() from t", "unknown function `now`"),
-    ("select id from t union select id from u", "UNION: not built"),
+    ("select id from t union select id from u order by id", "[[1],[2],[3]]"),
+    ("select (select id from u) from t", "a subquery as a value, outside of IN and EXISTS: not built"),
     ("select id from t; select id from u", "a request has only one query"),
   ]
 

@@ -25,9 +25,9 @@ final class SearchRig {
 
   /// - Returns: the state that the command prints, else its warnings.
   @discardableResult
-  func hape(_ line: String) throws -> String {
+  func hape(_ line: String, program: String = "hape") throws -> String {
     var report = HapeReport()
-    let command = try HapeCommand(program: "hape", line.split(separator: " ").map(String.init))
+    let command = try HapeCommand(program: program, line.split(separator: " ").map(String.init))
     try cluster.perform(command, folder: SearchInstallation.defaultConfiguration, paths, &report)
     return report.state?.indentedText() ?? report.errors.joined(separator: "\n")
   }

@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirRuntime
 import WeirSearch
 import WeirServer
 import WeirStorage
@@ -26,8 +27,17 @@ extension Subcommand {
 }
 
 extension CommandLineTool {
-  /// Lets the search clusters of scripts open their ports.
-  static func allowSearchPorts() { SearchSite.allowPorts(QrsPort.open) }
+  /// Lets the search clusters of scripts open their ports, and scripts reach the clusters of other processes.
+  static func allowSearchPorts() { SearchSite.allow(ServedClusters.network) }
+
+  /// Lets other processes reach the clusters of a server, and starts that of `--search`.
+  func openSearch(at site: Site, starting folder: String?) -> ExitCode {
+    do { for line in try ServedClusters.open(at: site, starting: folder) { streams.report("weir: " + line) } } catch {
+      for line in SearchFailure(error).lines { streams.report("weir: " + line) }
+      return .inputOutput
+    }
+    return .success
+  }
 
   fileprivate func runSearchProgram(_ words: [String]) -> ExitCode {
     do { try BackupFolder(site.directory, on: host.disk).prepareForUse(isReadOnly: site.isReadOnly) } catch {

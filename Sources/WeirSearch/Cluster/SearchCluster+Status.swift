@@ -116,6 +116,7 @@ extension SearchCluster {
   private func tableStatus(_ table: SearchTable, isDetailed: Bool) throws -> JSONValue {
     let isReady = obstacle(areTablesLoaded: table.isLoaded) == nil
     let status = JSONValue.fields(["status": .string(isReady ? "READY" : "NOT_READY")])
+      .merging(table.snapshotFault.map { .fields(["warning": .string("the log stays long: " + $0)]) } ?? .null)
     guard isDetailed else { return status }
     let manifest = table.manifest
     let structure = JSONValue.fields([

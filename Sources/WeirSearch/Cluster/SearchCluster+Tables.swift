@@ -15,14 +15,25 @@ extension SearchCluster {
   }
 
   func createTable(_ command: HapeCommand, _ paths: SearchPaths, _ report: inout HapeReport) throws {
+    let (name, shards) = (command.options["table"] ?? "", try command.shardCount("partition"))
+    let schemaPath = try paths.resolved(command.options["schema"] ?? "")
+    try createTable(
+      name, shards: shards, schema: (schemaPath, { try paths.text(schemaPath) }),
+      dataPath: try command.options["full"].map(paths.resolved), paths, &report)
+  }
+
+  /// - Parameter schema: its name in messages, and its text.
+  func createTable(
+    _ name: String, shards: Int, schema file: (path: String, text: () throws -> String), dataPath: String?,
+    _ paths: SearchPaths, _ report: inout HapeReport
+  ) throws {
     try requireRunning("havenask")
     try requireRunning("swift")
-    let (name, shards) = (command.options["table"] ?? "", try command.shardCount("partition"))
     try checkNewName(name)
-    let dataPath = try command.options["full"].map(paths.resolved)
-    let schemaPath = try paths.resolved(command.options["schema"] ?? "")
-    let texts = (try paths.text(schemaPath), try configuration.analyzerText(isFull: dataPath != nil, paths))
-    let keyName = try SearchSchemaReader.schema(texts.0, path: schemaPath, analyzers: texts.1).key.name
+    let texts = (try file.text(), try configuration.analyzerText(isFull: dataPath != nil, paths))
+    let schema = try SearchSchemaReader.schema(texts.0, path: file.path, analyzers: texts.1, on: host.disk)
+    let keyName = schema.key.name
+    report.errors += schema.warnings
     try checkShards(shards)
     for file in try dataPath.map(paths.dataFiles) ?? [] { _ = try paths.map(file) }
     let old = try store.topic(name)
@@ -115,14 +126,13 @@ extension SearchCluster {
     guard manifest?.isFull != false else {
       throw SearchFailure("--topic: \(name.cited) belongs to a direct table, which is written by SQL")
     }
-    let analyzers = try manifest?.analyzerText ?? configuration.analyzerText(isFull: true, paths)
     let schemaPath = try paths.resolved(command.options["schema"] ?? "")
-    let given = try SearchSchemaReader.schema(try paths.text(schemaPath), path: schemaPath, analyzers: analyzers)
+    let given = try SearchSchemaReader.schema(try paths.text(schemaPath), path: schemaPath, on: nil)
     guard given.key.name == topic.keyName else {
       throw SearchFailure("--schema: the key is \(given.key.name.cited), and the topic has \(topic.keyName.cited)")
     }
     // The table's own schema decides which documents it can take.
-    let schema = try manifest.map { try SearchSchemaReader.schema($0.schemaText, path: name, analyzers: analyzers) }
+    let schema = try manifest.map { try SearchSchemaReader.schema($0.schemaText, path: name, on: nil) }
     var (reader, batch) = (SearchDataFile(schema ?? given), SearchBatch(partitions: count))
     for path in try paths.dataFiles(try paths.resolved(command.options["file"] ?? "")) {
       try reader.read(try paths.map(path), path: path) { batch.add($0) }

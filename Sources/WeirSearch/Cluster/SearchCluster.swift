@@ -23,7 +23,7 @@ package final class SearchCluster: @unchecked Sendable {
   let host: Host
   let store: SearchStore
   let owner: Owner
-  private let lock = RecursiveLock()
+  let lock = RecursiveLock()
   private(set) var configuration: SearchConfiguration
   /// The address at which the server takes commands; empty in a script.
   package var leaderAddress = ""
@@ -46,6 +46,7 @@ package final class SearchCluster: @unchecked Sendable {
   }
 
   package var isRunning: Bool { !state.layout.nodes.isEmpty }
+  package var storeRoot: String { store.root }
   package var configurationFolder: String { lock.withLock { configuration.folder } }
   package var swiftZookeeperPath: String { lock.withLock { zookeeperPaths["swift"] ?? "" } }
 

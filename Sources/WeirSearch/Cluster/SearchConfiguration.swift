@@ -2,7 +2,7 @@ import WeirHost
 import WeirSyntax
 import WeirTables
 
-/// A checked folder of settings: `global.conf`, and the topic root of `swift.conf`.
+/// A checked folder of settings: `global.conf`, and those parts of `cluster_templates` that change results.
 package struct SearchConfiguration: Sendable {
   package let folder: String
   /// The folders of tables and of topics on the disk.
@@ -23,6 +23,13 @@ package struct SearchConfiguration: Sendable {
     ],
     "bs": ["serviceName", "adminIpList", "workerIpList"],
   ]
+  /// The keys of Havenask that describe machines, containers and monitoring.
+  private static let machineKeys = Set(
+    """
+    binaryPath processorMode domainZkRoot hadoopHome javaHome kubeConfigPath c2K8sNamespace c2ClusterName k8sNamespace
+    retryCommonWaitTimes enableKmonitorPrometheusSink kmonitorSinkAddress kmonitorSinkHost kmonitorSinkPort image
+    kubeShardImage adminCpu adminMem adminHttpPort allowMultiSlotInOne brokerCount workerIpList swiftDataStoreRoot
+    """.split(whereSeparator: \.isWhitespace).map(String.init))
   /// The lists of machines, in the order in which they get addresses.
   static let lists = [
     "havenask.qrsIpList", "havenask.searcherIpList", "havenask.adminIpList", "swift.adminIpList", "swift.workerIpList",
@@ -43,9 +50,11 @@ package struct SearchConfiguration: Sendable {
         faults.append("[\(section)] \(keys[0]) is missing")
       }
     }
+    do { try readReplicaCounts(paths) } catch { faults.append("\(error)") }
     checkValues()
     do { try findRoots(paths) } catch { faults.append("\(error)") }
     warnings = warnings.map { "warning: '\(path)': \($0)" }
+    do { warnings += try SearchTemplates(folder: folder, paths: paths).warnings() } catch { faults.append("\(error)") }
     guard faults.isEmpty || !isChecked && !topicRoot.isEmpty else {
       throw SearchFailure(lines: faults.map { "'\(path)': \($0)" } + warnings)
     }
@@ -62,14 +71,8 @@ package struct SearchConfiguration: Sendable {
     return names.isEmpty ? [Self.thisComputer] : names
   }
 
-  /// The text of `analyzer.json`, which lies in the folder or among Havenask's templates.
   func analyzerText(isFull: Bool, _ paths: SearchPaths) throws -> String {
-    let templates = "cluster_templates/havenask/"
-    for place in ["", templates + (isFull ? "offline_table/" : "direct_table/"), templates] {
-      let path = "\(folder)/\(place)analyzer.json"
-      if try paths.exists(path) { return try paths.text(path) }
-    }
-    return "{}"
+    try SearchTemplates(folder: folder, paths: paths).analyzerText(isFull: isFull)
   }
 
   /// - Returns: the names of the sections.
@@ -90,16 +93,18 @@ package struct SearchConfiguration: Sendable {
       let (key, value) = (line[..<sign].withoutOuterSpace, line[sign...].dropFirst().withoutOuterSpace)
       values["\(section).\(key)"] = value.isEmpty ? nil : value
       let known = Self.keys.first { $0.key == section }?.value ?? []
-      if !known.contains(key), let meant = Suggestion.nearest(to: key, among: known) {
-        warnings.append("line \(index + 1): \(key.cited) has no effect; did you mean `\(meant)`?")
-      }
+      guard !known.contains(key), !Self.machineKeys.contains(key) else { continue }
+      let advice = Suggestion.nearest(to: key, among: known).map { "; did you mean `\($0)`?" } ?? ""
+      warnings.append("line \(index + 1): \(key.cited) has no effect" + advice)
     }
     return sections
   }
 
   /// Replaces `{{ default_variables.user_home }}`, `${userHome}` and their like in a value.
+  /// A variable may also name any `section.key`.
   private mutating func substitute(_ key: String, _ paths: SearchPaths) {
-    guard var rest = values[key]?[...] else { return }
+    // The key has no value meanwhile, which ends a circle of variables.
+    guard var rest = values.removeValue(forKey: key)?[...] else { return }
     let variables = [
       "userhome": SystemProcess.environment("HOME"), "localhost": Self.thisComputer, "weirhome": paths.home,
       "user": SystemProcess.environment("USER") ?? SystemProcess.environment("LOGNAME") ?? "weir",
@@ -112,12 +117,29 @@ package struct SearchConfiguration: Sendable {
         continue
       }
       let name = rest[..<end].dropFirst(2).withoutOuterSpace
-      let value = variables[(name.split(separator: ".").last ?? "").lowercased().filter { $0 != "_" }] ?? nil
+      substitute(name, paths)
+      let value =
+        values[name] ?? variables[(name.split(separator: ".").last ?? "").lowercased().filter { $0 != "_" }] ?? nil
       if value == nil { faults.append("\(Self.shown(key)): the variable \(name.cited) has no value") }
       result += value ?? ""
       rest = rest[end...].dropFirst(first == "{" ? 2 : 1)
     }
-    values[key] = result
+    if result.utf8.count > Self.valueBytesMax { faults.append("\(Self.shown(key)) is longer than 1 MiB") }
+    values[key] = result.utf8.count > Self.valueBytesMax ? "" : result
+  }
+
+  private static let valueBytesMax = 1 << 20
+
+  /// A number in place of the variable for `count` in a file of `hippo`.
+  private mutating func readReplicaCounts(_ paths: SearchPaths) throws {
+    for group in ["qrs", "searcher"] {
+      let key = "havenask.\(group)ReplicaCount"
+      guard let count = try SearchTemplates(folder: folder, paths: paths).replicaCount(of: group) else { continue }
+      if let own = values[key], own != count {
+        warnings.append("\(Self.shown(key)) is followed, and not the `count` \(count) of \(group)_hippo.json")
+      }
+      values[key] = values[key] ?? count
+    }
   }
 
   private static func shown(_ key: String) -> String { "[" + key.split(separator: ".").joined(separator: "] ") }
@@ -163,6 +185,8 @@ package struct SearchConfiguration: Sendable {
     }
     guard let store = values["common.dataStoreRoot"] else { return }
     storeRoot = try root("[common] dataStoreRoot", store)
+    let given = values["swift.swiftDataStoreRoot"]
+    values["swift.swiftDataStoreRoot"] = given ?? storeRoot + SearchInstallation.topicFolder
     let (file, key) = (folder + "/cluster_templates/swift/config/swift.conf", "swift.data_root_path")
     // The file is INI or JSON.
     for line in try paths.exists(file) ? DecodedText.lines(of: try paths.text(file)) : [] {

@@ -137,7 +137,7 @@ package final class SearchQueryService: Sendable {
 
   // MARK: Syncing
 
-  private func syncSoon(_ topic: SearchTopic) {
+  func syncSoon(_ topic: SearchTopic) {
     let isKnown = unsyncedTopics.withLock { topics in
       defer { if !topics.contains(where: { $0 === topic }) { topics.append(topic) } }
       return !topics.isEmpty

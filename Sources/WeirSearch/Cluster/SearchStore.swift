@@ -103,7 +103,7 @@ package final class SearchStore {
   func removeTable(_ name: String) throws { try remove(directory(ofTable: name)) }
 
   private func removeFiles(ofTopic name: String) throws {
-    openTopics[name] = nil
+    openTopics.removeValue(forKey: name)?.discard()
     try remove("\(topicsDirectory)/\(name)")
   }
 

@@ -14,6 +14,8 @@ package struct HapeCommand: Sendable {
   package let name: String
   /// The values by the long names of the options, without dashes.
   package private(set) var options: [String: String] = [:]
+  /// The program and its arguments, for another process.
+  let words: [String]
   /// The text to print instead of running the command.
   package private(set) var help: String?
 
@@ -68,6 +70,7 @@ package struct HapeCommand: Sendable {
   /// - Parameter program: `hape`, `swift_writer` or `sql_query`.
   /// - Throws: `SearchFailure` with the status 2 for an unknown command or option, or a missing option.
   package init(program: String, _ words: [String]) throws {
+    self.words = [program] + words
     let given = try Self.split(words)
     var path = given.operands
     let isInstall = program == "hape" && path.count == 2 && path[0] == "install"

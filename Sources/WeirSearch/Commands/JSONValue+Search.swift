@@ -10,6 +10,16 @@ extension JSONValue {
     return (member(name) ?? member(camel)).flatMap { $0.isNull ? nil : $0 }
   }
 
+  /// A warning for each member that is not among the `known` names, in snake case or camel case. Empty values pass.
+  func ignoredSettings(known: String, includesFalse: Bool = false) -> [String] {
+    let plain = { (name: Substring) in name.lowercased().filter { $0 != "_" } }
+    let names = Set(known.split(whereSeparator: \.isWhitespace).map(plain))
+    return memberNames.filter { name in
+      guard !names.contains(plain(name[...])), let value = member(name), !value.isNull else { return false }
+      return value.scalarText != "" && (includesFalse || value.scalarText != "false")
+    }.map { "\($0.cited) has no effect" }
+  }
+
   /// Parses a file's text.
   /// - Throws: an error with line and column.
   static func parsed(_ text: String, path: String) throws -> JSONValue {

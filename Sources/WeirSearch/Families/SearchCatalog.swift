@@ -4,11 +4,12 @@ import WeirTables
 
 /// The built-in functions of the search cluster. Scripts may define functions with the same names.
 package enum SearchCatalog {
-  package static let declarations: [Builtin] = [hape, searchSql].map(\.givingWay)
+  package static let declarations: [Builtin] = ([hape, searchSql] + tables).map(\.givingWay)
 
   private static let hape = Builtin(
     "hape(command, [config])",
-    summary: "Runs a command of Havenask's `hape` on a search cluster within this process. `config` is the folder "
+    summary:
+      "Runs a command of Havenask's `hape` on a search cluster within this process, or on the one that runs in the home. `config` is the folder "
       + "with `global.conf`; without it, the cluster that the script started. Gives a dictionary for `gs`, else the "
       + "printed text.",
     example: Example(#"hape("validate") like "%is valid""#, gives: "true")
@@ -25,28 +26,116 @@ package enum SearchCatalog {
         try AccessGate.require(.drop, to: SecuredObject(.search, table: command.options["table"] ?? ""))
       }
       var report = HapeReport()
-      try SearchSite.of(session).perform(command, on: session.site, &report)
+      try SearchSite.of(session.site).perform(command, &report)
       for warning in report.errors { session.site.settings.notify("hape: " + warning) }
       return try report.state?.stateCell() ?? .string(report.output.joined(separator: "\n"))
     }
   }
 
   private static let searchSql = Builtin(
-    "searchSql(query, [kvpair])",
-    summary: "Runs Havenask's SQL on the search cluster that the script started, and gives the result as a table. "
-      + "`kvpair` is `key:value;key:value`.",
+    "searchSql(query, [kvpair], [values])",
+    summary: "Runs Havenask's SQL on the search cluster that runs, and gives the result as a table. "
+      + "`kvpair` is `key:value;key:value`. `values` is a tuple for the `?` of the query, and may stand in place of `kvpair`.",
     example: Example(
       #"try { searchSql("select id from in0") } catch (e) { message = e[1] }"# + "\n"
         + #"message like "%does not run%""#, gives: "true")
   ) { call in
     try translatingFailures(call.name) {
-      let request = SearchRequest(query: try call.string(0), pairs: try call.string(1, default: ""))
-      let answer = try SearchSite.of(call.session).queries().answer(request, caller: call.session.cancellation)
-      return .table(try answer.outcome.get().table())
+      let hasPairs = call.has(1) && call[1].vector == nil
+      let place = call.has(2) || hasPairs ? 2 : 1
+      let query = SearchQueryCall(
+        text: try call.string(0), pairs: hasPairs || place == 2 ? try call.string(1, default: "") : "",
+        values: call.has(place) ? try literals(call, place) : nil)
+      return .table(
+        try SearchSite.of(call.session.site).backend().rows(of: query, caller: call.session.cancellation).table())
     }
   }
 
-  private static func translatingFailures(_ function: String, _ body: () throws -> Cell) throws -> Cell {
+  /// A null number is 0. A vector is its values with commas, as a vector search takes them.
+  private static func literals(_ call: borrowing Call, _ place: Int) throws -> [SearchLiteral] {
+    let values = try call.vectorOrScalar(place)
+    return try (0..<values.count).mapRows { index in
+      let value = values.cell(at: index)
+      guard value.isScalar || value.vector != nil else { throw call.expected(place, "a tuple of numbers and strings") }
+      if let list = value.vector {
+        return SearchLiteral(text: SearchColumnTexts.joined(list, by: ","), isNumber: false)
+      }
+      if let text = value.textValue { return SearchLiteral(text: text, isNumber: false) }
+      return SearchLiteral(text: value.isNull ? "0" : SearchColumnTexts.text(of: value), isNumber: true)
+    }
+  }
+
+  // MARK: Tables
+
+  private static func example(_ script: String, gives result: String) -> Example {
+    Example(
+      """
+      hape("start havenask")
+      t = createSearchTable("weirExample", table(1:0, `id`title, [LONG, STRING]), `id, `title)
+      t.append!(table(1 2 as id, ["red tea", "green tea"] as title))
+      shown = \(script)
+      hape("delete table -t weirExample")
+      hape("stop havenask")
+      hape("stop swift")
+      shown
+      """, gives: result)
+  }
+
+  private static let tables: [Builtin] = [
+    Builtin(
+      #"createSearchTable(tableName, model, keyColumn, [textColumns], [shards=1], [analyzer="simple_analyzer"])"#,
+      summary: "Makes a table in the search cluster that runs, with the columns of the table `model`, and gives it as "
+        + "`loadSearchTable` does. The words of `textColumns` are indexed, each by itself and together as `default`.",
+      example: example(
+        #"searchSql("select id from weirExample where MATCHINDEX('title', ?)", ["green"]).id"#, gives: "[2]")
+    ) { call in
+      try translatingFailures(call.name) {
+        let (name, site, shards) = (
+          try call.string(0), SearchSite.of(call.session.site), call.has(4) ? try call.int(4) : 1
+        )
+        guard let model = try call[1].rowTarget?.columnShape() else { throw call.expected(1, "a table") }
+        guard (1...4096).contains(shards) else { throw call.invalid(4, "must be 1 to 4096, got \(shards)") }
+        let schema = try SearchSchemaWriter.text(
+          model, key: try call.string(2), texts: call.has(3) && !call[3].isVoid ? try call.strings(3) : [],
+          analyzer: try call.string(5, default: "simple_analyzer"))
+        let (secured, definition) = (
+          SecuredObject(.search, table: name), SearchTableDefinition(schemaText: schema, shardCount: shards)
+        )
+        try AccessGate.require(.create, to: secured)
+        for warning in try site.backend().create(name, definition) {
+          call.session.site.settings.notify("hape: " + warning)
+        }
+        try AccessGate.noteCreation(of: secured)
+        return Cell(object: try SearchTableHandle(name, definition, site), kind: .resource)
+      }
+    },
+    Builtin(
+      "loadSearchTable(tableName)",
+      summary: "A table of the search cluster that runs, for `select`, `delete`, `append!` and `handler=`. An appended "
+        + "row replaces the one with its key.",
+      example: example(#"exec title from loadSearchTable("weirExample") where id = 2"#, gives: #"["green tea"]"#)
+    ) { call in
+      try translatingFailures(call.name) {
+        let (name, site) = (try call.string(0), SearchSite.of(call.session.site))
+        try AccessGate.require(.describe, to: SecuredObject(.search, table: name))
+        guard let definition = try site.backend().definition(of: name) else {
+          throw SearchFailure("unknown table \(name.cited)")
+        }
+        return Cell(object: try SearchTableHandle(name, definition, site), kind: .resource)
+      }
+    },
+    Builtin(
+      "existsSearchTable(tableName)", summary: "Whether the search cluster that runs has this table.",
+      example: example(#"existsSearchTable("weirExample")"#, gives: "true")
+    ) { call in
+      try translatingFailures(call.name) {
+        .bool(try SearchSite.of(call.session.site).backend().definition(of: try call.string(0)) != nil)
+      }
+    },
+  ]
+
+  /// Gives the errors of the cluster the form of a script's errors.
+  static func translatingFailures<Value: ~Copyable>(_ function: String, _ body: () throws -> Value) throws -> Value {
     do { return try body() } catch let error as HostError { throw KernelError(error) } catch let failure
       as SearchFailure
     {

@@ -9,6 +9,7 @@ indirect enum SearchMatch: Sendable {
   case phrase(index: Int, [(term: [UInt8], offset: Int)])
   case keys([[UInt8]])
   case range(column: Int, ClosedRange<Int64>)
+  case nearest(SearchVectorQuery)
   case all([SearchMatch])
   case any([SearchMatch])
   /// The first without the others.
@@ -28,7 +29,16 @@ indirect enum SearchMatch: Sendable {
     case .phrase(let index, let words): words.map { (index, $0.term) }
     case .all(let parts), .any(let parts), .rank(let parts): parts.flatMap(\.scoredTerms)
     case .andNot(let parts): parts[0].scoredTerms
-    case .keys, .range, .found: []
+    case .keys, .range, .nearest, .found: []
+    }
+  }
+
+  /// The searches that `vector_score` can refer to.
+  var vectorQueries: [SearchVectorQuery] {
+    switch self {
+    case .nearest(let query): [query]
+    case .all(let parts), .any(let parts), .rank(let parts), .andNot(let parts): parts.flatMap(\.vectorQueries)
+    case .phrase, .keys, .range, .found: []
     }
   }
 
@@ -41,7 +51,7 @@ indirect enum SearchMatch: Sendable {
       let keys = parts.compactMap(\.fixedKeys)
       return keys.count == parts.count && !parts.isEmpty ? keys.flatMap { $0 } : nil
     case .andNot(let parts), .rank(let parts): return parts[0].fixedKeys
-    case .phrase, .range, .found: return nil
+    case .phrase, .range, .nearest, .found: return nil
     }
   }
 
@@ -52,6 +62,7 @@ indirect enum SearchMatch: Sendable {
     case .all(let parts): parts.map(\.size).min() ?? 0
     case .any(let parts): parts.reduce(0) { $0 + $1.size }
     case .andNot(let parts), .rank(let parts): parts[0].size
+    case .nearest(let query): query.count * query.probes.count
     case .phrase, .keys, .range: Int(Int32.max)
     }
   }
@@ -68,6 +79,7 @@ indirect enum SearchMatch: Sendable {
     case .any(let parts): return .any(parts.map { $0.resolved(in: contents) })
     case .andNot(let parts): return .andNot(parts.map { $0.resolved(in: contents) })
     case .rank(let parts): return parts[0].resolved(in: contents)
+    case .nearest(let query): return .nearest(query.resolved(by: contents.inverted[query.index]))
     case .range, .found: return self
     }
   }

@@ -8,6 +8,8 @@ struct SearchQueryParser {
   private var defaultIndex: String
   /// `default_op:OR`: one of several words is enough.
   private let needsAnyWord: Bool
+  /// The indexes for which a text is one term.
+  private var untokenized: [String] = []
   private var offset = 0
   private var depth = 0
   private var termCount = 0
@@ -23,6 +25,14 @@ struct SearchQueryParser {
     var needsAnyWord = false
     for option in options.split(separator: ",") {
       let parts = option.split(separator: ":", maxSplits: 1).map(\.withoutOuterSpace)
+      // Stop words are in no index, so they cannot be kept.
+      if parts == ["remove_stopwords", "true"] || parts == ["tokenize_query", "true"] { continue }
+      if parts == ["tokenize_query", "false"] || parts.count == 2 && parts[0] == "no_token_indexes" {
+        untokenized +=
+          parts[0] == "tokenize_query"
+          ? schema.indexes.map(\.name) : parts[1].split(separator: ";").map(\.withoutOuterSpace)
+        continue
+      }
       guard parts.first == "default_op" else { throw SearchFailure.notBuilt("the option \(option.cited)") }
       guard parts.count == 2, ["AND", "OR"].contains(parts[1].uppercased()) else {
         throw SearchFailure("the option `default_op` is AND or OR, not \(option.cited)")
@@ -158,14 +168,20 @@ struct SearchQueryParser {
   private mutating func match(_ text: [UInt8], in name: String, isPhrase: Bool) throws -> SearchMatch {
     let number = try index(name)
     let index = schema.indexes[number]
-    let column = schema.columns[index.columns[0]]
     try count(1)
+    if let settings = index.vector {
+      return try text.withUnsafeBufferPointer {
+        .nearest(try SearchVectorQuery($0, index: number, settings, hasCategories: !index.columns.isEmpty))
+      }
+    }
+    let column = schema.columns[index.columns[0]]
     guard let analyzer = column.analyzer else {
       guard let term = text.withUnsafeBufferPointer(column.term) else { return .nothing }
       guard index.kind == .range else { return index.kind == .key ? .keys([term]) : .term(term, in: number) }
       return term.withUnsafeBufferPointer(SearchType.integer).map { .range(column: index.columns[0], $0...$0) }
         ?? .nothing
     }
+    if untokenized.contains(name) { return .term(text.withUnsafeBufferPointer(analyzer.term), in: number) }
     var (words, position) = ([(term: [UInt8], offset: Int)](), 0)
     text.withUnsafeBufferPointer { text in
       analyzer.forEachTerm(of: text, position: &position) {

@@ -11,12 +11,13 @@ enum SearchScanColumn: Sendable {
   /// A search function that the scan cannot take over, such as one beside `or hits > 3`.
   case matches(SearchMatch)
   case score(SearchScore, terms: [(index: Int, term: [UInt8])])
+  case vectorScore(SearchVectorQuery)
 
   func type(in schema: SearchSchema) -> SearchValueType {
     switch self {
     case .present, .matches: SearchValueType(.bool)
     case .attribute(let column), .summary(let column): schema.columns[column].valueType
-    case .score: SearchValueType(.double)
+    case .score, .vectorScore: SearchValueType(.double)
     }
   }
 
@@ -49,7 +50,7 @@ final class SearchScan: SegmentedTable, PartitionView {
     shape = try TableSnapshot(
       names: columns.map(\.name), columns: try sources.map { try Vector.empty($0.type(in: schema).storage) })
     let lookups = sources.flatMap(\.lookups) + (match.map { [$0] } ?? [])
-    let snapshots = shards.map { $0.snapshot(resolving: lookups) }
+    let snapshots = shards.map { $0.snapshot(resolving: lookups, threads: threads) }
     func open(_ shard: Int) throws -> SearchShardRows {
       let (snapshot, resolved) = snapshots[shard]
       let rows = try match.map { _ in try snapshot.rows(matching: resolved[resolved.count - 1], limit: limit) }
@@ -123,6 +124,8 @@ private final class SearchShardRows: PartitionRows {
           return (term.index, words[0].postings)
         }
         return try snapshot.scores(score, of: selected ?? Array(0..<count), terms: postings)
+      case .vectorScore(let query):
+        return try snapshot.vectors[query.index].map { try query.scores(of: selected ?? Array(0..<count), among: $0) }
       default: return nil
       }
     }
@@ -148,16 +151,9 @@ private final class SearchShardRows: PartitionRows {
 
   /// Decodes a column from the documents.
   private func summary(_ number: Int) throws -> Vector {
-    let (column, message) = (snapshot.schema.columns[number], SearchMessage(snapshot.schema))
-    let documents = unsafeDowncast(snapshot.documents, to: StringVector.self)
-    let result = try Vector.empty(column.valueType.storage, capacity: rowCount)
-    var scratch: [UInt8] = []
-    for index in 0..<rowCount {
-      var offset = 0
-      try message.decode(documents.bytes(at: rows?[index] ?? index), at: &offset)
-      try message.withValue(of: number) { try column.append($0, to: result, &scratch) }
-    }
-    return result
+    let documents = SearchDocuments(
+      unsafeDowncast(snapshot.documents, to: StringVector.self), rows: rows ?? Array(0..<rowCount))
+    return try documents.column(number, of: snapshot.schema, isTokenized: true)
   }
 
   /// Whether each of `rows` is among `found`. Both ascend.

@@ -34,9 +34,17 @@ final class SearchShard: Sendable {
   func removeAll() throws { try contents.withLock { $0 = try SearchShardContents($0.schema) } }
 
   /// The rows of this moment, and `matches` with the postings of their terms.
-  func snapshot(resolving matches: [SearchMatch]) -> (SearchSnapshot, [SearchMatch]) {
-    contents.withLock { contents in (contents.snapshot(), matches.map { $0.resolved(in: contents) }) }
+  func snapshot(resolving matches: [SearchMatch], threads: any Threads) -> (SearchSnapshot, [SearchMatch]) {
+    contents.withLock { contents in (contents.snapshot(threads: threads), matches.map { $0.resolved(in: contents) }) }
   }
+
+  /// The documents of this moment, in the order of their last writes.
+  func documents(threads: any Threads) -> SearchDocuments {
+    let snapshot = contents.withLock { $0.snapshot(threads: threads) }
+    return SearchDocuments(unsafeDowncast(snapshot.documents, to: StringVector.self), rows: snapshot.liveRows)
+  }
+
+  var size: SearchLogSize { contents.withLock { SearchLogSize(messages: $0.liveCount, bytes: $0.liveBytes) } }
 }
 
 /// The postings of one index.
@@ -80,6 +88,9 @@ final class SearchShardContents: @unchecked Sendable {
   private let columns: [Vector?]
   /// For each of the schema's indexes; nil for the key and for ranges.
   let inverted: [SearchInvertedIndex?]
+  /// For each of the schema's indexes the numbers of its vectors, row after row; nil for other indexes.
+  private let vectors: [FixedVector?]
+  @exclusivity(unchecked) private(set) var liveBytes = 0
   @exclusivity(unchecked) private(set) var isLive: [Bool] = []
   @exclusivity(unchecked) private(set) var liveCount = 0
   @exclusivity(unchecked) private var keys = SearchTermTable()
@@ -94,16 +105,18 @@ final class SearchShardContents: @unchecked Sendable {
     columns = try schema.columns.enumerated().map { number, column in
       column.hasAttribute || indexed.contains(number) ? try Vector.empty(column.valueType.storage) : nil
     }
+    vectors = try schema.indexes.map { $0.vector == nil ? nil : try FixedVector(.float, count: 0) }
     inverted = try schema.indexes.map { $0.hasPostings ? try SearchInvertedIndex() : nil }
   }
 
   func row(of key: TextBytes) -> Int? { keys.number(of: key).flatMap { keyRows[$0] < 0 ? nil : Int(keyRows[$0]) } }
 
-  func snapshot() -> SearchSnapshot {
+  func snapshot(threads: any Threads) -> SearchSnapshot {
     SearchSnapshot(
       schema: schema, documents: documents.sharingHeader(), columns: columns.map { $0?.sharingHeader() },
-      lengths: inverted.map { $0.map { ($0.lengths.sharingHeader(), $0.totalLength) } }, isLive: isLive,
-      liveCount: liveCount)
+      lengths: inverted.map { $0.map { ($0.lengths.sharingHeader(), $0.totalLength) } },
+      vectors: vectors.map { $0?.sharingHeader() }, isLive: isLive,
+      liveCount: liveCount, threads: threads)
   }
 
   /// - Precondition: the message has no fault.
@@ -149,6 +162,7 @@ final class SearchShardContents: @unchecked Sendable {
     guard row >= 0 else { return }
     (isLive[row], keyRows[keyNumber]) = (false, -1)
     liveCount -= 1
+    liveBytes -= documents.bytes(at: row).count
     for case let index? in inverted { index.totalLength -= Int(index.lengths.pointer(Int32.self)[row]) }
   }
 
@@ -166,12 +180,20 @@ final class SearchShardContents: @unchecked Sendable {
       try index.lengths.extend(1).storeBytes(of: Int32(clamping: length), as: Int32.self)
       index.totalLength += length
     }
+    for number in vectors.indices {
+      guard let numbers = vectors[number], let index = schema.indexes[number].vector else { continue }
+      let target = try numbers.extend(index.dimension).assumingMemoryBound(to: Float.self)
+      message.withValue(of: index.column) {
+        if !index.parse($0, into: target) { target.update(repeating: .nan, count: index.dimension) }
+      }
+    }
     let keyNumber = keys.number(adding: key)
     if keyNumber == keyRows.count { keyRows.append(-1) }
     remove(keyNumber)
     keyRows[keyNumber] = Int32(row)
     isLive.append(true)
     liveCount += 1
+    liveBytes += encoded.count
   }
 
   /// - Returns: the number of terms.
@@ -193,7 +215,11 @@ final class SearchShardContents: @unchecked Sendable {
           column.term(value)?.withUnsafeBufferPointer { index.add($0, row: row, position: length) }
           length += 1
         }
-        if column.isList { text.forEachListValue(separator: column.separator, add) } else { add(text) }
+        if column.isList || column.original != nil {
+          text.forEachListValue(separator: column.separator, add)
+        } else {
+          add(text)
+        }
       }
     }
     return length
@@ -204,7 +230,7 @@ extension SearchMessage {
   /// Calls `body` with the text of a column, or with its default.
   @inline(__always)
   func withValue(of column: Int, _ body: (TextBytes) throws -> Void) rethrows {
-    if let text = values[column] { return try body(text) }
+    if let text = values[column] ?? schema.columns[column].original.flatMap({ values[$0] }) { return try body(text) }
     try schema.columns[column].defaultValue.withUnsafeBufferPointer(body)
   }
 }

@@ -14,8 +14,13 @@ struct SearchSnapshot: Sendable {
   let columns: [Vector?]
   /// For each inverted index the number of terms in each row, and their sum over the live rows.
   let lengths: [(ofRows: Vector, total: Int)?]
+  /// For each vector index the numbers of all rows.
+  let vectors: [Vector?]
   let isLive: [Bool]
   let liveCount: Int
+  let threads: any Threads
+
+  var liveRows: [Int] { isLive.indices.filter { isLive[$0] } }
 
   /// The first `limit` live rows of a resolved condition, ascending.
   func rows(matching match: SearchMatch, limit: Int = .max) throws -> [Int] {
@@ -50,6 +55,8 @@ struct SearchSnapshot: Sendable {
       var found: SearchPostings = []
       for row in isLive.indices where range.contains(values[row]) { found.append(UInt64(row) << 32) }
       return withExtendedLifetime(vector) { found }
+    case .nearest(let query):
+      return try vectors[query.index].map { try query.nearest(among: $0, isLive: isLive, threads: threads) } ?? []
     case .phrase, .keys, .rank: preconditionFailure("the condition is not resolved")
     }
   }

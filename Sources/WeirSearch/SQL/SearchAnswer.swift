@@ -73,7 +73,7 @@ struct SearchAnswer {
     }
     guard type.isList else { return write(string: bytes, to: &json) }
     json.append(UInt8(ascii: "["))
-    bytes.forEachListValue { value in
+    bytes.forEachElement { value in
       if json.last != UInt8(ascii: "[") { json.append(UInt8(ascii: ",")) }
       guard type.element.isNumber else { return write(string: value, to: &json) }
       let digits = String(decoding: value, as: UTF8.self)
@@ -120,35 +120,35 @@ struct SearchAnswer {
     guard let bytes = (column as? StringVector)?.bytes(at: row).unmarked else { return number(column, row) }
     guard type.isList else { return String(decoding: bytes, as: UTF8.self) }
     var values: [String] = []
-    bytes.forEachListValue { values.append(String(decoding: $0, as: UTF8.self)) }
+    bytes.forEachElement { values.append(String(decoding: $0, as: UTF8.self)) }
     return values.joined(separator: "^]")
   }
 }
 
 extension SearchRows {
   /// The rows as an ordinary table of a script. Lists are a column of vectors.
-  func table() throws -> Table {
-    let converted = try zip(columns, types).map { column, type -> Vector in
-      guard let strings = column as? StringVector else { return column }
-      let values = try Vector.empty(SearchValueType(type.element).storage)
-      var offsets = [0]
-      func add(_ value: TextBytes) throws {
-        guard let texts = values as? StringVector else {
-          var scratch: [UInt8] = []
-          return try SearchColumn(name: "", type: type.element).append(value, to: values, &scratch)
-        }
-        try texts.appendBytes(value)
+  func table() throws -> Table { try Table(names: names, columns: try zip(columns, types).map(Self.plain)) }
+
+  /// Converts a column from the representation of `SearchValueType`.
+  static func plain(_ column: Vector, _ type: SearchValueType) throws -> Vector {
+    guard let strings = column as? StringVector else { return column }
+    let values = try Vector.empty(SearchValueType(type.element).storage)
+    var offsets = [0]
+    func add(_ value: TextBytes) throws {
+      guard let texts = values as? StringVector else {
+        var scratch: [UInt8] = []
+        return try SearchColumn(name: "", type: type.element).append(value, to: values, &scratch)
       }
-      for row in 0..<strings.count {
-        let bytes = strings.bytes(at: row).unmarked
-        if type.isList { try bytes.forEachListValue(add) } else { try add(bytes) }
-        offsets.append(values.count)
-      }
-      guard type.isList else { return values }
-      let lists = ArrayVector(offsets: offsets, values: values)
-      // Array vectors of the language hold no strings.
-      return type.element.isNumber ? lists : AnyVector(vectors: (0..<lists.count).map(lists.row))
+      try texts.appendBytes(value)
     }
-    return try Table(names: names, columns: converted)
+    for row in 0..<strings.count {
+      let bytes = strings.bytes(at: row).unmarked
+      if type.isList { try bytes.forEachElement(add) } else { try add(bytes) }
+      offsets.append(values.count)
+    }
+    guard type.isList else { return values }
+    let lists = ArrayVector(offsets: offsets, values: values)
+    // Array vectors of the language hold no strings.
+    return type.element.isNumber ? lists : AnyVector(vectors: (0..<lists.count).map(lists.row))
   }
 }

@@ -1,26 +1,73 @@
 import WeirSyntax
+import WeirTables
 
 // The functions of the dialect, and the conditions that a scan takes over.
 extension SearchBinder {
   func call(_ name: String, _ arguments: [SearchExpression]) throws -> SearchBound {
     if let score = SearchScore(rawValue: name) { return try self.score(score, arguments) }
     switch name {
-    case "count", "sum", "avg", "min", "max": return try aggregate(name, arguments)
+    case _ where Self.aggregateNames.contains(name): return try aggregate(name, arguments)
+    case "grouping": return try grouping(arguments)
+    case "cast" where arguments.count == 2, "multicast" where arguments.count == 1:
+      return try converted(try bind(arguments[0]), to: name == "cast" ? arguments[1].literal?.text ?? "" : nil)
     case "matchindex", "query":
       let (source, match) = try search(name, arguments)
       let column = source.read(.matches(match), as: "m\(source.scanColumns.count)")
       return reference(column, SearchValueType(.bool), source, shownAs: name.uppercased())
     case "contain", "ha_in", "notcontain":
-      guard arguments.count == 2, let values = arguments[1].literal else {
+      guard let values = SearchLiteral.alternatives(in: arguments) else {
         throw SearchFailure("\(name) takes a column, and a string of values such as 'a|b'")
       }
       let operand = try bind(arguments[0])
-      let texts = values.alternatives.filter { !$0.isEmpty || !operand.type.element.isNumber }
+      let texts = values.filter { !$0.isEmpty || !operand.type.element.isNumber }
       let test = try membership(operand, texts.map { SearchLiteral(text: $0, isNumber: false) })
       return name == "notcontain" ? negated(test) : test
-    case "vector_score": throw SearchFailure.notBuilt("vector_score")
+    case "vector_score": return try vectorScore(arguments)
     default: throw SearchFailure("unknown function \(name.cited)")
     }
+  }
+
+  /// - Parameter name: the type of CAST; nil for MULTICAST, which makes a list.
+  private func converted(_ operand: SearchBound, to name: String?) throws -> SearchBound {
+    if name == nil, operand.type.isList { return operand }
+    guard let type = name.map(SearchType.init) ?? operand.type.element, !operand.type.isList,
+      operand.type.element != .bool
+    else { throw SearchFailure("\(operand.type.name) cannot be converted") }
+    let target = SearchTree.value(.string(name ?? "list"))
+    var bound = node("cast \(name ?? "")", [operand], SearchTree.call("converted", operand.expression, target), type)
+    bound.type.isList = name == nil
+    return bound
+  }
+
+  /// Binds IN or EXISTS. A subquery that does not refer to this query runs now, and the planner runs the others.
+  func subquery(_ query: SearchSelect, containing operand: SearchBound?) throws -> SearchBound {
+    let plan = try SearchSelectPlan(query, run, outer: self)
+    subqueryCount += 1
+    let (name, operands) = ("subquery \(subqueryCount)", (operand.map { [$0] } ?? []) + plan.outerColumns)
+    let equality = try operand.map(plan.equality)
+    guard plan.outerColumns.isEmpty else { return node(name, operands, try plan.existence(where: equality), .bool) }
+    let rows = try plan.rows()
+    guard let operand else { return node(name, [], SearchTree.value(.bool(rows.count > 0)), .bool) }
+    let isFloating = operand.type.element.isFloating != rows.types[0].element.isFloating
+    let left =
+      isFloating ? Expression(.binary(.add, operand.expression, SearchTree.value(.double(0)))) : operand.expression
+    let values = SearchTree.value(.vector(isFloating ? try rows.columns[0].doubles() : rows.columns[0]))
+    var bound = node(name, operands, SearchTree.call("among", left, values), .bool)
+    bound.fixedKeys = isFloating ? nil : operand.keyOfSource.map { ($0, rows.columns[0]) }
+    return bound
+  }
+
+  private func vectorScore(_ arguments: [SearchExpression]) throws -> SearchBound {
+    guard arguments.count == 1, let name = arguments[0].literal?.text, let source = try owner(ofIndex: name),
+      let query = source.vectorQueries.first(where: { source.table?.schema.indexes[$0.index].name == name })
+    else { throw SearchFailure("vector_score takes the name of a vector index that MATCHINDEX searches in WHERE") }
+    let column = source.read(.vectorScore(query), as: "v\(query.index)")
+    return reference(column, SearchValueType(.float), source, shownAs: "vector_score")
+  }
+
+  /// The name of an index as the first argument of a search function: a string, or a bare word.
+  private func indexName(in arguments: [SearchExpression]) -> String? {
+    if case .column(_, let name)? = arguments.first?.kind { name } else { arguments.first?.literal?.text }
   }
 
   /// The one table of the query that has an index.
@@ -32,7 +79,7 @@ extension SearchBinder {
 
   /// Binds `MATCHINDEX` or `QUERY`.
   private func search(_ name: String, _ arguments: [SearchExpression]) throws -> (SearchSource, SearchMatch) {
-    let texts = arguments.compactMap { $0.literal?.text }
+    let texts = ([indexName(in: arguments)] + arguments.dropFirst().map { $0.literal?.text }).compactMap { $0 }
     guard texts.count == arguments.count, (2...3).contains(texts.count) else {
       throw SearchFailure("\(name.uppercased()) takes the name of an index, a text and options, all of them constants")
     }
@@ -61,6 +108,7 @@ extension SearchBinder {
       throw SearchFailure("no table of the query has the index \(texts[0].cited); summaries and subqueries have none")
     }
     source.scoredTerms = (source.scoredTerms ?? []) + match.scoredTerms
+    source.vectorQueries += match.vectorQueries
     return (source, match)
   }
 
@@ -94,7 +142,7 @@ extension SearchBinder {
   func place(_ condition: SearchExpression, leftJoined: SearchSource?) throws -> SearchBound? {
     let takes = { (source: SearchSource) in leftJoined.map { $0 === source } ?? !source.isLeftJoined }
     if case .call(let name, let arguments) = condition.kind, name == "matchindex" || name == "query",
-      try sources.count == 1 || owner(ofIndex: arguments.first?.literal?.text ?? "").map(takes) == true
+      try sources.count == 1 || owner(ofIndex: indexName(in: arguments) ?? "").map(takes) == true
     {
       let (source, match) = try search(name, arguments)
       source.matches.append(match)
@@ -106,6 +154,10 @@ extension SearchBinder {
       if isExact { return nil }
     }
     let bound = try self.condition(condition)
+    guard !bound.isCorrelated else { return bound }
+    if let (number, values) = bound.fixedKeys, takes(sources[number]) {
+      sources[number].matches.append(.keys(try values.searchKeys()))
+    }
     let last = sources[max(0, 63 - bound.sources.leadingZeroBitCount)]
     if takes(last), bound.sources & ~last.mask == 0 {
       last.filters.append(bound.column(beside: last.anchor))

@@ -5,7 +5,7 @@ import WeirTables
 /// An expression of the engine, with the facts about it that the dialect's rules need.
 struct SearchBound {
   var expression: Expression
-  let type: SearchValueType
+  var type: SearchValueType
   /// Equal for expressions that compute the same.
   var identity = 0
   /// A bit for each source that it reads.
@@ -20,6 +20,10 @@ struct SearchBound {
   var keyOfSource: Int?
   /// The two sides of an `=`.
   var sides: [SearchBound] = []
+  /// Whether it reads a column of the query around this one.
+  var isCorrelated = false
+  /// For `key IN (SELECT …)` the source of the key, and the values of the subquery.
+  var fixedKeys: (source: Int, values: Vector)?
 
   /// The expression with a value for each row, even when it is a constant.
   func column(beside anchor: String) -> Expression {
@@ -37,7 +41,14 @@ final class SearchBinder {
   /// Select items, for names in GROUP BY, HAVING and ORDER BY that are no columns.
   var aliases: [SearchSelect.Item] = []
   var groupKeys: [SearchBound] = []
-  private(set) var aggregates: [(function: String, argument: SearchBound?)] = []
+  /// Whether a group may lack some keys, which the engine then gives as nulls.
+  var hasGroupingSets = false
+  var aggregates: [(function: String, arguments: [SearchBound])] = []
+  let run: SearchQueryRun
+  /// The binder of the query around a subquery of IN or EXISTS, and the columns of it that were used.
+  let outer: SearchBinder?
+  private(set) var outerColumns: [SearchBound] = []
+  var subqueryCount = 0
   private var identities: [Signature: Int] = [:]
   /// Whether a condition decides if the value of this expression is used.
   private var isGuarded = false
@@ -51,7 +62,11 @@ final class SearchBinder {
     let operands: [Int]
   }
 
-  init(_ sources: [SearchSource]) { (self.sources, visibleCount) = (sources, sources.count) }
+  init(_ sources: [SearchSource], _ run: SearchQueryRun, outer: SearchBinder?) {
+    (self.sources, visibleCount, self.run, self.outer) = (sources, sources.count, run, outer)
+  }
+
+  var depth: Int { outer.map { $0.depth + 1 } ?? 0 }
 
   func bind(_ expression: SearchExpression) throws -> SearchBound {
     stepCount += 1
@@ -74,6 +89,8 @@ final class SearchBinder {
       return try logical(.or, values.map { SearchExpression(.binary(.equal, operand, $0)) })
     case .like(let operand, let pattern): return try like(try bind(operand), pattern)
     case .choice(let branches, let otherwise): return try guarded { try choice(branches, otherwise) }
+    case .subquery(let operand, let query): return try subquery(query, containing: try operand.map(bind))
+    case .distinct(let name, let argument): return try aggregate(name, [argument], isDistinct: true)
     }
   }
 
@@ -85,7 +102,8 @@ final class SearchBinder {
 
   /// Binds an item of the select list. There a column without an ATTRIBUTE is the text `null`.
   func item(_ expression: SearchExpression) throws -> SearchBound {
-    guard case .column(let table, let name) = expression.kind, let (source, column) = try find(name, of: table),
+    guard case .column(let table, let name) = expression.kind, isOwn(table),
+      let (source, column) = try find(name, of: table),
       !source.isSummary, source.table?.schema.columns[column].hasAttribute == false
     else { return try bind(expression) }
     return try constant(SearchLiteral(text: "null", isNumber: false), asNumber: false)
@@ -105,18 +123,22 @@ final class SearchBinder {
       bound.sources |= operand.sources
       bound.isConstant = bound.isConstant && operand.isConstant
       bound.mayBeScalar = bound.mayBeScalar || operand.mayBeScalar
+      bound.isCorrelated = bound.isCorrelated || operand.isCorrelated
       bound.ungroupedColumn = bound.ungroupedColumn ?? operand.ungroupedColumn
     }
     return identified(bound, name, operands)
   }
 
-  private func identified(_ bound: SearchBound, _ name: String, _ operands: [SearchBound] = []) -> SearchBound {
+  func identified(_ bound: SearchBound, _ name: String, _ operands: [SearchBound] = []) -> SearchBound {
     var bound = bound
     let signature = Signature(name: ByteKey(name), operands: operands.map(\.identity))
     bound.identity = identities[signature] ?? identities.count
     identities[signature] = bound.identity
     if !bound.isConstant, let key = groupKeys.firstIndex(where: { $0.identity == bound.identity }) {
-      (bound.expression, bound.ungroupedColumn) = (SearchTree.column("k\(key)"), nil)
+      let column = SearchTree.column("k\(key)")
+      bound.expression =
+        hasGroupingSets ? SearchTree.call("filled", column, SearchTree.value(bound.type.zero())) : column
+      bound.ungroupedColumn = nil
     }
     return bound
   }
@@ -137,7 +159,26 @@ final class SearchBinder {
     return source
   }
 
+  /// Whether a qualifier is to be looked up in this query, and not in the one around it.
+  private func isOwn(_ table: String?) -> Bool {
+    outer == nil || table == nil || sources.contains { $0.qualifier == table }
+  }
+
+  /// A column of the query around this one; nil when the name belongs to this query.
+  private func outerColumn(_ name: String, of table: String?) throws -> SearchBound? {
+    guard let outer, try !isOwn(table) || table == nil && find(name, of: nil) == nil else { return nil }
+    guard table != nil || !aliases.contains(where: { $0.name == name }) else { return nil }
+    let column = try outer.column(name, of: table)
+    guard restrictedClause == "WHERE", !column.isCorrelated else {
+      throw SearchFailure.notBuilt("\(name.cited) of an outer query, except in WHERE of the next subquery")
+    }
+    outerColumns.append(column)
+    let bound = SearchBound(expression: column.expression, type: column.type, isConstant: false, isCorrelated: true)
+    return identified(bound, "outer \(column.identity)")
+  }
+
   private func column(_ name: String, of table: String?) throws -> SearchBound {
+    if let column = try outerColumn(name, of: table) { return column }
     guard let (source, number) = try find(name, of: table) else {
       guard table == nil, let item = aliases.first(where: { $0.name == name }) else {
         throw SearchFailure("unknown column \(((table.map { $0 + "." } ?? "") + name).cited)")
@@ -175,7 +216,7 @@ final class SearchBinder {
     return bound
   }
 
-  private static func value(_ literal: SearchLiteral, asNumber: Bool) throws -> (SearchType, EmbeddedValue) {
+  static func value(_ literal: SearchLiteral, asNumber: Bool) throws -> (SearchType, EmbeddedValue) {
     guard asNumber else { return (.string, EmbeddedValue(SearchValueType.marked(literal.text))) }
     let isWhole = literal.text.utf8.allSatisfy { $0 &- 48 < 10 || $0 == 43 || $0 == 45 }
     let type: SearchType = isWhole ? .int64 : .double
@@ -215,8 +256,7 @@ final class SearchBinder {
     return node(operation.rawValue, [left, right], expression, isInteger ? .int64 : .double)
   }
 
-  private func comparison(_ operation: BinaryOperator, _ left: SearchBound, _ right: SearchBound) throws -> SearchBound
-  {
+  func comparison(_ operation: BinaryOperator, _ left: SearchBound, _ right: SearchBound) throws -> SearchBound {
     for (list, value) in [(left, right), (right, left)] where list.type.isList {
       guard let literal = value.literal, operation == .equal || operation == .notEqual else { continue }
       return operation == .equal ? try membership(list, [literal]) : negated(try membership(list, [literal]))
@@ -287,43 +327,5 @@ final class SearchBinder {
     var bound = node("case", conditions + values, Expression(.caseWhen(cases)), type.element)
     bound.mayBeScalar = bound.mayBeScalar || conditions.contains(where: \.isConstant)
     return bound
-  }
-
-  // MARK: Aggregates
-
-  func aggregate(_ function: String, _ arguments: [SearchExpression]) throws -> SearchBound {
-    let shown = function.uppercased()
-    if let restrictedClause { throw SearchFailure("\(shown) cannot stand in \(restrictedClause)") }
-    guard arguments.count == 1 else { throw SearchFailure("\(shown) takes one argument") }
-    let keys = groupKeys
-    (groupKeys, restrictedClause) = ([], "an aggregate")
-    defer { (groupKeys, restrictedClause) = (keys, nil) }
-    var argument: SearchBound?
-    switch arguments[0].kind {
-    case .star(nil) where function == "count": break
-    default: argument = function == "count" ? try item(arguments[0]) : try bind(arguments[0])
-    }
-    let type = try argument.map { try Self.type(of: function, over: $0.type) } ?? .int64
-    // There are no nulls, so COUNT of any value counts the rows.
-    if function == "count" { argument = nil }
-    let known = aggregates.firstIndex { $0.function == function && $0.argument?.identity == argument?.identity }
-    if known == nil { aggregates.append((function, argument)) }
-    let name = "a\(known ?? aggregates.count - 1)"
-    let zero = SearchTree.value(SearchValueType(type).zero())
-    let value = SearchTree.call("filled", SearchTree.column(name), zero)
-    // Counts are INT in the engine, whose arithmetic would overflow early.
-    let expression = function == "count" ? Expression(.binary(.add, SearchTree.column(name), zero)) : value
-    return identified(SearchBound(expression: expression, type: SearchValueType(type), isConstant: false), name)
-  }
-
-  private static func type(of function: String, over argument: SearchValueType) throws -> SearchType {
-    let element = argument.element
-    switch function {
-    case "count": return .int64
-    case "sum" where argument.isInteger: return element.integers?.lowerBound == 0 ? .uint64 : .int64
-    case "sum" where argument.isNumber, "avg" where argument.isNumber: return .double
-    case "min" where !argument.isList, "max" where !argument.isList: return element
-    default: throw SearchFailure("\(function.uppercased()) cannot take \(argument.name)")
-    }
   }
 }

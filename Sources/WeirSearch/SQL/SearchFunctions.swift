@@ -6,14 +6,76 @@ import WeirTables
 
 /// The functions that bound queries call. Their sessions know no others, so that no query reaches a script function.
 enum SearchFunctions {
-  static let catalog = FunctionCatalog(aggregates + others)
+  static let catalog = FunctionCatalog(aggregates + groupFunctions + others)
 
   private static let aggregates: [Builtin] = [
     aggregate("count", .count, .count), aggregate("sum", .sum, .sum), aggregate("avg", .average, .average),
     aggregate("min", .minimum, .minimum), aggregate("max", .maximum, .maximum),
+    aggregate("distinct_count", .distinctCount(ignoreNull: false), nil),
   ]
 
-  private static func aggregate(_ name: String, _ kernel: Aggregate, _ merge: MergeForm) -> Builtin {
+  /// The aggregates that the engine calls with the values of each group.
+  private static let groupFunctions: [Builtin] = [
+    groupFunction("distinct_sum(X)") { try Aggregate.sum.whole([try distinct($0[0])], $1) },
+    groupFunction("distinct_avg(X)") { try Aggregate.average.whole([try distinct($0[0])], $1) },
+    groupFunction("arbitrary(X)") { values, _ in values[0].isEmpty ? .null(values[0].type) : values[0].cell(at: 0) },
+    groupFunction("gather(X)") { values, _ in .string(try list(of: values[0], end: [SearchValueType.listEnd])) },
+    groupFunction("multigather(X)") { values, _ in .string(try list(of: values[0], end: [])) },
+    groupFunction("maxlabel(label, X)") { values, _ in
+      let isFloating = values[1].type.isFloating
+      let row = (0..<values[1].count).max { first, second in
+        let left = values[1].cell(at: first)
+        let right = values[1].cell(at: second)
+        return isFloating ? left.rawDouble < right.rawDouble : left.rawInteger < right.rawInteger
+      }
+      guard let row else { return .null(values[0].type) }
+      return values[0].cell(at: row)
+    },
+  ]
+
+  private static func groupFunction(
+    _ signature: String, _ body: @escaping @Sendable ([Vector], any Threads) throws -> Cell
+  ) -> Builtin {
+    Builtin(signature, summary: "An aggregate of SQL.", isAggregate: true) { call in
+      var values = [try call.vectorOrScalar(0)]
+      if call.count > 1 { values.append(try call.vectorOrScalar(1)) }
+      return try body(values, call.session.host.threads)
+    }
+  }
+
+  private static func distinct(_ values: Vector) throws -> Vector {
+    var seen: Set<[UInt8]> = []
+    return try values.gather(try (0..<values.count).filterRows { seen.insert(values.searchText(at: $0)).inserted })
+  }
+
+  private static func list(of values: Vector, end: [UInt8]) throws -> String {
+    "=" + String(decoding: try values.searchKeys().flatMap { $0 + end }, as: UTF8.self)
+  }
+
+  /// CAST to the type of this name, or MULTICAST for the name `list`. A fraction is cut off.
+  private static func converted(_ values: Vector, to name: String) throws -> Vector {
+    let type = SearchType(rawValue: name)
+    let (column, result) = (
+      SearchColumn(name: "", type: type ?? .string), try Vector.empty(SearchValueType(type ?? .string).storage)
+    )
+    var scratch: [UInt8] = []
+    for row in 0..<values.count {
+      try Interruption.check(atRow: row)
+      var text = values.searchText(at: row) + (type == nil ? [SearchValueType.listEnd] : [])
+      if column.type.isInteger, values.type.isFloating,
+        let whole = Int64(exactly: values.cell(at: row).rawDouble.rounded(.towardZero))
+      {
+        text = Array(String(whole).utf8)
+      }
+      try text.withUnsafeBufferPointer { text in
+        if let fault = column.fault(in: text) { throw KernelError.value("CAST: " + fault) }
+        try column.append(text, to: result, &scratch)
+      }
+    }
+    return result
+  }
+
+  private static func aggregate(_ name: String, _ kernel: Aggregate, _ merge: MergeForm?) -> Builtin {
     Builtin("\(name)(X)", summary: "An aggregate of SQL.", isAggregate: true, grouped: kernel.byGroup, merge: merge) {
       try kernel.whole([try $0.vectorOrScalar(0)], $0.session.host.threads)
     }
@@ -27,6 +89,14 @@ enum SearchFunctions {
     },
     Builtin("filled(X, zero)", summary: "Replaces the nulls of a left join or of an aggregate over no rows.") {
       try filled($0[0], with: $0[1])
+    },
+    Builtin("absent(X, bit)", summary: "A part of GROUPING: `bit` for a null, else 0.") { call in
+      let isNull = try OperatorKernel.apply(.equal, call[0], .null(call[0].elementType))
+      return try Conditional.select(isNull, call[1], .long(0))
+    },
+    Builtin("converted(X, type)", summary: "CAST and MULTICAST.") { call in
+      let result = try converted(try call.vectorOrScalar(0), to: try call.string(1))
+      return call[0].isScalar ? result.cell(at: 0) : .vector(result)
     },
     Builtin("quotient(X, Y, isGuarded)", summary: "Division. Integers are rounded towards zero.") { call in
       let result = try quotient(call[0], call[1])

@@ -15,7 +15,9 @@ struct SearchToken {
 enum SearchLexer {
   private static let tokensMax = 1 << 20
 
-  static func tokens(of text: TextBytes) throws -> [SearchToken] {
+  /// - Returns: also the texts of hints, by the position of the token after them.
+  static func tokens(of text: TextBytes) throws -> (tokens: [SearchToken], hints: [Int: String]) {
+    var hints: [Int: String] = [:]
     var (tokens, index) = ([SearchToken](), 0)
     tokens.reserveCapacity(32)
     func byte(_ offset: Int) -> UInt8 { index + offset < text.count ? text[index + offset] : 0 }
@@ -34,6 +36,9 @@ enum SearchLexer {
         index += 2
         while index < text.count, byte(0) != UInt8(ascii: "*") || byte(1) != UInt8(ascii: "/") { index += 1 }
         guard index < text.count else { throw error("the comment is not closed", at: start) }
+        if text[start + 2] == UInt8(ascii: "+") {
+          hints[tokens.count, default: ""] += String(decoding: text.part(start + 3, index), as: UTF8.self) + " "
+        }
         index += 2
       case "'", "`":
         let kind: SearchToken.Kind = byte(0) == UInt8(ascii: "'") ? .string : .quotedName
@@ -58,7 +63,7 @@ enum SearchLexer {
       }
     }
     tokens.append(SearchToken(kind: .end, text: "", spelling: "", offset: text.count))
-    return tokens
+    return (tokens, hints)
   }
 
   static func error(_ reason: String, at offset: Int) -> SearchFailure {

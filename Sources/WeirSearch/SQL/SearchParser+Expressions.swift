@@ -47,7 +47,10 @@ extension SearchParser {
     let isNegated = take("not")
     let kind: SearchExpression.Kind
     if take("in") {
-      kind = .among(left, try bracketed { try $0.list(countMax: .max) { try $0.expression() } })
+      kind =
+        isAtQuery
+        ? .subquery(left, try bracketed { try $0.query() })
+        : .among(left, try bracketed { try $0.list(countMax: .max) { try $0.expression() } })
     } else if take("like") {
       kind = .like(left, try operand())
     } else if take("between") {
@@ -83,7 +86,10 @@ extension SearchParser {
       position += 1
       return SearchExpression(.literal(SearchLiteral(text: token.text, isNumber: token.kind == .number)))
     }
-    if isAtName { return try columnOrCall() }
+    if token.spelling == "cast", tokens[position + 1].spelling == "(" { return try cast() }
+    // Where a value is expected, `desc` is no keyword.
+    if isAtName || token.spelling == "desc" { return try columnOrCall() }
+    if take("exists") { return SearchExpression(.subquery(nil, try bracketed { try $0.query() })) }
     if token.spelling == "(" { return try bracketed { try $0.expression() } }
     if take("*") { return SearchExpression(.star(table: nil)) }
     if take("+") { return try deeper { try $0.operand() } }
@@ -97,7 +103,7 @@ extension SearchParser {
       return SearchExpression(.literal(value))
     }
     switch token.spelling {
-    case "select", "exists": throw SearchFailure.notBuilt("a subquery in an expression, such as IN or EXISTS")
+    case "select": throw SearchFailure.notBuilt("a subquery as a value, outside of IN and EXISTS")
     case "null": throw SearchLexer.error("this SQL has no nulls", at: token.offset)
     default: throw expected("a value")
     }
@@ -112,7 +118,14 @@ extension SearchParser {
   }
 
   private mutating func columnOrCall() throws -> SearchExpression {
-    let first = try name()
+    let first = try columnName()
+    if current.spelling == "(", tokens[position + 1].spelling == "distinct" {
+      let argument = try bracketed { parser in
+        try parser.expect("distinct")
+        return try parser.expression()
+      }
+      return SearchExpression(.distinct(first.lowercased(), argument))
+    }
     if current.spelling == "(" {
       let arguments = try bracketed { parser in
         parser.current.spelling == ")" ? [] : try parser.list { try $0.expression() }
@@ -120,7 +133,28 @@ extension SearchParser {
       return SearchExpression(.call(first.lowercased(), arguments))
     }
     guard take(".") else { return SearchExpression(.column(table: nil, name: first)) }
-    return SearchExpression(take("*") ? .star(table: first) : .column(table: first, name: try name()))
+    return SearchExpression(take("*") ? .star(table: first) : .column(table: first, name: try columnName()))
+  }
+
+  mutating func columnName() throws -> String { take("desc") ? tokens[position - 1].text : try name() }
+
+  /// `CAST(x AS type)`. A constant that has the type stays a constant, so that it can fix a key.
+  private mutating func cast() throws -> SearchExpression {
+    position += 1
+    return try bracketed { parser in
+      let value = try parser.expression()
+      try parser.expect("as")
+      let (failure, name) = (
+        parser.expected("a type such as BIGINT, DOUBLE or VARCHAR"), parser.current.text.uppercased()
+      )
+      guard let type = SearchType.sqlNames.first(where: { $0.key == name })?.value[0] else { throw failure }
+      parser.position += 1
+      if let text = value.literal?.text, !type.isFloating, type == .string || text.withSearchBytes(type.bits) != nil {
+        return SearchExpression(.literal(SearchLiteral(text: text, isNumber: type.isNumber)))
+      }
+      return SearchExpression(
+        .call("cast", [value, SearchExpression(.literal(.init(text: type.rawValue, isNumber: false)))]))
+    }
   }
 
   private mutating func choice() throws -> SearchExpression {

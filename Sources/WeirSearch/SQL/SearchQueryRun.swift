@@ -25,28 +25,25 @@ final class SearchQueryRun {
     return table
   }
 
-  private func requireLoaded(_ table: SearchTable) throws {
-    guard !table.isLoaded else { return }
-    let reason = table.manifest.buildState == .running ? "it is being built" : table.manifest.message
-    throw SearchFailure("the table \(table.name.cited) is NOT_READY: \(reason)")
-  }
-
   func contents(ofTable name: String) throws -> SearchSource.Contents {
     let owner = SearchSource.owner(ofSummary: name).flatMap { state.tables[$0] }
     guard owner == nil || owner?.schema.summaryColumns != nil else {
       throw SearchFailure("unknown table \(name.cited): the schema has no SUMMARY index")
     }
     let table = try table(owner?.name ?? name, for: .read)
-    try requireLoaded(table)
+    try table.requireLoaded()
     return .table(table, isSummary: owner != nil)
   }
 
   /// The shards that can have rows with these keys, and can answer.
-  func shards(of table: SearchTable, keys: [[UInt8]]?) throws -> [SearchShard] {
+  func shards(of table: SearchTable, keys: [[UInt8]]?, _ hints: SearchHints) throws -> [SearchShard] {
     let count = table.shards.count
     var isAsked = Array(repeating: keys == nil, count: count)
     for key in keys ?? [] { isAsked[key.withUnsafeBufferPointer { SearchSharding.shard(of: $0, among: count) }] = true }
-    return try table.shards.indices.filter { isAsked[$0] }.compactMap { shard in
+    let byKeys = hints.shardKeys?.map { $0.withSearchBytes { SearchSharding.shard(of: $0, among: count) } }
+    // A table with one shard is on every searcher, whichever the hint names.
+    let hinted = count > 1 ? hints.shards ?? byKeys : nil
+    return try table.shards.indices.filter { isAsked[$0] && hinted?.contains($0) != false }.compactMap { shard in
       let isAnswered = state.layout.answers(shard: count == 1 ? nil : shard)
       // A table with one shard is on every searcher, so it asks no shard of its own.
       if count > 1 || !isAnswered { asked.insert(shard) }
@@ -65,13 +62,12 @@ final class SearchQueryRun {
     guard SearchSource.owner(ofSummary: write.table).flatMap({ state.tables[$0] }) == nil else {
       throw SearchFailure("the summary table \(write.table.cited) cannot be written")
     }
-    let access: TableAccess = write.command == .add ? .insert : write.command == .update ? .update : .delete
-    let table = try table(write.table, for: access)
+    let table = try table(write.table, for: write.access)
     guard !table.manifest.isFull else {
       throw SearchFailure(
         "\(table.name.cited) is a full table, which SQL cannot write; send messages to its topic \(table.name.cited)")
     }
-    try requireLoaded(table)
+    try table.requireLoaded()
     let (schema, message) = (table.schema, SearchMessage(table.schema))
     // The values of a message point into these strings.
     let texts = try StringVector(write.values.map(\.value.text) + (try keys(of: write, schema.key)))

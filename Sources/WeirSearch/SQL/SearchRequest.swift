@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirTables
 
 /// A request to a qrs: `SQL&&kvpair=key:value;key:value`.
 struct SearchRequest {
@@ -10,6 +11,8 @@ struct SearchRequest {
 
   private var queries: [String] = []
   private var pairs: [String: String] = [:]
+  /// The values for `?` that a script gives in place of `dynamic_params`.
+  private var values: [SearchLiteral]?
 
   init(assembly: String) {
     let (bytes, and) = (Array(assembly.utf8), UInt8(ascii: "&"))
@@ -30,9 +33,9 @@ struct SearchRequest {
   }
 
   /// The request of a script, whose query is never cut at `&&`.
-  init(query: String, pairs: String) {
-    (queries, self.pairs) = ([query], ["databaseName": "database"])
-    add(pairs: Array(pairs.utf8)[...])
+  init(_ call: SearchQueryCall) {
+    (queries, pairs, values) = ([call.text], ["databaseName": "database"], call.values)
+    add(pairs: Array(call.pairs.utf8)[...])
   }
 
   private mutating func add(pairs text: ArraySlice<UInt8>) {
@@ -79,7 +82,7 @@ struct SearchRequest {
       let found = pairs["databaseName"].map { "unknown database \($0.cited)" } ?? "databaseName is missing"
       throw SearchFailure("\(found); the request needs `&&kvpair=databaseName:database`")
     }
-    let statement = try SearchParser.statement(queries.first ?? "", parameters: try parameters())
+    let statement = try SearchParser.statement(queries.first ?? "", parameters: try parameters()).statement
     guard case .select(var select) = statement, select.limit == nil else { return statement }
     if try flag("iquan.optimizer.force.limit.enable", default: true) {
       select.limit = try number("iquan.optimizer.force.limit.num") ?? 100
@@ -89,8 +92,18 @@ struct SearchRequest {
     return .select(select)
   }
 
+  /// The tables that the query reads or writes.
+  func accesses() throws -> [(access: TableAccess, table: String)] {
+    let (statement, tables) = try SearchParser.statement(queries.first ?? "", parameters: try parameters())
+    let reads = tables.sorted().map { (TableAccess.read, SearchSource.owner(ofSummary: $0) ?? $0) }
+    guard case .write(let write) = statement else { return reads }
+    return reads + [(write.access, write.table)]
+  }
+
   private func parameters() throws -> [SearchLiteral] {
-    guard let text = pairs["dynamic_params"] else { return [] }
+    guard var text = pairs["dynamic_params"] else { return values ?? [] }
+    guard values == nil else { throw SearchFailure("the values for `?` are given twice, also in dynamic_params") }
+    if try flag("urlencode_data", default: false) { text = Self.percentDecoded(text) }
     let wrong = "dynamic_params is [[value, …]] with numbers and strings"
     let lists: [JSONValue]?
     do { lists = try JSONParser.document(text).elements } catch { throw SearchFailure("\(wrong): \(error)") }
@@ -102,4 +115,26 @@ struct SearchRequest {
       return SearchLiteral(text: text, isNumber: value.number != nil)
     }
   }
+
+  private static func percentDecoded(_ text: String) -> String {
+    var (rest, bytes) = (Array(text.utf8)[...], [UInt8]())
+    while let byte = rest.popFirst() {
+      if byte == UInt8(ascii: "%"), rest.count > 1,
+        let code = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
+      {
+        bytes.append(code)
+        rest = rest.dropFirst(2)
+      } else {
+        bytes.append(byte == UInt8(ascii: "+") ? 32 : byte)
+      }
+    }
+    return ForeignBytes.text(bytes)
+  }
+}
+
+/// The arguments of `searchSql`.
+struct SearchQueryCall {
+  let text: String
+  let pairs: String
+  let values: [SearchLiteral]?
 }

@@ -9,6 +9,12 @@ struct SearchRows {
   let columns: [Vector]
 
   var count: Int { columns[0].count }
+
+  /// The rows as a table of the engine, with the columns `c0`, `c1` and so on, and then `extra`.
+  func engineSource(adding extra: [Vector] = []) throws -> TableSource {
+    let table = try Table(names: (0..<columns.count + extra.count).map { "c\($0)" }, columns: columns + extra)
+    return TableSource(.table(SearchTree.value(.table(table))), span: .none)
+  }
 }
 
 /// A table after FROM while its query is bound: the columns that the query reads, and the conditions on it alone.
@@ -23,6 +29,12 @@ final class SearchSource {
   /// The position after FROM, from 0.
   let number: Int
   let isLeftJoined: Bool
+  let hints: SearchHints
+  /// The number of queries around this one that it may refer to.
+  private let depth: Int
+  /// The list of UNNEST, in the rows of the sources before this one. Then `contents` has no rows.
+  var unnested: SearchBound?
+  var vectorQueries: [SearchVectorQuery] = []
   /// The conditions that the scan takes over.
   var matches: [SearchMatch] = []
   /// The conditions that the engine tests before any join.
@@ -35,8 +47,9 @@ final class SearchSource {
 
   private static let summarySuffix = "_summary_"
 
-  init(_ contents: Contents, alias: String?, number: Int, isLeftJoined: Bool) {
-    (self.contents, self.alias, self.number, self.isLeftJoined) = (contents, alias, number, isLeftJoined)
+  init(_ contents: Contents, _ written: SearchSelect.Source, number: Int, depth: Int) {
+    (self.contents, self.number, self.depth) = (contents, number, depth)
+    (alias, isLeftJoined, hints) = (written.alias, written.isLeftJoined, written.hints)
     if table != nil { scanColumns = [(anchor, .present)] }
   }
 
@@ -60,7 +73,7 @@ final class SearchSource {
   var anchor: String { engineName(table == nil ? "c0" : "row") }
 
   /// The names in the engine are unique within a query.
-  func engineName(_ suffix: String) -> String { "t\(number)\(suffix)" }
+  func engineName(_ suffix: String) -> String { "\(depth == 0 ? "" : "s\(depth)")t\(number)\(suffix)" }
 
   /// The columns that the engine gets.
   var engineColumns: [(name: String, type: SearchValueType)] {
@@ -113,9 +126,9 @@ final class SearchSource {
     switch condition.kind {
     case .binary(.equal, let left, let right): return listed(left, [right]) ?? listed(right, [left])
     case .among(let key, let values): return listed(key, values)
-    case .call(let name, let arguments) where (name == "contain" || name == "ha_in") && arguments.count == 2:
-      guard let values = arguments[1].literal, isKey(arguments[0]) else { return nil }
-      return (values.alternatives, true)
+    case .call(let name, let arguments) where (name == "contain" || name == "ha_in"):
+      guard let values = SearchLiteral.alternatives(in: arguments), isKey(arguments[0]) else { return nil }
+      return (values, true)
     case .and(let parts):
       for part in parts {
         if let found = keys(fixedBy: part, isKey) { return (found.texts, false) }
@@ -135,10 +148,14 @@ final class SearchSource {
 }
 
 extension SearchLiteral {
-  /// The values of `a|b`.
-  var alternatives: [String] {
-    text.utf8.split(separator: UInt8(ascii: "|"), omittingEmptySubsequences: !text.isEmpty).map {
-      String(decoding: $0, as: UTF8.self)
-    }
+  /// The values in the arguments `column, 'a|b'` or `column, 'a,b', ','`; nil for other arguments.
+  static func alternatives(in arguments: [SearchExpression]) -> [String]? {
+    let texts = arguments.dropFirst().compactMap { $0.literal?.text }
+    guard texts.count == arguments.count - 1, (1...2).contains(texts.count) else { return nil }
+    let separators = (texts.count == 2 ? texts[1] : "|").unicodeScalars
+    return texts[0].unicodeScalars.split(
+      omittingEmptySubsequences: !texts[0].isEmpty, whereSeparator: separators.contains
+    )
+    .map { String($0) }
   }
 }

@@ -1,4 +1,5 @@
 import WeirSyntax
+import WeirTables
 
 /// A number or a string, in the query or as the value of a `?`. Its use decides how it is read.
 struct SearchLiteral: Sendable {
@@ -23,6 +24,10 @@ struct SearchExpression: Sendable {
     case among(SearchExpression, [SearchExpression])
     case like(SearchExpression, SearchExpression)
     case choice([(condition: SearchExpression, value: SearchExpression)], otherwise: SearchExpression?)
+    /// `x IN (SELECT …)`; without an operand `EXISTS (SELECT …)`.
+    case subquery(SearchExpression?, SearchSelect)
+    /// An aggregate of the distinct values.
+    case distinct(String, SearchExpression)
   }
 
   let kind: Kind
@@ -50,12 +55,19 @@ struct SearchSelect: Sendable {
     indirect enum Kind: Sendable {
       case table(String)
       case subquery(SearchSelect)
+      /// UNION, INTERSECT or EXCEPT.
+      case combined(SetOperation.Kind, isAll: Bool, SearchSelect, SearchSelect)
+      /// A row for each value of a list, with the names of the value and perhaps of its position.
+      case unnested(SearchExpression, names: [String])
+      /// A table function, such as `rankTvf`.
+      case function(String, [String], SearchSelect)
     }
 
     let kind: Kind
     let alias: String?
     var isLeftJoined = false
     var condition: SearchExpression?
+    var hints = SearchHints()
   }
 
   var isDistinct = false
@@ -63,10 +75,21 @@ struct SearchSelect: Sendable {
   var sources: [Source] = []
   var condition: SearchExpression?
   var groupKeys: [SearchExpression] = []
+  /// The positions in `groupKeys` of each grouping set; empty without such sets.
+  var groupingSets: [[Int]] = []
   var having: SearchExpression?
   var order: [(key: SearchExpression, isDescending: Bool)] = []
   var limit: Int?
   var offset = 0
+}
+
+extension SearchSelect {
+  /// `SELECT * FROM source`.
+  init(allOf source: Source.Kind) {
+    self.init(
+      items: [Item(expression: SearchExpression(.star(table: nil)), name: "*")],
+      sources: [Source(kind: source, alias: nil)])
+  }
 }
 
 /// INSERT, UPDATE or DELETE.
@@ -75,6 +98,8 @@ struct SearchWrite: Sendable {
   let table: String
   var values: [(column: String, value: SearchLiteral)] = []
   var condition: SearchExpression?
+
+  var access: TableAccess { command == .add ? .insert : command == .update ? .update : .delete }
 }
 
 enum SearchStatement: Sendable {

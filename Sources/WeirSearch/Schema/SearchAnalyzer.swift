@@ -1,35 +1,65 @@
 import WeirAnalytics
+import WeirHost
 import WeirTables
 
 /// Cuts a text into tokens, and makes the terms of an index from them.
 struct SearchAnalyzer: Sendable {
   let name: String
-  /// The separator of the tokenizer `simple`; nil for the tokenizer `singlews`.
+  /// The separator of the tokenizer `simple`; nil for the others.
   private var delimiter: [UInt8]?
   private var stopWords: Set<[UInt8]> = []
   private var foldsCase = true
   private var foldsWidth = true
+  /// The words of the tokenizer `jieba`; nil for the others.
+  private var segmenter: JiebaSegmenter?
+  /// The settings that are not followed.
+  private(set) var warnings: [String] = []
+
+  /// The member that Weir adds to `analyzer.json`: the folder that its relative paths start from.
+  static let folderKey = "weir_folder"
+
+  /// Stands for an analyzer in a schema that cuts no text.
+  init(unloaded name: String) { self.name = name }
 
   /// - Parameter definitions: the contents of `analyzer.json`.
-  init(named name: String, in definitions: JSONValue) throws {
+  init(named name: String, in definitions: JSONValue, on disk: any Disk) throws {
     self.name = name
     guard let definition = (definitions.member("analyzers") ?? definitions).member(name) else {
-      if name == "jieba_analyzer" { throw SearchFailure.notBuilt("the analyzer `jieba_analyzer`") }
-      guard name == "simple_analyzer" || name == "singlews_analyzer" else {
+      guard ["simple_analyzer", "singlews_analyzer", "jieba_analyzer"].contains(name) else {
         throw SearchFailure("the analyzer \(name.cited) is not known; define it in analyzer.json")
       }
       delimiter = name == "simple_analyzer" ? [32] : nil
+      if name == "jieba_analyzer" { segmenter = try JiebaFiles(.null, folder: "/", on: disk).segmenter() }
       return
     }
+    let tokenizer = definitions.setting("tokenizer_config")?.setting("tokenizers")?.elements?.first {
+      $0.setting("tokenizer_name")?.text == definition.setting("tokenizer_name")?.text ?? ""
+    }
     func setting(_ key: String, in group: String) -> String? {
-      (definition.setting(group)?.setting(key) ?? definition.setting(key))?.scalarText
+      let own = definition.setting(group)?.setting(key) ?? definition.setting(key)
+      return (own ?? tokenizer?.setting(key) ?? tokenizer?.setting("parameters")?.setting(key))?.scalarText
     }
     switch setting("tokenizer_type", in: "tokenizer_configs") ?? "" {
     case "simple": delimiter = Array((setting("delimiter", in: "tokenizer_configs") ?? " ").utf8)
     case "singlews": break
+    case "jieba":
+      let parameters = tokenizer?.setting("parameters") ?? definition.setting("tokenizer_configs") ?? .null
+      let files = try JiebaFiles(parameters, folder: definitions.member(Self.folderKey)?.text ?? "/", on: disk)
+      segmenter = try files.segmenter()
+      warnings += files.warnings
     case let other: throw SearchFailure.notBuilt("the analyzer \(name.cited) has the tokenizer_type \(other.cited)")
     }
     guard delimiter != [] else { throw SearchFailure("the analyzer \(name.cited) has an empty delimiter") }
+    let known = """
+      tokenizer_configs tokenizer_name tokenizer_type delimiter stopwords normalize_options case_sensitive
+      width_sensitive traditional_sensitive dict_path hmm_path user_dict_path idf_path stop_word_path
+      """
+    for group in [definition, definition.setting("tokenizer_configs"), definition.setting("normalize_options")] {
+      warnings += group?.ignoredSettings(known: known) ?? []
+    }
+    if setting("traditional_sensitive", in: "normalize_options") == "false" {
+      warnings.append("`traditional_sensitive` has no effect: traditional and simplified characters differ")
+    }
     foldsCase = setting("case_sensitive", in: "normalize_options") != "true"
     foldsWidth = setting("width_sensitive", in: "normalize_options") != "true"
     for word in definition.setting("stopwords")?.elements?.compactMap(\.text) ?? [] {
@@ -43,8 +73,10 @@ struct SearchAnalyzer: Sendable {
   @inline(__always)
   func forEachToken(of text: TextBytes, _ body: (_ token: TextBytes, _ isWord: Bool) -> Void) {
     var start = 0
+    var segments = segmenter?.segments(of: text)[...]
     while start < text.count {
-      let (end, isWord) = delimiter.map { Self.token(text, start, delimiter: $0) } ?? Self.token(text, start)
+      let (end, isWord) =
+        segments?.popFirst() ?? delimiter.map { Self.token(text, start, delimiter: $0) } ?? Self.token(text, start)
       body(text.part(start, end), isWord)
       start = end
     }
@@ -65,6 +97,13 @@ struct SearchAnalyzer: Sendable {
       normalize(token, into: &term)
       if stopWords.isEmpty || !stopWords.contains(term) { term.withUnsafeBufferPointer { body($0, position) } }
     }
+  }
+
+  /// The whole text as one term.
+  func term(_ text: TextBytes) -> [UInt8] {
+    var term: [UInt8] = []
+    normalize(text, into: &term)
+    return term
   }
 
   private func normalize(_ token: TextBytes, into term: inout [UInt8]) {
@@ -120,7 +159,7 @@ struct SearchAnalyzer: Sendable {
 
   /// Decodes one character of UTF-8.
   @inline(__always)
-  private static func character(_ text: TextBytes, _ index: Int) -> (code: UInt32, end: Int) {
+  static func character(_ text: TextBytes, _ index: Int) -> (code: UInt32, end: Int) {
     let first = text[index]
     guard first >= 0xC0 else { return (UInt32(first), index + 1) }
     let length = min((~first).leadingZeroBitCount, 4)

@@ -14,6 +14,10 @@ struct SearchColumn: Sendable {
   var isUpdatable = false
   var hasAttribute = false
   var hasIndex = false
+  /// The column whose value this one has when it gets none: `x` for `DUP_x`, as with Havenask's `DupFieldProcessor`.
+  var original: Int?
+
+  static let copyPrefix = "DUP_"
 
   var valueType: SearchValueType { SearchValueType(type, isList: isList) }
 
@@ -36,14 +40,17 @@ struct SearchIndex: Sendable {
     case range = "RANGE"
     case text = "TEXT"
     case pack = "PACK"
+    case vector = "ANN"
   }
 
   let name: String
   let kind: Kind
+  /// For a vector index its category column, if it has one.
   let columns: [Int]
+  var vector: SearchVectorIndex?
 
   var hasWords: Bool { kind == .text || kind == .pack }
-  var hasPostings: Bool { hasWords || kind == .string || kind == .number }
+  var hasPostings: Bool { hasWords || kind == .string || kind == .number || kind == .vector && !columns.isEmpty }
 }
 
 /// The columns and indexes of a table.
@@ -56,8 +63,13 @@ final class SearchSchema: Sendable {
   let summaryColumns: [Int]?
   /// The names of the columns as bytes.
   let fieldNames: [[UInt8]]
+  let vectorIndexes: [SearchVectorIndex]
+  /// The settings of the schema and its analyzers that are not followed.
+  let warnings: [String]
 
-  init(columns: [SearchColumn], indexes: [SearchIndex], keyColumn: Int) {
+  init(columns: [SearchColumn], indexes: [SearchIndex], keyColumn: Int, warnings: [String]) {
+    self.warnings = warnings
+    vectorIndexes = indexes.compactMap(\.vector)
     (self.columns, self.keyColumn) = (columns, keyColumn)
     self.indexes = indexes.filter { $0.kind != .attribute && $0.kind != .summary }
     summaryColumns = indexes.first { $0.kind == .summary }?.columns

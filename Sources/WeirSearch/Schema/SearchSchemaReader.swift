@@ -1,20 +1,29 @@
 import WeirAnalytics
+import WeirHost
 
 /// Reads a schema file, and collects all its faults.
 struct SearchSchemaReader {
   private let analyzers: JSONValue
+  private let disk: (any Disk)?
+  private var warnings: [String] = []
+  private var loadedAnalyzers: [String: SearchAnalyzer] = [:]
   private var columns: [SearchColumn] = []
   private var indexes: [SearchIndex] = []
   /// Columns that were refused; an index over one of them is no further fault.
   private var refusedNames: Set<String> = []
+  private var rawNames: Set<String> = []
   private var faults: [String] = []
 
   private static let columnsMax = 4096
   private static let packColumnsMax = 32
 
-  /// - Parameter analyzers: the text of `analyzer.json`.
-  static func schema(_ text: String, path: String, analyzers: String) throws -> SearchSchema {
-    var reader = SearchSchemaReader(analyzers: try .parsed(analyzers, path: "analyzer.json"))
+  /// - Parameters:
+  ///   - analyzers: the text of `analyzer.json`.
+  ///   - disk: has the dictionaries of analyzers. Without it the schema describes documents, and cannot index them.
+  static func schema(
+    _ text: String, path: String, analyzers: String = "{}", on disk: (any Disk)?
+  ) throws -> SearchSchema {
+    var reader = SearchSchemaReader(analyzers: try .parsed(analyzers, path: "analyzer.json"), disk: disk)
     let root = try JSONValue.parsed(text, path: path)
     guard let columns = root.member("columns")?.elements, let indexes = root.member("indexes")?.elements else {
       throw SearchFailure("'\(path)': a schema needs the lists `columns` and `indexes`, with a PRIMARY_KEY64 index")
@@ -23,13 +32,33 @@ struct SearchSchemaReader {
       throw SearchFailure("'\(path)': a schema has at most \(columnsMax) columns and \(4 * columnsMax) indexes")
     }
     for (number, column) in columns.enumerated() { reader.add("column", column, number) { try $0.addColumn($1, $2) } }
+    reader.findOriginals()
     for (number, index) in indexes.enumerated() { reader.add("index", index, number) { try $0.addIndex($1, $2) } }
     let key = reader.indexes.first { $0.kind == .key }
-    if !indexes.contains(where: { $0.setting("index_type")?.text?.uppercased() == "PRIMARY_KEY64" }) {
+    if !indexes.contains(where: { $0.setting("index_type")?.text?.uppercased().hasPrefix("PRIMARY_KEY") == true }) {
       reader.faults.append("the schema needs an index of type PRIMARY_KEY64")
     }
     guard let key, reader.faults.isEmpty else { throw SearchFailure(lines: reader.faults.map { "'\(path)': \($0)" }) }
-    return SearchSchema(columns: reader.columns, indexes: reader.indexes, keyColumn: key.columns[0])
+    let warnings = root.ignoredSettings(known: "columns indexes comment table_name") + reader.warnings
+    return SearchSchema(
+      columns: reader.columns, indexes: reader.indexes, keyColumn: key.columns[0],
+      warnings: warnings.map { "warning: '\(path)': \($0)" })
+  }
+
+  private mutating func findOriginals() {
+    for (number, column) in columns.enumerated()
+    where column.name.hasPrefix(SearchColumn.copyPrefix) && rawNames.contains(column.name) {
+      columns[number].original = columns.firstIndex { SearchColumn.copyPrefix + $0.name == column.name }
+    }
+  }
+
+  private mutating func analyzer(named name: String) throws -> SearchAnalyzer {
+    if let known = loadedAnalyzers[name] { return known }
+    let analyzer =
+      try disk.map { try SearchAnalyzer(named: name, in: analyzers, on: $0) } ?? SearchAnalyzer(unloaded: name)
+    warnings += analyzer.warnings.map { "the analyzer \(name.cited): \($0)" }
+    loadedAnalyzers[name] = analyzer
+    return analyzer
   }
 
   private mutating func add(
@@ -53,8 +82,9 @@ struct SearchSchemaReader {
   private mutating func addColumn(_ name: String, _ entry: JSONValue) throws {
     guard !columns.contains(where: { $0.name == name }) else { throw SearchFailure("the name occurs twice") }
     let written = entry.member("type")?.text ?? ""
-    if written.uppercased() == "RAW" { throw SearchFailure.notBuilt("the type RAW") }
-    guard let type = SearchType(rawValue: written.lowercased()), type != .bool else {
+    if written.uppercased() == "RAW" { rawNames.insert(name) }
+    guard let type = rawNames.contains(name) ? .string : SearchType(rawValue: written.lowercased()), type != .bool
+    else {
       throw SearchFailure("unknown type \(written.cited)")
     }
     var column = SearchColumn(name: name, type: type, isList: try flag("multi_value", of: entry) ?? false)
@@ -64,19 +94,24 @@ struct SearchSchemaReader {
     if type == .text {
       guard !column.isList else { throw SearchFailure("a TEXT column cannot have `multi_value`") }
       let analyzer = entry.setting("analyzer")?.text ?? ""
-      column.analyzer = try SearchAnalyzer(named: analyzer.isEmpty ? "simple_analyzer" : analyzer, in: analyzers)
+      column.analyzer = try self.analyzer(named: analyzer.isEmpty ? "simple_analyzer" : analyzer)
     }
     if column.valueType.isNumber, column.defaultValue.isEmpty { column.defaultValue = [UInt8(ascii: "0")] }
     if let fault = column.defaultValue.withUnsafeBufferPointer({ column.fault(in: $0) }) {
       throw SearchFailure("`default_value`: \(fault)")
     }
+    let known = "name type multi_value separator updatable default_value analyzer comment primary_key"
+    warnings += entry.ignoredSettings(known: known).map { "column \(name.cited): \($0)" }
     columns.append(column)
   }
 
   private mutating func addIndex(_ name: String, _ entry: JSONValue) throws {
     let written = entry.setting("index_type")?.text ?? ""
-    if written.uppercased() == "ANN" { throw SearchFailure.notBuilt("the index type ANN") }
-    guard let kind = SearchIndex.Kind(rawValue: written.uppercased()) else {
+    // Each table keeps its documents, which is all that a SOURCE index asks for.
+    if written.uppercased() == "SOURCE" { return }
+    // Keys are compared as they are, so the width of their hash does not matter.
+    guard let kind = written.uppercased() == "PRIMARY_KEY128" ? .key : SearchIndex.Kind(rawValue: written.uppercased())
+    else {
       throw SearchFailure("unknown index_type \(written.cited)")
     }
     let fields = entry.setting("index_config")?.setting("index_fields")?.elements ?? []
@@ -88,6 +123,8 @@ struct SearchSchemaReader {
       }
       return column
     }
+    warnings += Self.ignoredSettings(ofIndex: entry).map { "index \(name.cited): \($0)" }
+    guard kind != .vector else { return try addVectorIndex(name, entry, members) }
     let index = SearchIndex(name: name, kind: kind, columns: members)
     try checkName(of: index)
     try checkColumns(of: index)
@@ -95,6 +132,39 @@ struct SearchSchemaReader {
       columns[column].hasIndex = true
       if kind == .attribute { columns[column].hasAttribute = true }
     }
+    indexes.append(index)
+  }
+
+  private static func ignoredSettings(ofIndex entry: JSONValue) -> [String] {
+    let configuration = entry.setting("index_config") ?? .null
+    // Havenask's `bm25_score` and `tfidf_score` do not read `boost`. The other keys choose how data are stored.
+    let storage = """
+      indexer parameters compress compress_type format_version_id pk_storage_type pk_hash_type is_pk_sorted
+      has_primary_key_attribute high_frequency_dictionary high_frequency_adaptive_dictionary file_compressor
+      high_frequency_term_posting_type has_dict_inline_compress has_shortlist_vbyte_compress use_hash_typed_dictionary
+      term_payload_flag doc_payload_flag position_payload_flag has_section_attribute
+      """
+    return entry.ignoredSettings(known: "name index_type index_config comment")
+      + configuration.ignoredSettings(known: "index_fields index_params compress_type")
+      + (configuration.setting("index_params")?.ignoredSettings(known: storage, includesFalse: true) ?? [])
+      + (configuration.setting("index_fields")?.elements ?? []).flatMap {
+        $0.ignoredSettings(known: "field_name boost")
+      }
+  }
+
+  /// - Parameter members: the key, perhaps a category, and the vector.
+  private mutating func addVectorIndex(_ name: String, _ entry: JSONValue, _ members: [Int]) throws {
+    guard (2...3).contains(members.count), let column = members.last, columns[column].type != .text else {
+      throw SearchFailure("the type ANN needs the key, perhaps a category, and the vector in `index_fields`")
+    }
+    let written = entry.setting("index_config")?.setting("index_params") ?? .null
+    let nested = written.member("parameters")
+    let parameters = try nested?.text.map { try JSONValue.parsed($0, path: "parameters") } ?? nested ?? written
+    let index = SearchIndex(
+      name: name, kind: .vector, columns: Array(members.dropFirst().dropLast()),
+      vector: try SearchVectorIndex(column: column, parameters))
+    try checkName(of: index)
+    warnings += parameters.ignoredSettings(known: SearchVectorIndex.keys).map { "index \(name.cited): \($0)" }
     indexes.append(index)
   }
 
@@ -119,7 +189,7 @@ struct SearchSchemaReader {
     for column in members {
       let (fits, wanted) =
         switch kind {
-        case .summary: (true, "")
+        case .summary, .vector: (true, "")
         case .key: (!column.isList && (column.type.isInteger || column.type == .string), "a single integer or STRING")
         case .attribute: (column.type != .text, "another type than TEXT")
         case .string: (column.type == .string || column.type.isInteger, "STRING or integers")

@@ -109,6 +109,15 @@ extension UnsafeBufferPointer<UInt8> {
     return true
   }
 
+  /// Calls `body` with each value of a list of the engine, which may also have empty strings.
+  func forEachElement(_ body: (TextBytes) throws -> Void) rethrows {
+    var start = 0
+    for index in indices where self[index] == SearchValueType.listEnd {
+      try body(part(start, index))
+      start = index + 1
+    }
+  }
+
   /// Calls `body` with each value of a list. Empty values are skipped.
   func forEachListValue(separator: [UInt8] = [], _ body: (TextBytes) throws -> Void) rethrows {
     var (start, index) = (0, 0)
@@ -133,6 +142,15 @@ extension String {
 }
 
 extension Vector {
+  /// The text of a value in the representation of `SearchValueType`.
+  func searchText(at row: Int) -> [UInt8] {
+    if let strings = self as? StringVector { return Array(strings.bytes(at: row).unmarked) }
+    let value = cell(at: row)
+    return Array((type.isFloating ? NumberText.shortest(value.rawDouble) : String(value.rawInteger)).utf8)
+  }
+
+  func searchKeys() throws -> [[UInt8]] { try (0..<count).mapRows(searchText) }
+
   static func ofSearchIntegers(_ values: [Int64]) throws -> Vector {
     let vector = try FixedVector(.long, count: values.count)
     vector.pointer(Int64.self).update(from: values, count: values.count)

@@ -65,6 +65,11 @@ final class SearchMessage {
       guard let text = values[column], let fault = schema.columns[column].fault(in: text) else { continue }
       return "column \(schema.columns[column].name.cited): \(fault)"
     }
+    for index in schema.vectorIndexes where command != .delete {
+      let column = values[index.column] == nil ? schema.columns[index.column].original ?? index.column : index.column
+      guard let text = values[column], !text.isEmpty, !index.parse(text, into: nil) else { continue }
+      return "column \(schema.columns[column].name.cited): \(index.refusal(of: text))"
+    }
     return nil
   }
 
@@ -139,11 +144,17 @@ struct SearchBatch {
 
   static let headerBytes = 4
   /// A shard is locked while it takes a record, so a record is short.
-  private static let recordBytes = 256 << 10
+  static let recordBytes = 256 << 10
 
   init(partitions: Int) {
     records = Array(repeating: [], count: partitions)
     lastCounts = Array(repeating: 0, count: partitions)
+  }
+
+  /// A batch that another process has made.
+  init(records: [[[UInt8]]], count: Int) {
+    self.init(partitions: records.count)
+    (self.records, self.count) = (records, count)
   }
 
   /// - Precondition: the message has no fault.

@@ -12,6 +12,8 @@ final class SearchTable: Sendable {
   private let state: Mutex<SearchTableManifest>
   private let builder = Mutex<(any RunningThread)?>(nil)
   private let isClosed = Atomic(false)
+  /// By shard, the size of the log when its snapshot failed. The next attempt waits until it has grown again.
+  private let failedSnapshots = Mutex<[Int: (size: SearchLogSize, reason: String)]>([:])
 
   /// The folder with the documents of a full table.
   static let documentsName = "full"
@@ -21,7 +23,8 @@ final class SearchTable: Sendable {
 
   init(_ name: String, _ manifest: SearchTableManifest, in directory: String, topic: SearchTopic, host: Host) throws {
     (self.name, self.directory, self.topic, self.host) = (name, directory, topic, host)
-    let schema = try SearchSchemaReader.schema(manifest.schemaText, path: directory, analyzers: manifest.analyzerText)
+    let schema = try SearchSchemaReader.schema(
+      manifest.schemaText, path: directory, analyzers: manifest.analyzerText, on: host.disk)
     guard topic.partitionCount == manifest.shardCount else {
       throw SearchFailure("the topic in '\(topic.directory)' does not belong to the table \(name.cited)")
     }
@@ -34,12 +37,22 @@ final class SearchTable: Sendable {
   var isLoaded: Bool { state.withLock { $0.buildState == .finished } }
   private var documentsDirectory: String { "\(directory)/\(Self.documentsName)" }
 
+  func requireLoaded() throws {
+    guard !isLoaded else { return }
+    let reason = manifest.buildState == .running ? "it is being built" : manifest.message
+    throw SearchFailure("the table \(name.cited) is NOT_READY: \(reason)")
+  }
+
   /// Fills the shards from the logs, or starts the build that has not ended yet.
   func load(_ paths: SearchPaths, buildsInBackground: Bool) throws {
     switch manifest.buildState {
     case .failed: break
     case .finished:
-      if manifest.isFull { try replay(try SearchTopic.open(documentsDirectory, on: host.disk), skipping: nil) }
+      if manifest.isFull {
+        // A snapshot has the rows of the build too.
+        let skipped = manifest.skippedMessages.enumerated().map { topic.hasSnapshot(of: $0, after: $1) ? Int.max : 0 }
+        try replay(try SearchTopic.open(documentsDirectory, on: host.disk), skipping: skipped)
+      }
       try replay(topic, skipping: manifest.skippedMessages)
     case .running:
       guard buildsInBackground else {
@@ -68,8 +81,24 @@ final class SearchTable: Sendable {
         state.withLock { ($0.buildState, $0.message) = (.failed, "\(error); restart havenask") }
         throw KernelError.unknownOutcome(of: error)
       }
+      for shard in shards.indices where !batch.records[shard].isEmpty { shortenLog(of: shard) }
     }
   }
+
+  /// Writes a snapshot when the log has grown well beyond the rows. The write before it is safe whatever happens here.
+  private func shortenLog(of shard: Int) {
+    let size = topic.size(of: shard)
+    guard size.exceeds(shards[shard].size),
+      failedSnapshots.withLock({ $0[shard].map { size.exceeds($0.size) } ?? true })
+    else { return }
+    do {
+      try StopFlag.watching(nil) { try topic.replaceLog(of: shard, by: shards[shard].documents(threads: host.threads)) }
+      failedSnapshots.withLock { $0[shard] = nil }
+    } catch { failedSnapshots.withLock { $0[shard] = (size, "\(error)") } }
+  }
+
+  /// The reason why a log stays long, for `gs table`; nil when all snapshots were written.
+  var snapshotFault: String? { failedSnapshots.withLock { $0.min { $0.key < $1.key }?.value.reason } }
 
   private func apply(_ batch: SearchBatch) throws {
     func apply(_ shard: Int) throws {
@@ -79,9 +108,9 @@ final class SearchTable: Sendable {
     for shard in shards.indices { try apply(shard) }
   }
 
-  private func replay(_ source: SearchTopic, skipping skipped: [Int]?) throws {
+  private func replay(_ source: SearchTopic, skipping skipped: [Int]) throws {
     try host.threads.forEachParallel(shards.count) { shard in
-      try source.replay(shard, skipping: skipped?[shard] ?? 0) { try shards[shard].apply($0) }
+      try source.replay(shard, skipping: skipped[shard]) { try shards[shard].apply($0) }
     }
   }
 

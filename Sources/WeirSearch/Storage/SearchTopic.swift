@@ -3,9 +3,9 @@ import WeirLog
 
 /// A log on disk for each partition, and its `LogEndMark`.
 ///
-/// The documents that a full table was built from are kept in the same form.
+/// A log may begin with a `SearchLogSnapshot`, in place of its earlier messages. The documents that a full table was built from are kept in the same form.
 final class SearchTopic: @unchecked Sendable {
-  // Unchecked: `logs` and `counts` are used under the lock.
+  // Unchecked: the variables are used under the lock.
   let directory: String
   /// The column whose hash has chosen the partitions.
   let keyName: String
@@ -14,16 +14,22 @@ final class SearchTopic: @unchecked Sendable {
   let lock = RecursiveLock()
   private let disk: any Disk
   private var logs: [RecordLog] = []
-  private var counts: [Int]
+  /// For each partition the contents of its file, and the snapshot among them.
+  private var sizes: [SearchLogSize]
+  private var snapshots: [Int: SearchLogSnapshot] = [:]
+  /// The error after which the open logs may not be the files of the directory. Then the topic takes no messages.
+  private var failure: (any Error)?
   /// The end marks that this process has found or written, by partition.
   private var marks: [Int: LogEndMark] = [:]
 
   private static let mark: FormatMark = "weirtpc1"
+  /// The mark from the first snapshot on, which earlier versions would take for messages. The fields are the same.
+  private static let snapshotMark: FormatMark = "weirtpc2"
   static let manifestName = "manifest"
 
   private init(_ directory: String, keyName: String, partitions: Int, on disk: any Disk) {
     (self.directory, self.keyName, partitionCount, self.disk) = (directory, keyName, partitions, disk)
-    counts = Array(repeating: 0, count: partitions)
+    sizes = Array(repeating: SearchLogSize(), count: partitions)
   }
 
   private func path(_ partition: Int) -> String { "\(directory)/partition-\(partition).log" }
@@ -34,22 +40,28 @@ final class SearchTopic: @unchecked Sendable {
     try ManifestDirectory(directory, manifestName: manifestName, on: disk).remove()
     try disk.makeDurableDirectories(directory)
     topic.logs = try (0..<partitions).map { try RecordLog.create(topic.path($0), on: disk, identity: UInt64($0)) }
-    var encoder = ByteEncoder()
-    encoder.add(UInt16(partitions))
-    encoder.add(keyName)
-    try ManifestFile.replace("\(directory)/\(manifestName)", kind: mark, with: encoder.bytes, on: disk)
+    try topic.writeManifest(kind: mark)
     return topic
+  }
+
+  private func writeManifest(kind: FormatMark) throws {
+    var encoder = ByteEncoder()
+    encoder.add(UInt16(partitionCount))
+    encoder.add(keyName)
+    try ManifestFile.replace("\(directory)/\(Self.manifestName)", kind: kind, with: encoder.bytes, on: disk)
   }
 
   /// A topic without open logs.
   private static func readManifest(in directory: String, on disk: any Disk) throws -> SearchTopic {
-    try ManifestFile.read("\(directory)/\(manifestName)", kind: mark, on: disk) { decoder in
+    let path = "\(directory)/\(manifestName)"
+    let isFirstFormat = try onDisk { try disk.contents(of: path) }.starts(with: mark.bytes)
+    return try ManifestFile.read(path, kind: isFirstFormat ? mark : snapshotMark, on: disk) { decoder in
       let partitions = Int(try decoder.number(UInt16.self))
       return SearchTopic(directory, keyName: try decoder.text(), partitions: partitions, on: disk)
     }
   }
 
-  /// Checks that the manifest and the log of each partition are there, and changes nothing.
+  /// Checks that the manifest and the log of each partition are there, with whole snapshots, and changes nothing.
   /// - Throws: `.io` that names the missing file.
   static func requireFiles(in directory: String, on disk: any Disk) throws {
     let files = ManifestDirectory(directory, manifestName: manifestName, on: disk)
@@ -63,37 +75,69 @@ final class SearchTopic: @unchecked Sendable {
     for path in (0..<topic.partitionCount).map(topic.path) where try !disk.exists(path) {
       throw KernelError(.io, "the file '\(path)' is missing")
     }
+    for partition in 0..<topic.partitionCount {
+      try RecordLog.look(topic.path(partition), on: disk, identity: UInt64(partition)) {
+        try topic.count($0, at: $1, in: partition)
+      }
+      try topic.requireWholeSnapshot(partition)
+    }
   }
 
   static func open(_ directory: String, on disk: any Disk) throws -> SearchTopic {
     let topic = try readManifest(in: directory, on: disk)
-    topic.logs = try (0..<topic.partitionCount).map { partition in
-      let mark = try onDisk { try LogEndMark.read(topic.markPath(partition), on: disk) }
-      topic.marks[partition] = mark
-      return try RecordLog.open(topic.path(partition), on: disk, identity: UInt64(partition), mark: mark) {
-        topic.counts[partition] += try SearchBatch.messageCount(of: $0, at: $1)
-      }
-    }
+    topic.logs = try (0..<topic.partitionCount).map(topic.openLog)
     return topic
   }
 
-  var messageCounts: [Int] { lock.withLock { counts } }
+  private func openLog(_ partition: Int) throws -> RecordLog {
+    marks[partition] = try onDisk { try LogEndMark.read(markPath(partition), on: disk) }
+    sizes[partition] = SearchLogSize()
+    let log = try RecordLog.open(path(partition), on: disk, identity: UInt64(partition), mark: marks[partition]) {
+      try count($0, at: $1, in: partition)
+    }
+    try requireWholeSnapshot(partition)
+    return log
+  }
+
+  private func count(_ record: UnsafeRawBufferPointer, at place: FilePlace, in partition: Int) throws {
+    if let snapshot = try SearchLogSnapshot(record, at: place) { return snapshots[partition] = snapshot }
+    sizes[partition].messages += try SearchBatch.messageCount(of: record, at: place)
+    sizes[partition].bytes += record.count - SearchBatch.headerBytes
+  }
+
+  private func requireWholeSnapshot(_ partition: Int) throws {
+    guard sizes[partition].messages < snapshots[partition]?.documentCount ?? 0 else { return }
+    throw FilePlace(path(partition)).damaged("it ends within its snapshot")
+  }
+
+  /// The messages that each partition has ever got.
+  var messageCounts: [Int] {
+    lock.withLock {
+      sizes.indices.map { sizes[$0].messages + (snapshots[$0].map { $0.coveredCount - $0.documentCount } ?? 0) }
+    }
+  }
+
+  func size(of partition: Int) -> SearchLogSize { lock.withLock { sizes[partition] } }
+
+  /// Whether a table that ignores the first `skipped` messages gets all its rows of this partition from a snapshot.
+  func hasSnapshot(of partition: Int, after skipped: Int) -> Bool {
+    lock.withLock { snapshots[partition]?.coveredCount ?? 0 > skipped }
+  }
 
   /// Adds all messages, or none. They outlive the process at once, and the machine after `sync`.
   func append(_ batch: SearchBatch) throws {
     try lock.withLock {
-      let (ends, countsBefore) = (logs.map(\.position), counts)
+      if let failure { throw SearchFailure("\(failure); restart havenask") }
+      let (ends, sizesBefore) = (logs.map(\.position), sizes)
       do {
         for (partition, records) in batch.records.enumerated() {
           for record in records {
             try logs[partition].append([record], syncs: false)
-            counts[partition] += try record.withUnsafeBytes {
-              try SearchBatch.messageCount(of: $0, at: FilePlace(directory))
-            }
+            try record.withUnsafeBytes { try count($0, at: FilePlace(directory), in: partition) }
           }
         }
       } catch let failure {
-        counts = countsBefore
+        sizes = sizesBefore
         do {
           for (log, end) in zip(logs, ends) where log.position != end { try log.removeRecords(behind: end) }
         } catch { throw KernelError.unknownOutcome(of: failure) }
@@ -102,10 +146,14 @@ final class SearchTopic: @unchecked Sendable {
     }
   }
 
+  /// Keeps a sync in the background from writing an end mark while the directory is removed.
+  func discard() { lock.withLock { failure = SearchFailure("the topic is deleted") } }
+
   func sync() throws {
     try lock.withLock {
       for (partition, log) in logs.enumerated() {
         try log.sync()
+        guard failure == nil else { continue }
         let end = LogEndMark(markPath(partition), byteCount: log.byteCount)
         guard !log.isBroken, end != marks[partition] else { continue }
         end.write(on: disk)
@@ -119,11 +167,64 @@ final class SearchTopic: @unchecked Sendable {
   func replay(_ partition: Int, skipping skipped: Int, _ body: (UnsafeBufferPointer<UInt8>) throws -> Void) throws {
     var seen = 0
     try RecordLog.look(path(partition), on: disk, identity: UInt64(partition)) { record, place in
+      if let snapshot = try SearchLogSnapshot(record, at: place) {
+        // Its documents count as the last messages that it covers. It is taken whole or not at all.
+        seen = snapshot.coveredCount > skipped ? skipped : snapshot.coveredCount - snapshot.documentCount
+        return
+      }
       seen += try SearchBatch.messageCount(of: record, at: place)
       guard seen > skipped else { return }
       do { try body(record.bindMemory(to: UInt8.self)) } catch let failure as SearchFailure {
         throw place.damaged(failure.description)
       }
     }
+  }
+
+  // MARK: Snapshots
+
+  /// Replaces the log of a partition by one that only adds these documents. A crash leaves the old log or the new one.
+  /// - Precondition: the caller holds the lock, and the documents are the outcome of all messages.
+  func replaceLog(of partition: Int, by documents: SearchDocuments) throws {
+    let draft = path(partition) + ".new"
+    do {
+      try writeDraft(draft, of: partition, documents)
+      if snapshots.isEmpty { try writeManifest(kind: Self.snapshotMark) }
+      // The end mark is about the old log, and would call the new one cut.
+      marks[partition] = nil
+      try disk.removeTree(markPath(partition))
+      try disk.syncDirectory(directory)
+    } catch {
+      // The next snapshot overwrites a draft that stays.
+      try? disk.removeTree(draft)
+      throw error
+    }
+    let isRenamed = Result { try disk.rename(draft, to: path(partition)) }
+    do {
+      try disk.syncDirectory(directory)
+      logs[partition] = try openLog(partition)
+    } catch {
+      failure = error
+      throw error
+    }
+    try isRenamed.get()
+  }
+
+  private func writeDraft(_ path: String, of partition: Int, _ documents: SearchDocuments) throws {
+    let log = try RecordLog.create(path, on: disk, identity: UInt64(partition))
+    let snapshot = SearchLogSnapshot(coveredCount: messageCounts[partition], documentCount: documents.count)
+    try log.append([snapshot.record], syncs: false)
+    var (messages, count) = ([UInt8](), UInt32(0))
+    func flush() throws {
+      try log.append([withUnsafeBytes(of: count.littleEndian) { Array($0) } + messages], syncs: false)
+      messages.removeAll(keepingCapacity: true)
+      count = 0
+    }
+    try documents.forEach { message in
+      messages.append(contentsOf: message)
+      count += 1
+      if messages.count >= SearchBatch.recordBytes { try flush() }
+    }
+    if count > 0 { try flush() }
+    try log.sync()
   }
 }

@@ -13,7 +13,8 @@ package enum HTTPClient {
   static func post(
     _ body: String, host: String, port: Int, path: String, timeout: TimeAmount? = nil, method: HTTPMethod = .POST
   ) throws -> (status: Int, body: String) {
-    let (status, bytes) = try send(Array(body.utf8), host: host, port: port, path: path, timeout: timeout, method: method)
+    let (status, bytes) = try send(
+      Array(body.utf8), host: host, port: port, path: path, timeout: timeout, method: method)
     return (status, String(decoding: bytes, as: UTF8.self))
   }
 
@@ -33,13 +34,16 @@ package enum HTTPClient {
         try channel.pipeline.syncOperations.addHandler(ResponseCollector(answer))
       }
     }
-    let headers = HTTPHeaders([("Host", authority), ("Content-Length", String(body.count)), ("Connection", "close")] + own)
+    let headers = HTTPHeaders(
+      [("Host", authority), ("Content-Length", String(body.count)), ("Connection", "close")] + own)
     let head = HTTPRequestHead(version: .http1_1, method: method, uri: path, headers: headers)
     bootstrap.connect(host: host, port: port).map { channel in
       channel.write(HTTPClientRequestPart.head(head), promise: nil)
       channel.write(HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(bytes: body))), promise: nil)
       channel.writeAndFlush(HTTPClientRequestPart.end(nil), promise: nil)
-      if let timeout { channel.eventLoop.scheduleTask(in: timeout) { answer.fail(KernelError(.io, "it took too long")) } }
+      if let timeout {
+        channel.eventLoop.scheduleTask(in: timeout) { answer.fail(KernelError(.io, "it took too long")) }
+      }
     }.cascadeFailure(to: answer)
     do { return try answer.futureResult.wait() } catch {
       let cause = (error as? NIOConnectionError)?.connectionErrors.first?.error ?? error
@@ -64,7 +68,8 @@ private final class ResponseCollector: ChannelInboundHandler {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     switch unwrapInboundIn(data) {
     case .head(let head): status = Int(head.status.code)
-    case .body where body.readableBytes > Self.bytesMax: answer.fail(KernelError(.io, "the answer is larger than 1 GiB"))
+    case .body where body.readableBytes > Self.bytesMax:
+      answer.fail(KernelError(.io, "the answer is larger than 1 GiB"))
     case .body(let part): body.writeImmutableBuffer(part)
     case .end: answer.succeed((status, Array(body.readableBytesView)))
     }

@@ -87,24 +87,7 @@ package struct HapeClient {
   }
 
   private mutating func send(_ words: [String], folder: String, to server: HapeRegistration) throws {
-    let message = JSONValue.fields([
-      "key": .string(server.key), "words": .array(words.map(JSONValue.string)), "folder": .string(paths.folder),
-      "config": .string(folder),
-    ])
-    let (status, body) = try HTTPClient.post(
-      message.indentedText(), host: "127.0.0.1", port: server.port, path: "/")
-    guard status == 200 else { throw SearchFailure("the server has answered with status \(status): \(body)") }
-    let answer = try JSONParser.document(body)
-    let lines = { (name: String) in answer.member(name)?.elements?.compactMap(\.text) ?? [] }
-    report.output += lines("output")
-    report.errors += lines("errors")
-    report.status = answer.member("status")?.number.flatMap { Int($0) } ?? 1
-    guard case .bool(true)? = answer.member("hasEnded") else { return }
-    let patience = Deadline(milliseconds: 15_000)
-    while !DetachedProcess.hasEnded(server.process) {
-      guard !patience.isOver else { throw SearchFailure("the server, process \(server.process), has not ended") }
-      host.disk.waitForOthers(milliseconds: 2)
-    }
+    try server.perform(words, folder: folder, paths, &report)
   }
 
   // MARK: Queries

@@ -4,22 +4,24 @@ import WeirLog
 import WeirSearch
 
 /// The file of a running cluster in `clusters/` of Weir's home. Only its user can read it, because it has the key.
-struct HapeRegistration: Sendable {
+struct HapeRegistration: Equatable, Sendable {
   let process: Int
   let port: Int
   let key: String
   let store: String
-  var folder: String
-  var swiftZookeeperPath = ""
+  let folder: String
+  let swiftZookeeperPath: String
 
   var address: String { "127.0.0.1:\(port)" }
 
   private static func directory(_ paths: SearchPaths) -> String { paths.home + "/clusters" }
 
-  private func path(_ paths: SearchPaths) -> String {
-    let name = [Array(store.utf8), store.utf8.reversed()].map { String(Checksum.of($0), radix: 16) }.joined()
-    return "\(Self.directory(paths))/search-\(name).json"
+  private var name: String {
+    [Array(store.utf8), store.utf8.reversed()].map { String(Checksum.of($0), radix: 16) }.joined()
   }
+  var callHeader: String { "\(key) \(name)" }
+
+  private func path(_ paths: SearchPaths) -> String { "\(Self.directory(paths))/search-\(name).json" }
 
   func write(_ paths: SearchPaths) throws {
     let text = JSONValue.fields([
@@ -35,13 +37,15 @@ struct HapeRegistration: Sendable {
 
   func remove(_ paths: SearchPaths) throws { try paths.disk.removeTree(path(paths)) }
 
-  /// The clusters of a home whose servers hold the locks of their stores.
+  /// The clusters of a home whose servers are other processes, and hold the locks of their stores.
   static func running(_ paths: SearchPaths) throws -> [HapeRegistration] {
     guard try paths.disk.exists(directory(paths)) else { return [] }
     let names = try paths.disk.list(directory(paths)).filter { $0.hasPrefix("search-") && $0.hasSuffix(".json") }
     return try names.compactMap { try read("\(directory(paths))/\($0)", on: paths.disk) }.filter { found in
       let lock = SearchStore.lockPath(in: found.store)
-      guard try paths.disk.exists(lock), case .refused(let holder) = try paths.disk.lock(lock) else { return false }
+      guard found.process != SystemProcess.id, try paths.disk.exists(lock),
+        case .refused(let holder) = try paths.disk.lock(lock)
+      else { return false }
       return holder == found.process && !DetachedProcess.hasEnded(found.process)
     }
   }
@@ -61,5 +65,37 @@ struct HapeRegistration: Sendable {
     return HapeRegistration(
       process: process, port: port, key: text("key"), store: text("dataStoreRoot"), folder: text("config"),
       swiftZookeeperPath: text("swiftZk"))
+  }
+}
+
+extension HapeRegistration: SearchPeer {
+  func perform(_ words: [String], folder: String, _ paths: SearchPaths, _ report: inout HapeReport) throws {
+    let message = JSONValue.fields([
+      "key": .string(key), "words": .array(words.map(JSONValue.string)), "folder": .string(paths.folder),
+      "config": .string(folder),
+    ])
+    let (status, body) = try HTTPClient.post(message.indentedText(), host: "127.0.0.1", port: port, path: "/")
+    guard status == 200 else { throw SearchFailure("the server has answered with status \(status): \(body)") }
+    let answer = try JSONParser.document(body)
+    let lines = { (name: String) in answer.member(name)?.elements?.compactMap(\.text) ?? [] }
+    report.output += lines("output")
+    report.errors += lines("errors")
+    report.status = answer.member("status")?.number.flatMap { Int($0) } ?? 1
+    guard case .bool(true)? = answer.member("hasEnded") else { return }
+    let patience = Deadline(milliseconds: 15_000)
+    while !DetachedProcess.hasEnded(process) {
+      guard !patience.isOver else { throw SearchFailure("the server, process \(process), has not ended") }
+      paths.disk.waitForOthers(milliseconds: 2)
+    }
+  }
+
+  func call(_ bytes: [UInt8]) throws -> [UInt8] {
+    let (status, body) = try HTTPClient.send(
+      bytes, host: "127.0.0.1", port: port, path: HapeDoor.callPath, headers: [(HapeDoor.callHeader, callHeader)])
+    guard status == 200 else {
+      let reason = status == 413 ? "a call has at most 1 GiB" : "it has stopped, or runs an earlier version of Weir"
+      throw SearchFailure("the cluster of process \(process) has answered with status \(status): \(reason)")
+    }
+    return body
   }
 }

@@ -29,9 +29,9 @@ package final class QrsPort: SearchPort {
 
 extension ServerResources {
   /// The resources of one port of a search cluster, with its limits.
-  static func forSearch() -> ServerResources {
+  static func forSearch(requestBytes: Int = 16 << 20) -> ServerResources {
     var (limits, browsers) = (ServerLimits(), BrowserPolicy())
-    (limits.requestBytes, limits.headerBytes) = (16 << 20, 64 << 10)
+    (limits.requestBytes, limits.headerBytes) = (requestBytes, 64 << 10)
     (limits.headerSeconds, limits.progressSeconds) = (30, 30)
     browsers.allowsLoopbackOrigins = true
     return ServerResources(limits: limits, browsers: browsers)

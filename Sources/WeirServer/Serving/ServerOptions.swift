@@ -13,6 +13,8 @@ package struct ServerOptions: Sendable {
   package var passwordFile: String?
   package var certificateFile: String?
   package var keyFile: String?
+  /// The configuration of a search cluster that starts with the server.
+  package var searchFolder: String?
   package var logsRequests = false
   package var requiresGrants = false
   package var allowedDirectories: [String] = []
@@ -22,7 +24,7 @@ package struct ServerOptions: Sendable {
   /// The options that `set` knows. Each takes a value.
   package static let names = [
     "--bind", "--port", "--rest-port", "--password-file", "--allow-files", "--allow-origin", "--time-limit",
-    "--max-request-bytes", "--max-connections", "--tls-cert", "--tls-key",
+    "--max-request-bytes", "--max-connections", "--tls-cert", "--tls-key", "--search",
   ]
 
   package init() {}
@@ -48,6 +50,7 @@ package struct ServerOptions: Sendable {
     case "--password-file": (passwordFile, limits.requiresLogin) = (value, true)
     case "--tls-cert": certificateFile = value
     case "--tls-key": keyFile = value
+    case "--search": searchFolder = value
     case "--allow-files": allowedDirectories.append(value)
     case "--allow-origin": origins.insert(value)
     case "--time-limit":
