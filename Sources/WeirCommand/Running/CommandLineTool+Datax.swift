@@ -15,14 +15,21 @@ extension CommandLineTool {
   func runJob(_ request: DataxRequest) -> ExitCode {
     let engine = SessionEngine(EngineSettings(host: host, arguments: [], site: site))
     let session = engine.session
-    let console = DataxConsole(blockBytes: 1 << 16) { [output = streams.output] lines in
-      output.writeLine(Array(lines))
+    let print = { [output = streams.output] (lines: [UInt8]) throws in
+      output.writeLine(lines)
       // The job must not store its status when lines were lost.
       output.flush()
       if let failure = output.failure { throw KernelError(.io, "cannot write the output: \(failure)") }
     }
+    let console = DataxConsole(blockBytes: 1 << 16) { try print(Array($0)) }
     var status = ExitCode.success
     do {
+      let home = session.site.databases.home
+      if let sent = try ServedJob.forServer(
+        of: home, path: request.path, request.parameters, isStrict: request.isStrict)
+      {
+        return finish(engine, after: try runJob(sent, engine, print))
+      }
       let outcome = try interrupts.whileCalling({ engine.interrupt() }) {
         Result {
           try session.asTask {
@@ -41,5 +48,21 @@ extension CommandLineTool {
       status = failure.kind == .interrupted ? .interrupted : failure.kind == .io ? .inputOutput : .scriptError
     }
     return finish(engine, after: status)
+  }
+
+  /// Runs a job in the server that has the home.
+  private func runJob(
+    _ request: ServedJob, _ engine: SessionEngine, _ print: ([UInt8]) throws -> Void
+  ) throws -> ExitCode {
+    var status = ExitCode.success
+    func receive(_ message: ServedJob.Message, _ bytes: [UInt8]) throws {
+      if message == .failure { status = .scriptError }
+      if message == .output || message == .success { return try print(bytes) }
+      streams.report(String(decoding: bytes, as: UTF8.self))
+    }
+    try interrupts.whileCalling({ engine.interrupt() }) {
+      Result { try engine.session.asTask { try request.send(receive) } }
+    }.get()
+    return status
   }
 }

@@ -10,11 +10,14 @@ package struct DataxError: Error, CustomStringConvertible {
     case dataTableMissing, streamDisabled, statusTableMismatch, filesExist, columnCount, readOnly
     case readFailed, writeFailed, badValue
     case startTooOld, endTooRecent, changesExpired, speedMissing, columnIgnored, unknownParameter, writerReplaced
+    case writerUnknown, dirtyRecords, errorLimit
 
     var name: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
 
     /// Whether DataX refuses a job with this warning.
-    var isRefusedByDataX: Bool { [.startTooOld, .endTooRecent, .changesExpired, .speedMissing].contains(self) }
+    var isRefusedByDataX: Bool {
+      [.startTooOld, .endTooRecent, .changesExpired, .speedMissing, .writerUnknown].contains(self)
+    }
   }
 
   let kind: Kind
@@ -33,6 +36,16 @@ package struct DataxError: Error, CustomStringConvertible {
 extension JobNode {
   func error(_ kind: DataxError.Kind, _ reason: String) -> DataxError {
     DataxError(kind: kind, location: path.isEmpty ? file : "\(file): \(path)", reason: reason)
+  }
+
+  /// A warning about the members of this object that are not among `known`; none when there are no such members.
+  /// - Parameters:
+  ///   - owner: the plugin or the part of the job that this object describes.
+  ///   - known: names between blanks, of keys that are followed or have no effect on results.
+  func unknownKeys(of owner: String, known: String) -> [DataxError] {
+    let words = known.split(whereSeparator: \.isWhitespace)
+    let unknown = names.filter { !words.contains($0[...]) && !self[$0].json.isNull }.map { "`\($0)`" }
+    return unknown.isEmpty ? [] : [error(.unknownParameter, "\(owner) ignores \(unknown.joined(separator: ", "))")]
   }
 
   /// Runs `body`, and gives errors of the disk or a database this location and a kind.

@@ -6,11 +6,13 @@ import WeirTables
 package struct DataxJob {
   private let session: SessionContext
   private let isStrict: Bool
+  private let notify: (String) -> Void
   private let options: ReaderOptions
   private let channelCount: Int
   private let table: WideTable
   private let status: JobStatus
   private let lines: ChangeLines
+  private let chain: TransformerChain
   private let writer: any JobWriter
   private let writerNode: JobNode
   private let fileWarnings: [DataxError]
@@ -23,12 +25,13 @@ package struct DataxJob {
   /// - Throws: `DataxError`
   package init(_ file: JobFile, in session: SessionContext, console: DataxConsole, isStrict: Bool) throws {
     (self.session, self.isStrict, writerNode) = (session, isStrict, file.writer.parameters)
+    notify = console.notify ?? session.site.settings.notify
     guard file.reader.name == "otsstreamreader" else {
       throw file.reader.nameNode.error(.unknownPlugin, "the only reader is otsstreamreader, got '\(file.reader.name)'")
     }
     guard file.writer.name.hasSuffix("writer") else {
       throw file.writer.nameNode.error(
-        .unknownPlugin, "the writers are streamwriter, txtfilewriter and odpswriter, got '\(file.writer.name)'")
+        .unknownPlugin, "the name of a writer ends in `writer`, as in streamwriter; got '\(file.writer.name)'")
     }
     options = try ReaderOptions(file, clock: session.host.clock)
     var warnings = options.warnings
@@ -42,19 +45,10 @@ package struct DataxJob {
     table = try Self.dataTable(options, WideSite.of(session))
     status = try JobStatus(options, in: session)
     lines = ChangeLines(table.schema, hasSequence: options.hasSequence, rowColumns: options.rowColumns)
-    let layout = lines
-    writer = try writerNode.reporting(as: .writeFailed) { () -> any JobWriter in
-      switch file.writer.name {
-      case "streamwriter": return try ConsoleWriter(file.writer.parameters, console)
-      case "txtfilewriter": return try TextFileWriter(file.writer.parameters, session.host)
-      case "odpswriter": return try OdpsWriter(file, layout, in: session)
-      default:
-        warnings.append(
-          file.writer.nameNode.error(.writerReplaced, "\(file.writer.name) is not built, so its lines are printed"))
-        return try ConsoleWriter(JobNode(.null, file: ""), console)
-      }
-    }
-    fileWarnings = warnings
+    chain = try TransformerChain(file, lines)
+    var choice = WriterChoice(file, lines, session, console)
+    writer = try writerNode.reporting(as: .writeFailed) { try choice.writer() }
+    fileWarnings = warnings + file.warnings + chain.warnings + choice.warnings
     guard !WideSite.of(session).store.home.isReadOnly else {
       throw options.statusTable.node.error(.readOnly, "a job writes its status, so it cannot run with --read-only")
     }
@@ -86,7 +80,7 @@ package struct DataxJob {
       guard log.settings.hours > 0 else { throw Self.disabled(table, options.dataTable.node) }
       try export(log.settings, log.shards, keepsLines ? try LineColumns(lines) : nil, &outcome)
     }
-    if table.exists { try table.dropExpiredFiles(in: session) }
+    if table.exists { try table.dropExpiredFiles(at: WideSite.of(session)) }
     outcome.endTime = session.host.clock.wallMicroseconds()
     return outcome
   }
@@ -120,6 +114,11 @@ package struct DataxJob {
           positions[shard] = cursor.position
         }
       }
+      if let warning = try chain.finish() {
+        notify("warning: " + warning.warningText)
+        outcome.warnings.append(warning.warningText)
+        outcome.dirtyCount = chain.dirtyCount
+      }
       try writer.finish()
     }
     outcome.lines = try kept?.snapshot()
@@ -141,9 +140,11 @@ package struct DataxJob {
       guard record.time >= range.lowerBound else { continue }
       outcome.sentCount += 1
       try lines.lines(of: record, shard: shard) { line in
-        try writer.add(line)
-        try kept?.add(line)
-        outcome.count(line)
+        try chain.apply(to: line) { line in
+          try writer.add(line)
+          try kept?.add(line)
+          outcome.count(line)
+        }
       }
     }
   }
@@ -179,7 +180,6 @@ package struct DataxJob {
   /// - Returns: the texts of the warnings.
   private func announce(_ warnings: [DataxError]) throws -> [String] {
     if isStrict, let refused = warnings.first(where: \.kind.isRefusedByDataX) { throw refused }
-    let notify = session.site.settings.notify
     let home = WideSite.of(session).store.home.directory
     notify("weir: reading the wide table `\(table.publishedName)` in '\(home)'; no endpoint is contacted")
     for warning in warnings { notify("warning: " + warning.warningText) }

@@ -12,6 +12,8 @@ package struct DataxOutcome {
   var sentCount = 0
   /// The records that were read and had not expired.
   var scannedCount = 0
+  /// The lines that a transformer could not change.
+  var dirtyCount = 0
   var isResumed = false
   var warnings: [String] = []
   private var lineCount = 0
@@ -38,7 +40,7 @@ package struct DataxOutcome {
     let values = [
       ("任务启动时刻", Self.text(startTime, zone)), ("任务结束时刻", Self.text(endTime, zone)), ("任务总计耗时", "\(seconds)s"),
       ("任务平均流量", Self.size(byteCount / divisor) + "/s"), ("记录写入速度", "\(lineCount / divisor)rec/s"),
-      ("读出记录总数", "\(lineCount)"), ("读写失败总数", "0"),
+      ("读出记录总数", "\(lineCount + dirtyCount)"), ("读写失败总数", "\(dirtyCount)"),
     ]
     let blanks = { (count: Int) in String(repeating: " ", count: max(0, count)) }
     return values.map { label, value in label + blanks(26 - label.count) + ": " + blanks(19 - value.count) + value }

@@ -14,13 +14,24 @@ package struct JobFile {
 
   let reader: Plugin
   let writer: Plugin
-  let speed: JobNode
+  let setting: JobNode
+  let transformers: JobNode
   let isDataWorks: Bool
+  /// The keys around the plugins that are not followed.
+  let warnings: [DataxError]
+  /// The folder that relative paths start from; nil for the working directory.
+  var directory: String?
+
+  var speed: JobNode { setting["speed"] }
 
   /// Reads a job file. As in DataX, the values replace `${name}` and `$name` in the text before it is parsed.
   /// - Throws: `HostError` or `.io` for a file that cannot be read as text; `DataxError`
   package init(path: String, _ values: [String: String], on disk: any Disk) throws {
-    let text = Self.substituting(values, in: try disk.text(of: path))
+    try self.init(text: Self.substituting(values, in: try disk.text(of: path)), path: path)
+  }
+
+  /// - Parameter path: the name of the file in errors.
+  init(text: String, path: String) throws {
     do {
       try self.init(JobNode(try JSONParser.document(text, isRelaxed: true), file: path))
     } catch let failure as JSONParser.Failure {
@@ -31,12 +42,19 @@ package struct JobFile {
   init(_ root: JobNode) throws {
     isDataWorks = root["job"].isEmpty && root["type"].json.text == "job"
     guard isDataWorks else {
+      try Self.requireFrame(root)
       let job = try root["job"].object()
       guard let content = try job["content"].list().first?.object() else {
         throw job["content"].error(.missingParameter, "a list with a reader and a writer is needed")
       }
       (reader, writer) = (try Self.plugin(content["reader"], "name"), try Self.plugin(content["writer"], "name"))
-      speed = job["setting"]["speed"]
+      (setting, transformers) = (job["setting"], content["transformer"])
+      let later = try job["content"].list().dropFirst().map { $0.error(.unknownParameter, "DataX runs only the first") }
+      warnings =
+        root.unknownKeys(of: "DataX", known: "job core entry common")
+        + job.unknownKeys(of: "the job", known: "setting content") + Self.warnings(about: setting)
+        + content.unknownKeys(of: "the job", known: "reader writer transformer")
+        + ["reader", "writer"].flatMap { content[$0].unknownKeys(of: "the \($0)", known: "name parameter") } + later
       return
     }
     let configuration = root["configuration"]
@@ -48,8 +66,35 @@ package struct JobFile {
       return try Self.plugin(step, "stepType", suffix: role)
     }
     (reader, writer) = (try plugin("reader"), try plugin("writer"))
-    speed = configuration.isEmpty ? root["setting"]["speed"] : configuration["setting"]["speed"]
+    setting = configuration.isEmpty ? root["setting"] : configuration["setting"]
+    transformers = configuration["transformer"].or(root["transformer"])
+    var roles = Set(configuration.isEmpty ? ["reader", "writer"] : [])
+    let otherSteps = try root["steps"].list().filter {
+      roles.remove(try $0["category"].text()?.lowercased() ?? "") == nil
+    }
+    warnings =
+      root.unknownKeys(of: "the job", known: "type version configuration steps setting order extend transformer")
+      + configuration.unknownKeys(of: "the job", known: "reader writer setting transformer")
+      + Self.warnings(about: setting) + otherSteps.map { $0.error(.unknownParameter, "the job ignores this step") }
   }
+
+  private static func warnings(about setting: JobNode) -> [DataxError] {
+    setting.unknownKeys(of: "the job", known: "speed errorLimit jvmOption executeMode keyVersion locale")
+      + setting["speed"].unknownKeys(of: "the job", known: "channel concurrent byte record throttle mbps dmu batchSize")
+      + setting["errorLimit"].unknownKeys(of: "the job", known: "record percentage")
+  }
+
+  /// Manuals often print a reader alone.
+  private static func requireFrame(_ root: JobNode) throws {
+    guard root["job"].isEmpty, root.names.contains(where: ["reader", "parameter"].contains) else { return }
+    throw root["job"].error(.missingParameter, "a reader needs a job around it: \(frame)")
+  }
+
+  private static let frame =
+    #"{"job": {"content": [{"reader": {…}, "writer": {"name": "streamwriter", "parameter": {}}}]}}"#
+
+  /// A path of the job on the disk.
+  func resolved(_ path: String) -> String { directory.map { FilePath.join($0, path) } ?? path }
 
   private static func plugin(_ node: JobNode, _ key: String, suffix: String = "") throws -> Plugin {
     let name = try node.object()[key].requiredText()
@@ -67,6 +112,9 @@ package struct JobFile {
     let location = "\(path):\(lines.count):\((lines.last?.unicodeScalars.count ?? 0) + 1)"
     if rest.starts(with: "${".utf8), let name = unresolvedName(in: rest) {
       return DataxError(kind: .badParameter, location: location, reason: unresolvedReason(name))
+    }
+    if bytes.drop(while: { $0 <= 32 }).starts(with: "\"reader\"".utf8) {
+      return DataxError(kind: .badJson, location: location, reason: "a reader needs a job around it: \(frame)")
     }
     let isRemark = rest.first == UInt8(ascii: "#")
     return DataxError(

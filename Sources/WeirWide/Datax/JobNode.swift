@@ -26,7 +26,7 @@ struct JobNode {
   func or(_ other: JobNode) -> JobNode { isEmpty && !other.isEmpty ? other : self }
 
   /// The names of an object's members.
-  var names: [String] { if case .object(let members) = json { members.map(\.name) } else { [] } }
+  var names: [String] { json.memberNames }
 
   /// Whether the value is missing, a blank string or an empty list.
   var isEmpty: Bool { json.isNull || json.text?.allSatisfy(\.isWhitespace) ?? json.elements?.isEmpty ?? false }
@@ -69,6 +69,8 @@ struct JobNode {
   /// A scalar as a string without the blanks around it; nil when it is empty.
   func text() throws -> String? { isEmpty ? nil : try verbatim().map { Self.trimmed($0[...]) } }
 
+  func delimiter(default usual: String) throws -> String { try verbatim().flatMap { $0.isEmpty ? nil : $0 } ?? usual }
+
   func requiredText() throws -> String { try required().text() ?? "" }
 
   static func trimmed(_ text: Substring) -> String {
@@ -83,6 +85,15 @@ struct JobNode {
       throw error(.badParameter, "it must be \(range.lowerBound) to \(range.upperBound), got \(number)")
     }
     return number
+  }
+
+  /// One of some words, in any case; the first of them when the value is empty.
+  func word(among words: [String]) throws -> String {
+    let text = try text() ?? words[0]
+    guard let word = words.first(where: { $0.lowercased() == text.lowercased() }) else {
+      throw error(.badParameter, "it is one of \(words.joined(separator: ", ")), got '\(text)'")
+    }
+    return word
   }
 
   /// A truth value, also from a word in any case; nil when the value is empty.

@@ -101,7 +101,7 @@ struct JobStatus {
     try node.reporting(as: .writeFailed) {
       for key in try expiredKeys() {
         var record = record(.delete, key)
-        try table.write(&record, in: session)
+        try table.write(&record, at: WideSite.of(session))
       }
       var record = record(.put, Self.key(streamID, options.end.time))
       let add = { (name: String, value: ColumnValue) in name.withOriginalBytes { record.addCell($0, value) } }
@@ -110,7 +110,7 @@ struct JobStatus {
       add("EndTime", .integer(options.end.time))
       add("SendRecordCount", .integer(Int64(sentCount)))
       Self.checkpoint(positions).withOriginalBytes { add("Checkpoint", .text($0)) }
-      try table.write(&record, in: session)
+      try table.write(&record, at: WideSite.of(session))
       try table.sync()
     }
   }

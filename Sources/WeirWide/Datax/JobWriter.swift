@@ -22,6 +22,8 @@ extension JobWriter {
 package struct DataxConsole {
   let blockBytes: Int
   let print: (TextBytes) throws -> Void
+  /// Gets notices and warnings; nil for the channel of the site.
+  var notify: ((String) -> Void)?
 
   /// - Parameters:
   ///   - blockBytes: lines are collected up to this size; 0 prints each line by itself.
@@ -39,7 +41,7 @@ final class ConsoleWriter: JobWriter {
 
   init(_ parameters: JobNode, _ console: DataxConsole) throws {
     (self.console, prints) = (console, try parameters["print"].flag() ?? true)
-    text = LineText(delimiter: try parameters["fieldDelimiter"].verbatim().flatMap { $0.isEmpty ? nil : $0 } ?? "\t")
+    text = LineText(delimiter: try parameters["fieldDelimiter"].delimiter(default: "\t"))
   }
 
   func add(_ line: ChangeLine) throws {

@@ -55,11 +55,13 @@ final class LineText {
   private let formatter = ValueFormatter()
   private let delimiter: [UInt8]
   private let null: [UInt8]
+  private let lineEnd: [UInt8]
   private let isCSV: Bool
 
   /// - Precondition: with `isCSV` the delimiter is not empty.
-  init(delimiter: String, null: String = "null", isCSV: Bool = false) {
+  init(delimiter: String, null: String = "null", lineEnd: String = "\n", isCSV: Bool = false) {
     (self.delimiter, self.null) = (ForeignBytes.bytes(of: delimiter), ForeignBytes.bytes(of: null))
+    self.lineEnd = ForeignBytes.bytes(of: lineEnd)
     self.isCSV = isCSV
   }
 
@@ -79,7 +81,7 @@ final class LineText {
     }
     // An empty line would be no record.
     if isCSV, buffer.count == start { buffer.append("\"\"") }
-    buffer.append("\n")
+    lineEnd.withUnsafeBufferPointer { buffer.append($0) }
   }
 
   /// Hands the collected lines to `write`, unless there are none, and forgets them.

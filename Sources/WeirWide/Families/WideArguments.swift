@@ -94,7 +94,7 @@ enum WideArguments {
     guard record.bytes.count <= WriteBuilder.bytesMax else {
       throw KernelError.range("\(call.name): one write has at most \(WriteBuilder.bytesMax >> 20) MiB")
     }
-    try onDisk { try table.write(&record, in: call.session) }
+    try onDisk { try table.write(&record, at: WideSite.of(call.session)) }
     return .missing
   }
 

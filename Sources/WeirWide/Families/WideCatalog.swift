@@ -45,6 +45,16 @@ package enum WideCatalog {
       Cell(object: try WideSite.of(call.session).table(try call.string(1), in: try call.string(0)), kind: .resource)
     },
     Builtin(
+      "wideRows(table, columns)",
+      summary:
+        "A wide table with one row for each key, and the newest values of `columns`. `select` reads it; `append!` and `handler=` write each row as `updateRow` does.",
+      example: example(
+        "people = wideRows(t, `name`age)\npeople.append!(table(1 2 as id, `Ann`Bo as name, 30 41 as age))",
+        showing: "exec sum(age) from people", gives: "71")
+    ) { call in
+      Cell(object: try WideRowView(try WideArguments.table(call), columns: try call.strings(1)), kind: .resource)
+    },
+    Builtin(
       "dropWideTable(instance, tableName)", summary: "Removes a wide table and its change log.",
       example: example("putRow(t, 1, {age: 30})", showing: "size(t)", gives: "1")
     ) { call in

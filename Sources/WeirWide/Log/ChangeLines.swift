@@ -7,7 +7,7 @@ typealias ChangeLine = UnsafeBufferPointer<ColumnValue>
 /// Turns records into lines. It reuses one buffer, so a line costs no allocation.
 final class ChangeLines {
   let names: [String]
-  let types: [ElementType]
+  private(set) var types: [ElementType]
   private let keyCount: Int
   /// In row mode, the name of each exported column and its index in the key; else nil.
   private let rowColumns: [(name: [UInt8], key: Int?)]?
@@ -42,6 +42,9 @@ final class ChangeLines {
     key.deallocate()
     sequence.deallocate()
   }
+
+  /// Declares that a transformer makes a string of a value.
+  func noteText(at column: Int) { types[column] = .string }
 
   /// Calls `emit` with each line of a record.
   /// - Parameter shard: the index of the record's partition, from 0.

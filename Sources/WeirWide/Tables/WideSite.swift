@@ -7,8 +7,8 @@ import WeirTables
 /// A site's access to the wide tables of its home. It syncs the tables that the site has written.
 package final class WideSite: SiteService {
   let store: WideStore
-  private let host: Host
-  private let notify: @Sendable (String) -> Void
+  let host: Host
+  let notify: @Sendable (String) -> Void
   private let syncing: JournalSyncing
   private let written = Mutex<[WideTable]>([])
   /// A little less than the 4 MiB that a `SharedLog` reserves at a time, so that a file needs one reservation.
@@ -33,7 +33,9 @@ package final class WideSite: SiteService {
   }
 
   func find(_ name: String, in instance: String) throws -> WideTable? {
-    try onDisk { try store.table(name, in: instance, fileBytes: logFileBytes) }
+    let table = try onDisk { try store.table(name, in: instance, fileBytes: logFileBytes) }
+    table?.noteUse(by: self)
+    return table
   }
 
   /// - Throws: `.name` when there is no such table.
@@ -58,7 +60,9 @@ package final class WideSite: SiteService {
     schema.identity = host.entropy.nextSeed(for: "wide table") ^ UInt64(bitPattern: now)
     let start = logHours > 0 ? now : 0
     let manifest = WideManifest(schema: schema, changelog: .init(hours: logHours, startTime: start, keptFrom: start))
-    return try onDisk { try store.make(manifest, fileBytes: logFileBytes) }
+    let made = try onDisk { try store.make(manifest, fileBytes: logFileBytes) }
+    made.table.noteUse(by: self)
+    return made
   }
 
   /// The stream table with the changes of the table `instance.table`; nil when there is no such table.

@@ -19,12 +19,13 @@ extension WideTable: HeapObject, SegmentedTable {
 
   private static var unchangeable: KernelError {
     KernelError(
-      .unsupported, "a wide table is not changed by `insert`, `update`, `delete` or functions of other tables",
+      .unsupported, "a wide table is not changed by `update`, `delete` or functions of other tables",
       hint: "use `putRow`, `updateRow` or `deleteRow`")
   }
 
-  func check(_ operation: TableOperation) throws { throw Self.unchangeable }
-  func append(_ columns: [Vector]) throws -> Int { throw Self.unchangeable }
+  func check(_ operation: TableOperation) throws {
+    guard case .insert = operation else { throw Self.unchangeable }
+  }
 
   func update(
     _ operation: TableOperation, choosing choose: (any PartitionView) throws -> [Int],

@@ -25,6 +25,11 @@ final class WideTable: @unchecked Sendable {
   /// `lock`.
   private var feed: (table: Table, lines: ChangeLines)?
 
+  /// The sites that have opened the table. Appended rows come without a session, and use the last one that is left.
+  private var sites: [WeakSite] = []
+
+  private struct WeakSite { weak var site: WideSite? }
+
   /// - Parameter fileBytes: the size at which a log file ends.
   init(_ manifest: WideManifest, in directory: String, of home: DatabaseHome, fileBytes: Int) {
     (schema, changelog) = (manifest.schema, manifest.changelog)
@@ -68,17 +73,39 @@ final class WideTable: @unchecked Sendable {
 
   // MARK: Writing
 
+  func noteUse(by site: WideSite) {
+    lock.withLock { sites = sites.filter { $0.site != nil && $0.site !== site } + [WeakSite(site: site)] }
+  }
+
+  /// Writes one record for each of `count` rows. All are encoded first, so that a bad row changes nothing.
+  /// - Parameter record: gives the write of a row; nil for none.
+  func write(rows count: Int, _ record: (Int, any Clock) throws -> WriteBuilder?) throws {
+    guard let site = lock.withLock({ sites.compactMap(\.site).last }) else { throw dropped }
+    var records = try (0..<count).mapRows { try record($0, site.host.clock) }.compactMap { $0 }
+    for kind in Set(records.map(\.kind)) { try AccessGate.require(kind.access, to: schema.secured) }
+    guard records.allSatisfy({ $0.bytes.count <= WriteBuilder.bytesMax }) else {
+      throw KernelError.range("one write has at most \(WriteBuilder.bytesMax >> 20) MiB")
+    }
+    try StopFlag.watching(nil) {
+      for index in records.indices {
+        do { try onDisk { try write(&records[index], at: site) } } catch  where index > 0 {
+          throw KernelError.unknownOutcome(of: error)
+        }
+      }
+    }
+  }
+
   /// Appends a write to the log of its partition. It outlives the process at once, and the machine after `sync`.
   /// - Throws: `.io`, `.immutable`, `.interrupted`; then nothing was written.
-  func write(_ record: inout WriteBuilder, in session: SessionContext) throws {
+  func write(_ record: inout WriteBuilder, at site: WideSite) throws {
     try AccessGate.require(record.kind.access, to: schema.secured)
     guard let feed = lock.withLock({ feed }) else {
-      _ = try log(&record, in: session)
+      _ = try log(&record, at: site)
       return
     }
     try feed.table.append(producing: {
       let columns = try LineColumns(feed.lines)
-      guard let shard = try log(&record, in: session) else { return columns.columns }
+      guard let shard = try log(&record, at: site) else { return columns.columns }
       // The write has happened, so its subscribers must get it.
       try StopFlag.watching(nil) {
         try record.bytes.withUnsafeBytes { try feed.lines.lines(of: try WriteRecord($0), shard: shard, columns.add) }
@@ -88,18 +115,18 @@ final class WideTable: @unchecked Sendable {
   }
 
   /// - Returns: the index of the record's partition; nil when the change log is off.
-  private func log(_ record: inout WriteBuilder, in session: SessionContext) throws -> Int? {
+  private func log(_ record: inout WriteBuilder, at site: WideSite) throws -> Int? {
     let index = try schema.shard(of: record.bytes)
     let (needsSync, isLogged) = try changing {
       let shard = shards[index]
-      if try shard.isFull(fileBytes: fileBytes) { try startFile(of: shard, in: session) }
+      if try shard.isFull(fileBytes: fileBytes) { try startFile(of: shard, at: site) }
       try shard.append(&record.bytes, earliest: max(record.now, changelog.startTime))
       WrittenRows.wide.add(1)
       defer { unsynced.insert(index) }
       return (unsynced.isEmpty, changelog.hours > 0)
     }
-    if isLogged { announceClockLag(of: record, in: session) }
-    do { if needsSync { try WideSite.of(session).syncSoon(self) } } catch {
+    if isLogged { announceClockLag(of: record, at: site) }
+    do { if needsSync { try site.syncSoon(self) } } catch {
       throw KernelError.unknownOutcome(of: error)
     }
     return isLogged ? index : nil
@@ -107,7 +134,7 @@ final class WideTable: @unchecked Sendable {
 
   /// Times in a log ascend, so a write under an earlier clock lands in the range of a later job.
   /// - Parameter record: a write that has its time in the log.
-  private func announceClockLag(of record: WriteBuilder, in session: SessionContext) {
+  private func announceClockLag(of record: WriteBuilder, at site: WideSite) {
     let time = Int64(littleEndian: record.bytes.withUnsafeBytes { $0.loadUnaligned(as: Int64.self) })
     guard time - record.now > Self.clockLagMicrosecondsMax else { return }
     let isFirst = lock.withLock {
@@ -116,7 +143,7 @@ final class WideTable: @unchecked Sendable {
     }
     guard isFirst else { return }
     let shown = [record.now, time].map { TemporalText.format($0 / 1000, .timestamp) }
-    session.site.settings.notify(
+    site.notify(
       "weir: the clock (\(shown[0]) UTC) is behind the change log of `\(publishedName)`, so jobs find the write at "
         + "\(shown[1]) UTC")
   }
@@ -124,34 +151,34 @@ final class WideTable: @unchecked Sendable {
   /// A correction of the machine's clock by less than a minute needs no notice.
   private static let clockLagMicrosecondsMax: Int64 = 60_000_000
 
-  private func startFile(of shard: WideShard, in session: SessionContext) throws {
+  private func startFile(of shard: WideShard, at site: WideSite) throws {
     try shard.startFile()
-    try tidying(in: session) {
+    try tidying(at: site) {
       if try shard.needsSnapshot(fileBytes: fileBytes) { try shard.writeSnapshot(schema) }
-      try dropExpiredFiles(of: [shard], session)
+      try dropExpiredFiles(of: [shard], site)
     }
   }
 
   /// Runs work that only saves space and time. When the disk refuses it, the user gets a notice instead of an error.
-  private func tidying(in session: SessionContext, _ body: () throws -> Void) throws {
+  private func tidying(at site: WideSite, _ body: () throws -> Void) throws {
     do { try onDisk(body) } catch let error as KernelError where error.kind == .io {
-      session.site.settings.notify("weir: the log of the wide table `\(publishedName)` stays long: \(error.text)")
+      site.notify("weir: the log of the wide table `\(publishedName)` stays long: \(error.text)")
     }
   }
 
-  private func dropExpiredFiles(of shards: [WideShard], _ session: SessionContext) throws {
+  private func dropExpiredFiles(of shards: [WideShard], _ site: WideSite) throws {
     guard readerCount == 0 else { return }
-    for shard in shards { try shard.dropFiles(before: changelog.cutoff(at: Self.removalTime(session))) }
+    for shard in shards { try shard.dropFiles(before: changelog.cutoff(at: Self.removalTime(site))) }
   }
 
   /// The time by which records are removed for good, in microseconds since 1970 UTC.
-  private static func removalTime(_ session: SessionContext) -> Int64 {
-    Expiry.removalTime(at: session.host.clock.wallNanoseconds()).flooredDivision(by: 1000)
+  private static func removalTime(_ site: WideSite) -> Int64 {
+    Expiry.removalTime(at: site.host.clock.wallNanoseconds()).flooredDivision(by: 1000)
   }
 
   /// Removes the log files that have expired, if a snapshot has their records.
-  func dropExpiredFiles(in session: SessionContext) throws {
-    try changing { try tidying(in: session) { try dropExpiredFiles(of: shards, session) } }
+  func dropExpiredFiles(at site: WideSite) throws {
+    try changing { try tidying(at: site) { try dropExpiredFiles(of: shards, site) } }
   }
 
   /// Makes the writes of this process durable; with `includesOlder` also those that a killed process has left.
@@ -209,12 +236,13 @@ final class WideTable: @unchecked Sendable {
         next.startTime = max(now, try shards.reduce(changelog.startTime) { max($0, try $1.files().lastTime) } + 1)
       }
       next.hours = hours
-      next.keptFrom = changelog.hours == 0 ? next.startTime : changelog.cutoff(at: Self.removalTime(session))
+      next.keptFrom =
+        changelog.hours == 0 ? next.startTime : changelog.cutoff(at: Self.removalTime(WideSite.of(session)))
       try WideManifest(schema: schema, changelog: next).write(in: directory, on: home.disk)
       changelog = next
-      try tidying(in: session) {
+      try tidying(at: WideSite.of(session)) {
         if hours == 0 { for shard in shards { try shard.writeSnapshot(schema) } }
-        try dropExpiredFiles(of: shards, session)
+        try dropExpiredFiles(of: shards, WideSite.of(session))
       }
       try close()
     }
