@@ -33,6 +33,7 @@ private struct ServeRequest {
       --password-file FILE     require a login; the first line is the password of admin and root
       --tls-cert FILE          take only TLS on both ports; FILE has the certificate and its chain, as PEM
       --tls-key FILE           the private key of that certificate, as PEM without a passphrase
+      --search DIR             start the search cluster of DIR/global.conf, with its port (45800)
       --log-requests           write a line of JSON for each request to standard error
       --require-grants         close time-series, wide and search tables to users without a grant
       --allow-files DIR        let clients read and write files below DIR; may be repeated
@@ -164,7 +165,8 @@ extension CommandLineTool {
       isEnding.raise()
       engine.interrupt()
     }) {
-      var status = unit.map { runFirst($0, on: engine) } ?? .success
+      var status = openSearch(at: engine.session.site, starting: options.searchFolder)
+      if status == .success, let unit { status = runFirst(unit, on: engine) }
       if status == .success, !isEnding.isRaised { status = open(server, native: native, rest: rest) }
       if status == .success { takeBackupRequests(server, until: isEnding) }
       if isEnding.isRaised { status = .success }
@@ -185,9 +187,13 @@ extension CommandLineTool {
 
   private func takeBackupRequests(_ server: WorkspaceServer, until isEnding: EndRequest) {
     var lastFailure = ""
+    let jobs = JobService(at: server.site, server.resources)
     while !isEnding.isRaised {
-      host.clock.sleep(nanoseconds: 20_000_000)
-      do { try server.takeBackupRequest() } catch {
+      defer { host.clock.sleep(nanoseconds: 20_000_000) }
+      do {
+        try jobs.poll()
+        try server.takeBackupRequest()
+      } catch {
         if "\(error)" != lastFailure { streams.report("weir: \(error)") }
         lastFailure = "\(error)"
       }
