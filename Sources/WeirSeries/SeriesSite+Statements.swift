@@ -31,6 +31,13 @@ extension SeriesSite: TimeSeriesStatements {
   package func run(
     _ statement: Statement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> Cell {
+    guard case .createStream(let create) = statement.kind, let mirror = try StreamMirror(for: create, self, session) else {
+      return try runAlone(statement, variables, in: session)
+    }
+    return try mirror.attach { try runAlone(statement, variables, in: session) }
+  }
+
+  private func runAlone(_ statement: Statement, _ variables: CapturedVariables, in session: SessionContext) throws -> Cell {
     let isInsert = if case .insert = statement.kind { true } else { false }
     return try withLock(on: scope(of: statement, in: session), reads: !isInsert) {
       if !statement.onlyReads { try requireNoCall() }
@@ -124,6 +131,12 @@ extension SeriesSite: TimeSeriesStatements {
     return try withLock(on: .all) {
       try requireNoCall()
       let database = database(parts.count == 2 ? parts[0].text : session.timeSeriesDatabase ?? "")
+      // The name of a mirror means its source.
+      if database?.table(last.text)?.columns.dropFirst().first?.name == StreamMirror.keyName,
+        try session.catalog.wideFeed?(name, session) != nil
+      {
+        return nil
+      }
       let source =
         database?.table(last.text).map { SeriesSource($0, name: nil) }
         ?? database?.superTable(last.text).map { SeriesSource($0, name: nil) }
