@@ -98,6 +98,9 @@ static const WeirManualPage pages[] = {
   {"search", (const unsigned char[]){
 #embed "../../docs/search.md" suffix(, 0)
   }},
+  {"search-tables", (const unsigned char[]){
+#embed "../../docs/search-tables.md" suffix(, 0)
+  }},
   {"scale-out", (const unsigned char[]){
 #embed "../../docs/scale-out.md" suffix(, 0)
   }},
