@@ -97,9 +97,13 @@ extension SessionContext {
     (shared.value(name)?.table?.replicator as? TableReplicator).flatMap { $0.group.isServed ? $0 : nil }
   }
 
-  /// - Throws: `<NotLeader>…` for a replicated table that another node publishes.
-  package func requirePublisher(of table: String) throws {
-    if let replica = servedReplica(table) { try replica.group.requireLead(on: replica.node) }
+  /// A topic that is the same on all leaders: that on the first node of the cluster.
+  /// - Returns: nil unless the table belongs to a served group.
+  /// - Throws: `<NotLeader>…` where another node publishes the table.
+  package func lastingTopic(of table: String, action: String) throws -> String? {
+    guard let replica = servedReplica(table) else { return nil }
+    try replica.group.requireLead(on: replica.node)
+    return "\(replica.group.nodes[0].address)/\(table)" + (action.isEmpty ? "" : "/\(action)")
   }
 
   /// The topics that a subscription to a replicated table may have had on earlier leaders.

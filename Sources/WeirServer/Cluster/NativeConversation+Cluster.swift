@@ -1,6 +1,7 @@
 import WeirCluster
 import WeirRuntime
 import WeirStreams
+import WeirTables
 import WeirWire
 
 // Requests on the ports of `weir serve --cluster`.
@@ -27,18 +28,26 @@ extension NativeConversation {
   /// The C++ client, which Python uses, marks a topic as lost until such a message names it. With a mark left, it
   /// would subscribe twice when the lead returns to that node. The Java client takes only one topic.
   func schemaTopics(of publication: Publication, for request: WireRequest) -> String {
-    guard request.flags.contains(Self.cppClient) else { return publication.topic }
+    guard request.flags.contains(Self.cppClient) else { return javaTopic ?? publication.topic }
     return ([publication.topic] + session.context.formerTopics(of: publication.topic)).joined(separator: ",")
   }
 
-  /// Called before `getSubscriptionTopic`. Only the Java client asks for the topic on the connection of the
-  /// subscription. With `backupSites` it tries the next site only if this call fails, so a follower refuses it.
-  func prepareTopic(for request: WireRequest, in context: SessionContext) throws {
+  /// The answer to `getSubscriptionTopic` for the Java client, which alone asks on the connection of the subscription.
+  ///
+  /// With `backupSites` that client tries the next site only if this call fails, so a follower refuses it. It also
+  /// mixes up its queues when a topic changes, so it gets the same one from all leaders.
+  /// - Returns: nil for other clients, and for tables that are not replicated.
+  func topicForJava(_ request: WireRequest, in context: SessionContext) throws -> EmbeddedValue? {
+    let names = request.arguments.compactMap { $0.cell.stringValue }
     guard request.flags.contains(.streaming), !request.flags.contains(Self.cppClient), !transport.isWebSocket,
-      let table = request.arguments.first.flatMap({ $0.cell.stringValue })
-    else { return }
-    isJavaSubscriber = true
-    try context.requirePublisher(of: table)
+      names.count == 2, let topic = try context.lastingTopic(of: names[0], action: names[1]),
+      let table = context.shared.value(names[0])?.table
+    else { return nil }
+    javaTopic = topic
+    let answer = AnyVector(capacity: 2)
+    answer.push(.string(topic))
+    answer.push(.vector(try StringVector(table.columnNames)))
+    return EmbeddedValue(.vector(answer))
   }
 
   private static let cppClient = WireRequest.Flags(rawValue: 32)

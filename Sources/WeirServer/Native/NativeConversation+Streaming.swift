@@ -27,7 +27,7 @@ extension NativeConversation {
         conversation.firstTopics = conversation.schemaTopics(of: publication, for: request)
         let names = try StringVector(publication.columnNames)
         // Given several sites, the Java client forgets its offset and refuses a leader that it has had before.
-        guard let sites, !conversation.isJavaSubscriber else { return .vector(names) }
+        guard let sites, conversation.javaTopic == nil else { return .vector(names) }
         let answer = AnyVector(capacity: 2)
         answer.push(.vector(names))
         answer.push(.vector(try StringVector(sites)))
@@ -40,7 +40,7 @@ extension NativeConversation {
     func send(_ message: borrowing Cell, offset: Int = -1, topics: String? = nil) throws {
       try awaitNode()
       try WireAnswer.write(
-        message: message, topic: topics ?? publication.topic, offset: offset,
+        message: message, topic: topics ?? javaTopic ?? publication.topic, offset: offset,
         sentMilliseconds: session.context.host.clock.wallNanoseconds() / 1_000_000,
         decimalsAsDoubles: decimalsAsDoubles,
         to: writer)

@@ -19,7 +19,8 @@ final class NativeConversation {
   var publication: Publication?
   /// The topics of its first message.
   var firstTopics: String?
-  var isJavaSubscriber = false
+  /// The topic of a replicated table that the Java client has got; see `topicForJava`.
+  var javaTopic: String?
   /// The condition of that subscription, from the address of a WebSocket.
   var condition: SubscriberCondition?
   /// The subscription to a query that the current request has made.
@@ -168,7 +169,9 @@ final class NativeConversation {
       if let query = try request.dialect?.query(in: text, context) { return try context.evaluate(CodeObject(query)) }
       try context.run(text, name: "script", linesBefore: firstLine - 1)
       return output.takeResult()
-    case .function(let name): return try call(try function(name, request, in: context), request, in: context)
+    case .function(let name):
+      if name == "getSubscriptionTopic", let topic = try topicForJava(request, in: context) { return topic.cell.copy() }
+      return try call(try function(name, request, in: context), request, in: context)
     case .variables(let names):
       try context.checkUpload(of: names)
       for (name, value) in zip(names, request.arguments) {
@@ -181,7 +184,6 @@ final class NativeConversation {
   /// The name in a request may be any expression whose value is a function.
   private func function(_ name: String, _ request: WireRequest, in context: SessionContext) throws -> Function {
     if name == "publishTable" { return publishTable(request) }
-    if name == "getSubscriptionTopic" { try prepareTopic(for: request, in: context) }
     if !context.globals.isDefined(name), let function = context.function(named: name) { return function }
     if SessionContext.isIdentifier(name), !context.globals.isDefined(name) { throw Self.unknownFunction(name) }
     try context.run(name, name: "function")
