@@ -24,6 +24,8 @@ from test_wire_bytes import STREAMING, Client, call, publish, string
 HOST = "127.0.0.1"
 NODES = ["NODE1", "NODE2", "NODE3"]
 GROUP = "streamingHAMode=raft\nstreamingRaftGroups=11:NODE1:NODE2:NODE3\nraftElectionTick=50\n"
+# A write waits five election timeouts, and a sync on a busy machine takes seconds.
+SLOW_DISK = "raftElectionTick=250\n"
 TABLE = "haStreamTable(11, table(1:0, [`id], [INT]), `trades, 100000); 0"
 SAMPLE = Path(__file__).parents[1] / "StoredFormats/cluster"
 
@@ -126,7 +128,7 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
 
 def steady(cluster: Cluster, *options: str | Path) -> Cluster:
     """Starts a cluster with a table, and with an election timeout that a busy machine does not reach."""
-    cluster.configuration.write_text(GROUP + "raftElectionTick=150\n")
+    cluster.configuration.write_text(GROUP + "raftElectionTick=120\n")
     cluster.start(*options).on_leader(TABLE)
     return cluster
 
@@ -184,7 +186,7 @@ def test_ports_addresses_and_tags(cluster: Cluster) -> None:
 
 @pytest.mark.parametrize("way", ["resub", "backupSites and the threaded writer"])
 def test_clients_follow_the_leader(cluster: Cluster, way: str) -> None:
-    cluster.start().on_leader(TABLE)
+    steady(cluster)
     follower = cluster.followers()[0]
     session, received = cluster.session(follower), []
     session.enableStreaming()
@@ -202,6 +204,8 @@ def test_clients_follow_the_leader(cluster: Cluster, way: str) -> None:
 
         def insert(number: int) -> None:
             assert not writer.insert(number).hasError(), writer.getStatus()
+            # The writer only queues the row, and would be through before the fault.
+            time.sleep(0.001)
 
     def fail(fault: str) -> None:
         leader = cluster.leader()
@@ -247,7 +251,7 @@ def test_a_subscriber_gets_each_row_once_when_the_lead_returns(cluster: Cluster)
     with pytest.raises(RuntimeError, match="^<NotLeader>"):
         cluster.client(cluster.followers()[0]).ask(topic)
     java = cluster.client(cluster.leader())
-    java.ask(topic)
+    assert java.ask(topic) == [f"{cluster.address(NODES[0])}/trades/a", ["id"]]
     assert java.ask(publish("trades")) == ["id"]
 
 
@@ -294,6 +298,7 @@ def test_rows_outlive_the_process(cluster: Cluster, tmp_path: Path) -> None:
     def run(*words: str | Path) -> subprocess.CompletedProcess[str]:
         return subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=90)
 
+    cluster.configuration.write_text(GROUP + SLOW_DISK)
     cluster.start("--home", cluster.home).on_leader(TABLE)
     cluster.on_leader("database('dfs://d', VALUE, 1..2).createTable(table(1 as a), `t).append!(table(7 as a)); 0")
     cluster.on_leader("insert into trades values (0..149999); checkpointStreamingRaft(11)")
@@ -344,7 +349,7 @@ def test_rows_outlive_the_process(cluster: Cluster, tmp_path: Path) -> None:
 def test_the_sample_home_opens_whole(cluster: Cluster) -> None:
     with tarfile.open(SAMPLE / "home.tar.gz") as archive:
         archive.extractall(cluster.home)
-    cluster.configuration.write_text((SAMPLE / "cluster.cfg").read_text())
+    cluster.configuration.write_text((SAMPLE / "cluster.cfg").read_text() + SLOW_DISK)
     cluster.start("--home", cluster.home)
     for node in NODES:
         client = cluster.client(node)
@@ -357,8 +362,9 @@ def test_the_sample_home_opens_whole(cluster: Cluster) -> None:
 
 
 def test_accounts_hold_on_all_ports(cluster: Cluster, tmp_path: Path) -> None:
+    cluster.configuration.write_text(GROUP + SLOW_DISK)
     (tmp_path / "password").write_text("correct horse\n")
-    cluster.start("--password-file", tmp_path / "password", "--home", cluster.home, "--time-limit", "20")
+    cluster.start("--password-file", tmp_path / "password", "--home", cluster.home)
 
     def log_in(node: str, user: str, password: str) -> Client:
         client = cluster.client(node)
