@@ -32,8 +32,6 @@ package struct ConsolePage: Sendable {
     self.makeDialogue = makeDialogue
   }
 
-  func serves(_ path: String) -> Bool { path == Self.socketPath || files[path] != nil }
-
   /// - Returns: nil for a path that is not the console's.
   func screen(
     _ request: HTTPRequest, _ client: ServerClient, _ server: WorkspaceServer, _ channel: any Channel
@@ -53,13 +51,5 @@ package struct ConsolePage: Sendable {
     // A browser would keep connections that never log in, and the server allows few of those.
     response.closes = server.site.logins.areRequired
     return .answer(response)
-  }
-}
-
-extension HTTPRequest {
-  /// The values of `Origin` that name another host or port than `Host` does.
-  var foreignOrigins: [String] {
-    let own = header("host").map { ["http://" + $0, "https://" + $0] } ?? []
-    return head.headers["origin"].filter { !own.contains($0) }
   }
 }

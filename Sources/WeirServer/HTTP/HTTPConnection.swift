@@ -119,8 +119,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     self.request = request
     gate.idleSlot = nil
     slot.noteProgress()
-    let origins = responder.servesPage(at: request.path) ? request.foreignOrigins : request.head.headers["origin"]
-    try resources.browsers.check(origins: origins, hosts: request.head.headers["host"])
+    try resources.browsers.check(origins: request.head.headers["origin"], hosts: request.head.headers["host"])
     let isPreflight = request.head.method == .OPTIONS && request.header("origin") != nil
     let screening = isPreflight ? .answer(Self.preflight(request)) : responder.screen(request)
     phase = .reading(screening)

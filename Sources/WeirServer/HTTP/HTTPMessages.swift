@@ -89,15 +89,12 @@ package protocol HTTPResponder: Sendable {
   func response(for refusal: ServerRefusal) -> HTTPResponse
   /// Runs on the event loop when the connection has closed, perhaps while `respond` runs.
   func connectionDidClose()
-  /// Whether a path belongs to a page of this port, which may ask for it from its own origin.
-  func servesPage(at path: String) -> Bool
 }
 
 extension HTTPResponder {
   package func screen(_ request: HTTPRequest) -> HTTPScreening { .accept }
   package func respond(to request: HTTPRequest) -> HTTPResponse { HTTPResponse(status: 404) }
   package func connectionDidClose() {}
-  package func servesPage(at path: String) -> Bool { false }
 
   package func response(for refusal: ServerRefusal) -> HTTPResponse {
     HTTPResponse(status: refusal.status, contentType: HTTPResponse.text, body: Array((refusal.message + "\n").utf8))

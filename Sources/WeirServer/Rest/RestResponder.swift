@@ -64,8 +64,6 @@ final class RestResponder: HTTPResponder {
     (self.port, self.channel, client) = (port, channel, slot.map { ServerClient(channel, $0) })
   }
 
-  func servesPage(at path: String) -> Bool { port.server.console?.serves(path) == true }
-
   func screen(_ request: HTTPRequest) -> HTTPScreening {
     if let client, let screening = port.server.console?.screen(request, client, port.server, channel) {
       return screening
