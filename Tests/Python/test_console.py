@@ -4,6 +4,7 @@ import json
 import re
 import subprocess
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -93,7 +94,7 @@ def test_the_page_is_small_complete_and_closed_to_others(server: Server) -> None
     assert server.request("/console/../password", method="GET").status == 404
 
 
-def test_ui_prints_the_address(tmp_path: Any) -> None:
+def test_ui_prints_the_address(tmp_path: Path) -> None:
     command = [BINARY, "ui", "--home", tmp_path, "--port", "0", "--rest-port", "0"]
     with subprocess.Popen(command, text=True, stdout=subprocess.PIPE) as process:
         assert process.stdout
@@ -141,7 +142,7 @@ def test_other_requests_go_on_while_a_script_runs(connect: Connect) -> None:
 def test_logins_rights_and_files_are_the_servers(server: Server, connect: Connect) -> None:
     (server.directory / "private.dos").write_text("def hidden() { return 1 }")
     server.start(password="a secret")
-    admin, user = connect(), connect()
+    admin = connect()
     for action in ["run", "watch", "catalog", "language", "statements", "page", "csv"]:
         assert admin.refusal(action, script="1", text="1") == "Login is required."
     assert "incorrect" in admin.refusal("login", user="admin", password="123456")
@@ -159,6 +160,7 @@ def test_logins_rights_and_files_are_the_servers(server: Server, connect: Connec
     assert json.dumps(admin.ask("catalog")["groups"]).count('closed", "kind"') == 4
     assert len(admin.topology()) == 5
 
+    user = connect()
     user.ask("login", user="ann", password="password1")
     catalog = user.ask("catalog")
     assert "closed" not in json.dumps(catalog["groups"]) and catalog["failures"] == []
@@ -203,3 +205,19 @@ def test_the_topology_follows_rows_through_handlers_engines_and_streams(connect:
     assert nodes["engine:summing"]["lateRows"] == 1
     failing = nodes["subscription:ticks/toCopies"]
     assert failing["failedRows"] == 4 and "no luck" in failing["lastError"]
+
+
+def test_the_catalog_has_scripts_for_wide_and_search_tables(server: Server, connect: Connect) -> None:
+    folder = Path(__file__).parents[2] / "examples/search_cluster"
+    (server.directory / "start.dos").write_text(f"""
+        putRow(createWideTable("i", "broad", ["k"], [STRING]), "key", dict(["c"], [77]))
+        hape("start havenask", "{folder}")
+        hape("create table -t articles -p 2 -s '{folder}/articles.json'")
+        searchSql("insert into articles (id, title, hits) values (1, 'river', 77)")""")
+    server.start("start.dos")
+    page = connect()
+    tables = [table for group in page.ask("catalog")["groups"] for table in group["tables"]]
+    assert [table["name"] for table in tables] == ["i.broad", "articles"]
+    for table in tables:
+        assert "77" in page.run(table["firstRows"])[0]["rows"][0]
+        assert page.run(table["counting"])[0]["rows"] == [["1"]]

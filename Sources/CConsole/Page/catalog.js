@@ -4,6 +4,7 @@ import { byId, compact, counted, html } from "./dom.js";
 
 export class Catalog {
   #content = null;
+  #isSlow = false;
   /** The sources of the tables whose columns are shown. */
   #opened = new Set();
   /** The columns and row counts that a query has found, by source. */
@@ -17,12 +18,22 @@ export class Catalog {
     byId("catalog").addEventListener("keydown", (event) => this.#press(event));
   }
 
+  /** Follows a script. A catalog that takes long would hold up the next script, so only its button reads it again. */
+  update() {
+    if (!this.#isSlow) this.load();
+    else byId("catalog-reload").classList.add("due");
+  }
+
   async load() {
+    const start = performance.now();
+    byId("catalog-reload").classList.remove("due");
     try {
       this.#content = await this.connection.request("catalog");
     } catch (error) {
       return byId("catalog").replaceChildren(html("p", { class: "bad" }, error.message));
     }
+    const isLarge = this.#content.groups.some(({ tables, count }) => count > tables.length);
+    this.#isSlow = isLarge && performance.now() - start > 1000;
     this.#draw();
     this.onLoad(this.#content);
   }
@@ -40,22 +51,38 @@ export class Catalog {
     const { groups, variables, functions, failures } = this.#content;
     const word = byId("catalog-filter").value.toLowerCase();
     const matches = (name) => name.toLowerCase().includes(word);
-    const section = (name, items, note) => items.length > 0 && [html("h2", { title: name }, name), html("ul", {}, items), note];
+    const section = (name, items, note) =>
+      items.length > 0 && [html("h2", { title: name }, name), html("ul", {}, items), note];
     const sources = new Set(groups.flatMap(({ tables }) => tables.map(({ source }) => source)));
     const nodes = [
       ...groups.map(({ name, tables, count }) => {
-        const found = tables.filter((table) => matches(`${name}.${table.name}`) || table.columns.some((column) => matches(column.name)));
+        const found = tables.filter(
+          (table) => matches(`${name}.${table.name}`) || table.columns.some((column) => matches(column.name)),
+        );
         const rest = count > tables.length && html("p", {}, `and ${counted(count - tables.length, "more table")}`);
-        return section(name, found.map((table) => this.#table(table)), rest);
+        return section(
+          name,
+          found.map((table) => this.#table(table)),
+          rest,
+        );
       }),
-      section("Variables", variables.filter(({ name }) => !sources.has(name) && matches(name)).map((variable) => this.#variable(variable))),
-      section("Functions", functions.filter(matches).map((signature) => this.#function(signature))),
+      section(
+        "Variables",
+        variables.filter(({ name }) => !sources.has(name) && matches(name)).map((variable) => this.#variable(variable)),
+      ),
+      section(
+        "Functions",
+        functions.filter(matches).map((signature) => this.#function(signature)),
+      ),
       failures.map((text) => html("p", { class: "bad" }, text)),
-    ].flat().filter(Boolean);
+    ]
+      .flat()
+      .filter(Boolean);
     const focused = document.activeElement?.dataset?.key;
     const nothing = html("p", {}, word ? "Nothing has this name." : "Your tables and variables will be listed here.");
     byId("catalog").replaceChildren(...(nodes.length ? nodes : [nothing]));
-    if (focused) [...byId("catalog").querySelectorAll("button")].find(({ dataset }) => dataset.key === focused)?.focus();
+    if (focused)
+      [...byId("catalog").querySelectorAll("button")].find(({ dataset }) => dataset.key === focused)?.focus();
   }
 
   #entry(key, attributes, name, note) {
@@ -70,20 +97,29 @@ export class Catalog {
       this.#draw();
     };
     const title = rowCount === undefined ? kind : `${kind}, ${counted(rowCount, "row")}`;
-    const attributes = { class: /stream/i.test(kind) ? "table flowing" : "table", title, click, "aria-expanded": String(isOpen) };
+    const attributes = {
+      class: /stream/i.test(kind) ? "table flowing" : "table",
+      title,
+      click,
+      "aria-expanded": String(isOpen),
+    };
     const column = (column) =>
-      html("li", {}, this.#entry(`${source} ${column.name}`, { click: () => this.insert(column.name) }, column.name, column.type));
+      html(
+        "li",
+        {},
+        this.#entry(`${source} ${column.name}`, { click: () => this.insert(column.name) }, column.name, column.type),
+      );
     const button = this.#entry(source, attributes, name, rowCount === undefined ? "" : compact(rowCount));
     return html("li", {}, button, isOpen && html("ul", {}, html("li", { class: "kind" }, title), columns.map(column)));
   }
 
-  /** Shows the first rows. The columns and the size of a wide table come from queries. */
-  async #open({ source, rowCount }) {
+  /** Shows the first rows. The columns and the size of a wide or search table come from queries. */
+  async #open({ source, firstRows, counting }) {
     this.#opened.add(source);
-    const output = await this.show(`select * from ${source} limit 1000`);
-    if (rowCount !== undefined || !output?.columns) return;
+    const output = await this.show(firstRows);
+    if (!counting || !output?.columns) return;
     try {
-      const [count] = await this.connection.watch(`select count(*) as n from ${source}`);
+      const [count] = await this.connection.watch(counting);
       this.#queried.set(source, { columns: output.columns, rowCount: Number(count.n) });
       this.#draw();
     } catch (error) {
@@ -92,8 +128,12 @@ export class Catalog {
   }
 
   #variable({ name, kind, size }) {
-    const note = [kind.replace(/ (?:scalar|vector)$/, ""), size && `[${size}]`].join("");
-    return html("li", {}, this.#entry(name, { class: "variable", title: kind, click: () => this.show(name) }, name, note));
+    const note = [kind.replace(/ (?:scalar|vector|systemObject)$/, ""), size && `[${size}]`].join("");
+    return html(
+      "li",
+      {},
+      this.#entry(name, { class: "variable", title: kind, click: () => this.show(name) }, name, note),
+    );
   }
 
   #function(signature) {

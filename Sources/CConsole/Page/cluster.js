@@ -23,7 +23,11 @@ export class Cluster {
     this.timeline = html("div", { class: "timeline" });
     this.failure = html("p", { class: "bad", role: "alert" });
     // The timeline goes on behind the other views.
-    this.update = poll(400, () => isReady() && (!element.hidden || this.#nodes.length > 0), () => this.#update());
+    this.update = poll(
+      400,
+      () => isReady() && (!element.hidden || this.#nodes.length > 0),
+      () => this.#update(),
+    );
   }
 
   /** Forgets the cluster of a server that may have been restarted. */
@@ -52,7 +56,11 @@ export class Cluster {
     const shape = this.#nodes.map(({ node }) => node).join();
     if (shape !== this.#shape) this.#build();
     this.#shape = shape;
-    for (const node of this.#nodes) this.#fill(node, servers.filter((server) => server.node === node.node));
+    for (const node of this.#nodes)
+      this.#fill(
+        node,
+        servers.filter((server) => server.node === node.node),
+      );
     this.#record(servers);
     if (!this.element.hidden) this.#drawTimeline();
   }
@@ -66,9 +74,11 @@ export class Cluster {
     this.#nodes = [];
     if (this.#shape === reason) return;
     this.#shape = reason;
-    if (!/no cluster/i.test(reason)) return this.element.replaceChildren(emptyView("The cluster cannot be read", reason));
+    if (!/no cluster/i.test(reason))
+      return this.element.replaceChildren(emptyView("The cluster cannot be read", reason));
     this.reset();
-    const text = "Start the server with --cluster FILE, or make a cluster in a script. Then stop its leader, and watch the others take over.";
+    const text =
+      "Start the server with --cluster FILE, or make one in a script. Then stop its leader, and watch the election.";
     this.element.replaceChildren(emptyView("No cluster", text, this.offer));
   }
 
@@ -87,7 +97,9 @@ export class Cluster {
   #toggleCut(name) {
     const names = this.#nodes.map(({ node }) => node);
     const cut = names.filter((other) => this.#cut.has(other) !== (other === name));
-    const parts = [...cut.map((other) => [other]), names.filter((other) => !cut.includes(other))].filter((part) => part.length);
+    const parts = [...cut.map((other) => [other]), names.filter((other) => !cut.includes(other))].filter(
+      (part) => part.length,
+    );
     this.#act(parts.length > 1 ? `partitionNetwork((${parts.map(list)}))` : "healNetwork()", cut);
   }
 
@@ -105,13 +117,20 @@ export class Cluster {
         link: html("button", { click: () => this.#toggleCut(node) }),
       };
       const buttons = html("div", { class: "buttons" }, parts.power, parts.link);
-      return [node, { ...parts, element: html("article", { class: "server", "aria-label": node }, parts.facts, buttons) }];
+      return [
+        node,
+        { ...parts, element: html("article", { class: "server", "aria-label": node }, parts.facts, buttons) },
+      ];
     };
     this.#cards = new Map(this.#nodes.map(card));
     const legend = roles.map((role) => html("span", { class: "key" }, html("i", { class: role }), role));
     const heal = html("button", { class: "quiet", click: () => this.#act("healNetwork()", []) }, "Heal the network");
     this.element.replaceChildren(
-      html("div", { class: "servers" }, [...this.#cards.values()].map(({ element }) => element)),
+      html(
+        "div",
+        { class: "servers" },
+        [...this.#cards.values()].map(({ element }) => element),
+      ),
       this.failure,
       html("div", { class: "legend" }, html("h2", {}, "The last minute"), legend, heal),
       this.timeline,
@@ -122,13 +141,33 @@ export class Cluster {
     const { element, facts, power, link } = this.#cards.get(node);
     const figure = (label, value) => html("span", {}, `${label} `, html("b", {}, grouped(Number(value))));
     const line = ({ group, role, term, commitIndex }) =>
-      html("p", { class: "raft" }, html("span", { class: `role ${roleClass(role)}` }, role), figure("term", term), figure("commit", commitIndex), html("span", {}, `group ${group}`));
-    const title = html("h3", {}, node, html("small", {}, this.#cut.has(node) ? "cut off" : site.replace(/:[^:]*$/, "")));
+      html(
+        "p",
+        { class: "raft" },
+        html("span", { class: `role ${roleClass(role)}` }, role),
+        figure("term", term),
+        figure("commit", commitIndex),
+        html("span", {}, `group ${group}`),
+      );
+    const title = html(
+      "h3",
+      {},
+      node,
+      html("small", {}, this.#cut.has(node) ? "cut off" : site.replace(/:[^:]*$/, "")),
+    );
     facts.replaceChildren(title, ...(servers.length ? servers.map(line) : [html("p", { class: "raft" }, state)]));
     element.classList.toggle("cut", this.#cut.has(node));
-    element.classList.toggle("leads", servers.some(({ role }) => role === "leader"));
-    const labels = [{ running: "Stop", paused: "Resume" }[state] ?? "Start", this.#cut.has(node) ? "Reconnect" : "Cut off"];
-    [power, link].forEach((button, index) => button.textContent === labels[index] || (button.textContent = labels[index]));
+    element.classList.toggle(
+      "leads",
+      servers.some(({ role }) => role === "leader"),
+    );
+    const labels = [
+      { running: "Stop", paused: "Resume" }[state] ?? "Start",
+      this.#cut.has(node) ? "Reconnect" : "Cut off",
+    ];
+    [power, link].forEach((button, index) => {
+      if (button.textContent !== labels[index]) button.textContent = labels[index];
+    });
   }
 
   #record(servers) {
@@ -154,8 +193,14 @@ export class Cluster {
     const lanes = [...this.#periods].map(([label, periods], index) => {
       const y = index * laneHeight;
       const bar = ({ role, term, from, to }) => [
-        svg("rect", { class: roleClass(role), x: x(from), y, width: Math.max(1, x(to) - x(from) - 1), height: 20, rx: 3 }, svg("title", {}, `${role}, term ${term}`)),
-        role === "leader" && x(to) - x(from) > 56 && svg("text", { class: "term", x: x(from) + 6, y: y + 14 }, `term ${term}`),
+        svg(
+          "rect",
+          { class: roleClass(role), x: x(from), y, width: Math.max(1, x(to) - x(from) - 1), height: 20, rx: 3 },
+          svg("title", {}, `${role}, term ${term}`),
+        ),
+        role === "leader" &&
+          x(to) - x(from) > 56 &&
+          svg("text", { class: "term", x: x(from) + 6, y: y + 14 }, `term ${term}`),
       ];
       const ground = svg("rect", { class: "ground", x: left, y, width: width - left, height: 20, rx: 3 });
       return svg("g", {}, svg("text", { x: 0, y: y + 14 }, label), ground, periods.map(bar));
@@ -164,7 +209,12 @@ export class Cluster {
       const anchor = age === 0 ? "end" : age === timelineSeconds ? "start" : "middle";
       return svg("text", { x: x(now - age), y: bottom + 10, "text-anchor": anchor }, age ? `−${age} s` : "now");
     };
-    const attributes = { width, height: bottom + 16, role: "img", "aria-label": "The roles of the nodes in the last minute" };
+    const attributes = {
+      width,
+      height: bottom + 16,
+      role: "img",
+      "aria-label": "The roles of the nodes in the last minute",
+    };
     this.timeline.replaceChildren(svg("svg", attributes, lanes, [60, 45, 30, 15, 0].map(tick)));
   }
 }

@@ -20,7 +20,7 @@ export const svg = (tag, attributes = {}, ...children) =>
 export const clamp = (value, least, most) => Math.max(least, Math.min(most, value));
 export const grouped = (number) => number.toLocaleString("en-US");
 export const counted = (number, noun) => `${grouped(number)} ${noun}${number === 1 ? "" : "s"}`;
-export const compact = new Intl.NumberFormat("en-US", { notation: "compact", maximumFractionDigits: 1 }).format;
+export const compact = new Intl.NumberFormat("en-US", { notation: "compact", maximumSignificantDigits: 3 }).format;
 
 /** The text of a view that has nothing to show. */
 export const emptyView = (title, text, ...more) =>
@@ -51,7 +51,7 @@ export const stored = {
   },
 };
 
-/** Calls `step` again and again while `isWanted()` and the page is visible. Returns a function that calls it at once. */
+/** Calls `step` again and again while `isWanted()` and the page is visible. Returns a function for an early call. */
 export function poll(milliseconds, isWanted, step) {
   let isRunning = false;
   async function tick() {

@@ -108,7 +108,9 @@ export class Grid {
 
   #press(event) {
     const page = this.#visibleCount;
-    const step = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, End: Infinity, Home: -Infinity }[event.key];
+    const step = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, End: Infinity, Home: -Infinity }[
+      event.key
+    ];
     if (!step) return;
     event.preventDefault();
     this.#moveTo(this.#first + step);
@@ -133,12 +135,21 @@ export class Grid {
     const missing = numbers.find((_, index) => !rows[index]);
     if (missing !== undefined) this.#fetch(Math.floor(missing / pageRows));
     const cell = (text, index) => {
-      this.widths[index] = clamp(letters(text ?? ""), this.widths[index], Math.max(this.widths[index], columnLettersMax));
+      this.widths[index] = clamp(
+        letters(text ?? ""),
+        this.widths[index],
+        Math.max(this.widths[index], columnLettersMax),
+      );
       const classes = `${columns[index].isNumeric ? "numeric" : ""} ${text === null ? "null" : ""}`;
       return html("td", { class: classes, title: text?.length > columnLettersMax / 2 && text }, text);
     };
     const line = (number, index) =>
-      html("tr", { "aria-rowindex": number + 2 }, html("td", { class: "index" }, grouped(number + 1)), (rows[index] ?? columns.map(() => "")).map(cell));
+      html(
+        "tr",
+        { "aria-rowindex": number + 2 },
+        html("td", { class: "index" }, grouped(number + 1)),
+        (rows[index] ?? columns.map(() => "")).map(cell),
+      );
     // The old rows stay until the new ones have come, which does not flicker.
     const isWaiting = missing !== undefined && this.body.children.length === numbers.length && !this.#failure;
     this.table.setAttribute("aria-busy", missing !== undefined && !this.#failure);

@@ -37,7 +37,10 @@ function helpNodes(markdown) {
   return markdown.split(/^```.*$/m).flatMap((part, index) => {
     if (index % 2) return [html("pre", {}, coloured(part.trim()))];
     const words = (text) => text.split("`").map((piece, at) => (at % 2 ? html("code", {}, piece) : piece));
-    return part.split("\n\n").filter((text) => text.trim()).map((text) => html("p", {}, words(text)));
+    return part
+      .split("\n\n")
+      .filter((text) => text.trim())
+      .map((text) => html("p", {}, words(text)));
   });
 }
 
@@ -70,9 +73,12 @@ export class Language {
       byId("hover").hidden = true;
       if (!event.buttons) this.#later("hover", 400, () => this.#hover(editor.offsetAt(event.clientX, event.clientY)));
     });
+    addEventListener("resize", () => this.close());
     area.addEventListener("mouseleave", () => clearTimeout(this.#timers.hover));
-    for (const name of ["blur", "mousedown", "wheel"]) area.addEventListener(name, () => this.close(), { passive: true });
-    for (const name of ["keyup", "click"]) area.addEventListener(name, () => this.#later("hint", 120, () => this.#hint()));
+    for (const name of ["blur", "mousedown", "wheel"])
+      area.addEventListener(name, () => this.close(), { passive: true });
+    for (const name of ["keyup", "click"])
+      area.addEventListener(name, () => this.#later("hint", 120, () => this.#hint()));
   }
 
   start() {
@@ -140,7 +146,10 @@ export class Language {
         message,
       }));
     // The word that is being completed is not wrong yet.
-    this.editor.mark("language", marks.filter(({ to }) => !this.#isCompleting || to !== this.editor.cursor));
+    this.editor.mark(
+      "language",
+      marks.filter(({ to }) => !this.#isCompleting || to !== this.editor.cursor),
+    );
     this.#later("hint", 0, () => this.#hint());
   }
 
@@ -152,7 +161,8 @@ export class Language {
     const before = this.editor.text.slice(Math.max(0, this.editor.cursor - 64), this.editor.cursor);
     const isTyped = event.inputType === "insertText" && event.data?.length === 1;
     const isWanted = isTyped || (this.#menu && event.inputType === "deleteContentBackward");
-    if (!isWanted || !/(?<![\p{L}\d_])\p{L}[\p{L}\d_]*(?:[\p{L}\d_]|\.|::)$|\p{L}\.\p{L}?$/u.test(before)) return this.close();
+    if (!isWanted || !/(?<![\p{L}\d_])\p{L}[\p{L}\d_]*(?:[\p{L}\d_]|\.|::)$|\p{L}\.\p{L}?$/u.test(before))
+      return this.close();
     this.#later("complete", 40, () => this.#complete(false));
   }
 
@@ -191,7 +201,9 @@ export class Language {
     const list = await this.#ask("textDocument/completion", this.#at(cursor));
     if (turn !== this.#turn || !list) return;
     const word = this.editor.text.slice(Math.max(0, cursor - 256), cursor).match(/[\p{L}\d_]*$/u)[0];
-    const items = list.items.sort((a, b) => (b.label === word) - (a.label === word) || (a.sortText < b.sortText ? -1 : 1));
+    const items = list.items.sort(
+      (a, b) => (b.label === word) - (a.label === word) || (a.sortText < b.sortText ? -1 : 1),
+    );
     if (!items.length || (!isAsked && items.length === 1 && items[0].label === word)) return this.close();
     this.#menu = { items: items.slice(0, itemsMax), from: cursor - word.length };
     const option = (item, index) => {
@@ -218,7 +230,9 @@ export class Language {
     const item = await this.#ask("completionItem/resolve", menu.items[index]);
     if (this.#menu !== menu || menu.index !== index || !item) return;
     const heading = item.detail ? [html("pre", {}, coloured(item.detail))] : [];
-    byId("completion").querySelector(".help").replaceChildren(...heading, ...helpNodes(item.documentation?.value ?? ""));
+    byId("completion")
+      .querySelector(".help")
+      .replaceChildren(...heading, ...helpNodes(item.documentation?.value ?? ""));
     showAt(byId("completion"), this.editor.pointBelow(menu.from));
   }
 
@@ -234,8 +248,13 @@ export class Language {
     if (offset === null || this.#menu) return;
     const turn = this.#turn;
     const help = await this.#ask("textDocument/hover", this.#at(offset));
-    const messages = new Set(this.editor.marks.filter(({ from, to }) => from <= offset && offset <= to).map((mark) => mark.message));
-    const nodes = [...[...messages].map((text) => html("p", { class: "bad" }, text)), ...helpNodes(help?.contents.value ?? "")];
+    const messages = new Set(
+      this.editor.marks.filter(({ from, to }) => from <= offset && offset <= to).map((mark) => mark.message),
+    );
+    const nodes = [
+      ...[...messages].map((text) => html("p", { class: "bad" }, text)),
+      ...helpNodes(help?.contents.value ?? ""),
+    ];
     if (turn !== this.#turn || !nodes.length) return;
     byId("hover").replaceChildren(...nodes);
     showAt(byId("hover"), this.editor.pointBelow(offset));
@@ -262,7 +281,9 @@ export class Language {
       });
       const from = starts[help.activeParameter] ?? 0;
       const to = from + (parameters[help.activeParameter]?.label.length ?? 0);
-      byId("hint").replaceChildren(html("code", {}, label.slice(0, from), html("b", {}, label.slice(from, to)), label.slice(to)));
+      byId("hint").replaceChildren(
+        html("code", {}, label.slice(0, from), html("b", {}, label.slice(from, to)), label.slice(to)),
+      );
     } else if (mark) {
       const text = `Line ${lineOf(mark.from) + 1}: ${mark.message}`;
       byId("hint").replaceChildren(html("span", { class: mark.kind === "error" ? "bad" : "warn", title: text }, text));

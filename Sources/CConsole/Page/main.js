@@ -130,7 +130,8 @@ function setProgress(text) {
   byId("progress").textContent = text;
 }
 
-const duration = (milliseconds) => (milliseconds < 1000 ? `${Math.round(milliseconds)} ms` : `${(milliseconds / 1000).toFixed(1)} s`);
+const duration = (milliseconds) =>
+  milliseconds < 1000 ? `${Math.round(milliseconds)} ms` : `${(milliseconds / 1000).toFixed(1)} s`;
 
 /** The offset of a line and column of an error, which count from 1 and in Unicode scalars. */
 function offsetOf(line, column) {
@@ -141,7 +142,12 @@ function offsetOf(line, column) {
 function showErrors(errors, isInEditor) {
   const marks = errors.map((error) => {
     const range = isInEditor && error.range;
-    const mark = range && { from: offsetOf(range[0], range[1]), to: offsetOf(range[2], range[3]), kind: "error", message: error.message };
+    const mark = range && {
+      from: offsetOf(range[0], range[1]),
+      to: offsetOf(range[2], range[3]),
+      kind: "error",
+      message: error.message,
+    };
     results.addError(error, mark && (() => editor.select(mark.from, mark.to)));
     return error.kind !== "interrupted" && mark;
   });
@@ -152,9 +158,12 @@ function showErrors(errors, isInEditor) {
 async function execute(script, linesBefore, isRefresh) {
   const [start, text] = [performance.now(), editor.text];
   let last = {};
-  const timer = setInterval(() => isRefresh || setProgress(`Running for ${duration(performance.now() - start)}`), 500);
+  const timer = setInterval(() => {
+    setProgress(`Running for ${duration(performance.now() - start)}`);
+    byId("cancel").disabled = false;
+  }, 500);
   results.begin(isRefresh);
-  byId("cancel").disabled = false;
+  byId("cancel").disabled = isRefresh;
   try {
     noteUser(await connection.request("run", { script, linesBefore }, (output) => results.add((last = output))));
     results.end();
@@ -183,7 +192,7 @@ async function run(script, linesBefore = undefined) {
   const last = await state.running;
   state.lastScript = script;
   byId("refresh").hidden = !last || !results.endsWithValue;
-  if (state.isReady) catalog.load();
+  if (state.isReady) catalog.update();
   return last;
 }
 
@@ -201,29 +210,31 @@ function statementsOf(text) {
   return connection.request("statements", { text }).catch(() => null);
 }
 
-/** The lines `[first, last]`, from 0, of the groups of statements that share no line; null after a syntax error. */
-async function statementLines(text) {
-  const ranges = await statementsOf(text);
+/**
+ * The lines `[first, last]` of the statement at a line or before it, within lines `start` to `end`; null after a
+ * syntax error. Statements that share a line count as one.
+ */
+async function statementAt(line, start, end) {
+  const statements = await statementsOf(editor.text.slice(editor.lineStart(start), editor.lineEnd(end)));
   const groups = [];
-  for (const [first, , last] of ranges ?? []) {
-    if (groups.at(-1)?.[1] >= first - 1) groups.at(-1)[1] = last - 1;
-    else groups.push([first - 1, last - 1]);
+  for (const [first, , last] of statements ?? []) {
+    if (groups.at(-1)?.[1] >= start + first - 1) groups.at(-1)[1] = start + last - 1;
+    else groups.push([start + first - 1, start + last - 1]);
   }
-  return ranges && groups;
+  return statements && (groups.findLast(([first]) => first <= line) ?? groups[0] ?? [line, line]);
 }
 
-/** Runs the selection, or the statement at the cursor or before it. With syntax errors it takes the paragraph. */
+/** Runs the selection, or the statement at the cursor. A syntax error counts only between the nearest empty lines. */
 async function runSelection() {
   const { from, to } = editor.selection;
   if (from < to) return runRange(from, to);
   if (state.running && !state.isRefreshing) return;
   const [text, { line }] = [editor.text, editor.position(from)];
-  const groups = await statementLines(text);
-  if (text !== editor.text) return;
-  let [first, last] = groups?.findLast(([first]) => first <= line) ?? groups?.[0] ?? [line, line];
-  while (!groups && first > 0 && editor.line(first - 1).trim()) first--;
-  while (!groups && editor.line(last + 1).trim()) last++;
-  runRange(editor.lineStart(first), editor.lineEnd(last));
+  let [start, end] = [line, line];
+  while (start > 0 && editor.line(start - 1).trim()) start--;
+  while (editor.line(end + 1).trim()) end++;
+  const [first, last] = (await statementAt(line, 0, Infinity)) ?? (await statementAt(line, start, end)) ?? [start, end];
+  if (text === editor.text) runRange(editor.lineStart(first), editor.lineEnd(last));
 }
 
 const runAll = () => runRange(0, editor.text.length);
@@ -258,7 +269,10 @@ async function refreshLastStatement() {
 function remember(script) {
   if (!script.trim()) return;
   let room = history.lettersMax;
-  const entries = [{ script, time: Date.now() }, ...stored.get("history", []).filter((entry) => entry.script !== script)];
+  const entries = [
+    { script, time: Date.now() },
+    ...stored.get("history", []).filter((entry) => entry.script !== script),
+  ];
   const fits = (entry) => entry.script.length <= room && (room -= entry.script.length) >= 0;
   stored.set("history", entries.filter(fits).slice(0, history.entriesMax));
 }
@@ -280,7 +294,12 @@ async function runExample({ script, view, refreshes }) {
 
 function exampleCards() {
   const card = (example) =>
-    html("button", { click: () => runExample(example) }, html("b", {}, example.title), html("span", {}, example.summary));
+    html(
+      "button",
+      { click: () => runExample(example) },
+      html("b", {}, example.title),
+      html("span", {}, example.summary),
+    );
   return html("div", { class: "examples" }, examples.map(card));
 }
 
@@ -298,19 +317,30 @@ function showList(title, ...nodes) {
 
 function showHistory() {
   const entries = stored.get("history", []);
-  if (!entries.length) return showList("History", html("p", {}, "The scripts that you run are kept here, in this browser."));
+  if (!entries.length)
+    return showList("History", html("p", {}, "The scripts that you run are kept here, in this browser."));
   const item = ({ script, time }) => {
     const start = script.trim().split("\n").slice(0, 3).join("\n").slice(0, 400);
-    return html("button", { click: () => load(script) }, html("small", {}, new Date(time).toLocaleString()), html("pre", {}, coloured(start)));
+    return html(
+      "button",
+      { click: () => load(script) },
+      html("small", {}, new Date(time).toLocaleString()),
+      html("pre", {}, coloured(start)),
+    );
   };
   const items = html("div", { class: "history" }, entries.map(item));
-  const input = ({ target }) => entries.forEach(({ script }, index) => (items.children[index].hidden = !script.includes(target.value)));
+  const input = ({ target }) =>
+    entries.forEach(({ script }, index) => (items.children[index].hidden = !script.includes(target.value)));
   const clear = () => {
     stored.set("history", []);
     showHistory();
   };
   const search = html("input", { type: "search", placeholder: "Search", "aria-label": "Search the history", input });
-  showList("History", html("div", { class: "filter" }, search, html("button", { class: "quiet", click: clear }, "Clear")), items);
+  showList(
+    "History",
+    html("div", { class: "filter" }, search, html("button", { class: "quiet", click: clear }, "Clear")),
+    items,
+  );
 }
 
 function showKeys() {
@@ -329,6 +359,11 @@ function showView(name) {
   document.body.dataset.view = name;
   streams.update();
   cluster.update();
+}
+
+function enterView(name) {
+  showView(name);
+  byId(name).focus();
 }
 
 views.forEach((view, index) => {
@@ -360,7 +395,7 @@ byId("splitter").addEventListener("keydown", (event) => {
 });
 
 const shortcuts = {
-  ...Object.fromEntries(views.map((view, index) => [`Digit${index + 1}`, () => (showView(view), byId(view).focus())])),
+  ...Object.fromEntries(views.map((view, index) => [`Digit${index + 1}`, () => enterView(view)])),
   KeyE: () => editor.area.focus(),
   KeyC: () => byId("catalog-filter").focus(),
   KeyH: showHistory,
@@ -395,6 +430,8 @@ document.addEventListener("selectionchange", () => {
 stored.onFailure = () => setProgress("The browser cannot keep the editor's text.");
 
 setEditorShare(stored.get("editorShare", 28));
-byId("results").append(emptyView("Welcome to Weir", "Write a script above, or start with one of these.", exampleCards()));
+byId("results").append(
+  emptyView("Welcome to Weir", "Write a script above, or start with one of these.", exampleCards()),
+);
 showView("results");
 editor.area.focus();

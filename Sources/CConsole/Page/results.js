@@ -4,7 +4,8 @@ import { counted, download, html, svg } from "./dom.js";
 import { Grid } from "./grid.js";
 
 const shapes = new Set(["svg", "rect", "line", "path", "polyline", "polygon", "circle", "text"]);
-const shapeAttributes = /^(?:[xy][12]?|c[xy]|[rd]|points|width|height|viewBox|transform|text-anchor|font-size|(?:fill|stroke)(?:-\w+)?)$/;
+const shapeAttributes =
+  /^(?:[xy][12]?|c[xy]|[rd]|points|width|height|viewBox|transform|text-anchor|font-size|(?:fill|stroke)(?:-\w+)?)$/;
 /** The parsed document is never shown: `shape` copies its shapes and texts. */
 const chartPolicy = window.trustedTypes?.createPolicy("chart", { createHTML: (text) => text });
 
@@ -21,7 +22,11 @@ function chart(text) {
   const picture = shape(root);
   picture.setAttribute("role", "img");
   picture.setAttribute("aria-label", `Chart: ${picture.querySelector("text")?.textContent ?? ""}`);
-  const save = html("button", { class: "quiet", click: () => download("chart.svg", [text], "image/svg+xml") }, "Save as SVG");
+  const save = html(
+    "button",
+    { class: "quiet", click: () => download("chart.svg", [text], "image/svg+xml") },
+    "Save as SVG",
+  );
   return html("figure", { class: "chart" }, picture, save);
 }
 
@@ -31,7 +36,8 @@ function planSteps(text) {
   if (!/^step +rows +time +memory$/.test(heading.trimEnd())) return null;
   return lines.map((line) => {
     const [, branches, rest] = line.match(/^([│├└─ ]*)([^]*)$/);
-    const [, name, rows, time, memory, note] = rest.match(/^(.*?) {2,}(?:(\d+) +)?([\d.]+) ms +(-?[\d.]+) MB *(.*)$/) ?? [];
+    const [, name, rows, time, memory, note] =
+      rest.match(/^(.*?) {2,}(?:(\d+) +)?([\d.]+) ms +(-?[\d.]+) MB *(.*)$/) ?? [];
     const [title, ...notes] = rest.split(/ {2,}/);
     const step = name === undefined ? { name: title, note: notes.join(" ") } : { name, rows, time, memory, note };
     return { ...step, depth: branches.length / 3, children: [] };
@@ -101,7 +107,8 @@ export class Results {
     this.element.append(node);
     // One scroll for each frame, however many prints come.
     cancelAnimationFrame(this.scrolling);
-    if (!this.#isRefresh) this.scrolling = requestAnimationFrame(() => (this.element.scrollTop = this.element.scrollHeight));
+    if (!this.#isRefresh)
+      this.scrolling = requestAnimationFrame(() => (this.element.scrollTop = this.element.scrollHeight));
   }
 
   add(output) {
@@ -113,7 +120,8 @@ export class Results {
     }
     const steps = planSteps(output.text);
     if (steps) return this.#append(plan(steps));
-    if (output.kind !== "print" || last?.className !== "print") return this.#append(html("pre", { class: output.kind }, output.text));
+    if (output.kind !== "print" || last?.className !== "print")
+      return this.#append(html("pre", { class: output.kind }, output.text));
     last.append(`\n${output.text}`);
     this.#append(last);
   }

@@ -8,7 +8,10 @@ const samplesKept = 30;
 /** The pairs of ids between which rows flow. */
 function edgesOf(nodes) {
   const ids = new Set(nodes.map(({ id }) => id));
-  const pairs = nodes.flatMap(({ id, source, targets }) => [[source, id], ...(targets ?? "").split("\n").map((target) => [id, target])]);
+  const pairs = nodes.flatMap(({ id, source, targets }) => [
+    [source, id],
+    ...(targets ?? "").split("\n").map((target) => [id, target]),
+  ]);
   return pairs.filter(([from, to]) => from !== to && ids.has(from) && ids.has(to));
 }
 
@@ -88,9 +91,11 @@ export class Streams {
     if (shape !== this.#shape) this.#build(nodes, edges);
     this.#shape = shape;
     for (const node of nodes) this.#fill(this.#cards.get(node.id), node);
-    for (const { from, to, line } of this.#lines) line.classList.toggle("flowing", (this.#rate(from) ?? 1) > 0 && (this.#rate(to) ?? 1) > 0);
+    for (const { from, to, line } of this.#lines)
+      line.classList.toggle("flowing", (this.#rate(from) ?? 1) > 0 && (this.#rate(to) ?? 1) > 0);
     const failures = nodes.filter(({ lastError }) => lastError).map(({ name, lastError }) => `${name}: ${lastError}`);
-    if (failures.join("") !== this.errors.textContent) this.errors.replaceChildren(...failures.map((text) => html("li", {}, text)));
+    if (failures.join("") !== this.errors.textContent)
+      this.errors.replaceChildren(...failures.map((text) => html("li", {}, text)));
   }
 
   #sample(nodes) {
@@ -100,9 +105,14 @@ export class Streams {
       // After a pause of the view, or with a new node of the same name, the rates begin again.
       if (!old || count < old.count || time - old.time > 10_000) return [id, { count, time, rates: [] }];
       if (time - old.time < 500) return [id, old];
-      return [id, { count, time, rates: [...old.rates, (1000 * (count - old.count)) / (time - old.time)].slice(-samplesKept) }];
+      return [
+        id,
+        { count, time, rates: [...old.rates, (1000 * (count - old.count)) / (time - old.time)].slice(-samplesKept) },
+      ];
     };
-    this.#samples = new Map(nodes.filter(({ rowCount }) => rowCount !== null).map(sample));
+    // The size of any other table says nothing about the rows that replace others.
+    const isCounted = ({ kind, detail, rowCount }) => rowCount !== null && (kind !== "table" || /stream/i.test(detail));
+    this.#samples = new Map(nodes.filter(isCounted).map(sample));
   }
 
   /** Rows a second; undefined for a node without counts. */
@@ -113,23 +123,32 @@ export class Streams {
 
   #build(nodes, edges) {
     const places = layout(nodes, edges);
-    this.#lines = edges.map(([from, to]) => ({ from, to, line: svg("path", { d: edgePath(places.get(from), places.get(to)) }) }));
+    this.#lines = edges.map(([from, to]) => ({
+      from,
+      to,
+      line: svg("path", { d: edgePath(places.get(from), places.get(to)) }),
+    }));
     this.#cards = new Map(nodes.map((node) => [node.id, this.#card(node, places.get(node.id))]));
     if (!nodes.length) {
-      const text = "Stream tables, subscriptions, engines and CREATE STREAMs appear here, with the rows that flow through them.";
+      const text =
+        "Stream tables, subscriptions, engines and CREATE STREAMs appear here, with the rows that flow through them.";
       return this.element.replaceChildren(emptyView("No streams yet", text, this.offer));
     }
     this.width = Math.max(...[...places.values()].map(({ x }) => x)) + box.width;
     const height = Math.max(...[...places.values()].map(({ y }) => y)) + box.height;
-    const lines = svg("svg", { width: this.width, height, "aria-hidden": "true" }, this.#lines.map(({ line }) => line));
+    const lines = svg(
+      "svg",
+      { width: this.width, height, "aria-hidden": "true" },
+      this.#lines.map(({ line }) => line),
+    );
     this.graph = html("div", { class: "graph" }, lines, [...this.#cards.values()]);
     this.element.replaceChildren(this.graph, this.errors);
     this.#fit();
   }
 
-  /** A graph that is a little too wide is made smaller; a wider one scrolls. */
+  /** The graph takes the width of the view within limits; a wider one scrolls. */
   #fit() {
-    if (this.graph) this.graph.style.zoom = Math.max(0.8, Math.min(1, (this.element.clientWidth - 32) / this.width));
+    if (this.graph) this.graph.style.zoom = Math.max(0.75, Math.min(1.1, (this.element.clientWidth - 48) / this.width));
   }
 
   #card({ kind, name }, { x, y }) {
@@ -146,9 +165,20 @@ export class Streams {
 
   #fill(card, { id, kind, name, detail, rowCount, backlog, lateRows, failedRows, lastError }) {
     const rates = this.#samples.get(id)?.rates;
-    const count = (label, value, tone) => value !== null && html("span", { class: Number(value) > 0 && tone }, `${compact(value)} ${label}`);
-    const rate = rates && html("span", { class: "rate" }, html("b", {}, rates.length ? compact(rates.at(-1)) : "…"), " rows/s");
-    const heading = { subscription: detail === "client" ? "client" : kind, stream: detail === "ready" ? kind : `${detail} stream` }[kind] ?? detail;
+    const count = (label, value, tone) =>
+      value !== null && html("span", { class: Number(value) > 0 && tone }, `${compact(value)} ${label}`);
+    const rate =
+      rates &&
+      html(
+        "span",
+        { class: "rate" },
+        html("b", {}, rates.length ? compact(Math.round(10 * rates.at(-1)) / 10) : "…"),
+        " rows/s",
+      );
+    const heading =
+      { subscription: detail === "client" ? "client" : kind, stream: detail === "ready" ? kind : `${detail} stream` }[
+        kind
+      ] ?? detail;
     const counts = [
       kind === "table" && count("rows", rowCount),
       count("waiting", backlog, "warn"),
@@ -156,11 +186,16 @@ export class Streams {
       count("failed", failedRows, "bad"),
     ];
     card.classList.toggle("failing", Boolean(lastError));
-    card.title = [name, rowCount !== null && `${grouped(Number(rowCount))} rows so far`, lastError].filter(Boolean).join("\n");
-    const label = kind === "subscription" ? name.slice(name.indexOf("/") + 1) || name : name;
+    card.title = [name, rowCount !== null && `${grouped(Number(rowCount))} rows so far`, lastError]
+      .filter(Boolean)
+      .join("\n");
+    // The table of a subscription is the node before it, and the database goes above the name.
+    const [, database, own] = name.match(
+      kind === "table" || kind === "stream" ? /^(?:([^.]*)\.)?([^]*)$/ : /^()(?:[^/]*\/(?=.))?([^]*)$/,
+    );
     card.replaceChildren(
-      html("small", {}, heading),
-      html("strong", {}, label),
+      html("small", {}, database ? `${heading} in ${database}` : heading),
+      html("strong", {}, own),
       html("span", { class: "flow" }, rate, rates && sparkline(rates)),
       html("span", { class: "counts" }, counts),
     );

@@ -6,7 +6,9 @@ const keywords = new Set(
 );
 const types = new Set(
   `bool char short int long float double symbol string blob date month time minute second datetime timestamp nanotime
-  nanotimestamp uuid ipaddr any`.split(/\s+/).map((word) => word.toUpperCase()),
+  nanotimestamp uuid ipaddr any`
+    .split(/\s+/)
+    .map((word) => word.toUpperCase()),
 );
 const constants = /^(?:true|false|null|NULL|LINE|AREA|BAR|COLUMN|PIE|SCATTER|KLINE|VALUE|RANGE|HASH|LIST|COMPO)$/;
 
@@ -29,7 +31,8 @@ export function addKeywords(words) {
 function kindOfWord(word, before, after) {
   if (constants.test(word) || types.has(word)) return "constant";
   const isKeyword = before !== "." && keywords.has(word.toLowerCase());
-  if (after === "(" || after === "{") return isKeyword && /^(?:if|for|while|def|do|try|else|catch)$/.test(word) ? "keyword" : "call";
+  if (after === "(" || after === "{")
+    return isKeyword && /^(?:if|for|while|def|do|try|else|catch)$/.test(word) ? "keyword" : "call";
   return isKeyword ? "keyword" : null;
 }
 

@@ -169,7 +169,7 @@ final class AssistantTools: @unchecked Sendable {
       lines = catalog.failures
       for entry in catalog.groups.flatMap(\.entries) where part.isEmpty || entry.source.contains(part) {
         let columns = entry.table.columns.map { "\($0.name) \($0.type)" }.joined(separator: ", ")
-        let size = entry.isDescribed ? ", \(entry.table.rowCount) rows: \(columns)" : ""
+        let size = entry.isDescribed ? ", \(entry.table.rowCount) rows: \(columns)" : "; see \(entry.query("*"))"
         lines.append("\(entry.source) (\(entry.table.kind))\(size)")
       }
     }

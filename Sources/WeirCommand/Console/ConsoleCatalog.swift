@@ -1,5 +1,6 @@
 import WeirEditor
 import WeirRuntime
+import WeirSearch
 import WeirWide
 
 /// The variables, functions and tables of a session, as the page and an assistant get them.
@@ -10,6 +11,13 @@ struct ConsoleCatalog {
     let source: String
     /// False for a table whose columns and rows only a query tells.
     var isDescribed = true
+    var isSearchTable = false
+
+    /// The script that runs `select` with these items and this ending on the table.
+    func query(_ items: String, _ ending: String = "") -> String {
+      let text = "select \(items) from \(source)\(ending)"
+      return isSearchTable ? "searchSql(\(ConsoleCatalog.literal(text)))" : text
+    }
   }
 
   struct Group {
@@ -36,6 +44,7 @@ struct ConsoleCatalog {
     ]
     do { groups += try inspection.databases().map(Self.group) } catch { note(error) }
     do { groups.append(try Self.wideTables(in: session)) } catch { note(error) }
+    do { groups.append(try Self.searchTables(in: session)) } catch { note(error) }
     groups.removeAll { $0.entries.isEmpty }
   }
 
@@ -61,6 +70,15 @@ struct ConsoleCatalog {
         source: "loadWideTable(\(literal(instance)), \(literal(name)))", isDescribed: false)
     }
     return Group(name: "Wide tables", entries: entries)
+  }
+
+  private static func searchTables(in session: SessionContext) throws -> Group {
+    let entries = try SearchSite.tableNames(in: session).map { name in
+      Entry(
+        table: TableEntry(name: name, kind: "search table", rowCount: 0, columns: []), source: name,
+        isDescribed: false, isSearchTable: true)
+    }
+    return Group(name: "Search tables", entries: entries)
   }
 
   private static func literal(_ text: String) -> String {
@@ -99,6 +117,8 @@ struct ConsoleCatalog {
     return [
       "name": .string(entry.table.name), "kind": .string(entry.table.kind), "source": .string(entry.source),
       "rowCount": entry.isDescribed ? .number(entry.table.rowCount) : nil, "columns": .array(columns),
+      "firstRows": .string(entry.query("*", " limit 1000")),
+      "counting": entry.isDescribed ? nil : .string(entry.query("count(*) as n")),
     ]
   }
 }

@@ -43,6 +43,9 @@ final class ConsoleResults: OutputSink, Sendable {
     try body()
   }
 
+  /// Drops the results. Engines that the session has made keep its output after its end.
+  func clear() { state.withLock { $0.results = [:] } }
+
   /// - Throws: `.value` for a result of an earlier script.
   func result(_ id: Int?) throws -> ConsoleResult {
     guard let id, let result = state.withLock({ $0.results[id] }) else {

@@ -71,8 +71,8 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   func close() {
     remote.close()
     watcher.close()
-    // The last reference may free large tables, which an event loop has no time for.
-    add(to: sessionLane) { withExtendedLifetime(self) {} }
+    // Freeing large tables is too much work for an event loop.
+    add(to: sessionLane) { [self] in results.clear() }
   }
 
   /// A server that stops, or has no thread, ends the connection.

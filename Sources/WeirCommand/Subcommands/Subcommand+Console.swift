@@ -14,6 +14,9 @@ extension CommandLineTool {
     guard !zip(words, words.dropFirst()).contains(where: { $0 == ("--rest-port", "off") }),
       !words.contains("--rest-port=off")
     else { throw UsageError(description: "'ui' needs the port of '--rest-port', which has the page") }
+    if words.contains("--help") || words.contains("-h") {
+      streams.output.write("'weir ui' is 'weir serve', and prints the address of its page for a browser.\n\n")
+    }
     var tool = self
     tool.announcesConsole = true
     // A browser keeps the editor's text for each port, so the usual ports come first. Later options replace these.
