@@ -1,0 +1,254 @@
+"""The console's page in Chromium. `.ci/console` runs these tests."""
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+import console_rig
+import pytest
+from console_rig import Console, Server
+from playwright.sync_api import Browser, Locator, expect
+
+MARKUP = "<img src=x onerror=document.title=1>"
+
+
+@pytest.fixture(scope="session")
+def browser() -> Iterator[Browser]:
+    with console_rig.chromium() as browser:
+        yield browser
+
+
+@pytest.fixture
+def server(tmp_path: Path) -> Iterator[Server]:
+    server = Server(tmp_path)
+    yield server
+    server.stop()
+
+
+@pytest.fixture
+def tab(browser: Browser) -> Iterator[Console]:
+    """A page that is not opened yet. It must end without an error of its scripts or of its security policy."""
+    console = Console(console_rig.new_page(browser))
+    yield console
+    console.page.close()
+    assert console.failures == []
+
+
+@pytest.fixture
+def console(server: Server, tab: Console) -> Console:
+    return tab.open(server.start())
+
+
+def cells(console: Console, row: str = "first") -> Locator:
+    return console.results.locator(f"tbody tr:{row}-child td")
+
+
+def test_one_click_draws_a_chart_and_nothing_comes_from_elsewhere(server: Server, tab: Console) -> None:
+    addresses: list[str] = []
+    tab.page.on("request", lambda request: addresses.append(request.url))
+    tab.open(server.start()).button("Draw a chart").click()
+    expect(tab.results.get_by_role("img", name="Price and its average")).to_be_visible()
+    expect(tab.page.locator(".colours .keyword").first).to_have_text("as")
+    assert addresses and all(address.startswith(server.address) for address in addresses)
+
+
+@pytest.mark.parametrize("title", ["Write TDengine's SQL", "Explain a query", "Watch a stream"])
+def test_an_example_runs_twice_and_has_no_marks(console: Console, title: str) -> None:
+    console.run_example(title)
+    console.run_example(title)
+    console.editor.press("Control+End")
+    console.editor.press_sequentially("nothingHasThisName")
+    expect(console.page.locator(".marks span")).to_have_text(["nothingHasThisName"])
+
+
+def test_runs_the_statement_or_the_selection(console: Console) -> None:
+    console.editor.fill("1 + 1\nselect a * 7 as b\nfrom table(6 as a)\n30 + 3")
+    console.editor.press("ArrowUp")
+    console.editor.press("Control+Enter")
+    expect(cells(console)).to_have_text(["1", "42"])
+    console.editor.press("Control+End")
+    console.editor.press("Shift+ArrowLeft")
+    console.editor.press("Control+Enter")
+    expect(console.results).to_have_text("3")
+    console.editor.fill("1 + * 1\n\n4\n5")
+    console.editor.press("Control+Enter")
+    expect(console.results).to_have_text("5")
+
+
+def test_prints_come_while_a_script_runs_and_escape_cancels_it(console: Console) -> None:
+    console.start('kept = 5; print("begun"); do { sleep(10) } while (true)')
+    expect(console.results).to_have_text("begun")
+    console.editor.press("Escape")
+    console.wait(fails=True)
+    console.run("kept")
+    expect(console.results).to_have_text("5")
+
+
+def test_completion_knows_the_columns_of_earlier_runs(console: Console) -> None:
+    console.run("def made() { return table(1 2 as voltage) }\nmeters = made()")
+    expect(console.page.locator("#catalog")).to_contain_text("meters")
+    console.editor.fill("")
+    console.editor.press_sequentially("select * from meters where volt")
+    expect(console.page.get_by_role("option", name="voltage")).to_be_visible()
+    console.editor.press("Tab")
+    expect(console.editor).to_have_value("select * from meters where voltage")
+    console.editor.press_sequentially(" > mavg(voltage, ")
+    expect(console.page.locator("#hint b")).to_have_text("window")
+    console.editor.fill("cumsum(1 2)")
+    console.editor.press("Home")
+    console.editor.press("F1")
+    expect(console.page.get_by_role("tooltip")).to_contain_text("cumsum(X")
+
+
+def test_an_error_is_marked_where_it_is(console: Console) -> None:
+    console.editor.fill('t = table(1 as a)\nt\nx = "😀"; select missing from t')
+    console.editor.press("Control+Shift+Enter")
+    console.wait(fails=True)
+    console.editor.press("Control+Enter")
+    expect(console.results.locator(".grid")).to_have_count(0)
+    expect(console.page.locator(".marks .error")).to_have_text(["missing"])
+    expect(console.results).to_contain_text("editor:3:")
+
+
+def test_the_grid_scrolls_and_sorts_ten_million_rows(console: Console) -> None:
+    console.run("table(1..10000000 as id)")
+    rows = console.results.get_by_role("group", name="Rows")
+    rows.press("End")
+    expect(cells(console, "last")).to_have_text(["10,000,000", "10000000"])
+    rows.evaluate("element => element.scrollTop = (element.scrollHeight - element.clientHeight) / 2")
+    expect(cells(console).last).to_have_text(re.compile(r"^(4999|5000)\d\d\d$"))
+    for _ in range(2):
+        console.results.get_by_role("button", name="id").click()
+    expect(cells(console)).to_have_text(["1", "10000000"])
+    assert console.results.locator("tr").count() < 40
+
+
+def test_csv_has_the_order_of_the_grid_and_no_formulas(console: Console) -> None:
+    console.run('table(2 1 -3 as n, ["=1+1", "a,b", "@x"] as "=name")')
+    console.results.get_by_role("button", name="n INT").click()
+    with console.page.expect_download() as download:
+        console.button("Save as CSV").click()
+    assert download.value.path().read_text() == "n,'=name\n-3,'@x\n1,\"a,b\"\n2,'=1+1\n"
+
+
+def test_markup_stays_text(console: Console) -> None:
+    console.run(
+        f'm = "{MARKUP}"; t = table([m] as a); t.rename!(`a, m); print(m); m; t; plot([1], [m], m, BAR); throw m',
+        fails=True,
+    )
+    for part in [".print", ".text", "th", "td", ".chart text", ".failure"]:
+        expect(console.results.locator(part).filter(has_text=MARKUP).first).to_be_attached()
+    console.page.locator("#catalog .table").click()
+    expect(console.page.locator("#catalog")).to_contain_text(MARKUP)
+    expect(console.page.locator("img[src=x]")).to_have_count(0)
+    assert console.page.title() == "Weir"
+
+
+def test_explain_is_a_tree(console: Console) -> None:
+    console.run_example("Explain a query")
+    step = console.results.locator("details details details .step", has_text="from shops")
+    expect(step).to_contain_text("750 rows")
+    console.results.locator("summary", has_text="inner join").click()
+    expect(step).to_be_hidden()
+
+
+def test_the_catalog_shows_the_first_rows_of_each_kind_of_table(console: Console) -> None:
+    console.run("""
+        own = table(11 as a)
+        share table(22 as a) as common
+        database("dfs://d", VALUE, 1..2).createPartitionedTable(table(1 as k, 1 as a), `parted, `k)
+            .append!(table(1 as k, 33 as a))
+        putRow(createWideTable("i", "broad", ["k"], [STRING]), "key", dict(["c"], [44]))
+        create database p; create table p.series (ts timestamp, a int); insert into p.series values (now, 55);
+        scalar = 66""")
+    for name, value in [("own", 11), ("common", 22), ("parted", 33), ("broad", 44), ("series", 55), ("scalar", 66)]:
+        entry = console.page.locator("#catalog button[class]", has_text=name)
+        entry.click()
+        expect(console.results).to_contain_text(str(value))
+        console.wait()
+        expect(entry.locator("small")).to_have_text("INT" if name == "scalar" else "1")
+
+
+def test_the_graph_has_rates_and_errors_and_a_chart_refreshes(console: Console) -> None:
+    console.run_example("Watch a stream")
+    for name in ["ticks", "ticks/toBars", "seconds"]:
+        expect(console.page.locator(f'.node[data-name="{name}"] .rate b')).to_have_text(re.compile("^[1-9]"))
+    expect(console.page.locator(".graph path")).to_have_count(5)
+    console.show("Results")
+    chart = console.results.locator(".chart svg")
+    expect(chart).not_to_have_text(chart.text_content() or "")
+    console.run(f'subscribeTable(, `ticks, `broken, -1, def(rows) {{ throw "{MARKUP}" }})')
+    console.show("Streams")
+    expect(console.page.locator(".node.failing")).to_contain_text("broken")
+    expect(console.page.locator(".errors")).to_contain_text(MARKUP)
+
+
+def fail_over(console: Console) -> None:
+    leaders = console.page.locator(".server.leads:not(.cut)")
+    for fault, repair in [("Stop", "Start"), ("Cut off", "Reconnect")]:
+        expect(leaders).to_have_count(1)
+        old = console.page.get_by_role("article", name=leaders.get_attribute("aria-label"))
+        old.get_by_role("button", name=fault).click()
+        expect(old.locator(".role")).not_to_have_text("leader")
+        expect(leaders).to_have_count(1)
+        old.get_by_role("button", name=repair).click()
+        expect(old.locator(".role")).to_have_text("follower")
+    assert console.page.locator(".timeline rect.leader").count() >= 2
+
+
+def test_a_cluster_of_a_script_fails_over(console: Console) -> None:
+    console.show("Cluster")
+    expect(console.page.locator("#cluster")).to_contain_text("No cluster")
+    console.button("Run an example").click()
+    fail_over(console)
+
+
+def test_a_served_cluster_fails_over(server: Server, tab: Console) -> None:
+    (server.directory / "cluster.cfg").write_text("streamingHAMode=raft\nstreamingRaftGroups=11:NODE1:NODE2:NODE3\n")
+    tab.open(server.start("--cluster", "cluster.cfg")).show("Cluster")
+    fail_over(tab)
+
+
+def test_login_restart_and_history(server: Server, tab: Console) -> None:
+    (server.directory / "password").write_text("a secret\n")
+    tab.open(server.start("--password-file", "password"), "not logged in")
+    for password in ["wrong", "a secret"]:
+        tab.page.get_by_label("Password").fill(password)
+        tab.page.keyboard.press("Enter")
+        expect(tab.page.locator("#login p")).to_contain_text("incorrect")
+    tab.expect_status("connected")
+    tab.run("6 * 7")
+    tab.editor.fill("getCurrentSessionAndUser()[1]")
+    server.stop()
+    tab.expect_status("reconnecting")
+    server.start("--password-file", "password")
+    tab.expect_status("connected")
+    tab.editor.press("Control+Enter")
+    expect(tab.results).to_contain_text("admin")
+    tab.page.keyboard.press("Alt+h")
+    tab.page.locator(".history button", has_text="6 * 7").press("Enter")
+    tab.page.reload()
+    expect(tab.editor).to_have_value("6 * 7")
+    assert "secret" not in tab.page.evaluate("JSON.stringify([localStorage, sessionStorage, document.cookie])")
+
+
+def test_the_keyboard_leaves_the_editor(console: Console) -> None:
+    expect(console.editor).to_be_focused()
+    console.page.keyboard.press("Tab")
+    expect(console.editor).to_have_value("    ")
+    for key in ["Escape", "Tab", "Tab", "ArrowRight"]:
+        console.page.keyboard.press(key)
+    expect(console.page.locator("#streams")).to_contain_text("No streams yet")
+    console.page.keyboard.press("Alt+e")
+    expect(console.editor).to_be_focused()
+
+
+def test_the_catalog_has_search_tables(server: Server, tab: Console) -> None:
+    folder = Path(__file__).parents[2] / "examples/search_cluster"
+    (server.directory / "start.dos").write_text(f"""
+        hape("start havenask", "{folder}")
+        hape("create table -t articles -p 2 -s '{folder}/articles.json'")
+        searchSql("insert into articles (id, title, hits) values (1, 'river', 77)")""")
+    tab.open(server.start("start.dos")).button("articles").click()
+    expect(tab.results).to_contain_text("77")
+    expect(tab.page.locator("#catalog")).to_contain_text("search table, 1 row")
