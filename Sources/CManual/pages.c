@@ -89,6 +89,9 @@ static const WeirManualPage pages[] = {
   {"serve", (const unsigned char[]){
 #embed "../../docs/serve.md" suffix(, 0)
   }},
+  {"console", (const unsigned char[]){
+#embed "../../docs/console.md" suffix(, 0)
+  }},
   {"rights", (const unsigned char[]){
 #embed "../../docs/rights.md" suffix(, 0)
   }},
