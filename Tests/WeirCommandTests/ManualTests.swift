@@ -17,7 +17,8 @@ import WeirCommand
   @Test(arguments: [
     (["--js"], "--json"), (["--completions", "f"], "fish"), (["--co"], "--config --completions"), (["-c", "1"], ""),
     (["/usr/inclu"], "/usr/include"), (["a.dos", "/etc/nsswitc"], "/etc/nsswitch.conf"), (["si"], "sim"),
-    (["--home", "/tmp", "sim", "--no"], "--nodes"),
+    (["--home", "/tmp", "sim", "--no"], "--nodes"), (["serve", "--rest"], "--rest-port"),
+    (["test", "a.dos", "--ju"], "--junit"), (["serve", "/etc/nsswitc"], "/etc/nsswitch.conf"),
   ]) func bashOffersWhatFits(words: [String], offered: String) throws {
     guard access("/bin/bash", X_OK) == 0 else { return }
     let line = (["weir"] + words).joined(separator: " ")

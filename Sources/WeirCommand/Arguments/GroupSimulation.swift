@@ -6,7 +6,11 @@ package struct GroupSimulation: Equatable, Sendable {
   static let word = "sim"
   static let usage = "weir sim --seeds N [--from S] [--nodes 3|5] [--time 60s] [--load 100] [--mutant NAME]"
 
-  static let options = ["--seeds", "--from", "--nodes", "--time", "--load", "--mutant"]
+  static let options = [
+    SubcommandOption("--seeds N", "the number of runs"), SubcommandOption("--from S", "the first seed"),
+    SubcommandOption("--nodes N", "the size of the group"), SubcommandOption("--time TIME", "the length of a run"),
+    SubcommandOption("--load N", "appends in a second"), SubcommandOption("--mutant NAME", "a rule to break"),
+  ]
 
   package var seedCount = 100
   package var firstSeed: UInt64 = 1
@@ -20,17 +24,18 @@ package struct GroupSimulation: Equatable, Sendable {
   package init() {}
 
   package init(parsing words: some Sequence<String>) throws(UsageError) {
-    var words = words.makeIterator()
-    while let option = words.next() {
-      guard let value = words.next() else { throw UsageError(description: "usage: \(Self.usage)") }
+    let arguments = try SubcommandArguments(Array(words), of: Self.word, Self.options)
+    guard arguments.operands.isEmpty, !arguments.wantsHelp else {
+      throw UsageError(description: "usage: \(Self.usage)")
+    }
+    for (option, value) in arguments.options.map({ ($0.name, $0.value) }) {
       switch option {
       case "--seeds": seedCount = Int(try Self.number(value, for: option))
       case "--from": firstSeed = try Self.number(value, for: option)
       case "--nodes": serverCount = Int(try Self.number(value, for: option, in: 3...5))
       case "--time": seconds = try Self.seconds(value, for: option)
       case "--load": load = Int(try Self.number(value, for: option, in: 1...10_000))
-      case "--mutant": mutant = try Self.mutant(value)
-      default: throw UsageError(description: "unknown option '\(option)'; usage: \(Self.usage)")
+      default: mutant = try Self.mutant(value)
       }
     }
   }

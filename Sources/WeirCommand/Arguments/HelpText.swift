@@ -10,7 +10,7 @@ package let helpText = """
   usage: \(usageLines.joined(separator: "\n       "))
 
   Runs scripts of tables and streams. Without a script it opens a prompt; where standard input is no terminal,
-  it runs standard input. `weir sim` lets simulated Raft groups run through faults, and tells the seed that breaks one.
+  it runs standard input. `weir sim` lets simulated Raft groups run through faults, and names a seed that violates an invariant.
   `weir datax` runs a DataX job that exports the changes of a wide table.
   \(Subcommand.all.map { "`weir \($0.word)` \($0.summary)" }.joined(separator: "\n"))
 
@@ -21,7 +21,7 @@ package let helpText = """
 
   """
 
-private func helpLines(_ items: [(name: String, summary: String)]) -> String {
+func helpLines(_ items: [(name: String, summary: String)]) -> String {
   let width = items.map(\.name.count).max() ?? 0
   return items.map { "  \($0.name)\(String(repeating: " ", count: width - $0.name.count + 4))\($0.summary)" }.joined(
     separator: "\n")

@@ -26,6 +26,7 @@ package enum ShellCompletions {
       default: false
       }
     }.flatMap(\.names).joined(separator: "|")
+    let subcommands = Subcommand.optionNames.map { "    \($0.word)) options='\($0.names.joined(separator: " "))' ;;" }
     return """
       _weir() {
         local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD-1]} index script=
@@ -35,8 +36,12 @@ package enum ShellCompletions {
             -c|[^-]*|-) script=${COMP_WORDS[index]}; break ;;
           esac
         done
-        if [[ $script == \(GroupSimulation.word) ]]; then
-          COMPREPLY=($(compgen -W "\(GroupSimulation.options.joined(separator: " "))" -- "$word")); return
+        local options=
+        case $script in
+      \(subcommands.joined(separator: "\n"))
+        esac
+        if [[ -n $options && $word == -* ]]; then
+          COMPREPLY=($(compgen -W "$options" -- "$word")); return
         elif [[ -n $script && ( $script != -c || $before != -c ) ]]; then
           COMPREPLY=($(compgen -f -- "$word")); return
         fi
@@ -62,8 +67,14 @@ package enum ShellCompletions {
     let options = CommandOption.all.flatMap { option in
       option.names.map { "  '\($0)[\(option.summary)]\(zshOperand(option.operand))'" }
     }
+    let subcommands = Subcommand.optionNames.map {
+      "  *' \($0.word) '*) if [[ $PREFIX == -* ]]; then compadd -- \($0.names.joined(separator: " ")); else _files; fi; return ;;"
+    }
     return """
       #compdef weir
+      case " ${words[2,CURRENT-1]} " in
+      \(subcommands.joined(separator: "\n"))
+      esac
       _arguments \\
       \(options.joined(separator: " \\\n")) \\
         '1:script:{ compadd \(Subcommand.words); _files -g "*.dos" }' \\
@@ -91,11 +102,11 @@ package enum ShellCompletions {
         separator: " ")
       return "complete -c weir \(names) -d '\(option.summary)'\(fishOperand(option.operand))"
     }
-    let simulation = GroupSimulation.options.map {
-      "complete -c weir -n '__fish_seen_subcommand_from \(GroupSimulation.word)' -x -l \($0.dropFirst(2))"
+    let subcommands = Subcommand.optionNames.flatMap { word, names in
+      names.map { "complete -c weir -n '__fish_seen_subcommand_from \(word)' -l \($0.dropFirst(2))" }
     }
     let scripts = "complete -c weir -k -a '(__fish_complete_suffix .dos) \(Subcommand.words)'"
-    return ([scripts] + options + simulation).joined(separator: "\n") + "\n"
+    return ([scripts] + options + subcommands).joined(separator: "\n") + "\n"
   }
 
   private static func fishOperand(_ operand: CommandOption.Operand) -> String {

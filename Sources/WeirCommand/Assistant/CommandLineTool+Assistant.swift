@@ -2,43 +2,28 @@ import WeirHost
 import WeirRuntime
 import WeirServer
 
+extension Subcommand {
+  static let assistant = Subcommand(
+    word: "mcp", usage: "weir mcp [--allow-files DIR]... [--time-limit SECONDS] [OPTION...]",
+    summary: "lets an assistant run scripts, by the Model Context Protocol; see 'weir mcp --help'.",
+    details: """
+      Serves the Model Context Protocol on standard input and output. Its tools run and check scripts, search the
+      manual, and describe tables.
+      """,
+    options: [
+      SubcommandOption("--allow-files DIR", "let scripts read and write files below DIR; may be repeated (no files)"),
+      SubcommandOption("--time-limit SECONDS", "stop a script after this time (30)"),
+      SubcommandOption("--home DIR", "keep databases in DIR (a temporary directory, removed at the end)"),
+    ] + SubcommandOption.ofScripts
+  ) { tool, arguments throws(UsageError) in try tool.serveAssistant(arguments) }
+}
+
 extension CommandLineTool {
-  private static let assistantHelp = """
-    Usage: weir mcp [OPTION...]
-
-    Serves the Model Context Protocol on standard input and output. Its tools run and check scripts, search the
-    manual, and describe tables.
-
-      --allow-files DIR        let scripts read and write files below DIR; may be repeated (no files)
-      --time-limit SECONDS     stop a script after this time (30)
-      --home DIR               keep databases in DIR (a temporary directory, removed at the end)
-      --read-only, --module-dir DIR, --config FILE    as for a script
-
-    """
-
-  func serveAssistant(_ words: [String]) throws(UsageError) -> ExitCode {
-    var (tool, options, rest) = (self, ServerOptions(), words[...])
-    while let word = rest.popFirst() {
-      let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-      func value() throws(UsageError) -> String {
-        guard let value = parts.count == 2 ? parts[1] : rest.popFirst() else {
-          throw UsageError(description: "'\(word)' needs a value")
-        }
-        return value
-      }
-      switch parts[0] {
-      case "--help", "-h":
-        streams.output.write(Self.assistantHelp)
-        return .success
-      case "--read-only" where parts.count == 1: tool.settings.isReadOnly = true
-      case "--home": tool.settings.home = try value()
-      case "--module-dir": tool.settings.moduleDirectories.append(try value())
-      case "--config": tool.settings.configurationPath = try value()
-      case "--allow-files", "--time-limit":
-        let value = try value()
-        do { try options.set(parts[0], to: value) } catch { throw UsageError(description: "\(error)") }
-      default: throw UsageError(description: "'mcp' does not take '\(word)'")
-      }
+  fileprivate func serveAssistant(_ arguments: SubcommandArguments) throws(UsageError) -> ExitCode {
+    if let word = arguments.operands.first { throw UsageError(description: "'mcp' does not take '\(word)'") }
+    var (tool, options) = (self, ServerOptions())
+    for option in arguments.options where !tool.settings.take(option) {
+      do { try options.set(option.name, to: option.value) } catch { throw UsageError(description: "\(error)") }
     }
     guard !host.isSimulated, settings.clusterPath == nil else {
       throw UsageError(description: "'mcp' runs in real time, without --simulate and --cluster")

@@ -4,7 +4,8 @@ extension Subcommand {
   static let console = [
     Subcommand(
       word: "ui", usage: "weir ui [FILE] [OPTION...]",
-      summary: "is 'weir serve' for the console in a browser: it prints the page's address."
+      summary: "is 'weir serve' for the console in a browser: it prints the page's address.",
+      options: servingOptions + SubcommandOption.ofScripts
     ) { tool, words throws(UsageError) in try tool.serveConsole(words) }
   ]
 }

@@ -7,10 +7,7 @@ extension Subcommand {
       word: "lsp", usage: "weir [--module-dir DIR]... [--portable] lsp",
       summary: "is the language server for editors, on standard input and output.",
       run: { tool, words throws(UsageError) in try tool.serveEditor(words) }),
-    Subcommand(
-      word: "mcp", usage: "weir mcp [--allow-files DIR]... [--time-limit SECONDS] [OPTION...]",
-      summary: "lets an assistant run scripts, by the Model Context Protocol; see 'weir mcp --help'.",
-      run: { tool, words throws(UsageError) in try tool.serveAssistant(words) }),
+    assistant,
   ]
 }
 

@@ -4,59 +4,48 @@ import WeirHost
 import WeirRuntime
 
 extension Subcommand {
-  private static let flinkUsage =
-    "weir flink FILE --input TABLE=PATH.csv... [--output DIR] [--plan | --verify] [--at HOST:PORT] [--flink-home DIR]"
-
-  private static let flinkHelp = """
-    usage: \(flinkUsage)
-
-    Runs FILE for its definitions. Each stream, time-series engine and grouped query that reads an input becomes one
-    job of Apache Flink. Needs Java 17 and `pip install --no-deps apache-flink-libraries`.
-
-      --input TABLE=PATH  the rows of a table: a CSV file with a header, in the order of time
-      --output DIR        writes each result to DIR/NAME/; the default is \(FlinkRequest().output)
-      --plan              prints the Flink SQL and runs nothing; needs no Java
-      --verify            compares each result with Weir's own; a difference gives exit status 1
-      --at HOST:PORT      runs on the cluster with this REST address; DIR must have one path on all its machines
-      --flink-home DIR    the folder of Flink, in the place of the Python package
-
-    """
-
   static let flink = [
     Subcommand(
-      word: "flink", usage: flinkUsage, summary: "runs the windows and grouped queries of a script on Apache Flink."
-    ) { tool, words throws(UsageError) in
-      if words.contains("--help") || words.contains("-h") {
-        tool.streams.output.write(flinkHelp)
-        return .success
-      }
+      word: "flink",
+      usage: "weir flink FILE --input TABLE=PATH.csv... [--output DIR] [--plan | --verify] [--at HOST:PORT] "
+        + "[--flink-home DIR]",
+      summary: "runs the windows and grouped queries of a script on Apache Flink.",
+      details: """
+        Runs FILE for its definitions. Each stream, time-series engine and grouped query that reads an input becomes
+        one job of Apache Flink. Needs Java 17 and `pip install --no-deps apache-flink-libraries`.
+        """,
+      options: [
+        SubcommandOption("--input TABLE=PATH", "the rows of a table: a CSV file with a header, in the order of time"),
+        SubcommandOption("--output DIR", "writes each result to DIR/NAME/; the default is \(FlinkRequest().output)"),
+        SubcommandOption("--plan", "prints the Flink SQL and runs nothing; needs no Java"),
+        SubcommandOption("--verify", "compares each result with Weir's own; a difference gives exit status 1"),
+        SubcommandOption(
+          "--at HOST:PORT", "runs on the cluster with this REST address; DIR must have one path on all its machines"),
+        SubcommandOption("--flink-home DIR", "the folder of Flink, in the place of the Python package"),
+      ]
+    ) { tool, arguments throws(UsageError) in
       guard !tool.host.isSimulated else {
         throw UsageError(description: "'flink' runs in real time, without --simulate")
       }
-      let (script, request) = try FlinkRequest.parse(words)
+      let (script, request) = try FlinkRequest.parse(arguments)
       return tool.runFlink(.file(script), request)
     }
   ]
 }
 
 extension FlinkRequest {
-  fileprivate static func parse(_ words: [String]) throws(UsageError) -> (script: String, request: FlinkRequest) {
-    var (request, rest, scripts, takesInputs) = (FlinkRequest(), words[...], [String](), false)
-    while let word = rest.popFirst() {
-      guard word.hasPrefix("-") else {
-        if takesInputs, word.contains("=") { try request.addInput(word) } else { scripts.append(word) }
-        continue
-      }
-      let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-      let isFlag = ["--plan", "--verify"].contains(word)
-      guard isFlag || ["--input", "--output", "--at", "--flink-home"].contains(parts[0]) else {
-        throw UsageError(description: "unknown option '\(word)' for 'flink'")
-      }
-      guard let value = isFlag ? word : parts.count > 1 ? parts[1] : rest.popFirst(), !value.isEmpty else {
-        throw UsageError(description: "'\(parts[0])' needs a value")
-      }
-      try request.take(parts[0], value)
-      takesInputs = parts[0] == "--input"
+  fileprivate static func parse(
+    _ arguments: SubcommandArguments
+  ) throws(UsageError) -> (script: String, request: FlinkRequest) {
+    var (request, scripts) = (FlinkRequest(), [String]())
+    for option in arguments.options {
+      let isFlag = option.name == "--plan" || option.name == "--verify"
+      try request.take(option.name, isFlag ? "" : try option.nonemptyValue())
+    }
+    for (place, word) in arguments.operands.enumerated() {
+      // One `--input` may be followed by several tables.
+      let followsInput = arguments.options.last { $0.place <= place }?.name == "--input"
+      if followsInput, word.contains("=") { try request.addInput(word) } else { scripts.append(word) }
     }
     guard scripts.count == 1 else { throw UsageError(description: "'flink' needs one script") }
     guard !request.inputs.isEmpty else { throw UsageError(description: "'flink' needs '--input TABLE=PATH.csv'") }

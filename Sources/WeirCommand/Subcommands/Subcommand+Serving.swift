@@ -10,8 +10,29 @@ extension Subcommand {
   static let serving = [
     Subcommand(
       word: "serve", usage: "weir serve [FILE] [--port N|off] [--rest-port N|off] [OPTION...]",
-      summary: "serves the clients of DolphinDB and TDengine; see 'weir serve --help'."
-    ) { tool, words throws(UsageError) in try tool.serve(words) }
+      summary: "serves the clients of DolphinDB and TDengine; see 'weir serve --help'.",
+      details: "Runs FILE, then serves the clients of DolphinDB and TDengine until SIGTERM or Ctrl-C.",
+      options: servingOptions + SubcommandOption.ofScripts
+    ) { tool, arguments throws(UsageError) in try tool.serve(arguments) }
+  ]
+
+  static let servingOptions = [
+    SubcommandOption("--bind ADDRESS", "listen on this address (127.0.0.1); others need --password-file"),
+    SubcommandOption("--port N|off", "the port of DolphinDB's protocol (8848); 0 takes a free one"),
+    SubcommandOption("--rest-port N|off", "the port of TDengine's REST, WebSocket and line protocol (6041)"),
+    SubcommandOption("--password-file FILE", "require a login; the first line is the password of admin and root"),
+    SubcommandOption("--tls-cert FILE", "take only TLS on both ports; FILE has the certificate and its chain, as PEM"),
+    SubcommandOption("--tls-key FILE", "the private key of that certificate, as PEM without a passphrase"),
+    SubcommandOption("--search DIR", "start the search cluster of DIR/global.conf, with its port (45800)"),
+    SubcommandOption("--log-requests", "write a line of JSON for each request to standard error"),
+    SubcommandOption("--require-grants", "close time-series, wide and search tables to users without a grant"),
+    SubcommandOption("--allow-files DIR", "let clients read and write files below DIR; may be repeated"),
+    SubcommandOption("--allow-origin ORIGIN", "accept requests from web pages of ORIGIN; may be repeated"),
+    SubcommandOption("--time-limit SECONDS", "stop a request after this time (no limit)"),
+    SubcommandOption("--max-request-bytes N", "the size of a request, also after decompression (1 GiB)"),
+    SubcommandOption("--max-connections N", "the connections of both ports together (512)"),
+    SubcommandOption("--cluster FILE", "run the Raft groups of FILE, with a port for each node (8901, …); --home keeps them"),
+    .home,
   ]
 }
 
@@ -20,46 +41,16 @@ private struct ServeRequest {
   var script: ScriptSource?
   var options = ServerOptions()
   var settings: RunSettings
-  var wantsHelp = false
-
-  static let help = """
-    Usage: weir serve [FILE] [OPTION...]
-
-    Runs FILE, then serves the clients of DolphinDB and TDengine until SIGTERM or Ctrl-C.
-
-      --bind ADDRESS           listen on this address (127.0.0.1); others need --password-file
-      --port N|off             the port of DolphinDB's protocol (8848); 0 takes a free one
-      --rest-port N|off        the port of TDengine's REST, WebSocket and line protocol (6041)
-      --password-file FILE     require a login; the first line is the password of admin and root
-      --tls-cert FILE          take only TLS on both ports; FILE has the certificate and its chain, as PEM
-      --tls-key FILE           the private key of that certificate, as PEM without a passphrase
-      --search DIR             start the search cluster of DIR/global.conf, with its port (45800)
-      --log-requests           write a line of JSON for each request to standard error
-      --require-grants         close time-series, wide and search tables to users without a grant
-      --allow-files DIR        let clients read and write files below DIR; may be repeated
-      --allow-origin ORIGIN    accept requests from web pages of ORIGIN; may be repeated
-      --time-limit SECONDS     stop a request after this time (no limit)
-      --max-request-bytes N    the size of a request, also after decompression (1 GiB)
-      --max-connections N      the connections of both ports together (512)
-      --cluster FILE           run the Raft groups of FILE, with a port for each node (8901, …); --home keeps them
-      --home DIR, --read-only, --module-dir DIR, --config FILE    as for a script
-
-    """
 
   /// - Parameter settings: the options before the word `serve`.
-  init(parsing words: [String], _ settings: RunSettings) throws(UsageError) {
+  init(_ arguments: SubcommandArguments, _ settings: RunSettings) throws(UsageError) {
     self.settings = settings
-    var rest = words[...]
-    while let word = rest.popFirst() {
-      let parts = word.hasPrefix("--") ? word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false) : []
-      if parts.count == 2, takesValue(String(parts[0])) {
-        try set(String(parts[0]), to: String(parts[1]))
-      } else if takesValue(word) {
-        guard let value = rest.popFirst() else { throw UsageError(description: "'\(word)' needs a value") }
-        try set(word, to: value)
-      } else {
-        try take(word)
-      }
+    script = arguments.operands.first.map(ScriptSource.file)
+    if let other = arguments.operands.dropFirst().first {
+      throw UsageError(description: "'serve' takes one script, not also '\(other)'")
+    }
+    for option in arguments.options where !self.settings.take(option) {
+      do { try options.set(option.name, to: option.value) } catch { throw UsageError(description: "\(error)") }
     }
     guard (options.certificateFile == nil) == (options.keyFile == nil) else {
       throw UsageError(description: "'--tls-cert' and '--tls-key' need each other")
@@ -71,32 +62,6 @@ private struct ServeRequest {
       throw UsageError(description: "the nodes of '--cluster' write into '--home', so it cannot be '--read-only'")
     }
   }
-
-  private func takesValue(_ name: String) -> Bool {
-    ServerOptions.names.contains(name) || ["--home", "--module-dir", "--config", "--cluster"].contains(name)
-  }
-
-  private mutating func take(_ word: String) throws(UsageError) {
-    switch word {
-    case "--read-only": settings.isReadOnly = true
-    case "--log-requests": options.logsRequests = true
-    case "--require-grants": options.requiresGrants = true
-    case "--help", "-h": wantsHelp = true
-    case _ where word.hasPrefix("-"): throw UsageError(description: "unknown option '\(word)' for 'serve'")
-    case _ where script != nil: throw UsageError(description: "'serve' takes one script, not also '\(word)'")
-    default: script = .file(word)
-    }
-  }
-
-  private mutating func set(_ name: String, to value: String) throws(UsageError) {
-    switch name {
-    case "--home": settings.home = value
-    case "--module-dir": settings.moduleDirectories.append(value)
-    case "--cluster": settings.clusterPath = value
-    case "--config": settings.configurationPath = value
-    default: do { try options.set(name, to: value) } catch { throw UsageError(description: "\(error)") }
-    }
-  }
 }
 
 extension CommandLineTool {
@@ -105,12 +70,8 @@ extension CommandLineTool {
   /// The process ends after this time, whatever still runs.
   private static let endingMilliseconds = 4500
 
-  fileprivate func serve(_ words: [String]) throws(UsageError) -> ExitCode {
-    let request = try ServeRequest(parsing: words, settings)
-    if request.wantsHelp {
-      streams.output.write(ServeRequest.help)
-      return .success
-    }
+  fileprivate func serve(_ arguments: SubcommandArguments) throws(UsageError) -> ExitCode {
+    let request = try ServeRequest(arguments, settings)
     var tool = self
     tool.settings = request.settings
     // Time-series databases are kept only in a home that has been named.

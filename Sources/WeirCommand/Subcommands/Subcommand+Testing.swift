@@ -4,10 +4,18 @@ extension Subcommand {
       word: "test",
       usage: "weir test [--filter TEXT]... [--junit FILE] [--json] [--time-limit SECONDS] [--isolate] "
         + "[--simulate[=SEED]] PATH...",
-      summary: "runs the `@testing` cases of files and folders, with their subfolders."
-    ) { tool, words throws(UsageError) in
-      guard words != ["--help"] else { return tool.run(["--help"]) }
-      return TestRun(tool: tool, request: try TestRequest(parsing: words)).run()
+      summary: "runs the `@testing` cases of files and folders, with their subfolders.",
+      details: "Runs the `@testing` cases of files and folders. The exit status is 1 when a case fails.",
+      options: [
+        SubcommandOption("--filter TEXT", "run only the cases whose names contain TEXT; may be repeated"),
+        SubcommandOption("--junit FILE", "write a report in JUnit's XML"),
+        SubcommandOption("--json", "write one JSON record per line"),
+        SubcommandOption("--time-limit SECONDS", "fail a case that takes longer"),
+        SubcommandOption("--isolate", "give each file a temporary home"),
+        SubcommandOption("--simulate[=SEED]", "run in simulated time"), .home, .moduleDirectory,
+      ]
+    ) { tool, arguments throws(UsageError) in
+      TestRun(tool: tool, request: try TestRequest(arguments)).run()
     }
   ]
 }

@@ -7,6 +7,8 @@ struct Subcommand: Sendable {
   let usage: String
   /// One sentence that follows the name in `--help`: "runs tests."
   let summary: String
+  /// Empty for a subcommand that keeps the syntax of another program, or takes a script's options.
+  var options: [SubcommandOption] = []
   /// Parses the words after the name, and does the work.
   let run: @Sendable (CommandLineTool, [String]) throws(UsageError) -> ExitCode
 
@@ -16,4 +18,28 @@ struct Subcommand: Sendable {
 
   /// The words that a shell completes in the place of a script.
   static var words: String { ([GroupSimulation.word, DataxRequest.word] + all.map(\.word)).joined(separator: " ") }
+}
+
+extension Subcommand {
+  /// A subcommand whose words are parsed, and whose `--help` is written, from its options.
+  /// - Parameter details: the text of the help between the usage and the options.
+  init(
+    word: String, usage: String, summary: String, details: String, options: [SubcommandOption],
+    work: @escaping @Sendable (CommandLineTool, SubcommandArguments) throws(UsageError) -> ExitCode
+  ) {
+    self.init(word: word, usage: usage, summary: summary, options: options) { tool, words throws(UsageError) in
+      let arguments = try SubcommandArguments(words, of: word, options)
+      guard arguments.wantsHelp else { return try work(tool, arguments) }
+      let list = options.isEmpty ? [] : [helpLines(options.map { ($0.usage, $0.summary) })]
+      tool.streams.output.writeLine((["Usage: " + usage, details] + list).joined(separator: "\n\n"))
+      return .success
+    }
+  }
+
+  /// The names of the options of each word that has some, for the completions.
+  static var optionNames: [(word: String, names: [String])] {
+    let declared = all.map { ($0.word, $0.options.map(\.name)) }
+    let others = [(GroupSimulation.word, GroupSimulation.options.map(\.name)), (DataxRequest.word, ["--strict"])]
+    return (others + declared).filter { !$0.1.isEmpty }
+  }
 }

@@ -15,36 +15,22 @@ struct TestRequest {
   /// The endings of the files that are searched for cases.
   static let endings = [".dos", ".txt"]
 
-  init(parsing words: [String]) throws(UsageError) {
-    var (rest, runOptions) = (words[...], [String]())
-    while let word = rest.popFirst() {
-      guard word.hasPrefix("-"), word != "--" else {
-        paths += word == "--" ? rest : [word]
-        if word == "--" { break } else { continue }
-      }
-      let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-      func operand() throws(UsageError) -> String {
-        guard let value = parts.count > 1 ? parts[1] : rest.popFirst(), !value.isEmpty else {
-          throw UsageError(description: "'\(parts[0])' needs a value")
-        }
-        return value
-      }
-      switch parts[0] {
-      case "--filter": filters.append(try operand())
-      case "--junit": junitPath = try operand()
+  init(_ arguments: SubcommandArguments) throws(UsageError) {
+    paths = arguments.operands
+    var runOptions: [String] = []
+    for option in arguments.options {
+      switch option.name {
+      case "--filter": filters.append(try option.nonemptyValue())
+      case "--junit": junitPath = try option.nonemptyValue()
       case "--time-limit":
-        let text = try operand()
-        guard let seconds = Double(text), seconds > 0, seconds <= 1e9 else {
-          throw UsageError(description: "'--time-limit' takes a positive number of seconds, not '\(text)'")
+        guard let seconds = Double(option.value), seconds > 0, seconds <= 1e9 else {
+          throw UsageError(description: "'--time-limit' takes a positive number of seconds, not '\(option.value)'")
         }
         limitSeconds = seconds
-      case "--isolate" where parts.count == 1: isolates = true
-      case "--json" where parts.count == 1: format = .json
-      case "--simulate": runOptions.append(word)
-      case "--home", "--module-dir": runOptions += [parts[0], try operand()]
-      default:
-        let isKnown = CommandOption.named(parts[0]) != nil
-        throw UsageError(description: isKnown ? "'\(word)' cannot follow 'test'" : "unknown option '\(word)'")
+      case "--isolate": isolates = true
+      case "--json": format = .json
+      case "--simulate": runOptions.append(option.value.isEmpty ? option.name : "--simulate=" + option.value)
+      default: runOptions += [option.name, try option.nonemptyValue()]
       }
     }
     settings = try RunSettings(taking: &runOptions)

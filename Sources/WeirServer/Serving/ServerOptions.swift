@@ -21,12 +21,6 @@ package struct ServerOptions: Sendable {
   package var origins: Set<String> = []
   package var limits = ServerLimits()
 
-  /// The options that `set` knows. Each takes a value.
-  package static let names = [
-    "--bind", "--port", "--rest-port", "--password-file", "--allow-files", "--allow-origin", "--time-limit",
-    "--max-request-bytes", "--max-connections", "--tls-cert", "--tls-key", "--search",
-  ]
-
   package init() {}
 
   /// - Throws: `.value` for an invalid value.
@@ -48,6 +42,8 @@ package struct ServerOptions: Sendable {
     case "--port": port = try portNumber()
     case "--rest-port": restPort = try portNumber()
     case "--password-file": (passwordFile, limits.requiresLogin) = (value, true)
+    case "--log-requests": logsRequests = true
+    case "--require-grants": requiresGrants = true
     case "--tls-cert": certificateFile = value
     case "--tls-key": keyFile = value
     case "--search": searchFolder = value
@@ -57,7 +53,8 @@ package struct ServerOptions: Sendable {
       guard let seconds = Double(value), seconds > 0, seconds <= 1e9 else { throw invalid("a positive number") }
       limits.timeLimit = seconds
     case "--max-request-bytes": limits.requestBytes = try count()
-    default: limits.connections = try count()
+    case "--max-connections": limits.connections = try count()
+    default: throw KernelError.value("a server has no option '\(name)'")
     }
   }
 

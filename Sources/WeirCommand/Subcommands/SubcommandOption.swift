@@ -1,0 +1,92 @@
+/// An option of a subcommand. Parsing, the subcommand's help and the completions of the shells derive from these.
+struct SubcommandOption: Sendable {
+  let name: String
+  /// The form in the help: `--plan`, `--home DIR`, or `--simulate[=SEED]` for a value that may be missing.
+  let usage: String
+  let summary: String
+
+  init(_ usage: String, _ summary: String) {
+    name = String(usage.prefix { $0 != " " && $0 != "[" })
+    self.usage = usage
+    self.summary = summary
+  }
+
+  var needsValue: Bool { usage.contains(" ") }
+  fileprivate var isFlag: Bool { usage == name }
+
+  static let home = SubcommandOption("--home DIR", "keep databases in DIR")
+  static let moduleDirectory = SubcommandOption("--module-dir DIR", "look for modules in DIR; may be repeated")
+
+  /// The options that a subcommand shares with a script, beside its home.
+  static let ofScripts = [
+    SubcommandOption("--read-only", "change no database"), moduleDirectory,
+    SubcommandOption("--config FILE", "read lines name=value from FILE"),
+  ]
+}
+
+/// The words after the name of a subcommand, as options and operands.
+struct SubcommandArguments {
+  struct Option {
+    let name: String
+    /// Empty for a flag.
+    let value: String
+    /// The number of operands before it.
+    let place: Int
+  }
+
+  private(set) var options: [Option] = []
+  private(set) var operands: [String] = []
+  private(set) var wantsHelp = false
+
+  /// A value follows its option after a blank or a `=`. All words after `--` are operands, and so is `-`.
+  init(_ words: [String], of command: String, _ known: [SubcommandOption]) throws(UsageError) {
+    var rest = words[...]
+    while let word = rest.popFirst() {
+      if word == "--" {
+        operands += rest
+        return
+      } else if word == "--help" || word == "-h" {
+        wantsHelp = true
+      } else if word == "-" || !word.hasPrefix("-") {
+        operands.append(word)
+      } else {
+        let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        // An error shows no value, which may be a secret.
+        guard let option = known.first(where: { $0.name == parts[0] }) else {
+          throw UsageError(description: "unknown option '\(parts[0])' for '\(command)'")
+        }
+        guard parts.count == 1 || !option.isFlag else { throw UsageError(description: "'\(parts[0])' takes no value") }
+        guard let value = parts.count == 2 ? parts[1] : option.needsValue ? rest.popFirst() : "" else {
+          throw UsageError(description: "'\(word)' needs a value")
+        }
+        options.append(Option(name: option.name, value: value, place: operands.count))
+      }
+    }
+  }
+
+  /// The value of the last option with this name.
+  subscript(name: String) -> String? { options.last { $0.name == name }?.value }
+}
+
+extension SubcommandArguments.Option {
+  func nonemptyValue() throws(UsageError) -> String {
+    guard !value.isEmpty else { throw UsageError(description: "'\(name)' needs a value") }
+    return value
+  }
+}
+
+extension RunSettings {
+  /// Takes an option that a subcommand shares with a script.
+  /// - Returns: false for any other option.
+  mutating func take(_ option: SubcommandArguments.Option) -> Bool {
+    switch option.name {
+    case "--home": home = option.value
+    case "--read-only": isReadOnly = true
+    case "--module-dir": moduleDirectories.append(option.value)
+    case "--config": configurationPath = option.value
+    case "--cluster": clusterPath = option.value
+    default: return false
+    }
+    return true
+  }
+}
