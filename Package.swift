@@ -24,7 +24,7 @@ let package = Package(
     .target(name: "WeirLog", dependencies: ["WeirHost", "CKernels"]),
     .target(name: "WeirTables", dependencies: ["WeirHost", "CKernels"], swiftSettings: internalChecks),
     .target(name: "WeirRaft", dependencies: ["WeirLog", "WeirHost"]),
-    .target(name: "WeirStorage", dependencies: ["WeirTables", "WeirLog", "WeirHost"]),
+    .target(name: "WeirStorage", dependencies: ["WeirTables", "WeirLog", "WeirHost", "CKernels"]),
     .target(name: "WeirAnalytics", dependencies: ["WeirTables", "WeirHost", "CKernels"]),
     .target(
       name: "WeirRuntime",
@@ -57,9 +57,7 @@ let package = Package(
       ]),
     .target(
       name: "WeirWire",
-      dependencies: [
-        "WeirStreams", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirStorage", "WeirLog", "WeirTables", "WeirHost",
-      ]),
+      dependencies: ["WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CKernels"]),
     .target(
       name: "WeirEvents",
       dependencies: ["WeirWire", "WeirStreams", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
@@ -75,8 +73,11 @@ let package = Package(
     .target(name: "CTLS"),
     .target(
       name: "WeirServer",
-      dependencies: ["Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS"]
-        + ["NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"].map { .product(name: $0, package: "swift-nio") }),
+      dependencies: [
+        "Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS",
+        "WeirAnalytics", "WeirCluster", "WeirLog", "WeirStorage", "WeirStreams",
+      ]
+        + ["NIOCore", "NIOPosix", "NIOHTTP1"].map { .product(name: $0, package: "swift-nio") }),
     .target(
       name: "WeirEditor",
       dependencies: ["Weir", "WeirSeries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables", "WeirHost"]),
@@ -94,7 +95,7 @@ let package = Package(
       dependencies: [
         "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
         "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor", "CManual", "WeirFlink",
-        "WeirWire", "CConsole",
+        "WeirWire", "CConsole", "WeirAnalytics", "WeirCluster", "WeirStorage",
       ]),
     .target(
       name: "WeirC",

@@ -24,7 +24,7 @@ enum ModuleBorders {
     "Weir": [
       "WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide", "WeirSearch", "WeirEvents", "WeirBacktest", "WeirArrow",
     ],
-    "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOWebSocket"],
+    "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1"],
     "WeirEditor": ["Weir"],
     "WeirFlink": ["WeirServer"],
     "WeirCommand": ["WeirFlink", "WeirEditor", "CEditLine", "CManual", "CConsole"],

@@ -1,0 +1,39 @@
+import Testing
+
+/// SwiftPM lets a module import whatever lies behind its dependencies, so only a test keeps the manifest true.
+@Suite struct ManifestTests {
+  /// The quoted names in the list of dependencies of each target that every build has.
+  private static func dependencies(in manifest: String) -> [String: Set<String>] {
+    let common = manifest.split(separator: "\n)\n", maxSplits: 1)[0].replacing(".executableTarget(", with: ".target(")
+    var targets: [String: Set<String>] = [:]
+    for part in common.split(separator: ".target(").dropFirst() {
+      var declaration = part
+      for end in [".testTarget(", ".systemLibrary(", "Settings:", "path:", "package:", "exclude:", "//"] {
+        declaration = declaration[..<(declaration.firstRange(of: end)?.lowerBound ?? declaration.endIndex)]
+      }
+      let names = declaration.split(separator: "\"").enumerated().filter { $0.offset % 2 == 1 }.map { String($1) }
+      if let name = names.first { targets[name] = Set(names.dropFirst()) }
+    }
+    return targets
+  }
+
+  /// An indented `import` belongs to a text in another language, or to another platform.
+  private static func imports(of file: RepositoryFile) -> [String] {
+    file.text.split(separator: "\n").filter { $0.hasPrefix("import ") || $0.hasPrefix("@preconcurrency import ") }
+      .compactMap { $0.split(separator: " ").last?.split(separator: ".").first.map(String.init) }
+  }
+
+  @Test func targetsListWhatTheyImport() throws {
+    let files = RepositoryFile.all()
+    let targets = Self.dependencies(in: try #require(files.first { $0.path == "Package.swift" }).text)
+    let others: Set<String> = ["Swift", "Synchronization"]
+    let modules = Dictionary(grouping: files.filter { $0.isSwift && $0.module != nil }) { $0.module ?? "" }
+    #expect(modules.count > 20)
+    for (module, sources) in modules.sorted(by: { $0.key < $1.key }) {
+      let imported = Set(sources.flatMap(Self.imports)).subtracting(others)
+      let listed = try #require(targets[module], "Package.swift has no target `\(module)`")
+      #expect(imported.subtracting(listed) == [], "`\(module)` imports these without listing them")
+      #expect(listed.subtracting(imported) == [], "`\(module)` lists these without importing them")
+    }
+  }
+}
