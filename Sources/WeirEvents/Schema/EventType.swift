@@ -69,5 +69,6 @@ extension AttributeType {
   }
 
   /// The type of a scalar attribute; nil for other forms.
-  var scalarType: ElementType? { if case .scalar(let type, _) = kind { type } else { nil } }
+  /// Inlined into `allSatisfy`, it crashes the optimiser of Swift 6.3.
+  @inline(never) var scalarType: ElementType? { if case .scalar(let type, _) = kind { type } else { nil } }
 }
