@@ -48,9 +48,11 @@ extension VectorExpression {
     }
   }
 
+  /// The first member with a name, as in TDengine.
   private static func member(_ name: String, of value: Scalar) throws -> JSONValue? {
-    guard case .text(let text) = value, !text.isEmpty else { return nil }
-    return try JSONParser.document(text).member(name)
+    guard case .text(let text) = value, !text.isEmpty, case .object(let members) = try JSONParser.document(text)
+    else { return nil }
+    return members.first { $0.name == name }?.value
   }
 
   /// A member as its text; any other expression itself.

@@ -219,7 +219,12 @@ struct StatementRun {
     for table in tables {
       let database = try site.database(of: table.name, in: session)
       let name = table.name.last.seriesText
-      if table.ifNotExists, database.hasTable(name) { continue }
+      if table.ifNotExists, database.hasTable(name) {
+        // A JSON tag is checked all the same, as in TDengine. Other tags may have been altered since.
+        let hasJSON = database.table(name)?.family?.tags.first?.type.kind == .json
+        if hasJSON, table.columnSources == nil, !site.isRepeating { _ = try tags(table.clause, in: database) }
+        continue
+      }
       try database.requireNew(name)
       guard !planned.contains(where: { $0.name == name && $0.family.database === database }) else {
         throw KernelError(.name, "Table already exists: \(name)")
