@@ -107,6 +107,8 @@ def test_wrong_parameters_cost_one_request(server: Server) -> None:
     link = open_socket(server)
     number = act(link, "init")["stmt_id"]
     assert act(link, "prepare", stmt_id=number, sql="insert into a values (?, ? + 1, ?)")["code"] != 0
+    for text in ["create database ?", "create table ? (ts timestamp, v int)", "alter stable s add column ? int"]:
+        assert "take no parameters" in act(link, "prepare", stmt_id=number, sql=text)["message"]
     assert act(link, "prepare", stmt_id=number, sql="insert into a values (?, ?, ?)")["is_insert"]
     wrong = [
         ([[1], [2]], "3 values"),

@@ -20,7 +20,7 @@ package struct PreparedStatement {
   private static let parametersMax = 1 << 16
   private static let namePrefix = "_parameter_"
 
-  /// - Throws: `.syntax`; `.unsupported` for an insert whose parameters are no whole values.
+  /// - Throws: `.syntax`; `.unsupported` for parameters in a definition, or inside the values of an insert.
   package init(_ text: String, in session: SessionContext) throws {
     pieces = Self.split(text)
     guard parameterCount <= Self.parametersMax else {
@@ -29,10 +29,21 @@ package struct PreparedStatement {
     let source = session.addSource(joined(with: Self.name), name: "statement")
     let parsed = parseUnit(source, options: session.parserOptions())
     if let error = parsed.diagnostics.first { throw ScriptError(error, at: .none) }
+    guard parameterCount == 0 || !parsed.unit.statements.contains(where: Self.isDefinition) else {
+      throw KernelError.unsupported("`create`, `alter`, `drop` and `use` take no parameters")
+    }
     guard parameterCount > 0, parsed.unit.statements.count == 1,
       case .insert(let statement) = parsed.unit.statements[0].kind, case .values = statement.targets[0].rows
     else { return }
     insert = try PreparedInsert(statement, parameterCount: parameterCount)
+  }
+
+  /// Whether a statement would take the name of a parameter for that of a table, column or database.
+  private static func isDefinition(_ statement: Statement) -> Bool {
+    switch statement.kind {
+    case .createTable, .createSubtables, .createDatabase, .createStream, .createNamed, .alterTable, .drop, .use: true
+    default: false
+    }
   }
 
   private static func name(_ index: Int) -> String { namePrefix + String(index) }
