@@ -193,8 +193,8 @@ package final class TopicConsumer: @unchecked Sendable {
   }
 
   /// The next messages of one topic; nil when all have been read.
-  /// - Throws: the error of a missing right, which leaves the position; that of the topic's query, after which the
-  ///   next poll goes on with later messages.
+  /// - Throws: the error of a missing right or of low memory, which leaves the position; that of the topic's query,
+  ///   after which the next poll goes on with the next message.
   package func poll() throws -> TopicDelivery? {
     // Streams write their output when somebody reads.
     let now = try site.withLock(on: .databases(subscriptions.map(\.log.scope.database))) { site.now }
@@ -207,19 +207,31 @@ package final class TopicConsumer: @unchecked Sendable {
         let (offset, messages) = try subscription.log.read(from: position)
         guard !messages.isEmpty else { break }
         try requireRights(to: subscription.log.scope, messages)
-        positions[index] = offset + messages.count
         var delivery = TopicDelivery(
           topic: subscription.name, database: subscription.log.scope.database, offset: offset)
-        for message in messages {
-          switch message {
-          case .meta(_, let json): delivery.meta = json
-          case .rows(let rows): delivery.rows += try Self.rows(rows, subscription, now: now)
+        for (own, message) in zip(offset..., messages) {
+          do {
+            switch message {
+            case .meta(_, let json): delivery.meta = json
+            case .rows(let rows): delivery.rows += try Self.rows(rows, subscription, now: now)
+            }
+          } catch {
+            // The rows before the message come first, and the next poll gets the error.
+            guard delivery.rows.isEmpty else { return delivery }
+            if !Self.isTransient(error) { positions[index] = own + 1 }
+            throw error
           }
+          positions[index] = own + 1
         }
         if delivery.meta != nil || !delivery.rows.isEmpty { return delivery }
       }
     }
     return nil
+  }
+
+  /// Whether an error says nothing about the message, which must be delivered again then.
+  package static func isTransient(_ error: any Error) -> Bool {
+    [.memory, .interrupted].contains(ScriptError(error, at: .none).kind)
   }
 
   /// Returns when messages may have come since the last poll, or at the deadline.

@@ -39,9 +39,7 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
   private static let noOffset = -2_147_467_247
   private static let actions: Set<String> = [
     "version", "subscribe", "unsubscribe", "poll", "fetch", "fetch_block", "fetch_raw", "fetch_raw_data",
-    "fetch_json_meta",
-    "commit",
-    "commit_offset", "committed", "position", "assignment", "seek", "list_topics",
+    "fetch_json_meta", "commit", "commit_offset", "committed", "position", "assignment", "seek", "list_topics",
   ]
 
   init(_ port: RestPort, _ client: ServerClient) {
@@ -181,12 +179,20 @@ final class ConsumerDialogue: SocketDialogue, @unchecked Sendable {
     let wanted = request.number("blocking_time") ?? 0
     let deadline = wanted < 0 || wanted > Int(Int32.max) ? .never : Deadline(milliseconds: wanted)
     while true {
-      if let new = try session.remote.perform({ _ in try consumer.poll().map(message(of:)) }) {
+      if let new = try session.remote.perform({ _ in try nextMessage(of: consumer) }) {
         message = new
         return new.members
       }
       if deadline.isOver || shared.withLock({ $0.hasBacklog }) { return ",\"have_message\":false" }
       consumer.wait(until: min(deadline, Deadline(milliseconds: Self.stepMilliseconds)))
+    }
+  }
+
+  private func nextMessage(of consumer: TopicConsumer) throws -> Message? {
+    guard let delivery = try consumer.poll() else { return nil }
+    do { return try message(of: delivery) } catch let error where TopicConsumer.isTransient(error) {
+      try consumer.seek(delivery.topic, to: delivery.offset)
+      throw error
     }
   }
 
