@@ -31,11 +31,16 @@ extension SeriesSite {
     return cause.kind == .memory ? .memory(unknown.text) : unknown
   }
 
-  /// - Parameter failed: is given the number of effects that have taken place and the one that has failed, before the
-  ///   error is thrown. Inserts that follow each other take place together, or not at all.
-  func apply(_ effects: [SeriesEffect], failed: (Int, SeriesEffect) -> Void = { _, _ in }) throws {
+  /// - Parameters:
+  ///   - isOfImage: whether the effects restore an image, which gives topics no messages.
+  ///   - failed: is given the number of effects that have taken place and the one that has failed, before the error is
+  ///     thrown. Inserts that follow each other take place together, or not at all.
+  func apply(
+    _ effects: [SeriesEffect], isOfImage: Bool = false, failed: (Int, SeriesEffect) -> Void = { _, _ in }
+  ) throws {
     var (changes, count, present): ([SeriesChange], Int, Int) = ([], 0, 0)
     var grown: [GrownFamily] = []
+    let metaContext = topicLogs.hasMeta && !isOfImage ? TopicMeta.Context(effects) : nil
     do {
       // Both steps add or renumber rows of heads, and `changes` holds row numbers.
       for index in effects.indices {
@@ -51,7 +56,7 @@ extension SeriesSite {
         {
           grown.append(GrownFamily(family: family, memberCount: family.members.count, effectIndex: index))
         }
-        let meta = metaMessages(of: effects[index])
+        let meta = metaContext.map { metaMessages(of: effects[index], $0) } ?? []
         try apply(effects[index], &changes)
         for (log, messages) in meta { log.add(messages, now: now) }
         count += 1

@@ -129,6 +129,40 @@ def test_a_database_with_meta_and_streams(server: Server) -> None:
     assert list(server.directory.glob("home/topics/*")) == []
 
 
+def test_a_failing_query_costs_only_its_message(server: Server) -> None:
+    server.start().rows("create database d; create table d.t (ts timestamp, year varchar(8))")
+    server.rows("create topic years as select to_timestamp(year, 'yyyy') as start from d.t")
+    consumer = Consumer(server, "years")
+    for number, year in enumerate(["2020", "wrong", "2021"]):
+        server.rows(f"insert into d.t values ({number}, '{year}')")
+    assert consumer.act("poll")["offset"] == 0
+    with pytest.raises(RuntimeError, match="wrong"):
+        consumer.act("poll")
+    assert consumer.drain() == [("t", 1)]
+
+
+def test_meta_messages_have_the_sources_of_virtual_tables(server: Server) -> None:
+    server.start().rows("create database d; create table d.n (ts timestamp, v int, w int)")
+    server.rows("create topic early only meta as database d; create topic late only meta as database d")
+    early = Consumer(server, "early", reset="latest")
+    server.rows("create stable s (ts timestamp, a int) tags (k int) virtual 1", "/d")
+    server.rows("create vtable c (a from n.v) using s tags (1); create vtable p (ts timestamp, a int from n.v)", "/d")
+    made = early.drain()
+    source = {"refDbName": "d", "refTableName": "n", "refColName": "v"}
+    assert [(table["tableName"], table["isVirtual"]) for table in made] == [("s", True), ("c", True), ("p", True)]
+    assert (made[1]["refs"], made[2]["columns"][1]["ref"]) == ([{"colName": "a", **source}], source)
+    assert Consumer(server, "late").drain()[1:] == made
+    for change in ["p add column b int from n.w", "c alter column a set n.w", "p alter column a set null"]:
+        server.rows(f"alter vtable {change}", "/d")
+    changes = early.drain()
+    seen = [(change["alterType"], change["colName"], change.get("refColName")) for change in changes]
+    assert seen == [(18, "b", "w"), (16, "a", "w"), (17, "a", None)]
+    # An image of the journal restores the sources without new messages.
+    server.rows("insert into d.n values (1, 1, 1); flush database d")
+    server.stop(signal.SIGKILL)
+    assert Consumer(server.start(), "early").drain()[1:] == made + changes
+
+
 def test_consumers_need_the_right_to_read(server: Server) -> None:
     fill(server.start("--require-grants"))
     server.rows("create topic everything as database d; create user ann pass 'first-word1'")

@@ -198,7 +198,7 @@ struct SiteImage {
       _ = try site.restoreStream(try SavedStream(saved: &decoder), number: site.nextStreamNumber, BindingResults()) {
         try $0.restore(&decoder)
       }
-    case .options: try site.apply(try decoder.states(SeriesEffect.self))
+    case .options: try site.apply(try decoder.states(SeriesEffect.self), isOfImage: true)
     case .topic: site.topics.append(try SeriesTopic(saved: &decoder))
     case .view: try restoreView(try JournalStatement(saved: &decoder))
     case .format2View: try restoreView(try JournalStatement(&decoder))

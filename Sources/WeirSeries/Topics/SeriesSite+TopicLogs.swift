@@ -80,6 +80,10 @@ extension SeriesSite {
         if scope.hasMeta { try TopicMeta.creation(of: table).forEach(add) }
         if scope.hasRows { try history(of: table, add) }
       }
+      // Virtual tables come after their sources.
+      for table in tables ?? [] where table.isVirtual && scope.hasMeta {
+        try TopicMeta.creation(of: table).forEach(add)
+      }
     }
     let log = try TopicLog(path, on: home.disk, clock: clock)
     topicLogs.add(log, named: name)

@@ -21,6 +21,7 @@ final class TopicLogs {
   static let draftSuffix = ".new"
 
   var isEmpty: Bool { logs.isEmpty }
+  var hasMeta: Bool { logs.contains { $0.scope.hasMeta } }
 
   func reads(_ store: RowStore) -> Bool { logs.contains { $0.scope.database == store.database } }
 

@@ -6,6 +6,20 @@ import WeirTables
 enum TopicMeta {
   private typealias Members = KeyValuePairs<String, String>
 
+  /// The options that the effects of one statement set. A virtual table gets its sources after its columns.
+  struct Context {
+    private var options: [String: TableOptions] = [:]
+    /// Whether the statement changes nothing but options.
+    fileprivate let setsOnlyOptions: Bool
+
+    init(_ effects: [SeriesEffect]) {
+      setsOnlyOptions = effects.allSatisfy(\.setsOptions)
+      for case .setOptions(let path, let own) in effects { options[path.description] = own }
+    }
+
+    fileprivate subscript(path: SeriesPath) -> TableOptions { options[path.description] ?? TableOptions() }
+  }
+
   private static func quoted(_ text: String) -> String {
     var writer = JSONWriter()
     writer.string(text)
@@ -22,12 +36,20 @@ enum TopicMeta {
     ["type": quoted(type), "tableType": quoted(kind), "tableName": quoted(table)]
   }
 
-  private static func declarations(_ columns: [SeriesColumn], keyIndex: Int? = nil) -> String {
+  /// - Parameter tableKey: `create` and `alter` have different names for the member with the table.
+  private static func members(of source: ColumnPath, tableKey: String = "refTableName") -> Members {
+    ["refDbName": quoted(source.database), tableKey: quoted(source.table), "refColName": quoted(source.column)]
+  }
+
+  private static func declarations(
+    _ columns: [SeriesColumn], keyIndex: Int? = nil, sources: [String: ColumnPath] = [:]
+  ) -> String {
     list(
       columns.enumerated().map { index, column in
         object(
           ["name": quoted(column.name), "type": "\(column.type.clientCode)", "isPrimarykey": "\(index == keyIndex)"],
-          column.type.form == .text ? ["length": "\(column.type.size)"] : [:])
+          column.type.form == .text ? ["length": "\(column.type.size)"] : [:],
+          sources[column.name].map { ["ref": object(members(of: $0))] } ?? [:])
       })
   }
 
@@ -43,23 +65,29 @@ enum TopicMeta {
   }
 
   private static func creation(
-    _ name: String, _ columns: [SeriesColumn], tags: [SeriesColumn]?, hasSecondKey: Bool
+    _ name: String, _ columns: [SeriesColumn], tags: [SeriesColumn]?, hasSecondKey: Bool, _ options: TableOptions
   ) -> TopicMessage {
+    let columns = declarations(columns, keyIndex: hasSecondKey ? 1 : nil, sources: options.columnSources)
     let json = object(
       head("create", tags == nil ? "normal" : "super", name),
-      ["columns": declarations(columns, keyIndex: hasSecondKey ? 1 : nil), "tags": declarations(tags ?? [])])
+      options.isVirtual ? ["isVirtual": "true"] : [:], ["columns": columns, "tags": declarations(tags ?? [])])
     return .meta(table: name, json: json)
   }
 
-  private static func creation(_ name: String, tags: [Scalar], of family: SuperTable) -> TopicMessage {
+  private static func creation(
+    _ name: String, tags: [Scalar], of family: SuperTable, _ options: TableOptions
+  ) -> TopicMessage {
     let values = zip(family.tags, tags).compactMap { tag, value in
       text(value).map { text in
         let json = tag.type.form != .text ? text : quoted(tag.type.kind == .json ? value.letters ?? "" : text)
         return object(["name": quoted(tag.name), "type": "\(tag.type.clientCode)", "value": json])
       }
     }
+    let sources = family.columns.compactMap { column in
+      options.columnSources[column.name].map { object(["colName": quoted(column.name)], members(of: $0)) }
+    }
     let json = object(
-      head("create", "child", name),
+      head("create", "child", name), options.isVirtual ? ["isVirtual": "true", "refs": list(sources)] : [:],
       ["using": quoted(family.name), "tagNum": "\(family.tags.count)", "tags": list(values), "createList": "[]"])
     return .meta(table: family.name, json: json)
   }
@@ -67,34 +95,45 @@ enum TopicMeta {
   /// The messages that make a table, or a super table and its children.
   static func creation(of found: SeriesSite.Found) -> [TopicMessage] {
     switch found {
-    case .table(let table): [creation(table.name, table.columns, tags: nil, hasSecondKey: table.hasSecondKey)]
+    case .table(let table):
+      [creation(table.name, table.columns, tags: nil, hasSecondKey: table.hasSecondKey, table.options)]
     case .family(let family):
-      [creation(family.name, family.columns, tags: family.tags, hasSecondKey: family.hasSecondKey)]
-        + family.children.map { creation($0.name, tags: $0.tags, of: family) }
+      [creation(family.name, family.columns, tags: family.tags, hasSecondKey: family.hasSecondKey, family.options)]
+        + family.children.map { creation($0.name, tags: $0.tags, of: family, $0.options) }
     }
   }
 
   /// The messages of an effect that is about to be applied to a table.
-  static func messages(of effect: SeriesEffect, _ found: SeriesSite.Found?) -> [TopicMessage] {
+  static func messages(of effect: SeriesEffect, _ found: SeriesSite.Found?, _ context: Context) -> [TopicMessage] {
     func children(_ children: [InsertPart.NewChild], of family: SuperTable) -> [TopicMessage] {
-      children.filter { !family.database.hasTable($0.name) }.map { creation($0.name, tags: $0.tags, of: family) }
+      children.filter { !family.database.hasTable($0.name) }.map {
+        creation($0.name, tags: $0.tags, of: family, context[SeriesPath(family.database.name, $0.name)])
+      }
     }
     switch (effect, found) {
     case (.createTable(let path, let columns, let tags, let hasSecondKey), _):
-      return [creation(path.name, columns, tags: tags, hasSecondKey: hasSecondKey)]
+      return [creation(path.name, columns, tags: tags, hasSecondKey: hasSecondKey, context[path])]
     case (.createChildren(_, let new), .family(let family)): return children(new, of: family)
     case (.insert(let rows), .family(let family)): return children(rows.newChildren, of: family)
-    case (_, let found?): return texts(of: effect, found).map { .meta(table: found.target.name, json: $0) }
+    case (_, let found?): return texts(of: effect, found, context).map { .meta(table: found.target.name, json: $0) }
     default: return []
     }
   }
 
-  private static func texts(of effect: SeriesEffect, _ found: SeriesSite.Found) -> [String] {
+  private static func texts(of effect: SeriesEffect, _ found: SeriesSite.Found, _ context: Context) -> [String] {
     switch (effect, found) {
     case (.dropTable, .family(let family)): [object(head("drop", "super", family.name))]
     case (.dropTable, .table(let table)):
       [object(["type": quoted("drop"), "tableNameList": list([quoted(table.name)])])]
-    case (.alter(_, let change), _): [alteration(change, of: found.target)]
+    case (.alter(let path, let change), _):
+      [alteration(change, of: found.target, source: context[path].columnSources[change.column.name])]
+    case (.setOptions(_, let new), .table(let table)) where context.setsOnlyOptions:
+      table.columns.map(\.name).filter { table.options.columnSources[$0] != new.columnSources[$0] }.map { name in
+        let source = new.columnSources[name].map { members(of: $0, tableKey: "refTbName") }
+        return object(
+          head("alter", table.family == nil ? "normal" : "child", table.name),
+          ["alterType": source == nil ? "17" : "16", "colName": quoted(name)], source ?? [:])
+      }
     case (.setTags(_, let values), .table(let table)):
       zip(table.tagColumns, zip(table.tags, values)).filter { $1.0 != $1.1 }.map { tag, values in
         object(
@@ -112,14 +151,16 @@ enum TopicMeta {
     }
   }
 
-  private static func alteration(_ change: SchemaChange, of target: InsertPart.Target) -> String {
+  private static func alteration(_ change: SchemaChange, of target: InsertPart.Target, source: ColumnPath?) -> String {
     let column = change.column
     let named: Members = ["colName": quoted(column.name)]
     let typed: Members = ["colType": "\(column.type.clientCode)"]
     let length: Members = column.type.form == .text ? ["colLength": "\(column.type.size)"] : [:]
     let start = head("alter", target.tags.isEmpty ? "normal" : "super", target.name)
     switch change.operation {
-    case .add: return object(start, ["alterType": change.isTag ? "1" : "5"], named, typed, length)
+    case .add:
+      guard let source else { return object(start, ["alterType": change.isTag ? "1" : "5"], named, typed, length) }
+      return object(start, ["alterType": "18"], named, typed, length, members(of: source, tableKey: "refTbName"))
     case .drop: return object(start, ["alterType": change.isTag ? "2" : "6"], named)
     case .changeType: return object(start, ["alterType": change.isTag ? "8" : "7"], named, typed, length)
     case .rename:
@@ -132,12 +173,13 @@ enum TopicMeta {
 
 extension SeriesSite {
   /// The messages for topics `with meta`, computed before an effect is applied.
-  func metaMessages(of effect: SeriesEffect) -> [(log: TopicLog, messages: [TopicMessage])] {
-    guard topicLogs.logs.contains(where: \.scope.hasMeta) else { return [] }
+  func metaMessages(
+    of effect: SeriesEffect, _ context: TopicMeta.Context
+  ) -> [(log: TopicLog, messages: [TopicMessage])] {
     let path: SeriesPath
     switch effect {
     case .createTable(let own, _, _, _), .createChildren(let own, _), .dropTable(let own), .alter(let own, _),
-      .setTags(let own, _), .delete(let own, _):
+      .setTags(let own, _), .setOptions(let own, _), .delete(let own, _):
       path = own
     case .insert(let rows): path = rows.path
     default: return []
@@ -145,7 +187,7 @@ extension SeriesSite {
     let table = found(path)
     let owner = table?.target.name ?? path.name
     let logs = openLogs(of: path.database).filter { $0.scope.hasMeta && ["", owner].contains($0.scope.table) }
-    let messages = logs.isEmpty ? [] : TopicMeta.messages(of: effect, table)
+    let messages = logs.isEmpty ? [] : TopicMeta.messages(of: effect, table, context)
     return logs.map { ($0, messages) }
   }
 }
