@@ -3,6 +3,7 @@ import WeirRuntime
 import WeirTables
 
 /// The callbacks of a backtest. They run in the session that made it; for any other session they are lowered again.
+/// Another user, who is an administrator, runs them with the rights of their author.
 final class Strategy {
   enum Callback: String, CaseIterable {
     case initialize, beforeTrading, onBar, onOrder, onTrade, afterTrading, finalize
@@ -20,10 +21,12 @@ final class Strategy {
   private let functions: [Callback: Function]
   /// The number of the creator's session.
   private let creator: Int
+  private let author: Identity
+  private let authorSessions: SessionFactory
   /// A failure counts only when another session runs the backtest.
   private let portable: Result<[Callback: PortableCall], any Error>
   /// The binding of the last other session, which may append many times.
-  private var guest: (caller: Int, binding: Binding)?
+  private var guest: (caller: Int, isAuthor: Bool, binding: Binding)?
 
   /// - Throws: `.arguments` for a function that needs more arguments than its callback gets.
   init(_ functions: [Callback: Function], of session: SessionContext) throws {
@@ -34,6 +37,8 @@ final class Strategy {
     }
     self.functions = functions
     creator = session.number
+    author = session.principal.identity
+    authorSessions = SessionFactory(inheriting: session)
     portable = Result { try functions.mapValues { try PortableCall($0, from: session) } }
   }
 
@@ -47,12 +52,23 @@ final class Strategy {
 
   /// - Throws: `.type` for another session, when a callback cannot leave the creator's.
   func binding(for caller: SessionContext) throws -> Binding {
-    if caller.number == creator { return Binding(session: caller, functions: functions) }
-    if let guest, guest.caller == caller.number { return guest.binding }
-    let helper = SessionFactory.helper(of: caller, output: caller.output)
-    let binding = Binding(session: helper, functions: try portable.get().mapValues { try $0.makeFunction(in: helper) })
-    guest = (caller.number, binding)
+    let isAuthor = isAuthor(caller)
+    if isAuthor, caller.number == creator { return Binding(session: caller, functions: functions) }
+    if let guest, guest.caller == caller.number, guest.isAuthor == isAuthor { return guest.binding }
+    let helper =
+      isAuthor
+      ? SessionFactory.helper(of: caller, output: caller.output)
+      : authorSessions.makeSession(at: caller.site, output: caller.output, cancellation: caller.cancellation)
+    let lowered = try helper.enterFromOutside { try portable.get().mapValues { try $0.makeFunction(in: helper) } }
+    let binding = Binding(session: helper, functions: lowered)
+    guest = (caller.number, isAuthor, binding)
     return binding
+  }
+
+  /// Whether the caller has no other rights than the author. Without accounts, only the rules for clients differ.
+  private func isAuthor(_ caller: SessionContext) -> Bool {
+    let identity = caller.principal.identity
+    return (identity.user == author.user || !AccessGate.isActive) && (identity.isRemote || !author.isRemote)
   }
 }
 
