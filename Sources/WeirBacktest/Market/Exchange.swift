@@ -62,10 +62,16 @@ final class Exchange {
     isDayOpen = true
   }
 
+  /// Takes only the price limits of a bar, which are known before its day begins.
+  func takeLimits(of bar: Bar, for instrument: Instrument) {
+    instrument.limits = PriceLimits(day: bar.day, upper: bar.upperLimit, lower: bar.lowerLimit)
+  }
+
   /// Makes `bar` the present one of an instrument, and lets the waiting orders meet it.
   func take(_ bar: Bar, of instrument: Instrument) {
     if bar.time != instrument.bar.time { instrument.takenVolume = 0 }
     instrument.bar = bar
+    takeLimits(of: bar, for: instrument)
     instrument.lastPrice = bar.close.orPrice(instrument.lastPrice)
     for order in instrument.openOrders { meetBar(order) }
   }
@@ -130,19 +136,22 @@ final class Exchange {
   func submit(_ request: OrderRequest) -> Int {
     let order = makeOrder(request)
     let instrument = order.instrument
-    let bar = instrument.bar.day == day && isDayOpen ? instrument.bar : Bar()
-    let bound = request.direction.isBuy ? bar.upperLimit : bar.lowerLimit
+    // After the close, only mode 3 still fills on this day.
+    let isForToday = instrument.limits.day == day && (isDayOpen || rules.mode == .immediate)
+    let limits = isForToday ? instrument.limits : PriceLimits()
+    let bound = request.direction.isBuy ? limits.upper : limits.lower
     order.limit = !request.isMarket ? request.price : bound != 0 ? bound : nil
     let price = order.limit ?? instrument.lastPrice.orPrice(request.price)
     let cost = account.cost(instrument, request.direction, quantity: request.quantity, price: price)
-    if let reason = refusal(of: order, price: price, within: bar) ?? (account.covers(cost) ? nil : "too little cash") {
+    let refusal = refusal(of: order, price: price, within: limits)
+    if let reason = refusal ?? (account.covers(cost) ? nil : "too little cash") {
       record(order, .refused, reason: reason)
       return order.id
     }
     open(order, cost: cost)
     record(order, .accepted)
+    if rules.latencyMilliseconds > 0, rules.isDaily || rules.mode == .immediate { note(.ignoredLatency) }
     guard rules.mode == .immediate else {
-      if rules.isDaily, rules.latencyMilliseconds > 0 { note(.dailyLatency) }
       newOrders.append(order)
       return order.id
     }
@@ -163,14 +172,14 @@ final class Exchange {
     return order
   }
 
-  private func refusal(of order: Order, price: Double, within bar: Bar) -> String? {
+  private func refusal(of order: Order, price: Double, within limits: PriceLimits) -> String? {
     let (request, instrument) = (order.request, order.instrument)
     guard let contract = instrument.contract else { return "the symbol is not in `securityReference`" }
     if let last = contract.lastTradingDay, day > last { return "the contract has expired" }
     guard request.quantity > 0, request.quantity <= OrderRequest.quantityMax else { return "no valid quantity" }
     guard price.isFinite, rules.isFutures ? price != 0 : price > 0 else { return "no valid price" }
-    let isTooHigh = bar.upperLimit != 0 && price > bar.upperLimit + Order.tolerance
-    let isTooLow = bar.lowerLimit != 0 && price < bar.lowerLimit - Order.tolerance
+    let isTooHigh = limits.upper != 0 && price > limits.upper + Order.tolerance
+    let isTooLow = limits.lower != 0 && price < limits.lower - Order.tolerance
     if isTooHigh || isTooLow { return "the price is beyond the day's limits" }
     if !rules.isFutures, let reason = stockRefusal(of: request) { return reason }
     let side = instrument[side: request.direction]
@@ -284,6 +293,8 @@ final class Exchange {
   }
 
   private func trade(_ order: Order, at price: Double) {
+    // Adjusted prices of stocks can be negative; a purchase would then bring cash.
+    guard rules.isFutures || price > 0 else { return }
     let instrument = order.instrument
     let share = (rules.volumeRatio * instrument.bar.volume + Order.tolerance).rounded(.down)
     let room = Int64(max(0, min(share, 1e18))) - instrument.takenVolume

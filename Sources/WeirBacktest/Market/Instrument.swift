@@ -16,6 +16,13 @@ struct Bar {
   var settlement = 0.0
 }
 
+/// The highest and the lowest price of orders on one trading day; 0 for none.
+struct PriceLimits {
+  var day = Int64.min
+  var upper = 0.0
+  var lower = 0.0
+}
+
 /// The terms of a futures contract: a row of `securityReference`. The defaults are those of a stock.
 struct Contract {
   var multiplier = 1.0
@@ -50,6 +57,7 @@ final class Instrument {
   /// Nil for a future that `securityReference` does not have.
   @exclusivity(unchecked) var contract: Contract?
   @exclusivity(unchecked) var bar = Bar()
+  @exclusivity(unchecked) var limits = PriceLimits()
   /// The part of the volume of `bar` that fills have taken.
   @exclusivity(unchecked) var takenVolume: Int64 = 0
   /// The price at which the position is valued; 0 before the first bar or fill.

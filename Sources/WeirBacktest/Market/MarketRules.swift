@@ -34,7 +34,7 @@ enum OpenChoice: String {
   case marketPrice = "a market order in mode 3 fills at the day's limit price, or without one at the last price"
   case cashAtFill = "a fill that needs more cash than there is does not happen"
   case shortStocks = "short sales of stocks are refused"
-  case dailyLatency = "`latency` has no effect on daily bars"
+  case ignoredLatency = "`latency` has no effect on daily bars and in mode 3"
   case splitStep = "bars of one time in separate calls are separate steps"
   case delivery = "a position is closed without a fee on its last trading day"
 }

@@ -21,7 +21,7 @@ struct TradingAccount {
 
   var floatingProfit: Double { instruments.reduce(0) { $0 + $1.floatingProfit } }
   var marketValue: Double { instruments.reduce(0) { $0 + $1.marketValue } }
-  var margin: Double { instruments.reduce(0) { $0 + $1.marketValue * ($1.contract?.marginRatio ?? 0) } }
+  var margin: Double { instruments.reduce(0) { $0 + abs($1.marketValue) * ($1.contract?.marginRatio ?? 0) } }
   var equity: Double { balance + (rules.isFutures ? floatingProfit : marketValue) }
   var availableCash: Double { (rules.isFutures ? equity - margin : balance) - frozen }
 

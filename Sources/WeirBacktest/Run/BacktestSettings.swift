@@ -54,8 +54,8 @@ struct BacktestSettings {
     let minimum = "enableMinimumPerTransactionFee"
     rules.commissionMin = try config.value(minimum)?.isTrue == true ? 5 : try config.number(minimum, in: 0...1e9) ?? 0
     rules.mode = MarketRules.MatchingMode(rawValue: Int(try config.number("matchingMode", in: 1...3) ?? 1)) ?? .later
-    rules.volumeRatio =
-      try config.number("matchingRatio", in: 0...1) ?? config.number("orderBookMatchingRatio", in: 0...1e9) ?? 0.2
+    let ratio = try config.number("matchingRatio", in: 0...1) ?? config.number("orderBookMatchingRatio", in: 0...1e9)
+    rules.volumeRatio = min(ratio ?? 0.2, 1)
     rules.latencyMilliseconds = Int64(try config.number("latency", in: 0...1e12) ?? 0)
     rules.restrictsSameDaySales = try config.flag("enableSellCloseRestrict")
     return rules

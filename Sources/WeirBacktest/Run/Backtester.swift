@@ -189,6 +189,9 @@ final class Backtester: @unchecked Sendable {
     if time == exchange.time, settings.rules.mode != .immediate { exchange.note(.splitStep) }
     exchange.begin(step: time, day: day)
     try setClock(time: time, day: day)
+    if isNewDay, strategy.has(.beforeTrading) {
+      for row in rows { exchange.takeLimits(of: bars.bar(at: row), for: exchange.instrument(bars.symbol(at: row))) }
+    }
     if isNewDay { try call(.beforeTrading) }
     var chosen: [Int] = []
     chosen.reserveCapacity(rows.count)
