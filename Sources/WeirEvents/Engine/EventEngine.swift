@@ -40,6 +40,8 @@ final class EventEngine: ReportingEngine, TextRepresentable, @unchecked Sendable
   private let isDropRequested = Atomic(false)
   /// `Int64.max` for never.
   private let nextWake = Atomic(Int64.max)
+  /// The clock does not wake the engine before this time, so that tasks that wait for the lock get it between timers.
+  @exclusivity(unchecked) private var earliestWake = Int64.min
 
   /// - Throws: `.name` for a type without a class, `.type` for arguments of monitors that cannot leave the session.
   init(_ options: EventEngineOptions, by creator: SessionContext) throws {
@@ -203,11 +205,17 @@ final class EventEngine: ReportingEngine, TextRepresentable, @unchecked Sendable
   }
 
   private func planWake() {
-    let time = systemTimers.nextTime ?? .max
+    let time = max(systemTimers.nextTime ?? .max, earliestWake)
     if time < nextWake.exchange(time, ordering: .relaxed) { board.wakeTimeChanged(of: self) }
   }
 
-  func wake() throws { try enter { try fireSystemTimers() } }
+  func wake() throws {
+    try enter {
+      try fireSystemTimers()
+      let now = session.host.clock.monotonicNanoseconds()
+      if systemTimers.nextTime ?? .max <= now { earliestWake = now + 1_000_000 }
+    }
+  }
 
   /// - Precondition: no handler is running.
   func fireSystemTimers() throws {

@@ -131,7 +131,17 @@ extension SubEngine {
   func expire(_ listener: Listener) throws {
     try session.checkCancellation()
     if case .within? = listener.timer { return end(listener) }
-    schedule(listener, from: listener.dueTime)
+    schedule(listener, from: startOfNextPeriod(of: listener))
     try reporting { try fire(listener, with: nil) }
+  }
+
+  private static let timerLagNanosecondsMax: Int64 = 1_000_000_000
+
+  /// With the system's clock, periods that are long overdue are skipped. A handler that is slower than its period would
+  /// otherwise hold the engine for ever longer.
+  private func startOfNextPeriod(of listener: Listener) -> Int64 {
+    guard engine.options.usesSystemTime, case .every(let length)? = listener.timer else { return listener.dueTime }
+    let excess = session.host.clock.monotonicNanoseconds() - listener.dueTime - SubEngine.timerLagNanosecondsMax
+    return listener.dueTime + max(excess, 0) / length * length
   }
 }
