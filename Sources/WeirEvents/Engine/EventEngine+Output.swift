@@ -19,13 +19,14 @@ extension EventEngine {
     let events = AnyVector(capacity: 1)
     events.push(event.cell)
     try output?.append(events, time: time)
-    guard try responses.offer(event, in: session) || output != nil else {
+    guard try responses.offer(event) || output != nil else {
       throw KernelError.value("emitEvent: the engine '\(name)' has no `outputTable`")
     }
     emittedCount += 1
   }
 
-  /// Appends an event, and waits for the first emitted event of a type that meets the condition.
+  /// Appends an event, and waits for the first emitted event of a type that meets the condition. The condition
+  /// runs in the session of `caller`, and so with its rights.
   /// - Returns: the response as an instance of the class of `caller`, or its fields in a dictionary.
   /// - Throws: `.value` after the timeout.
   func request(
@@ -36,17 +37,19 @@ extension EventEngine {
       throw KernelError.value("a monitor cannot wait for a response of its own engine")
     }
     let deadline = Deadline(milliseconds: milliseconds)
-    let response = try inspect {
-      var copier = ValueCopier(into: session)
-      let test = try condition.map { code in
-        let own = try copier.copy(code, of: caller)
-        return EventCondition(try ConditionTemplate(own, type: responseType, in: session), own, owner: nil)
-      }
-      return responses.add(responseType, test)
+    let test = try condition.map { code in
+      var copier = ValueCopier()
+      let own = try copier.copy(code, of: caller)
+      return EventCondition(try ConditionTemplate(own, type: responseType, in: caller), own, owner: nil)
     }
+    let response = responses.add(responseType, takesFirst: test == nil)
     defer { responses.remove(response) }
     try append(events: event)
-    guard let instance = try responses.wait(for: response, until: deadline) else {
+    // A response has the engine's class, whose methods only the holder of the lock may call.
+    let found = try responses.wait(for: response, until: deadline) { candidate in
+      try inspect { try test?.holds(for: candidate, in: caller) ?? true }
+    }
+    guard let instance = found else {
       throw KernelError.value("the engine '\(name)' has emitted no matching \(responseType) within \(milliseconds) ms")
     }
     return try inspect {
@@ -64,55 +67,64 @@ extension EventEngine {
 final class PendingResponses {
   final class Response {
     let type: String
-    let condition: EventCondition?
-    /// Written and read under the monitor.
-    fileprivate var outcome: Result<InstanceObject, any Error>?
+    /// Whether the caller has no condition, and needs only one event.
+    let takesFirst: Bool
+    /// Copies of the emitted events that the caller has not tested yet. Written and read under the monitor.
+    fileprivate var candidates: [InstanceObject] = []
 
-    fileprivate init(_ type: String, _ condition: EventCondition?) {
+    fileprivate init(_ type: String, takesFirst: Bool) {
       self.type = type
-      self.condition = condition
+      self.takesFirst = takesFirst
     }
   }
 
   private let monitor = Monitor()
   private var waiting: [Response] = []
 
-  func add(_ type: String, _ condition: EventCondition?) -> Response {
-    let response = Response(type, condition)
+  func add(_ type: String, takesFirst: Bool) -> Response {
+    let response = Response(type, takesFirst: takesFirst)
     monitor.withLock { waiting.append(response) }
     return response
   }
 
   func remove(_ response: Response) { monitor.withLock { waiting.removeAll { $0 === response } } }
 
-  /// Gives an event to all callers that wait for such a one. An error of a condition goes to its caller.
-  /// - Returns: whether a caller waits for this type.
-  func offer(_ event: InstanceObject, in session: SessionContext) throws -> Bool {
-    let candidates = monitor.withLock { waiting.filter { $0.type == event.classObject.ownName } }
-    for response in candidates {
-      let outcome: Result<InstanceObject, any Error>
-      do {
-        guard try response.condition?.holds(for: event, in: session) ?? true else { continue }
-        var copier = ValueCopier()
-        outcome = .success(try copier.copy(event))
-      } catch { outcome = .failure(error) }
+  /// Gives a copy of an event to each caller that waits for its type.
+  /// - Returns: whether there is such a caller.
+  func offer(_ event: InstanceObject) throws -> Bool {
+    let responses = monitor.withLock { waiting.filter { $0.type == event.classObject.ownName } }
+    for response in responses {
+      var copier = ValueCopier()
+      let copy = try copier.copy(event)
       monitor.withLock {
-        response.outcome = response.outcome ?? outcome
+        if !response.takesFirst || response.candidates.isEmpty { response.candidates.append(copy) }
         monitor.wakeAll()
       }
     }
-    return !candidates.isEmpty
+    return !responses.isEmpty
   }
 
-  /// - Returns: nil after the deadline.
-  func wait(for response: Response, until deadline: Deadline) throws -> InstanceObject? {
+  /// - Returns: the first event that `matches`; nil after the deadline.
+  func wait(
+    for response: Response, until deadline: Deadline, matches: (InstanceObject) throws -> Bool
+  ) throws -> InstanceObject? {
+    while true {
+      let candidates = try takeCandidates(of: response, until: deadline)
+      let isOverdue = !(Deadline(milliseconds: 0) < deadline)
+      if let found = try candidates.first(where: matches) { return found }
+      if isOverdue { return nil }
+    }
+  }
+
+  private func takeCandidates(of response: Response, until deadline: Deadline) throws -> [InstanceObject] {
     try monitor.withLock {
-      while response.outcome == nil, Deadline(milliseconds: 0) < deadline {
+      while response.candidates.isEmpty, Deadline(milliseconds: 0) < deadline {
         try Interruption.explaining { () throws(WaitFailure) in
           try monitor.waitInterruptibly(for: "a response of an engine", until: deadline)
         }
       }
-      return try response.outcome?.get()
+      defer { response.candidates = [] }
+      return response.candidates
     }
   }
 }

@@ -10,8 +10,11 @@ final class EventMonitor: EngineScope, @unchecked Sendable {
   let subEngine: SubEngine
   /// The order of creation within the sub-engine.
   let number: Int
-  /// The monitor that spawned this one; nil for one of `monitors`.
-  let parent: EventMonitor?
+  /// The number of the monitor that spawned this one; nil for one of `monitors`. A reference would keep all ended
+  /// ancestors in memory.
+  let parentNumber: Int?
+  /// The number of its ancestor among `monitors`, or its own.
+  let rootNumber: Int
   @exclusivity(unchecked) var name = ""
   /// Nil while the constructor runs.
   @exclusivity(unchecked) var instance: InstanceObject?
@@ -23,9 +26,11 @@ final class EventMonitor: EngineScope, @unchecked Sendable {
   init(in subEngine: SubEngine, number: Int, parent: EventMonitor?) {
     self.subEngine = subEngine
     self.number = number
-    self.parent = parent
+    parentNumber = parent?.number
+    rootNumber = parent?.rootNumber ?? number
   }
 
+  var isSpawned: Bool { parentNumber != nil }
   var engine: EventEngine { subEngine.engine }
   var board: EngineBoard { subEngine.board }
 

@@ -144,8 +144,8 @@ final class SubEngine: @unchecked Sendable {
     isStopped = true
     defer { close() }
     let all = monitorsInOrder
-    for monitor in all where monitor.parent != nil { try reporting { try destroy(monitor) } }
-    for monitor in all where monitor.parent == nil { try reporting { try destroy(monitor, calling: "onunload") } }
+    for monitor in all where monitor.isSpawned { try reporting { try destroy(monitor) } }
+    for monitor in all where !monitor.isSpawned { try reporting { try destroy(monitor, calling: "onunload") } }
     for inner in innerEngines { try reporting { try innerBoard?.remove(inner.name) } }
   }
 

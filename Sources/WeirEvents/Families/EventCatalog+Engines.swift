@@ -65,7 +65,7 @@ extension EventCatalog {
     ) { call in
       try call.withSubEngine { subEngine in
         guard call.isGiven("monitorName") else {
-          return try call.dictionary(of: subEngine.monitorsInOrder.filter { $0.parent == nil })
+          return try call.dictionary(of: subEngine.monitorsInOrder.filter { !$0.isSpawned })
         }
         return try call.namedMonitor(in: subEngine).value(in: call.session)
       }
@@ -80,8 +80,7 @@ extension EventCatalog {
       try call.withSubEngine { subEngine in
         let top = try call.namedMonitor(in: subEngine)
         let below = subEngine.monitorsInOrder.filter { monitor in
-          guard top.parent == nil, monitor.parent != nil else { return monitor.parent === top }
-          return sequence(first: monitor, next: \.parent).contains { $0 === top }
+          monitor.isSpawned && (top.isSpawned ? monitor.parentNumber : monitor.rootNumber) == top.number
         }
         return try call.dictionary(of: below)
       }
@@ -92,6 +91,8 @@ extension EventCatalog {
 extension Call {
   fileprivate func withSubEngine(_ body: (SubEngine) throws -> Cell) throws -> Cell {
     let engine = try eventEngine(0)
+    // A monitor gives its attributes and methods, and so the rights of the engine's author.
+    if engine.user != session.user { try session.requireAdministrator(name) }
     guard self[1].isScalar else { throw expected(1, "a string") }
     let name = self[1].text
     return try engine.inspect {
