@@ -13,6 +13,8 @@ package final class LoginKey: @unchecked Sendable {
   private let pointer: OpaquePointer
   /// The public key as PEM text.
   package let publicText: String
+  /// The plain text of a block with a wrong padding.
+  private let substitute = (0..<32).map { _ in UInt8.random(in: .min ... .max) }
 
   private static let blockBytes = 256
 
@@ -35,12 +37,14 @@ package final class LoginKey: @unchecked Sendable {
 
   deinit { weir_rsa_free_key(pointer) }
 
-  /// Decrypts a block in Base64. Any other string is returned as it is, so that a wrong padding fails like a wrong
-  /// password: an answer of its own would help to decrypt recorded logins (Bleichenbacher, 1998).
+  /// Decrypts a block in Base64. Any other string is returned as it is.
+  ///
+  /// A block with a wrong padding gives a secret string, and so fails like a wrong password. An answer of its own, or
+  /// a string that a user can choose as a password, would help to decrypt recorded logins (Bleichenbacher, 1998).
   package func decrypted(_ text: String) -> String {
     guard let block = ScramExchange.bytes(ofBase64: text), block.count == LoginKey.blockBytes else { return text }
     var plain = [UInt8](repeating: 0, count: block.count)
     let count = weir_rsa_decrypt(pointer, block, &plain, Int32(block.count))
-    return count < 0 ? text : ForeignBytes.text(Array(plain.prefix(Int(count))))
+    return ForeignBytes.text(count < 0 ? substitute : Array(plain.prefix(Int(count))))
   }
 }
