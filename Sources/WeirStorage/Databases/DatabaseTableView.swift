@@ -33,9 +33,11 @@ struct DatabaseTableView: PartitionView {
     var isUnplaced: Bool { places.max() == .max }
 
     func precedes(_ other: Rank, paths: @autoclosure () -> (String, String)) -> Bool {
-      for level in places.indices where places[level] != other.places[level] {
-        let isByWord = level < words.count && !words[level].isEmpty && !other.words[level].isEmpty
-        return isByWord ? words[level].bytesPrecede(other.words[level]) : places[level] < other.places[level]
+      for level in places.indices {
+        if level < words.count, !words[level].hasSameBytes(as: other.words[level]) {
+          return words[level].bytesPrecede(other.words[level])
+        }
+        if places[level] != other.places[level] { return places[level] < other.places[level] }
       }
       // A SEQ database has no levels; `Part2` comes before `Part10`.
       let (first, second) = paths()
@@ -103,7 +105,8 @@ struct DatabaseTableView: PartitionView {
 
   var count: Int { partitions.count }
   var isExact: Bool { true }
-  var countsAsLong: Bool { true }
+  /// DolphinDB adds up the counts of several partitions. The tests of its Java client expect an INT for one or none.
+  var countsAsLong: Bool { partitions.count > 1 }
   func place(of partition: Int, at level: Int) -> Int { ranks[partition].places[level] }
   func path(of partition: Int) -> String { partitions[partition].path }
   func rowCount(of partition: Int) -> Int { partitions[partition].rowCount }

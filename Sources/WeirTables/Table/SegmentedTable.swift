@@ -49,7 +49,7 @@ package protocol PartitionView: RowSource {
   /// Whether every row lies in the partition that the levels say. A partition that scripts can write to by itself may
   /// hold others.
   var isExact: Bool { get }
-  /// Whether `count` in a query gives a LONG, as it does for a table of a database on disk.
+  /// Whether `count` in a query gives a LONG, as it does for a table on disk with rows in several partitions.
   var countsAsLong: Bool { get }
 
   /// The place of a partition in the scheme of a level.
