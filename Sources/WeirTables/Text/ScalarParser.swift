@@ -143,11 +143,13 @@ package enum ScalarParser {
         continue
       }
       let (scaled, overflow) = value.multipliedReportingOverflow(by: 10)
-      guard !overflow, scaled <= .max - 10 else { throw KernelError(.overflow, "Decimal math overflow") }
-      value = scaled + Int128(byte &- 48)
+      let digit = Int128(byte &- 48)
+      guard !overflow, scaled <= .max - digit else { throw KernelError(.overflow, "Decimal math overflow") }
+      value = scaled + digit
       if digitsBehindPoint >= 0 { digitsBehindPoint += 1 }
     }
     guard index > firstDigit else { return .null(type, scale: scale) }
+    guard !roundUp || value < .max else { throw KernelError(.overflow, "Decimal math overflow") }
     value = try DecimalScale.rescale(value, from: min(max(digitsBehindPoint, 0), scale), to: scale) + (roundUp ? 1 : 0)
     return try DecimalScale.cell(negative ? -value : value, type, scale: scale)
   }
