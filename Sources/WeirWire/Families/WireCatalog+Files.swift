@@ -52,11 +52,30 @@ extension WireCatalog {
 
   /// Whether DolphinDB's format keeps the value whole. It has no NUL in strings, and no marks on matrices or tuples.
   private static func fitsTheWire(_ value: borrowing Cell) throws -> Bool {
-    if value.matrix?.isIndexed == true || value.tuple?.isColumnar == true { return false }
+    if try hasMarks(value) { return false }
     do { try WireEncoder.check(value, isInColumn: true) } catch let error as KernelError
       where error.kind == .type || error.kind == .value
     { return false }
     return true
+  }
+
+  /// Whether a value has, at any depth, an indexed matrix, a columnar tuple or an array vector that travels as a tuple.
+  private static func hasMarks(_ value: borrowing Cell) throws -> Bool {
+    try NestingLimit.checkStack()
+    if let matrix = value.matrix { return matrix.isIndexed }
+    if let dictionary = value.dictionary { return try hasMarks(in: try WireEncoder.entries(of: dictionary).values) }
+    if let table = value.table { return try table.snapshot.columns.contains { try hasMarks(in: $0) } }
+    return try value.vector.map { try hasMarks(in: $0) } ?? false
+  }
+
+  private static func hasMarks(in vector: Vector) throws -> Bool {
+    if let arrays = vector as? ArrayVector { return !arrays.values.storage.isFixedWidth }
+    guard let tuple = vector as? AnyVector else { return false }
+    return try tuple.isColumnar
+      || (0..<tuple.count).contains { row in
+        try Interruption.check(atRow: row)
+        return try hasMarks(tuple.cell(at: row))
+      }
   }
 
   private static func read(from file: any ObjectFile, in session: SessionContext) throws -> Cell {

@@ -162,7 +162,7 @@ package struct WireEncoder {
   }
 
   /// Keys and values of one moment: other sessions may change a shared dictionary.
-  private static func entries(of dictionary: DictionaryObject) throws -> (keys: Vector, values: Vector) {
+  static func entries(of dictionary: DictionaryObject) throws -> (keys: Vector, values: Vector) {
     guard dictionary.isShared else { return (try dictionary.keys, try dictionary.values) }
     return try dictionary.change { (try dictionary.keys, try dictionary.values) }
   }
