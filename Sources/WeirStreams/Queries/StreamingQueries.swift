@@ -76,6 +76,7 @@ final class StreamingQueries: SiteService {
 
   func revoke(query id: String, in session: SessionContext) throws {
     let query = try query(id)
+    if query.user != session.user { try session.requireAdministrator("revokeStreamingSQL") }
     query.unsubscribe(in: session)
     for feed in query.feeds { feed.end(because: "The query \(id) was revoked.") }
     state.withLock { $0.queries.removeAll { $0 === query } }

@@ -8,6 +8,8 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
   let id: String
   let text: String
   let user: String
+  /// The user who wrote it, if that user has limited rights.
+  private let author: String?
   /// Milliseconds of local time.
   let registerTime: Int64
   /// The names of its sources.
@@ -34,6 +36,7 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
   init(_ id: String, _ text: String, over sources: [String], in session: SessionContext) {
     (self.id, self.text, self.sources) = (id, text, sources)
     user = session.user
+    author = session.identityOfStoredCode.author
     registerTime = session.host.clock.localNanoseconds() / 1_000_000
   }
 
@@ -52,6 +55,7 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
 
   /// The result as a table that follows the sources: the same one for all subscriptions.
   func subscribe(in session: SessionContext) throws -> Table {
+    try requireAuthor(session)
     for name in sources { try session.shared.require(.read, to: name) }
     if let known = state.withLock({ $0.result }) { return known }
     let tables = sources.compactMap { session.shared.value($0)?.table }
@@ -98,7 +102,14 @@ final class StreamingQuery: ReadPreparation, ChangeObserver {
     }
   }
 
+  /// The query runs in the session of its reader, so that of a limited user would get the rights of another.
+  private func requireAuthor(_ session: SessionContext) throws {
+    guard let author, author != session.identityOfStoredCode.user else { return }
+    throw KernelError.value("<NoPrivilege>The streaming SQL query '\(id)' is that of another user")
+  }
+
   func rows(in session: SessionContext) throws -> TableSnapshot {
+    try requireAuthor(session)
     do {
       let value = try session.evaluate(CodeObject(try session.parseMetacode(text, of: "subscribeStreamingSQL")))
       guard let table = value.table else { throw KernelError.type("the query must give a table") }
