@@ -66,6 +66,16 @@ def test_the_login_with_rsa(server: Server, tmp_path: Path) -> None:
         client.close()
 
 
+def test_a_wrong_padding_gives_no_password_that_a_user_can_choose(server: Server, tmp_path: Path) -> None:
+    noise = base64.b64encode(b"\1" * 256).decode()
+    with closing(Client(server.start())) as client:
+        client.run(f'login(`admin, `123456); createUser(`ann, "{noise}"); 1')
+        key = client.ask(call("getDynamicPublicKey"))
+        assert client.ask(call("login", string("ann"), string(noise))) is True
+        with pytest.raises(RuntimeError, match="password is incorrect"):
+            client.ask(call("login", encrypted(key, "ann", tmp_path), string(noise), TRUE))
+
+
 def test_the_measures_that_java_balances_its_load_by(server: Server) -> None:
     with closing(Client(server.start("--max-connections", "77"))) as client:
         client.run("nodes = rpc(getControllerAlias(), getClusterPerf)")
@@ -166,6 +176,16 @@ def test_one_file_may_have_objects_of_both_formats(tmp_path: Path) -> None:
     assert "'cut.bin' has no readable object at byte 0" in weir(tmp_path, 'readObject("cut.bin")').stderr
 
 
+def test_a_file_keeps_the_marks_of_nested_values(tmp_path: Path) -> None:
+    script = """
+        def back(value) { f = file("o.bin", "w"); f.writeObject(value); f.close(); return readObject("o.bin") }
+        print(isIndexedSeries(back({a: [1, indexedSeries(1 2, 3 4)]}).a[1]))
+        print(isColumnarTuple(back(table(1 2 as id, [1 2, 3 4 5].setColumnarTuple!() as c)).c))
+        print(typestr(back(array(STRING[]).append!([`a`b]))))"""
+    done = weir(tmp_path, script)
+    assert done.stdout.splitlines() == ["true", "true", "STRING[] VECTOR"], done.stderr
+
+
 def test_decimals_are_cut_on_request(tmp_path: Path) -> None:
     script = 'print(decimal64(19.99f, 2), decimal32(decimal64("-7.12996", 5), 3), decimal32(4.35, 2))'
     (tmp_path / "weir.cfg").write_text("decimalRoundingMode=trunc\n")
@@ -240,6 +260,21 @@ def test_a_client_follows_a_streaming_query(server: Server) -> None:
         writer.run('unsubscribeStreamingSQL(, "q")')
         assert subscriber.input.read() == b""
         assert writer.run("exec status from getStreamingSQLStatus()") == ["SQL_REGISTERED"]
+
+
+def test_a_streaming_query_gets_no_rights_of_another_user(server: Server) -> None:
+    with closing(Client(server.start())) as client:
+        client.run('login(`admin, `123456); createUser(`ann, "secret12"); share table(1 2 as id) as t; 1')
+        client.run('declareStreamingSQLTable(t); registerStreamingSQL("select id from t", "common")')
+        client.run('login(`ann, "secret12"); registerStreamingSQL("select id from t", "own")')
+        assert client.run("size(subscribeStreamingSQL(, `own)) + size(subscribeStreamingSQL(, `common))") == 4
+        with pytest.raises(RuntimeError, match="Only administrators"):
+            client.run("revokeStreamingSQL(`common)")
+        client.run("login(`admin, `123456); 1")
+        for script in ["subscribeStreamingSQL(, `own)", "getSubscriptionTopic(`own, `own, true)"]:
+            with pytest.raises(RuntimeError, match="that of another user"):
+                client.run(script)
+        assert client.run("revokeStreamingSQL(`own); exec queryId from getStreamingSQLStatus()") == ["common"]
 
 
 def test_the_ids_of_requests_are_strings_as_jdbc_casts_them(server: Server) -> None:
