@@ -144,11 +144,12 @@ let package = Package(
 // One file that runs on any Linux of the same processor: see `.ci/release`. Only the linking of the command differs.
 if Context.environment["WEIR_STATIC"] != nil {
   package.targets.append(.target(name: "CLinkedTLS", linkerSettings: ["ssl", "crypto"].map { .linkedLibrary($0) }))
+  package.targets.append(.target(name: "CNotices"))
   for target in package.targets {
     switch target.name {
     case "WeirMain":
       target.linkerSettings = [.unsafeFlags(["-static-executable"])]
-      target.dependencies.append("CLinkedTLS")
+      target.dependencies += ["CLinkedTLS", "CNotices"]
     // A static library comes before those that it needs.
     case "CEditLine": target.linkerSettings = ["edit", "tinfo", "bsd", "md"].map { .linkedLibrary($0) }
     default: break

@@ -1,11 +1,10 @@
-// The licences of Weir and of all that is linked into it, for `weir --licenses`.
+// Weir's licence, for `weir --licenses`. The single file links the function of CNotices in the place of this one.
 #include "CManual.h"
 
 #pragma clang diagnostic ignored "-Wc23-extensions"
 
 static const unsigned char text[] = {
-#embed "../../LICENSE" suffix(, '\n',)
-#embed "../../NOTICES" suffix(, 0)
+#embed "../../LICENSE" suffix(, 0)
 };
 
-const unsigned char *weir_licenses(void) { return text; }
+__attribute__((weak)) const unsigned char *weir_licenses(void) { return text; }

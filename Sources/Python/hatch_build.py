@@ -1,4 +1,4 @@
-"""Puts libweir.so, weir.h and the examples into the wheel. $WEIR_LIBRARY names a library that is built already."""
+"""Puts libweir.so, its notices, weir.h and the examples into the wheel. $WEIR_LIBRARY names a built library."""
 
 import os
 import platform
@@ -23,8 +23,11 @@ class LibraryHook(BuildHookInterface):
         library.parent.mkdir(parents=True, exist_ok=True)
         subprocess.run(["strip", "-o", library.with_suffix(".new"), built], check=True)
         library.with_suffix(".new").replace(library)
+        # After the build, which has checked out the Swift packages.
+        subprocess.run(["bash", root / ".ci" / "notices"], check=True)
 
         files = {library: "libweir.so", root / "Sources/CWeir/include/weir.h": "include/weir.h"}
+        files[root / ".build" / "NOTICES"] = "licenses/NOTICES"
         files |= {path: str(path.relative_to(root)) for path in example_files(root / "examples")}
         if version != "editable":
             build_data["force_include"] |= {str(path): f"weir/{name}" for path, name in files.items()}

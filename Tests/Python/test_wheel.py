@@ -53,9 +53,7 @@ def test_contents(wheel):
 
 
 def test_the_notices_of_linked_libraries(wheel, run):
-    archive = zipfile.ZipFile(wheel)
-    (name,) = [name for name in archive.namelist() if name.endswith("licenses/NOTICES")]
-    for text in (archive.read(name).decode(), run("weir", "--licenses")):
+    for text in (zipfile.ZipFile(wheel).read("weir/licenses/NOTICES").decode(), run("weir", "--licenses")):
         assert [mark for mark in ("libedit", "Regents", "libbsd", "SwiftNIO", "llhttp") if mark not in text] == []
 
 

@@ -12,7 +12,7 @@ typedef struct {
 /// The pages in the order of reading. An entry of null pointers ends the list.
 const WeirManualPage *_Nonnull weir_manual_pages(void);
 
-/// The files LICENSE and NOTICES, with a zero at their end.
+/// The file LICENSE, and in the single file the notices of its libraries, with a zero at the end.
 const unsigned char *_Nonnull weir_licenses(void);
 
 #endif

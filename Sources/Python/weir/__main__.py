@@ -4,6 +4,7 @@ import ctypes
 import os
 import signal
 import sys
+from pathlib import Path
 
 from ._native import lib
 from ._paths import examples_dir
@@ -15,6 +16,11 @@ def main() -> None:
     for number in (signal.SIGPIPE, signal.SIGXFSZ):
         signal.signal(number, signal.SIG_DFL)
     os.environ.setdefault("WEIR_EXAMPLES", examples_dir())
+    # The library has only Weir's own licence, and a checkout has no notices.
+    notices = Path(__file__).parent / "licenses" / "NOTICES"
+    if sys.argv[1:] == ["--licenses"] and notices.exists():
+        sys.stdout.buffer.write(notices.read_bytes() + b"\n")
+        sys.stdout.flush()
     words = [os.fsencode(word) for word in (_program(), *sys.argv[1:])]
     sys.exit(lib.weir_main(len(words), (ctypes.c_char_p * (len(words) + 1))(*words)))
 
