@@ -91,6 +91,12 @@ def test_a_timedelta_is_a_duration(s: weir.Session, span: object) -> None:
     assert s.sql("2024.01.01T00:00:00.000 + ?", [span]) == dt.datetime(2024, 1, 1, 0, 0, 1)
 
 
+def test_a_timedelta_that_no_duration_holds(s: weir.Session, capsys: pytest.CaptureFixture[str]) -> None:
+    start, span = dt.datetime(2024, 1, 1), dt.timedelta(hours=1, microseconds=1)
+    assert s.sql("? + ?", [start, span]) == start + span
+    assert "become LONG nanoseconds" in capsys.readouterr().err
+
+
 @pytest.mark.parametrize(("day", "unit"), [("2054-02-15", "s"), ("9999-12-31", "us")])
 def test_far_dates_widen_their_column(s: weir.Session, day: str, unit: str) -> None:
     near, far = (pa.table({"end": np.array([text], f"M8[{unit}]")}) for text in ("2024-01-01", day))

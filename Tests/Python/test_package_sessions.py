@@ -102,7 +102,7 @@ def test_numpy_arrays_of_results(s):
 def test_values_that_do_not_fit(s):
     cycle = []
     cycle.append(cycle)
-    for value in (2**63, -(2**63), [2**64], [-(2**63)], dt.timedelta(1, 0, 1), object(), cycle, {1, "a"}, "\ud800"):
+    for value in (2**63, -(2**63), [2**64], [-(2**63)], dt.timedelta.max, object(), cycle, {1, "a"}, "\ud800"):
         with pytest.raises(weir.Error):
             s["x"] = value
     with pytest.raises(weir.Error, match="contains itself"):

@@ -105,7 +105,7 @@ class Converter:
             raise refusal("type", f"an array has at most 2 dimensions, got {value.ndim}")
         if value.dtype.kind == "m" and value.ndim == 0 and not numpy.isnat(value):
             length = _from_numbers(numpy.asanyarray(value).ravel(), numpy, None).element(0)
-            return _duration(lib.weir_value_integer(length), value)
+            return _duration(lib.weir_value_integer(length), self._session)
         if value.dtype.kind in "OUST":
             vector = self._vector(value.ravel("F").tolist())
         else:
@@ -170,7 +170,7 @@ def _time(value: Any, session: c_void_p) -> Handle | None:
         moment = datetime.datetime.combine(_arrow.EPOCH, value, tzinfo=None)
         return _integer("NANOTIME", (moment - _arrow.EPOCH) // _MICROSECOND * 1000, value)
     if isinstance(value, datetime.timedelta):
-        return _duration(_nanoseconds(value), value)
+        return _duration(_nanoseconds(value), session)
     return None
 
 
@@ -193,11 +193,11 @@ def _nanoseconds(span: datetime.timedelta) -> int:
     return span // _MICROSECOND * 1000 + getattr(span, "nanoseconds", 0)
 
 
-def _duration(nanoseconds: int, original: object) -> Handle:
-    """A DURATION in the longest unit that divides it."""
+def _duration(nanoseconds: int, session: c_void_p) -> Handle:
+    """A DURATION in the longest unit that divides it. With too many units it is LONG nanoseconds, as a column is."""
     unit, size = next((unit, size) for unit, size in _DURATION_UNITS.items() if nanoseconds % size == 0)
     if abs(nanoseconds // size) > _INT_MAX:
-        raise refusal("range", f"a DURATION has at most {_INT_MAX} units, and {original} has more {unit}; round it")
+        return _from_list([nanoseconds], {int}, "tDn", session).element(0)
     return _text("DURATION", f"{nanoseconds // size}{unit}".encode())
 
 
