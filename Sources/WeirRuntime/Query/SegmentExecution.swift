@@ -23,7 +23,8 @@ struct SegmentExecution {
     self.segments = segments
     self.frame = frame
     let opened = try segments.chosen.map { ($0, SegmentRows.Piece(try segments.view.open($0))) }.filter {
-      $0.1.rowCount > 0
+      // `map` answers for each partition with rows, also where the conditions skip all its blocks.
+      $0.1.rowCount > 0 || plan.statement.isMap && segments.view.rowCount(of: $0.0) > 0
     }
     partitions = opened.map(\.0)
     pieces = opened.map(\.1)
