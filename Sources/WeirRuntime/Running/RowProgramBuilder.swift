@@ -225,13 +225,14 @@ package final class RowProgramBuilder {
   }
 
   /// Whether an expression has only arithmetic, comparisons and elementwise built-ins. `and` and `or` skip an operand
-  /// of scalars, and so treat its null in another way.
+  /// of scalars, and so treat its null in another way. `%` rounds in another way, and `-` gives a zero a sign.
   private func takesScalars(_ expression: Expression) -> Bool {
     switch expression.kind {
     case .constant, .name, .quotedColumn: return true
+    case .unary(.negate, let operand): return if case .constant = operand.kind { true } else { false }
     case .unary(_, let operand): return takesScalars(operand)
     case .binary(let operation, let left, let right):
-      let isArithmetic = [.add, .subtract, .multiply, .divide, .ratio, .modulo].contains(operation)
+      let isArithmetic = [.add, .subtract, .multiply, .divide, .ratio].contains(operation)
       return (isArithmetic || operation.level == .comparison) && takesScalars(left) && takesScalars(right)
     default:
       guard let call = PlainCall(expression), let function = session.function(named: call.name) as? BuiltinFunction
