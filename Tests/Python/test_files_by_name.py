@@ -88,6 +88,21 @@ def test_parquet_files_with_other_columns(s: weir.Session) -> None:
         s.run('select * from "*.parquet"')
 
 
+def test_parquet_columns_are_matched_in_any_case(s: weir.Session) -> None:
+    pq.write_table(pa.table({"Price": [1], "v": [1], "V": [2]}), "1.parquet")
+    pq.write_table(pa.table({"price": [2], "V": [4], "v": [3]}), "2.parquet")
+    rows = s.run('select * from "*.parquet"')
+    assert (rows.columns, rows.fetchall()) == (["Price", "v", "V"], [(1, 1, 2), (2, 3, 4)])
+
+
+def test_the_name_of_a_folder_is_no_pattern(s: weir.Session) -> None:
+    for power, name in enumerate(["[old]", "o", "a\\b[", "c\\d", "what?"]):
+        Path("d", name).mkdir(parents=True)
+        Path("d", name, "a.csv").write_text(f"v\n{2**power}\n")
+    for pattern in ("d/**/*.csv", "d/**/a.csv", "**/**/*.csv"):
+        assert s.sql("exec sum(v) from ?", [pattern]) == 31
+
+
 def test_a_long_file_is_read_in_parts(s: weir.Session) -> None:
     pq.write_table(pa.table({"n": range(700_000), "m": range(700_000)}), "a.parquet", row_group_size=100_000)
     assert s.run('select count(*), sum(n), max(m) from "a.parquet"').fetchall() == [(700_000, 244_999_650_000, 699_999)]

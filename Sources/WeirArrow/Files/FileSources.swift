@@ -58,8 +58,14 @@ package enum FileSources {
     return try disk.paths(matching: head).filter { try disk.status(of: $0)?.kind == .directory }.flatMap { root in
       guard !tail.isEmpty else { return [root] }
       let folders = try entries(below: root, on: disk).filter { $0.status.kind == .directory }.map(\.path)
-      return try ([root] + folders).flatMap { try matches(FilePath.join($0, tail), on: disk) }
+      return try ([root] + folders).flatMap { try matches(FilePath.join(escaped($0), tail), on: disk) }
     }
+  }
+
+  /// A pattern that matches only this path, also if a folder has a name such as `[old]`.
+  private static func escaped(_ path: String) -> String {
+    path.unicodeScalars.map { $0 == "\\" ? "[\\\\]" : "*?[".unicodeScalars.contains($0) ? "[\($0)]" : String($0) }
+      .joined()
   }
 
   /// The files and folders at any depth, without hidden ones. A folder that links lead to again is left out.

@@ -37,7 +37,7 @@ final class ParquetParts: FileParts, @unchecked Sendable {
     shape = TableSnapshot(differentNames: [], columns: [])
     let connection = try DuckDBConnection.serial(on: site.host)
     var fieldsBySchema: [[UInt8]: [ArrowField]] = [:]
-    var (names, seen) = ([String](), Set<String>())
+    var (names, seen, spellings) = ([String](), Set<String>(), [String: String]())
     for path in paths {
       try Interruption.check()
       do {
@@ -49,7 +49,7 @@ final class ParquetParts: FileParts, @unchecked Sendable {
           // An unnamed index of integers only numbers the rows.
           !ArrowReader.isPandasIndex(column.name) || column.field.format != "l"
         }
-        let own = ColumnNames.unique(columns.map(\.name), separator: "_")
+        let own = Self.respelt(ColumnNames.unique(columns.map(\.name), separator: "_"), &spellings)
         names += own.filter { seen.insert($0).inserted }
         add(path, File(footer: footer, columns: Dictionary(uniqueKeysWithValues: zip(own, columns))))
       } catch {
@@ -59,6 +59,18 @@ final class ParquetParts: FileParts, @unchecked Sendable {
     if files.isEmpty { _ = try parts[0].file.get() }
     guard !names.isEmpty else { throw KernelError.value("'\(paths[0])' has no column to read") }
     shape = try TableSnapshot(names: names, columns: names.map { try unify($0, zone: session.timeSeriesZone?.name) })
+  }
+
+  /// The names of a file in the case that they first had, as a query ignores case. Names of one file stay different.
+  /// - Parameter spellings: the names of the earlier files, by their lower case.
+  private static func respelt(_ names: [String], _ spellings: inout [String: String]) -> [String] {
+    var taken = Set(names)
+    return names.map { name in
+      let key = name.lowercased()
+      if let first = spellings[key] { return taken.insert(first).inserted ? first : name }
+      spellings[key] = name
+      return name
+    }
   }
 
   private func add(_ path: String, _ file: File) {
