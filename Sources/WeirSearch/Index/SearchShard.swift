@@ -5,6 +5,8 @@ import WeirTables
 /// The documents of one shard, with their indexes. One writer at a time; readers take snapshots.
 final class SearchShard: Sendable {
   private let contents: Mutex<SearchShardContents>
+  private let hasUnknownFields = Atomic(false)
+  private let hasDroppedValues = Atomic(false)
 
   /// Fewer removed rows are not worth a compaction.
   private static let removedRowsMin = 4096
@@ -21,7 +23,13 @@ final class SearchShard: Sendable {
       while offset < record.count {
         let start = offset
         try message.decode(record, at: &offset)
-        if message.fault() == nil { try contents.apply(message, encoded: record.part(start, offset)) }
+        if message.hasSkippedField { hasUnknownFields.store(true, ordering: .relaxed) }
+        let fits = message.fault() == nil
+        // A row keeps the fields that the schema lacks, until an update encodes it again.
+        if !fits || message.command == .update && hasUnknownFields.load(ordering: .relaxed) {
+          hasDroppedValues.store(true, ordering: .relaxed)
+        }
+        if fits { try contents.apply(message, encoded: record.part(start, offset)) }
       }
       return contents
     }
@@ -30,6 +38,9 @@ final class SearchShard: Sendable {
     let compacted = try current.compacted()
     contents.withLock { $0 = compacted }
   }
+
+  /// Whether the rows have all that a table with another schema could read from the same messages.
+  var isComplete: Bool { !hasDroppedValues.load(ordering: .relaxed) }
 
   func removeAll() throws { try contents.withLock { $0 = try SearchShardContents($0.schema) } }
 

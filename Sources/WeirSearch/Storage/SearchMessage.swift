@@ -16,6 +16,8 @@ final class SearchMessage {
   @exclusivity(unchecked) var command = Command.add
   /// The text of each column; nil when it is not given.
   let values: UnsafeMutableBufferPointer<TextBytes?>
+  /// Whether `decode` has ever met a field that the schema lacks.
+  @exclusivity(unchecked) private(set) var hasSkippedField = false
   /// The column that the next field probably names.
   @exclusivity(unchecked) private var expectedColumn = 0
   /// Holds the digits that `key` gives.
@@ -119,7 +121,7 @@ final class SearchMessage {
       throw SearchFailure("a message has a command that only a newer Weir knows")
     }
     command = found
-    for _ in 0..<(try number()) { set(try text(), to: try text()) }
+    for _ in 0..<(try number()) where !set(try text(), to: try text()) { hasSkippedField = true }
   }
 }
 

@@ -92,6 +92,9 @@ final class SearchTable: Sendable {
       failedSnapshots.withLock({ $0[shard].map { size.exceeds($0.size) } ?? true })
     else { return }
     do {
+      guard shards[shard].isComplete else {
+        throw SearchFailure("the topic has messages for another schema, which a snapshot would lose")
+      }
       try StopFlag.watching(nil) { try topic.replaceLog(of: shard, by: shards[shard].documents(threads: host.threads)) }
       failedSnapshots.withLock { $0[shard] = nil }
     } catch { failedSnapshots.withLock { $0[shard] = (size, "\(error)") } }
