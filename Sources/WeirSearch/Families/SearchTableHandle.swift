@@ -82,7 +82,11 @@ final class SearchTableHandle: HeapObject, SegmentedTable, TextRepresentable, Se
     let view = try view()
     let parts = try choose(view).map { view.parts[$0] }
     guard !parts.isEmpty, let keyPosition = visible.firstIndex(of: schema.keyColumn) else { return }
-    let columns = try visible.indices.map { column in try Vector.joined(try parts.map { try $0.column(column) }) }
+    let columns = try visible.map { number in
+      // Lists are joined while they are strings, because `Vector.joined` takes no array vectors.
+      let values = try parts.map { try $0.documents.column(number, of: schema, isTokenized: false) }
+      return try SearchRows.plain(try Vector.joined(values), schema.columns[number].valueType)
+    }
     var rows = try TableSnapshot(names: view.shape.names, columns: columns)
     guard let kept = try change(&rows).map(Set.init) else { return }
     let keys = columns[keyPosition]
