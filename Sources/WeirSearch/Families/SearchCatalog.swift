@@ -51,7 +51,7 @@ package enum SearchCatalog {
     }
   }
 
-  /// A null number is 0. A vector is its values with commas, as a vector search takes them.
+  /// A vector is its values with commas, as a vector search takes them.
   private static func literals(_ call: borrowing Call, _ place: Int) throws -> [SearchLiteral] {
     let values = try call.vectorOrScalar(place)
     return try (0..<values.count).mapRows { index in
@@ -61,7 +61,8 @@ package enum SearchCatalog {
         return SearchLiteral(text: SearchColumnTexts.joined(list, by: ","), isNumber: false)
       }
       if let text = value.textValue { return SearchLiteral(text: text, isNumber: false) }
-      return SearchLiteral(text: value.isNull ? "0" : SearchColumnTexts.text(of: value), isNumber: true)
+      guard !value.isNull else { throw call.invalid(place, "has a null at index \(index), and this SQL has no nulls") }
+      return SearchLiteral(text: SearchColumnTexts.text(of: value), isNumber: true)
     }
   }
 
