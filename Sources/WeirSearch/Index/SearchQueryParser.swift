@@ -150,6 +150,62 @@ struct SearchQueryParser {
     return Int128(value)
   }
 
+  // MARK: The grammar of sp_query_match
+
+  /// `a:1+b:2|3!c:4`: `+` is AND, `!` is ANDNOT, and the weaker `|` and `#` are OR. A term without an index has the one
+  /// that was named last.
+  mutating func signedQuery() throws -> SearchMatch {
+    let match = try signedChoices()
+    guard peek() == nil else { throw error("an operator is expected") }
+    return match
+  }
+
+  private mutating func signedChoices() throws -> SearchMatch {
+    var choices: [SearchMatch] = []
+    repeat {
+      _ = take("+")
+      var wanted = [try signedOperand()]
+      var excluded: [SearchMatch] = []
+      while true {
+        let isJoined = take("+")
+        if take("!") {
+          excluded.append(try signedOperand())
+        } else if isJoined, let next = peek(), !"|#)".utf8.contains(next) {
+          wanted.append(try signedOperand())
+        } else {
+          break
+        }
+      }
+      let all = wanted.count == 1 ? wanted[0] : .all(wanted)
+      choices.append(excluded.isEmpty ? all : .andNot([all] + excluded))
+    } while take("|") || take("#")
+    return choices.count == 1 ? choices[0] : .any(choices)
+  }
+
+  private mutating func signedOperand() throws -> SearchMatch {
+    var text = signedWord()
+    if !text.isEmpty, take(":") {
+      defaultIndex = String(decoding: text, as: UTF8.self)
+      text = signedWord()
+    }
+    guard text.isEmpty else { return try match(text, in: defaultIndex, isPhrase: false) }
+    guard take("(") else { throw error("a word is expected") }
+    depth += 1
+    guard depth <= 200 else { throw error("brackets are nested more than 200 deep") }
+    let inner = try signedChoices()
+    guard take(")") else { throw error("`)` is expected") }
+    depth -= 1
+    return inner
+  }
+
+  /// The bytes up to the next sign. They may have blanks.
+  private mutating func signedWord() -> [UInt8] {
+    _ = peek()
+    let text = bytes[offset...].prefix { !"#&=+!|^~,:;()[]{}".utf8.contains($0) }
+    offset += text.count
+    return Array(text)
+  }
+
   // MARK: Terms
 
   private func index(_ name: String, preferringRange: Bool = false) throws -> Int {

@@ -19,7 +19,7 @@ extension SearchBinder {
     var arguments: [SearchBound] = []
     switch written[0].kind {
     case .star(nil) where countsRows: break
-    default: arguments = try written.map { countsRows ? try item($0) : try bind($0) }
+    default: arguments = try written.map { function == "count" ? try item($0) : try bind($0) }
     }
     let type = try Self.type(of: function, over: arguments.map(\.type))
     // There are no nulls, so COUNT of any value counts the rows.

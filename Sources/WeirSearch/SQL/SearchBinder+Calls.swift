@@ -10,7 +10,7 @@ extension SearchBinder {
     case "grouping": return try grouping(arguments)
     case "cast" where arguments.count == 2, "multicast" where arguments.count == 1:
       return try converted(try bind(arguments[0]), to: name == "cast" ? arguments[1].literal?.text ?? "" : nil)
-    case "matchindex", "query":
+    case "matchindex", "query", "sp_query_match":
       let (source, match) = try search(name, arguments)
       let column = source.read(.matches(match), as: "m\(source.scanColumns.count)")
       return reference(column, SearchValueType(.bool), source, shownAs: name.uppercased())
@@ -77,8 +77,13 @@ extension SearchBinder {
     return owners.first
   }
 
-  /// Binds `MATCHINDEX` or `QUERY`.
-  private func search(_ name: String, _ arguments: [SearchExpression]) throws -> (SearchSource, SearchMatch) {
+  /// Binds `MATCHINDEX`, `QUERY` or `sp_query_match`.
+  private func search(_ name: String, _ written: [SearchExpression]) throws -> (SearchSource, SearchMatch) {
+    let isSigned = name == "sp_query_match"
+    guard !isSigned || written.count == 1 && written[0].literal != nil else {
+      throw SearchFailure("sp_query_match takes one string, such as 'brand:a+size:1|2'")
+    }
+    let arguments = isSigned ? [SearchExpression(.literal(.init(text: "", isNumber: false)))] + written : written
     let texts = ([indexName(in: arguments)] + arguments.dropFirst().map { $0.literal?.text }).compactMap { $0 }
     guard texts.count == arguments.count, (2...3).contains(texts.count) else {
       throw SearchFailure("\(name.uppercased()) takes the name of an index, a text and options, all of them constants")
@@ -92,9 +97,10 @@ extension SearchBinder {
     }
     let outcomes = candidates.compactMap { source in
       source.table.map { table in
-        Result {
+        Result { () -> (SearchSource, SearchMatch) in
           var parser = try SearchQueryParser(
             texts[1], index: texts[0], options: texts.dropFirst(2).joined(), table.schema)
+          if isSigned { return (source, try parser.signedQuery()) }
           return (source, name == "query" ? try parser.query() : try parser.words())
         }
       }
