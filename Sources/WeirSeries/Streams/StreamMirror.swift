@@ -172,7 +172,21 @@ private final class MirrorWriter: HeapObject, RowTarget, Sendable {
       columns[columns.count - 2] = texts
       columns.append(numbers)
     }
-    return try writer.append([times, keys] + columns)
+    return try store([times, keys] + columns)
+  }
+
+  /// Stores all rows that fit, and then throws the error of the first that does not, such as one without a time.
+  private func store(_ columns: [Vector]) throws -> Int {
+    let count = columns[0].count
+    do { return try writer.append(columns) } catch let error as KernelError
+      where count > 1 && [.value, .range, .type].contains(error.kind)
+    {
+      // A row that is written twice replaces itself, so it does not matter how far the first attempt came.
+      let halves = [0..<count / 2, count / 2..<count].map { rows in
+        Result { try store(columns.map { $0.slice(rows.lowerBound, rows.count) }) }
+      }
+      return try halves.reduce(0) { $0 + (try $1.get()) }
+    }
   }
 }
 
