@@ -17,7 +17,7 @@ final class JobService {
     let home = site.databases.home
     guard home.isLocked, !home.isReadOnly else { return }
     announcement = try announcement ?? ServedJob.announceServer(of: home)
-    for request in try ServedJob.take(in: home) {
+    try ServedJob.take(in: home) { request in
       try resources.run { [site, resources] in
         let session = SessionFactory(catalog: LanguageCatalog.functions).makeSession(at: site)
         do {

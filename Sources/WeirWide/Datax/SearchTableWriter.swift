@@ -49,6 +49,7 @@ final class SearchTableWriter: JobWriter {
     }
     self.fields = fields
     let keyInfo = all["primaryKeyInfo"]
+    if !keyInfo.isEmpty { _ = try keyInfo.object() }
     let named = try keyInfo["column"].list().map { node in
       guard let position = try fields.firstIndex(where: { try $0.name == node.text() }) else {
         throw node.error(.badParameter, "`column` has no such name")
@@ -59,6 +60,7 @@ final class SearchTableWriter: JobWriter {
     keyDelimiter = Array((try keyInfo["fieldDelimiter"].verbatim() ?? "").utf8)
     truncates = try all["cleanup"].or(all["truncate"]).flag() ?? false
     warnings = columns.flatMap { $0.unknownKeys(of: "elasticsearchwriter", known: "name type") }
+    warnings += keyInfo.unknownKeys(of: "elasticsearchwriter", known: "type column fieldDelimiter")
     let exists: Bool
     do { exists = try call("existsSearchTable").isTrue } catch let error as KernelError where error.kind == .runtime {
       throw all.error(.unsupported, "elasticsearchwriter needs a search cluster (\(error.text))")

@@ -96,20 +96,25 @@ package struct ServedJob: Sendable {
     return lock
   }
 
-  /// Takes the requests whose commands wait.
-  package static func take(in home: DatabaseHome) throws -> [ServedJob] {
-    try home.disk.list(folder(home)).filter { $0.hasSuffix(".job") }.compactMap { name in
-      let path = FilePath.join(folder(home), name)
+  /// Takes the requests whose commands wait, one after another.
+  /// - Parameter start: begins a job. Its error goes to the command, as that of a request that cannot be read does.
+  package static func take(in home: DatabaseHome, _ start: (ServedJob) throws -> Void) throws {
+    for file in try home.disk.list(folder(home)) where file.hasSuffix(".job") {
+      let path = FilePath.join(folder(home), file)
       let parts = Result {
         try ManifestFile.read(path, kind: kind, on: home.disk) { decoder in try (0..<4).map { _ in try decoder.text() }
         }
       }
-      try home.disk.remove(path)
-      let texts = try parts.get()
+      try home.disk.removeTree(path)
+      let texts = (try? parts.get()) ?? ["", "", "", ""]
       let request = ServedJob(
-        home: home, name: String(name.dropLast(".job".count)), path: texts[0], text: texts[1], directory: texts[2],
+        home: home, name: String(file.dropLast(".job".count)), path: texts[0], text: texts[1], directory: texts[2],
         isStrict: texts[3] == "true")
-      return try isHeld(request.file("lock"), home) ? request : nil
+      guard try isHeld(request.file("lock"), home) else { continue }
+      do {
+        _ = try parts.get()
+        try start(request)
+      } catch { try request.deliver(.failure, "weir: the server cannot run the job: \(error)".utf8) {} }
     }
   }
 
