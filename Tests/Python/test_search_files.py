@@ -1,5 +1,6 @@
 """Havenask's files and the ways to a cluster: configurations, analyzers, vectors, snapshots, other processes."""
 
+import fcntl
 import json
 import random
 import subprocess
@@ -101,6 +102,32 @@ def test_a_named_dictionary_is_used_and_a_missing_one_reported(cluster):
     assert sql(connection, "select text from t_summary_ where id = 1") == [["绿茶\t壶\t好喝"]]
 
 
+def test_a_user_dictionary_and_a_named_model_are_used(cluster):
+    files = {"dict_path": "words.txt", "user_dict_path": "own.txt", "hmm_path": "model.txt"}
+    write(
+        cluster, "conf/analyzer.json", {"jieba_analyzer": {"tokenizer_configs": {"tokenizer_type": "jieba", **files}}}
+    )
+    write(cluster, "conf/words.txt", "大厦 5 n\n")
+    write(cluster, "conf/own.txt", "云计算 nz\n")
+    write(cluster, "conf/model.txt", "# B E M S\n" + "-1 -1 -1 -1\n" * 5 + "杭:-1\n研:-1\n了:-9\n了:-1\n")
+    cluster.hape("start havenask")
+    cluster.hape(chinese_table(cluster))
+    connection = cluster.connect()
+    sql(connection, "insert into t (id, text) values (1, '云计算了杭研大厦')")
+    assert sql(connection, "select text from t_summary_ where id = 1") == [["云计算\t了\t杭研\t大厦"]]
+
+
+def test_a_stream_gets_the_rows_beside_one_that_cannot_be_stored(tmp_path):
+    script = """
+        share streamTable(1:0, `ts`note, [TIMESTAMP, STRING]) as news
+        create database d; use d;
+        create stream counts into minutes as select _wstart, count(*) n from news interval(1m);
+        insert into news values (2024.01.01T08:00:00.000 + [0, NULL, 2, 3], ["a", "b", repeat("c", 20000), "d"])
+        print(exec n from minutes)"""
+    done = subprocess.run([BINARY, "--home", tmp_path, "-c", script], capture_output=True, text=True, timeout=60)
+    assert done.stdout == "[2]\n" and "a row needs a timestamp" in done.stderr
+
+
 @pytest.mark.parametrize("distance", ["SquaredEuclidean", "InnerProduct"])
 def test_the_nearest_vectors_are_those_of_numpy(cluster, distance):
     vectors = np.random.default_rng(1).integers(-999, 999, (9000, 19)) / 8
@@ -147,6 +174,25 @@ def test_a_server_killed_among_snapshots_keeps_every_answered_write(cluster):
         found = dict(sql(cluster.connect(), "select id, hits from t"))
         assert len(found) == 4 and all(found[key] >= count >= 1000 * life for key, count in answered.items())
     assert (cluster.directory / "store/swift-topics/t/partition-0.log").stat().st_size < 1_000_000
+
+
+@pytest.mark.parametrize("title_type", ["INT64", "STRING"])
+def test_a_kept_topic_outlasts_a_table_with_another_schema(cluster, title_type):
+    """The row does not fit a numeric title. With the other type it fits, but its update drops `createtime`."""
+    connection = cluster.start(shards=1).connect()
+    sql(connection, "insert into t (id, hits, createtime, title) values (77, 7, 5, 'a b')")
+    assert sql(connection, "update t set hits = 8 where id = 77") == [[1]]
+    columns = [{"name": n, "type": t} for n, t in [("id", "UINT32"), ("title", title_type), ("text", "STRING")]]
+    write(cluster, "other.json", {"columns": columns, "indexes": [index("id", "PRIMARY_KEY64")]})
+    cluster.hape("delete table -t t --keeptopic")
+    cluster.hape("create table -t t -s other.json")
+    for _ in range(5):
+        assert sql(cluster.connect(), f"insert into t (id, text) values (1, '{'x' * 100_000}')") == [[1]]
+    status = cluster.hape("gs table")
+    cluster.hape("delete table -t t --keeptopic")
+    cluster.hape(f"create table -t t -s {SCHEMA}")
+    assert sql(cluster.connect(), "select hits, createtime from t where id = 77") == [[8, 5]]
+    assert "the log stays long" in status
 
 
 def test_snapshots_are_backed_up_and_verified(tmp_path):
@@ -207,9 +253,24 @@ def test_commands_and_jobs_use_the_server_that_has_the_home(server, tmp_path):
     assert [path.read_bytes() for path in (tmp_path / "jobs/b").glob("f__*.csv")] == [b"1,2\r\n"]
     job(cluster, "elasticsearchwriter", index="e", column=[{"name": "id", "type": "id"}, {"name": "n", "type": "long"}])
     assert sql(cluster.connect(), "select _id, n from e") == [["1", 2]]
+    columns, key = [{"name": name, "type": "long"} for name in "in"], {"column": ["n", "i"], "fieldDelimiter": "_"}
+    job(cluster, "elasticsearchwriter", index="k", column=columns, primaryKeyInfo=key)
+    assert sql(cluster.connect(), "select _id from k") == [["2_1"]]
+    done = job(cluster, "elasticsearchwriter", index="k", column=columns, primaryKeyInfo=json.dumps(key))
+    assert "primaryKeyInfo: BadParameter" in done.stderr
     done = job(cluster, "txtfilewriter", path="c")
     assert done.returncode == 1 and "fileName: MissingParameter" in done.stderr
     assert "WriterUnknown" in job(cluster, "txtfilwriter").stderr
+
+    # A request that cannot be read, as from a later version, gets an answer.
+    requests = tmp_path / "home/wide/.requests"
+    with (requests / "1.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        (requests / "1.job").write_text("weirjrq9")
+        deadline = time.monotonic() + 60
+        while not (requests / "1.answer").exists() and time.monotonic() < deadline:
+            time.sleep(0.01)
+        assert b"cannot run the job" in (requests / "1.answer").read_bytes()
 
     assert server.stop() == 0
     assert not list((tmp_path / "home/clusters").iterdir())
