@@ -178,9 +178,25 @@ def test_the_graph_has_rates_and_errors_and_a_chart_refreshes(console: Console) 
     chart = console.results.locator(".chart svg")
     expect(chart).not_to_have_text(chart.text_content() or "")
     console.run(f'subscribeTable(, `ticks, `broken, -1, def(rows) {{ throw "{MARKUP}" }})')
+    # The script waits for a running refresh, and then shows the results.
+    expect(console.results).to_contain_text("ticks/broken")
     console.show("Streams")
     expect(console.page.locator(".node.failing")).to_contain_text("broken")
     expect(console.page.locator(".errors")).to_contain_text(MARKUP)
+
+
+def test_a_click_in_the_graph_does_not_run_a_name(console: Console) -> None:
+    console.run("""
+        share(streamTable([77] as a), "1); print(666); (1")
+        create database p; create table p.`M;print(666);//` (ts timestamp, a int);
+        create stream s into p.sums as select _wstart, sum(a) from p.`M;print(666);//` interval(1s);
+        insert into p.`M;print(666);//` values (now, 88);""")
+    for name, value in [("1); print(666); (1", "77"), ("p.M;print(666);//", "88")]:
+        console.show("Streams")
+        console.page.locator(f'.node[data-name="{name}"]').click()
+        expect(cells(console).last).to_have_text(value)
+        console.wait()
+        expect(console.results.locator(".print")).to_have_count(0)
 
 
 def fail_over(console: Console) -> None:

@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+import urllib.parse
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -221,3 +222,19 @@ def test_the_catalog_has_scripts_for_wide_and_search_tables(server: Server, conn
     for table in tables:
         assert "77" in page.run(table["firstRows"])[0]["rows"][0]
         assert page.run(table["counting"])[0]["rows"] == [["1"]]
+
+
+def test_names_do_not_become_code_in_the_scripts_of_the_catalog(server: Server, connect: Connect) -> None:
+    page = connect()
+    page.run('share(table(7 as v), "t; print(666); //")')
+    for database, measurement in [("p", 'm`;print(666);//"'), ("a-b", "Upper"), ("a,b;print(666)", "m")]:
+        path = f"/influxdb/v1/write?db={urllib.parse.quote(database)}"
+        assert server.request(path, f"{measurement},k=1 v=7i").status == 204
+    catalog = page.ask("catalog")
+    tables = [table for group in catalog["groups"] for table in group["tables"]]
+    assert len(tables) == 5
+    for table in tables:
+        [grid] = page.run(table["firstRows"])
+        assert "7" in grid["rows"][0]
+    [failure] = catalog["failures"]
+    assert "a,b;print(666)" in failure

@@ -61,6 +61,14 @@ function sparkline(rates) {
   return svg("svg", attributes, area, svg("polyline", { points }));
 }
 
+/** The script for some rows of a table. Other users choose its name, which must not become code. */
+function rowsScript({ name, rowCount }) {
+  const [, database, table] = name.match(/^([\p{L}\d_]+(?:[ -][\p{L}\d_]+)*)\.([^]+)$/u) ?? [];
+  // Only shared tables are counted.
+  if (rowCount !== null || !database) return `tail(objByName(${JSON.stringify(name)}), 1000)`;
+  return `select * from \`${database}\`.${JSON.stringify(table)} limit 1000`;
+}
+
 export class Streams {
   /** By id: `{count, time, rates}`. */
   #samples = new Map();
@@ -151,9 +159,9 @@ export class Streams {
     if (this.graph) this.graph.style.zoom = Math.max(0.75, Math.min(1.1, (this.element.clientWidth - 48) / this.width));
   }
 
-  #card({ kind, name }, { x, y }) {
+  #card({ kind, name, rowCount }, { x, y }) {
     const scripts = {
-      table: name.includes(".") ? `select * from ${name} limit 1000` : `tail(${name}, 1000)`,
+      table: rowsScript({ name, rowCount }),
       subscription: "getStreamingStat(`subWorkers)",
       engine: "getStreamEngineStat()",
       stream: "select * from information_schema.ins_streams",

@@ -5,7 +5,7 @@ import WeirWide
 
 /// The variables, functions and tables of a session, as the page and an assistant get them.
 struct ConsoleCatalog {
-  /// A table and the expression that gives it in a script.
+  /// A table and the expression that gives it in a script. Other users choose the names, so none may become code.
   struct Entry {
     let table: TableEntry
     let source: String
@@ -35,14 +35,17 @@ struct ConsoleCatalog {
 
   init(_ session: SessionContext) {
     inspection = SessionInspection(session: session)
-    let tables = inspection.tables().map { Entry(table: $0, source: $0.name) }
-    let own = { (entry: Entry) in session.globals.value(entry.source) != nil }
+    let tables = inspection.tables().map { table in
+      let source = SessionContext.isIdentifier(table.name) ? table.name : "objByName(\(Self.literal(table.name)))"
+      return Entry(table: table, source: source)
+    }
+    let own = { (entry: Entry) in session.globals.value(entry.table.name) != nil }
     let shared = Set(session.shared.names)
     groups = [
-      Group(name: "Tables", entries: tables.filter { own($0) && !shared.contains($0.source) }),
-      Group(name: "Shared", entries: tables.filter { shared.contains($0.source) }),
+      Group(name: "Tables", entries: tables.filter { own($0) && !shared.contains($0.table.name) }),
+      Group(name: "Shared", entries: tables.filter { shared.contains($0.table.name) }),
     ]
-    do { groups += try inspection.databases().map(Self.group) } catch { note(error) }
+    do { for database in try inspection.databases() { add(database) } } catch { note(error) }
     do { groups.append(try Self.wideTables(in: session)) } catch { note(error) }
     do { groups.append(try Self.searchTables(in: session)) } catch { note(error) }
     groups.removeAll { $0.entries.isEmpty }
@@ -50,14 +53,28 @@ struct ConsoleCatalog {
 
   private mutating func note(_ error: any Error) { failures.append(ScriptError(error, at: .none).text) }
 
+  private mutating func add(_ database: DatabaseEntry) {
+    guard database.name.contains("/") || Self.fitsInBackquotes(database.name) else {
+      return failures.append("the database \(Self.literal(database.name)) is left out: no query can quote its name")
+    }
+    groups.append(Self.group(of: database))
+  }
+
+  /// Whether a name is words with a blank or `-` between them. A comma, for example, would end the quoting.
+  private static func fitsInBackquotes(_ name: String) -> Bool {
+    name.split(omittingEmptySubsequences: false) { $0 == " " || $0 == "-" }
+      .allSatisfy { !$0.isEmpty && SessionContext.isIdentifier("_" + $0) }
+  }
+
   private static func group(of database: DatabaseEntry) -> Group {
+    let prefix = isPlain(database.name) ? database.name : "`\(database.name)`"
     // A super table has many children, which come last.
     let isChild = { (table: TableEntry) in table.kind.hasSuffix("child table") }
     let entries = (database.tables.filter { !isChild($0) } + database.tables.filter(isChild)).map { table in
       let source =
         database.name.contains("/")
         ? "loadTable(\(literal(database.name)), \(literal(table.name)))"
-        : "\(seriesName(database.name)).\(seriesName(table.name))"
+        : "\(prefix).\(isPlain(table.name) ? table.name : literal(table.name))"
       return Entry(table: table, source: source)
     }
     return Group(name: database.name, entries: entries)
@@ -85,9 +102,8 @@ struct ConsoleCatalog {
     "\"" + text.unicodeScalars.map { $0 == "\"" || $0 == "\\" ? "\\\($0)" : String($0) }.joined() + "\""
   }
 
-  private static func seriesName(_ name: String) -> String {
-    SessionContext.isIdentifier(name) && name == name.lowercased() ? name : "`\(name)`"
-  }
+  /// Whether the name of a time-series database or table needs no quotes.
+  private static func isPlain(_ name: String) -> Bool { SessionContext.isIdentifier(name) && name == name.lowercased() }
 
   var json: EditorJSON {
     let variables = inspection.variables().prefix(Self.entriesMax).map { variable -> EditorJSON in
