@@ -62,11 +62,13 @@ def test_an_assistant_writes_checks_and_runs_a_script(tmp_path: Path) -> None:
 
 
 def test_time_and_size_are_bounded_and_the_session_goes_on(tmp_path: Path) -> None:
-    endless, flood, ending, missing, negative, after = answers(
+    endless, flood, findings, wordy, ending, missing, negative, after = answers(
         tmp_path,
         [
             run("do { x = 1 } while (true)", time_limit=0.2),
             run('for (i in 1..20000) print("line " + i)\nthrow "the end"'),
+            ("check_script", {"script": "\n".join(f"unknown{n}(1)" for n in range(300))}),
+            ("search_manual", {"query": "mavg " * 1000}),
             run("exit(3)"),
             ("run_script", {}),
             run("1", time_limit=-1),
@@ -75,6 +77,8 @@ def test_time_and_size_are_bounded_and_the_session_goes_on(tmp_path: Path) -> No
     )
     assert endless[0] and "time limit of 0.2 s" in endless[1]
     assert len(flood[1]) < 16_100 and "left out" in flood[1] and "the end" in flood[1]
+    assert findings[1].endswith("…") and len(findings[1].encode()) <= 16_000
+    assert "mavg(X, window" in wordy[1]
     assert ending[0] and missing[0] and negative[0]
     assert after == (False, "42")
 

@@ -84,7 +84,7 @@ final class AssistantTools: @unchecked Sendable {
     case "describe_tables": answer = describeTables(containing: arguments.member("name")?.text ?? "")
     default: throw EditorRequestError(.invalidParams, "there is no tool `\(name.cut(toBytes: 100))`")
     }
-    return Answer(text: answer.text.cut(toBytes: Self.answerBytesMax), isError: answer.isError)
+    return Answer(text: answer.text.cut(toBytes: Self.answerBytesMax - "…".utf8.count), isError: answer.isError)
   }
 
   private static func text(_ seconds: Double) -> String { Int(exactly: seconds).map(String.init) ?? String(seconds) }
@@ -140,7 +140,8 @@ final class AssistantTools: @unchecked Sendable {
   }
 
   private func search(_ query: String) -> Answer {
-    let query = query.cut(toBytes: 500)
+    // A search has no time limit, and reads the manual once for each word.
+    let query = query.cut(toBytes: 200).split(separator: " ").prefix(12).joined(separator: " ")
     let search = FunctionSearch(query)
     guard !search.isEmpty else { return Answer(text: "`query` needs a word", isError: true) }
     let topics = (LanguageTopic.all + LanguageTopic.seriesFunctions).map {
