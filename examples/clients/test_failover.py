@@ -19,9 +19,11 @@ def test_rows_outlive_the_leader(cluster: dict[str, int]) -> None:
     session.subscribe(HOST, cluster["NODE1"], received.put, "trades", "test", offset=0, resub=True)
 
     session.run("insert into trades values (1 2 3)")
+    assert [received.get(timeout=60)[0] for _ in range(3)] == [1, 2, 3]
     controller.run("leader = getStreamingLeader(11); crashDataNode(leader)")
     session.run("insert into trades values (4 5)")
-    controller.run("startDataNode(leader)")
+    assert [received.get(timeout=60)[0] for _ in range(2)] == [4, 5]
 
-    assert [received.get(timeout=60)[0] for _ in range(5)] == [1, 2, 3, 4, 5]
+    # To unsubscribe, the client connects to its first publisher.
+    controller.run("startDataNode(leader)")
     session.unsubscribe(HOST, cluster["NODE1"], "trades", "test")

@@ -97,6 +97,14 @@ extension SessionContext {
     (shared.value(name)?.table?.replicator as? TableReplicator).flatMap { $0.group.isServed ? $0 : nil }
   }
 
+  /// - Throws: `<NotLeader>…` for a replicated table on a follower, while a former publisher is down.
+  package func requireLeadAfterLoss(of table: String) throws {
+    guard let replica = servedReplica(table) else { return }
+    let group = replica.group
+    let isPublisherDown = group.loop.perform { group.formerPublishers.contains { group.nodes[$0].life == nil } }
+    if isPublisherDown { try group.requireLead(on: replica.node) }
+  }
+
   /// A topic that is the same on all leaders: that on the first node of the cluster.
   /// - Returns: nil unless the table belongs to a served group.
   /// - Throws: `<NotLeader>…` where another node publishes the table.

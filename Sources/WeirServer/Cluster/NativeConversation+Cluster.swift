@@ -50,6 +50,14 @@ extension NativeConversation {
     return EmbeddedValue(.vector(answer))
   }
 
+  /// Called before `getSubscriptionTopic`. The C++ client asks any member for the topic, but then subscribes at its
+  /// last publisher, unless this call has named another one.
+  func redirectFromLostPublisher(_ request: WireRequest, in context: SessionContext) throws {
+    guard request.flags.contains(Self.cppClient), let table = request.arguments.first.flatMap({ $0.cell.stringValue })
+    else { return }
+    try context.requireLeadAfterLoss(of: table)
+  }
+
   private static let cppClient = WireRequest.Flags(rawValue: 32)
 
   /// An error as the clients of a cluster need it.

@@ -171,6 +171,7 @@ final class NativeConversation {
       return output.takeResult()
     case .function(let name):
       if name == "getSubscriptionTopic", let topic = try topicForJava(request, in: context) { return topic.cell.copy() }
+      if name == "getSubscriptionTopic" { try redirectFromLostPublisher(request, in: context) }
       return try call(try function(name, request, in: context), request, in: context)
     case .variables(let names):
       try context.checkUpload(of: names)
