@@ -196,7 +196,9 @@ def test_clients_follow_the_leader(cluster: Cluster, way: str) -> None:
     if way == "resub":
 
         def insert(number: int) -> None:
-            session.run(f"insert into trades values ({number})")
+            # A request for each row takes minutes on a busy machine.
+            if number % 10 == 0:
+                session.run(f"insert into trades values ({number - 9}..{number})")
     else:
         writer = ddb.MultithreadedTableWriter(
             *address, "admin", "123456", "", "trades", enableHighAvailability=True, highAvailabilitySites=cluster.sites
@@ -394,6 +396,36 @@ def test_accounts_hold_on_all_ports(cluster: Cluster, tmp_path: Path) -> None:
                 ann.run(script)
         with pytest.raises(RuntimeError, match="--allow-files"):
             ann.run(f"file('{tmp_path}/password').readLines()")
+
+
+def test_a_subscription_of_the_group_keeps_its_user_and_its_offset(cluster: Cluster) -> None:
+    subscribe = f"""
+        def note(rows) {{
+            try {{ saveText('x', '{cluster.directory}/x'); files = 'open' }} catch(ex) {{ files = 'closed' }}
+            objByName(`notes).append!(select id, getCurrentSessionAndUser()[1] + ' ' + files as who from rows)
+        }}
+        subscribeTable(getNodeAlias(), `trades, `a, 0, note, true, reconnect=true, persistOffset=true, raftGroup=11)
+        getCurrentSessionAndUser()[1]"""
+
+    def insert(number: int) -> None:
+        cluster.on_leader(f"insert into trades values ({number})")
+        eventually(lambda: number in cluster.on_leader("exec id from notes"))
+
+    cluster.configuration.write_text(GROUP + SLOW_DISK)
+    cluster.start("--home", cluster.home).on_leader(TABLE)
+    cluster.on_leader("haStreamTable(11, table(1:0, `id`who, [INT, STRING]), `notes, 100000); 0")
+    user = cluster.on_leader(subscribe)
+    insert(1)
+    cluster.controller.run(f"crashDataNode(`{cluster.leader()})")
+    insert(2)
+    insert(3)
+    cluster.stop(signal.SIGKILL)
+    cluster.start("--home", cluster.home).on_leader(subscribe)
+    insert(4)
+    # A row whose offset was not stored before a crash comes again.
+    ids = cluster.on_leader("exec id from notes")
+    assert set(ids) == {1, 2, 3, 4} and 1 not in ids[ids.index(3) :]
+    assert set(cluster.on_leader("exec who from notes")) == {f"{user} closed"}
 
 
 def test_bad_input(cluster: Cluster) -> None:

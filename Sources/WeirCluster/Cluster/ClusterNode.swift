@@ -63,7 +63,6 @@ final class ClusterNode: @unchecked Sendable {
   var diskFaults = DiskFaults()
   let clock: NodeClock
   private var settings: SiteSettings
-  private let catalog: FunctionCatalog
   private let state = Mutex(State())
   var life: Life? { state.withLock { $0.life } }
   /// The address on which the node listens; nil for a node without a port.
@@ -88,11 +87,11 @@ final class ClusterNode: @unchecked Sendable {
   ///   - ownDisk: nil for a disk in memory.
   ///   - print: gets what scripts print here.
   init(
-    _ id: NodeID, on base: Host, seed: UInt64, _ settings: SiteSettings, _ catalog: FunctionCatalog,
-    ownDisk: (any Disk)? = nil, print: @escaping (String) -> Void
+    _ id: NodeID, on base: Host, seed: UInt64, _ settings: SiteSettings, ownDisk: (any Disk)? = nil,
+    print: @escaping (String) -> Void
   ) {
     self.print = print
-    (self.id, self.settings, self.catalog) = (id, settings, catalog)
+    (self.id, self.settings) = (id, settings)
     clock = NodeClock(base.clock)
     // Salts and nonces of logins must not follow from a seed.
     let entropy = settings.commonLogins == nil ? SeededEntropy(seed: seed) : base.entropy
@@ -157,8 +156,8 @@ final class ClusterNode: @unchecked Sendable {
 
   /// Runs `body` in a session of its own, for which no script waits.
   /// - Throws: `.io` when the node stops meanwhile; what `body` throws.
-  func run(_ life: Life, _ body: (SessionContext) throws -> Void) throws {
-    let session = SessionFactory(catalog: catalog).makeSession(at: life.site)
+  func run(_ life: Life, as author: SessionFactory, _ body: (SessionContext) throws -> Void) throws {
+    let session = author.makeSession(at: life.site)
     try life.site.serve(session, for: Cancellation()) { try body(session) }
   }
 

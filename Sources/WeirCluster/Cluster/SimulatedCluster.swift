@@ -59,8 +59,8 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
     if let service { settings = service.nodeSettings() }
     for (id, alias) in (configuration.nodes + Array(repeating: "", count: spareCount)).enumerated() {
       let node = ClusterNode(
-        id, on: host, seed: entropy.nextSeed(for: "node " + alias), settings, session.catalog,
-        ownDisk: service?.home?.disk, print: print)
+        id, on: host, seed: entropy.nextSeed(for: "node " + alias), settings, ownDisk: service?.home?.disk,
+        print: print)
       if !alias.isEmpty { try node.name(alias, in: configuration, served: service) }
       slots.append(node)
     }

@@ -8,7 +8,8 @@ extension ClusterLink {
     _ name: String, at server: String?, for action: String, reconnects: Bool, in session: SessionContext
   ) throws -> (any RemoteStream)? {
     let cluster = try cluster()
-    guard let node = try server.map({ try cluster.node($0) }) ?? cluster.node(of: session) else { return nil }
+    guard let named = try server.map({ try cluster.node($0) }) ?? cluster.node(of: session) else { return nil }
+    let node = reconnects ? Self.substitute(for: named, with: name, of: session, in: cluster) ?? named : named
     let table = try node.requireLife().site.shared.value(name)?.table
     guard let table, table.kind.isStream else {
       if server == nil { return nil }
@@ -31,6 +32,23 @@ extension ClusterLink {
     return try StreamFeed(
       name, source, at: node.id, shape: table.columnShape(), for: action, reconnects: reconnects, of: session,
       in: cluster)
+  }
+
+  /// A member with a replica of a table, in place of one that the subscriber cannot reach; else nil. The next leader of
+  /// a group makes its subscriptions again, and these often name the leader that has failed.
+  private static func substitute(
+    for node: ClusterNode, with table: String, of session: SessionContext, in cluster: SimulatedCluster
+  ) -> ClusterNode? {
+    let subscriber = cluster.node(of: session)?.id
+    return cluster.loop.perform { () -> ClusterNode? in
+      func answers(_ id: NodeID) -> Bool { cluster.nodes[id].isReachable && cluster.reaches(subscriber, id) }
+      guard !answers(node.id) else { return nil }
+      for group in cluster.groups where group.membership.members.contains(node.id) {
+        let others = group.membership.members.filter { answers($0) && group.machine(of: $0).table(table) != nil }
+        if let id = others.first(where: { $0 == group.currentLeader }) ?? others.first { return cluster.nodes[id] }
+      }
+      return nil
+    }
   }
 
   func subscribers(of site: Site) -> [TableSubscriber] {
@@ -83,7 +101,7 @@ extension ClusterLink {
         $0[Place.offset] = .int(-2)
       },
       last: Self.portable("unsubscribeTable", call, without: 3) { $0[3] = .bool(false) },
-      call.session.site.settings.notify)
+      of: call.session)
     // After a restart of the process the log has the name and the offset of a subscription, but not its handler.
     let stored = group.loop.perform { () -> Int? in
       guard group.isRestored, group.subscriptions[name] == nil else { return nil }

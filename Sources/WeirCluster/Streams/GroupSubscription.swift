@@ -10,14 +10,18 @@ final class GroupSubscription: @unchecked Sendable {
   private let first: PortableCall
   private let later: PortableCall
   private let last: PortableCall
+  /// Later leaders run the handler with the rights and the file rules of the user who has subscribed.
+  private let author: SessionFactory
   private let notify: @Sendable (String) -> Void
 
   /// - Parameters:
   ///   - first: subscribes when the handler has taken no rows yet.
   ///   - later: subscribes behind the rows that it has taken.
   ///   - last: unsubscribes.
-  init(first: PortableCall, later: PortableCall, last: PortableCall, _ notify: @escaping @Sendable (String) -> Void) {
-    (self.first, self.later, self.last, self.notify) = (first, later, last, notify)
+  init(first: PortableCall, later: PortableCall, last: PortableCall, of session: SessionContext) {
+    (self.first, self.later, self.last) = (first, later, last)
+    author = SessionFactory(inheriting: session)
+    notify = session.site.settings.notify
   }
 
   /// - Parameter isNew: whether the handler has taken no rows yet.
@@ -32,8 +36,8 @@ final class GroupSubscription: @unchecked Sendable {
   private func perform(_ call: PortableCall, on node: ClusterNode) {
     guard let life = node.life else { return }
     do {
-      _ = try node.host.threads.start(name: "weir subscribe", stackBytes: sessionStackBytes) { [notify] in
-        do { try node.run(life) { _ = try call.run(in: $0) } } catch {
+      _ = try node.host.threads.start(name: "weir subscribe", stackBytes: sessionStackBytes) { [author, notify] in
+        do { try node.run(life, as: author) { _ = try call.run(in: $0) } } catch {
           if life.site.incomingCalls.isOver { return }
           notify("weir: a subscription of a raft group on \(node.alias): \(ScriptError(error, at: .none).text)")
         }
