@@ -47,7 +47,7 @@ extension StandardCatalog {
     Builtin(
       "runSQL(X, [sqlStd='ddb'], [variables])",
       summary:
-        "Runs the query or statement that a text spells; `variables` gives values to names in it. `sqlStd` \"oracle\" and \"mysql\" know the most used functions of those, and `||` joins texts in the first.",
+        "Runs the query or statement that a text spells, or several with `;` between them; `variables` gives values to names in it. `sqlStd` \"oracle\" and \"mysql\" know the most used functions of those, and `||` joins texts in the first.",
       example: Example("runSQL(\"'a' || NVL(b, 'none')\", \"oracle\", dict([`b], [\"\"]))", gives: "anone")
     ) { call in
       let name = try call.string(1, default: "ddb")
@@ -56,8 +56,10 @@ extension StandardCatalog {
       }
       let variables = try CodeVariables.read(call, 2)
       let text = try call.string(0)
-      let content = try naming(call.name) { try dialect.parse(text, of: call.name, in: call.session) }
-      return try call.session.evaluate(CodeObject(content, variables: variables))
+      let contents = try naming(call.name) { try dialect.parseEach(text, of: call.name, in: call.session) }
+      var result = Cell.void
+      for content in contents { result = try call.session.evaluate(CodeObject(content, variables: variables)) }
+      return result
     },
     Builtin(
       "funcByName(name)", summary: "The function, or the function of the operator, that `name` names.",
