@@ -31,13 +31,16 @@ extension SeriesSite: TimeSeriesStatements {
   package func run(
     _ statement: Statement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> Cell {
-    guard case .createStream(let create) = statement.kind, let mirror = try StreamMirror(for: create, self, session) else {
+    guard case .createStream(let create) = statement.kind, let mirror = try StreamMirror(for: create, self, session)
+    else {
       return try runAlone(statement, variables, in: session)
     }
     return try mirror.attach { try runAlone(statement, variables, in: session) }
   }
 
-  private func runAlone(_ statement: Statement, _ variables: CapturedVariables, in session: SessionContext) throws -> Cell {
+  private func runAlone(
+    _ statement: Statement, _ variables: CapturedVariables, in session: SessionContext
+  ) throws -> Cell {
     let isInsert = if case .insert = statement.kind { true } else { false }
     return try withLock(on: scope(of: statement, in: session), reads: !isInsert) {
       if !statement.onlyReads { try requireNoCall() }

@@ -1,4 +1,4 @@
-/// The hints that change an answer. The others choose a plan or cut work short, and the answer is complete without them.
+/// The hints that change an answer. The others choose a plan or cut work short; the answer is complete without them.
 struct SearchHints: Sendable {
   /// `SCAN_ATTR`: the shards to ask, by their numbers or by keys, and the most rows of each.
   var shards: [Int]?

@@ -3,7 +3,8 @@ import WeirLog
 
 /// A log on disk for each partition, and its `LogEndMark`.
 ///
-/// A log may begin with a `SearchLogSnapshot`, in place of its earlier messages. The documents that a full table was built from are kept in the same form.
+/// A log may begin with a `SearchLogSnapshot`, in place of its earlier messages.
+/// The documents that a full table was built from are kept in the same form.
 final class SearchTopic: @unchecked Sendable {
   // Unchecked: the variables are used under the lock.
   let directory: String

@@ -55,7 +55,8 @@ package struct ServedJob: Sendable {
   package func send(_ receive: (Message, [UInt8]) throws -> Void) throws {
     let (disk, lock) = (home.disk, try home.disk.lock(file("lock")))
     defer {
-      // The lock goes first, so that the server takes no removed answer for a printed one. Files that stay are never read.
+      // The lock goes first, so that the server takes no removed answer for a printed one.
+      // Files that stay are never read.
       for ending in ["lock", "job.tmp", "job", "answer"] { try? disk.removeTree(file(ending)) }
       withExtendedLifetime(lock) {}
     }
