@@ -31,7 +31,8 @@ extension Subcommand {
     SubcommandOption("--time-limit SECONDS", "stop a request after this time (no limit)"),
     SubcommandOption("--max-request-bytes N", "the size of a request, also after decompression (1 GiB)"),
     SubcommandOption("--max-connections N", "the connections of both ports together (512)"),
-    SubcommandOption("--cluster FILE", "run the Raft groups of FILE, with a port for each node (8901, …); --home keeps them"),
+    SubcommandOption(
+      "--cluster FILE", "run the Raft groups of FILE, with a port for each node (8901, …); --home keeps them"),
     .home,
   ]
 }
