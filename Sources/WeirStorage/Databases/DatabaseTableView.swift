@@ -32,11 +32,14 @@ struct DatabaseTableView: PartitionView {
 
     var isUnplaced: Bool { places.max() == .max }
 
+    /// Nil for equal words. Inlined into the loop of `precedes`, it crashes the optimiser of Swift 6.3.
+    @inline(never) private static func order(_ first: String, _ second: String) -> Bool? {
+      first.hasSameBytes(as: second) ? nil : first.bytesPrecede(second)
+    }
+
     func precedes(_ other: Rank, paths: @autoclosure () -> (String, String)) -> Bool {
       for level in places.indices {
-        if level < words.count, !words[level].hasSameBytes(as: other.words[level]) {
-          return words[level].bytesPrecede(other.words[level])
-        }
+        if level < words.count, let precedes = Self.order(words[level], other.words[level]) { return precedes }
         if places[level] != other.places[level] { return places[level] < other.places[level] }
       }
       // A SEQ database has no levels; `Part2` comes before `Part10`.
