@@ -32,7 +32,7 @@ struct TableWalk {
     let rows =
       "table(\(zip(columns, ["id", "sym", "val", "price", "day"]).map { "\($0) as \($1)" }.joined(separator: ", ")))"
     let text = random.below(2) == 0 ? "t.append!(\(rows))" : "insert into t values(\(columns.joined(separator: ", ")))"
-    return "\(text); print(exec count(*) from t)"
+    return "\(text); print(exec long(count(*)) from t)"
   }
 
   private mutating func change() -> String {
@@ -63,8 +63,9 @@ struct TableWalk {
     }
   }
 
+  /// A count over several partitions on disk is a LONG, and any other an INT.
   private static let aggregates = [
-    "sum(val)", "avg(price)", "count(*)", "count(val)", "min(day)", "max(price)", "med(val)",
+    "sum(val)", "avg(price)", "long(count(*))", "long(count(val))", "min(day)", "max(price)", "med(val)",
     "round(std(price), 6)", "nunique(sym)", "wavg(price, val)", "sum(val * price)",
     "max(val) - min(val)",
     "first(id) * 0 + size(id)", "sum(iif(val > 10, 1, 0))", "percentile(val, 50)",
