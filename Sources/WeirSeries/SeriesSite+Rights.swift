@@ -15,6 +15,9 @@ extension SeriesSite {
   /// Passes the gate for a table, or for a super table and each child: its rows are those of its children.
   func require(_ access: TableAccess, toAllOf found: Found, for principal: Principal? = nil) throws {
     try require(access, to: found.secured, for: principal)
+    if access == .read, AccessGate.isActive, case .table(let table) = found {
+      for source in StreamMirror.sources(of: table, at: site) { try require(.read, to: source, for: principal) }
+    }
     // An insert asks only for the children that get rows.
     guard access != .describe, access != .insert, case .family(let family) = found,
       let isNamed = namedChildren(of: family, for: principal)

@@ -51,6 +51,12 @@ package final class SharedObjects: @unchecked Sendable {
     try AccessGate.require(access, to: secured(name))
   }
 
+  /// What the gate knows of the objects whose names, in small letters, are `name`; also while nothing is shared so.
+  package func secured(inAnyCase name: String) -> [SecuredObject] {
+    let names = gate.read { cells.keys.filter { $0.lowercased() == name } }
+    return (names.isEmpty ? [name] : names.sorted()).map(secured)
+  }
+
   private func secured(_ name: String) -> SecuredObject {
     var object = SecuredObject(.shared, table: name)
     object.sharer = gate.read { cells[name]?.sharer }

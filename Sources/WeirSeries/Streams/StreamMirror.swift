@@ -47,6 +47,15 @@ struct StreamMirror {
       "fill_history")
   }
 
+  /// The tables whose rows a mirror has, which its readers need the right to read. Empty for any other table.
+  static func sources(of table: SeriesTable, at site: Site) -> [SecuredObject] {
+    guard table.columns.dropFirst().first?.name == keyName else { return [] }
+    let isWide = table.columns.last?.name == MirrorLayout.numberName
+    return isWide
+      ? [SecuredObject(.wide, database: table.database.name, table: table.name)]
+      : site.shared.secured(inAnyCase: table.name)
+  }
+
   private static func path(_ database: String, _ name: String) -> QualifiedName {
     QualifiedName(parts: [database, name].map { Identifier($0, span: .none, isQuoted: true) })
   }
@@ -105,6 +114,8 @@ private struct MirrorLayout: Sendable {
   private let names: [String]
   private let types: [String]
 
+  static let numberName = "columnnumber"
+
   init(_ shape: TableSnapshot, isWide: Bool, of source: String) throws {
     let times: [ElementType] = [.timestamp, .nanotimestamp, .datetime]
     guard
@@ -128,7 +139,7 @@ private struct MirrorLayout: Sendable {
   func declarations(key: String) -> [String] {
     var columns = zip(names, types).map { "`\($0)` \($1)" }
     let time = columns.remove(at: timeColumn)
-    return [time, "`\(key)` bigint primary key"] + columns + (isWide ? ["`columnnumber` double"] : [])
+    return [time, "`\(key)` bigint primary key"] + columns + (isWide ? ["`\(Self.numberName)` double"] : [])
   }
 }
 
