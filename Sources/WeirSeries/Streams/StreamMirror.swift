@@ -43,8 +43,9 @@ struct StreamMirror {
     guard let table, table.kind.isStream else { return nil }
     try table.require(.read)
     shape = try table.columnShape()
-    fillsHistory = session.text(of: create.span).lowercased().split { !$0.isLetter && $0 != "_" }.contains(
-      "fill_history")
+    fillsHistory =
+      create.options.contains { if case .fillHistory(let flag) = $0.kind { flag.wholeNumber == 1 } else { false } }
+      || create.event?.options.contains { $0.name.text.lowercased().hasPrefix("fill_history") } == true
   }
 
   /// The tables whose rows a mirror has, which its readers need the right to read. Empty for any other table.
