@@ -147,7 +147,10 @@ enum ModuloOperation: ScalarOperation {
   @inline(__always)
   static func doubles(_ left: Double, _ right: Double) -> RawCell {
     if isNull(left, right) || right == 0 { return .double(nullDouble) }
-    return .double(left - (left / right).rounded(.down) * right)
+    if abs(left) < 0x1p53 { return .double(left - (left / right).rounded(.down) * right) }
+    // From here on the product above would lose whole units.
+    let remainder = left.truncatingRemainder(dividingBy: right)
+    return .double(remainder != 0 && (remainder < 0) != (right < 0) ? remainder + right : remainder)
   }
 }
 
