@@ -130,7 +130,7 @@ extension CommandLineTool {
       var status = openSearch(at: engine.session.site, starting: options.searchFolder)
       if status == .success, let unit { status = runFirst(unit, on: engine) }
       if status == .success, !isEnding.isRaised { status = open(server, native: native, rest: rest) }
-      if status == .success { takeBackupRequests(server, until: isEnding) }
+      if status == .success { takeRequestsInHome(server, until: isEnding) }
       if isEnding.isRaised { status = .success }
       return close(server, engine, status)
     }
@@ -147,18 +147,19 @@ extension CommandLineTool {
     }
   }
 
-  private func takeBackupRequests(_ server: WorkspaceServer, until isEnding: EndRequest) {
-    var lastFailure = ""
+  /// Serves the requests of `weir datax` and `weir backup`. A failure of one kind does not hold up the other.
+  private func takeRequestsInHome(_ server: WorkspaceServer, until isEnding: EndRequest) {
     let jobs = JobService(at: server.site, server.resources)
+    let steps: [() throws -> Void] = [{ try jobs.poll() }, { try server.takeBackupRequest() }]
+    var lastFailures = steps.map { _ in "" }
     while !isEnding.isRaised {
-      defer { host.clock.sleep(nanoseconds: 20_000_000) }
-      do {
-        try jobs.poll()
-        try server.takeBackupRequest()
-      } catch {
-        if "\(error)" != lastFailure { streams.report("weir: \(error)") }
-        lastFailure = "\(error)"
+      for (index, step) in steps.enumerated() {
+        do { try step() } catch {
+          if "\(error)" != lastFailures[index] { streams.report("weir: \(error)") }
+          lastFailures[index] = "\(error)"
+        }
       }
+      host.clock.sleep(nanoseconds: 20_000_000)
     }
   }
 
