@@ -22,7 +22,7 @@ func mappingTexts(_ call: borrowing Call, _ kernel: (Vector) throws -> Vector) t
   try naming(call.name) { try TextMapping.apply(call[0], kernel) }
 }
 
-/// The same for a kernel that may run on several threads at once, each with some of the rows.
+/// Maps texts by a kernel that may run on several threads at once, each with some of the rows.
 func mappingTextsInPieces(_ call: borrowing Call, _ kernel: (Vector) throws -> Vector) throws -> Cell {
   try mappingTexts(call) { try inPieces($0, call, kernel) }
 }
@@ -33,12 +33,12 @@ func mappingTexts(_ call: borrowing Call, toInts body: (TextBytes) throws -> Int
   return .int(Int32(truncatingIfNeeded: try text.withUTF8 { try ForeignBytes.withBytes(of: $0, body) }))
 }
 
-/// The same for one BOOL per text.
+/// Maps each text to a BOOL.
 func mappingTexts(_ call: borrowing Call, toBools body: (TextBytes) throws -> Bool) throws -> Cell {
   try mappingTextsInPieces(call) { try TextRows.bools($0, body) }
 }
 
-/// The same for one string per text, with the parameters of `TextRows.strings`.
+/// Maps each text to a string, with the parameters of `TextRows.strings`.
 func editingTexts(
   _ call: borrowing Call, keepsType: Bool = false, _ body: (TextBytes, inout [UInt8]) throws -> Void
 ) throws -> Cell {

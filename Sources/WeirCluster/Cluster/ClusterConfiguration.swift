@@ -99,7 +99,7 @@ struct ClusterConfiguration {
       .flatMap { words($0).dropFirst() }.filter { seen.insert($0).inserted }
   }
 
-  /// The same, checked for a cluster of the command.
+  /// The names of the nodes, checked for a cluster of the command.
   /// - Throws: `.value` without a group, and for a name that is no alias.
   static func requireNodes(in configuration: Configuration) throws -> [String] {
     let names = nodesOfGroups(in: configuration)

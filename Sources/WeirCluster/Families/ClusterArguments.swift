@@ -16,7 +16,7 @@ extension Call {
     return try link.cluster()
   }
 
-  /// The same for a fault, or a change of the cluster. Clients of a served cluster need to be administrators for it.
+  /// The cluster, for a fault or a change. Clients of a served cluster need to be administrators for that.
   func administeredCluster() throws -> SimulatedCluster {
     let cluster = try cluster()
     if cluster.service != nil { try session.requireAdministrator(name) }

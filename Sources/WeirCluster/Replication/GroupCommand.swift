@@ -51,7 +51,7 @@ enum GroupCommand {
     }
   }
 
-  /// The same change of rows, with its number where the running request of a client has one.
+  /// This change of rows, with its number where the running request of a client has one.
   func numbered() -> GroupCommand {
     switch self {
     case .append, .versions(.changeRows): ClusterRequest.current?.nextWrite().map { .once($0, self) } ?? self

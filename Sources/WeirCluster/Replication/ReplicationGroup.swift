@@ -43,7 +43,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   /// The promise that was broken.
   private(set) var violation: String?
   private var states: [ReplicatedState<TableMachine>] = []
-  /// Of the state behind each entry from `digestBase` on; the first server that applies it decides.
+  /// The digest of the state behind each entry from `digestBase` on; the first server that applies it decides.
   private var digests: [UInt64] = [0]
   /// The index of the latest snapshot that an earlier process has left.
   private var digestBase = 0

@@ -95,7 +95,7 @@ package final class BoundMethod: Function, @unchecked Sendable {
   let method: ScriptFunction
   package let instance: InstanceObject
 
-  /// The same method of another instance of the class.
+  /// This method, bound to another instance of the class.
   package func bound(to other: InstanceObject) -> BoundMethod {
     precondition(other.classObject === instance.classObject, "a method is bound to an instance of another class")
     return BoundMethod(method, other)

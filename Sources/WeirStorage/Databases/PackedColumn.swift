@@ -15,7 +15,7 @@ struct PackedColumn: Sendable {
   struct Section: Sendable {
     let end: Int
     let checksum: UInt32
-    /// Of integers, temporal values and the codes of symbols; null is `Int64.min`. All of `Int64` for other types.
+    /// The range of integers, times or codes of symbols; null is `Int64.min`. All of `Int64` for other types.
     let range: ClosedRange<Int64>
   }
 

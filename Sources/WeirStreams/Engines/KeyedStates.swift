@@ -13,7 +13,7 @@ final class KeyedStates {
   /// For each metric a vector of its type, without rows.
   let samples: [Vector]
   private let program: RowProgram
-  /// The same for single rows; nil where they are computed as batches.
+  /// The program for single rows; nil where they are computed as batches.
   let scalars: ScalarProgram?
   @exclusivity(unchecked) private var groups: StateGroups
   @exclusivity(unchecked) var purging: StatePurging?

@@ -70,7 +70,7 @@ extension RowTarget {
     return try appendColumns(of: values)
   }
 
-  /// The same for values that `appendRow` has refused.
+  /// Appends, as columns, values that `appendRow` has refused.
   package func appendColumns(of values: AnyVector) throws -> Int { try append(try columns(of: values)) }
 
   /// The values as columns. Releases the table's columns, so that they can be written in place.

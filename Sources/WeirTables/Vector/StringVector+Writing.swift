@@ -35,7 +35,7 @@ extension StringVector {
     return StringVector(type, references: references, arena: arena)
   }
 
-  /// The same for strings of at most `bytesMax` bytes of UTF-8.
+  /// A vector of strings of at most `bytesMax` bytes of UTF-8.
   /// - Parameter write: fills the start of a buffer, and gives the number of bytes.
   package static func written(
     _ type: ElementType = .string, count: Int, bytesMax: Int,
