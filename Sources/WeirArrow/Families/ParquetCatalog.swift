@@ -59,7 +59,8 @@ package enum ParquetCatalog {
   private static func plugInFunction(_ signature: String) -> Builtin {
     Builtin(
       signature,
-      summary: "Does nothing for \"parquet\", \"Backtest\" and \"MatchingEngineSimulator\", which are built in. "
+      summary: "Does nothing for \"parquet\" and \"Backtest\", which are built in, and for "
+        + "\"MatchingEngineSimulator\", which backtests load but whose functions are not built. "
         + "There are no other plug-ins.",
       example: Example("\(signature.prefix { $0 != "(" })(\"parquet\")\n1", gives: "1")
     ) { call in
