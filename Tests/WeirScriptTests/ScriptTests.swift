@@ -95,7 +95,8 @@ struct ScriptFile: Sendable, CustomTestStringConvertible {
       }
     }
     guard let chosen = getenv("WEIR_SCRIPTS") else { return files }
-    return files.filter { $0.name.hasPrefix(String(cString: chosen)) }
+    let prefixes = String(cString: chosen).split(separator: ",")
+    return files.filter { prefixes.contains(where: $0.name.hasPrefix) }
   }()
 
   private static func names(in folder: String) -> [String] {
