@@ -54,14 +54,13 @@ package enum DecimalScale {
 
   /// Converts a float to an unscaled decimal; surplus digits are rounded half away from zero. With `truncates` they are
   /// cut, after a correction of the rounding error of the float: 4.35 with scale 2 gives 435.
+  /// Digits after the 16th are those of the product of two doubles, as in DolphinDB.
   package static func unscaled(_ value: Double, scale: Int) throws -> Int128 {
     let exact = value * pow(10, Double(scale))
     guard exact.magnitude < 1.7e38 else { throw KernelError(.overflow, "Decimal math overflow") }
     let nearest = exact.rounded(.toNearestOrAwayFromZero)
     if truncates { return Int128(abs(exact - nearest) <= 4 * exact.ulp ? nearest : exact.rounded(.towardZero)) }
-    guard exact.magnitude >= 1e15 else { return Int128(nearest) }
-    // The last digits of such a product are noise, so the shortest digits that identify the float are taken.
-    return try ScalarParser.parse(value.description, as: .decimal128, scale: scale).unscaledDecimal
+    return Int128(nearest)
   }
 
   /// A scalar of the decimal type `type`.
