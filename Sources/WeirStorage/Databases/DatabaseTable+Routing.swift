@@ -11,7 +11,7 @@ struct RoutedRows {
 extension DatabaseTable {
   /// Finds the partition of each row; values that a VALUE level does not know yet become partitions, where the
   /// configuration says so.
-  /// - Throws: `.value` when it says that such values are an error.
+  /// - Throws: `.value` when it says that such values are an error, and for a null, unless it says to skip them.
   func route(_ rows: [Vector]) throws -> RoutedRows {
     let definition = definition
     let count = rows.first?.count ?? 0
@@ -27,6 +27,7 @@ extension DatabaseTable {
     var places = try zip(levels, columns).map { try $0.scheme.places(of: $1) }
     if database.newValues != .skip, zip(levels, places).contains(where: { $0.scheme.kind == .value && $1.contains(-1) })
     {
+      try requireValues(in: columns, places, levels)
       levels = try database.levels(for: columns)
       places = try zip(levels, columns).map { try $0.scheme.places(of: $1) }
     }
@@ -51,6 +52,17 @@ extension DatabaseTable {
     }
     pieces.sort { $0.code < $1.code }
     return RoutedRows(pieces: pieces.map { (DatabaseTable.labels($0.code, levels), $0.rows) }, rowCount: kept)
+  }
+
+  /// - Throws: `.value` for a null that no partition of a VALUE level takes, because its row would be lost.
+  private func requireValues(in columns: [Vector], _ places: [[Int]], _ levels: [DatabaseLevel]) throws {
+    for (index, level) in levels.enumerated() where level.scheme.kind == .value {
+      let column = columns[index]
+      guard places[index].indices.contains(where: { places[index][$0] < 0 && column.isNull(at: $0) }) else { continue }
+      throw KernelError(
+        .value, "The column used for value-partitioning cannot contain NULL values. RefId:S01001",
+        hint: "fill or leave out the nulls of `\(definition.partitionColumns[index])`")
+    }
   }
 
   /// The places at all levels as one number; nil when one of them is none. A scheme has at most 2^20 places, and a
