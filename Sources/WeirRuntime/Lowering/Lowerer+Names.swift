@@ -18,7 +18,11 @@ extension Lowerer {
       return column
     }
     if let method = ownMethod(name.text, scope, at: span) { return method }
-    if let function = functionNode(name.text, scope, at: span) { return function }
+    if let function = functionNode(name.text, scope, at: span) {
+      // A shared object hides a built-in as a variable does: `t3` is both a function and a usual name of a table.
+      let isHidden = (function as? ConstantNode)?.value.function is BuiltinFunction && isShared()
+      return isHidden ? LateNameNode(name: name.text, span: span) : function
+    }
     if let constant = ReservedConstants.value(name.text) { return ConstantNode(constant, span: span) }
     if let table = lowerKnownTimeSeriesTable(name.text, scope, at: span) { return table }
     if allowsLateNames || isShared() { return LateNameNode(name: name.text, span: span) }
