@@ -71,9 +71,9 @@ struct TemporalLiteralParser {
     case .second: return made(.datetime, days * 86_400 + value)
     case .time: return made(.timestamp, days * 86_400_000 + value)
     case .nanotime:
-      let (wide, overflow) = days.multipliedReportingOverflow(by: 86_400_000_000_000)
-      let (sum, overflowToo) = wide.addingReportingOverflow(value)
-      return overflow || overflowToo ? nil : made(.nanotimestamp, sum)
+      // The first day begins before the range of the type, and the smallest number is the null.
+      let sum = Int128(days) * 86_400_000_000_000 + Int128(value)
+      return sum.magnitude > Int64.max.magnitude ? nil : made(.nanotimestamp, Int64(sum))
     default: return nil
     }
   }
