@@ -108,6 +108,12 @@ package struct RowValues {
   /// The aggregate of each row.
   package func aggregate(_ aggregate: Aggregate) throws -> Vector {
     if let result = try aggregate.byGroup([values], try grouping()) { return result }
+    if rowCount == 0, values.type.isDecimal {
+      // A sum has a wider type than its decimals, also without rows.
+      let zero = try Vector.repeating(try DecimalScale.cell(0, values.type, scale: values.scale), count: 1)
+      let result = try aggregate.whole([zero], SerialThreads())
+      return try Vector.empty(result.elementType, capacity: 0, scale: result.scale)
+    }
     return try mapToScalars { try aggregate.whole([$0], SerialThreads()) }
   }
 
