@@ -89,7 +89,7 @@ extension Table {
   ///   table has a timestamp column already.
   package func stamp(_ name: String, now: @escaping @Sendable () -> Int64) throws {
     guard kind.isStream else {
-      throw KernelError.unsupported("only a stream table records the time at which rows come")
+      throw KernelError.unsupported("a table that records the time of its rows must be a stream table")
     }
     try update(.insert) { snapshot in
       let place = try Table.require(name, in: snapshot)
@@ -101,7 +101,7 @@ extension Table {
         snapshot.key.map({ !$0.contains(name) && !$0.timeColumns.contains(name) }) ?? true
       else {
         throw KernelError.value(
-          "the time is recorded in the last column, `\(snapshot.names.last ?? "")`, got `\(name)`")
+          "the time column must be the last column of the table, `\(snapshot.names.last ?? "")`, got `\(name)`")
       }
       guard snapshot.columns[place].type.isTemporal, snapshot.columns[place].storage != .array else {
         throw KernelError.type("the column `\(name)` of type \(snapshot.columns[place].type.name) cannot hold a time")
