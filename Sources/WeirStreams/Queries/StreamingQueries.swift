@@ -47,15 +47,16 @@ final class StreamingQueries: SiteService {
   var queries: [StreamingQuery] { state.withLock { $0.queries } }
 
   /// - Parameter id: gets the time as an ending when another query has it; nil for one that is made up.
-  /// - Throws: `.name` when the query reads no declared table.
+  /// - Throws: `.name` when the query reads no declared table, and what a first run of the query throws.
   func register(_ text: String, id: String?, in session: SessionContext) throws -> StreamingQuery {
-    _ = try session.parseMetacode(text, of: "registerStreamingSQL")
+    let code = try session.parseMetacode(text, of: "registerStreamingSQL")
     let words = Set(text.split { !$0.isLetter && !$0.isNumber && $0 != "_" }.map(String.init))
-    return try state.withLock { state in
-      let sources = state.tables.keys.filter { words.contains($0) }.sorted()
-      guard !sources.isEmpty else {
-        throw KernelError(.name, "The query reads no table that was declared by declareStreamingSQLTable.")
-      }
+    let sources = tables.map(\.name).filter { words.contains($0) }
+    guard !sources.isEmpty else {
+      throw KernelError(.name, "The query reads no table that was declared by declareStreamingSQLTable.")
+    }
+    _ = try session.evaluate(CodeObject(code))
+    return state.withLock { state in
       let isTaken = id.map { id in state.queries.contains { $0.id == id } } ?? true
       // Several queries may come at the same time, above all in simulated time.
       if isTaken { state.lastEnding = max(session.host.clock.localNanoseconds(), state.lastEnding + 1) }
@@ -69,7 +70,7 @@ final class StreamingQueries: SiteService {
   /// - Throws: `.name` when there is no such query.
   func query(_ id: String) throws -> StreamingQuery {
     guard let query = queries.first(where: { $0.id == id }) else {
-      throw KernelError(.name, "There is no streaming SQL query '\(id)'.")
+      throw KernelError(.name, "queryId \(id) does not exist.")
     }
     return query
   }
