@@ -1,8 +1,8 @@
 import WeirRuntime
 import WeirTables
 
-/// An array of numbers with several dimensions, in row-major order. Scripts can make and show it, nothing else.
-final class TensorObject: HeapObject, TextRepresentable, DescribedObject, Sendable {
+/// An array of numbers with several dimensions, in row-major order. Scripts can only make, show and send it.
+final class TensorObject: HeapObject, TextRepresentable, DescribedObject, TensorRepresentable, Sendable {
   /// The dimensions, outermost first.
   let shape: [Int]
   private let values: EmbeddedValue
@@ -74,7 +74,7 @@ final class TensorObject: HeapObject, TextRepresentable, DescribedObject, Sendab
 
   // MARK: Description
 
-  private var vector: Vector? { values.cell.vector }
+  var vector: Vector? { values.cell.vector }
   private var typeWord: String { (vector?.type.name ?? "").lowercased() }
   private func dimensions(_ sizes: ArraySlice<Int>) -> String { sizes.map { "[\($0)]" }.joined() }
 

@@ -11,9 +11,10 @@ extension WireEncoder {
   {
     let vector = try converted(vector)
     if let arrays = vector as? ArrayVector { return try addArrays(arrays) }
-    // A few rows of a large dictionary are shorter as plain strings.
+    // A few rows of a large dictionary are shorter as plain strings. Outside of a table, Java programs also expect
+    // those for a vector without repetitions.
     if let symbols = vector as? SymbolVector, mayCode, form == .vector, symbols.count > 0,
-      symbols.dictionary.count <= symbols.count + 1
+      symbols.dictionary.count <= symbols.count + (isColumn ? 1 : -1)
     {
       return try addCoded(symbols, isColumn: isColumn)
     }

@@ -34,6 +34,18 @@ package struct WireEncoder {
     }
   }
 
+  /// Writes a tensor whose elements are in row-major order.
+  static func write(tensor elements: Vector, shape: [Int], to writer: WireWriter) throws {
+    var encoder = WireEncoder(writer, false)
+    try encoder.addTag(elements.type.rawValue, .tensor)
+    // The kind of tensor, its device and its flags.
+    for _ in 0..<6 { try writer.add(UInt8(0)) }
+    try writer.add(count: shape.count)
+    let strides = shape.indices.map { shape[($0 + 1)...].reduce(1, *) }
+    for size in shape + strides + [0, elements.count] { try writer.add(Int64(size)) }
+    try encoder.addBody(elements)
+  }
+
   // MARK: Checking
 
   /// Finds the errors of a value before its first byte is sent, because an answer cannot turn into an error later.

@@ -9,6 +9,7 @@ package enum WireAnswer {
   case value(EmbeddedValue, decimalsAsDoubles: Bool = false)
   /// A table that the client reads in blocks.
   case blocks(TableSnapshot, rows: Int, decimalsAsDoubles: Bool)
+  case tensor(Vector, shape: [Int])
   case error(String)
   /// An answer without its session id, as `writeRest` has written it.
   case recorded([UInt8])
@@ -30,7 +31,11 @@ package enum WireAnswer {
       value = EmbeddedValue(.vector(tuple))
     }
     try WireEncoder.check(value.cell)
-    if request.fetchRows == 0 {
+    // The C++ client cannot read a tensor, and gets its printed form.
+    let takesTensor = result.heapKind == .resource && request.fetchRows == 0 && !request.flags.contains(.cppClient)
+    if takesTensor, let tensor = result.object as? any TensorRepresentable, let elements = tensor.vector {
+      self = .tensor(elements, shape: tensor.shape)
+    } else if request.fetchRows == 0 {
       self = value.cell.isMissing || value.cell.isNothing ? .done : .value(value, decimalsAsDoubles: asDoubles)
     } else if let rows {
       self = .blocks(rows, rows: request.fetchRows, decimalsAsDoubles: asDoubles)
@@ -63,6 +68,9 @@ package enum WireAnswer {
     case .blocks(let table, let rows, let asDoubles):
       try writer.add(text: " 1 1\nOK\n")
       try WireEncoder.write(table, inBlocksOf: rows, to: writer, decimalsAsDoubles: asDoubles)
+    case .tensor(let elements, let shape):
+      try writer.add(text: " 1 1\nOK\n")
+      try WireEncoder.write(tensor: elements, shape: shape, to: writer)
     case .error(let text):
       // Clients decode the line as UTF-8, so foreign bytes stay escaped.
       let line = text.utf8.prefix(WireAnswer.errorBytesMax).map { $0 == 0x0A || $0 == 0x0D || $0 == 0 ? 0x20 : $0 }

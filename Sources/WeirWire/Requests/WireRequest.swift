@@ -11,6 +11,8 @@ package struct WireRequest {
     /// The client reads no answer.
     package static let asynchronous = Flags(rawValue: 4)
     package static let clearsVariables = Flags(rawValue: 16)
+    /// The C++ client, which Python uses.
+    package static let cppClient = Flags(rawValue: 32)
     /// The parsers for Python and q.
     package static let otherParser = Flags(rawValue: 2048 | 4096)
     package static let pythonParser = Flags(rawValue: 2048)
