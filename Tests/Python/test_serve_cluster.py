@@ -11,6 +11,7 @@ import tarfile
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -20,6 +21,7 @@ import pytest
 
 from conftest import BINARY
 from test_wire_bytes import STREAMING, Client, call, publish, string
+from test_wire_clients import ints, read_until
 
 HOST = "127.0.0.1"
 NODES = ["NODE1", "NODE2", "NODE3"]
@@ -248,13 +250,33 @@ def test_a_subscriber_gets_each_row_once_when_the_lead_returns(cluster: Cluster)
     assert received == list(range(10))
     session.unsubscribe(HOST, cluster.ports["NODE1"], "trades", "a")
 
-    # The Java client asks for the topic on the connection of its subscription, and must not get the list of members.
-    topic = call("getSubscriptionTopic", string("trades"), string("a"), flags=STREAMING)
-    with pytest.raises(RuntimeError, match="^<NotLeader>"):
-        cluster.client(cluster.followers()[0]).ask(topic)
-    java = cluster.client(cluster.leader())
-    assert java.ask(topic) == [f"{cluster.address(NODES[0])}/trades/a", ["id"]]
+
+def test_any_member_with_a_majority_serves_the_java_client(cluster: Cluster) -> None:
+    steady(cluster)
+    follower = cluster.followers()[0]
+    topic = f"{cluster.address(NODES[0])}/trades/a"
+    # That client asks for the topic on the connection of its subscription, and must not get the list of members.
+    ask_topic = call("getSubscriptionTopic", string("trades"), string("a"), flags=STREAMING)
+    java = cluster.client(follower)
+    assert java.ask(ask_topic) == [topic, ["id"]]
     assert java.ask(publish("trades")) == ["id"]
+    cluster.on_leader("insert into trades values (7)")
+    read_until(java, topic.encode() + b"\0\x19\1" + ints(1, 1) + b"\4\1" + ints(1, 1, 7))
+
+    others = "".join(f"`{node}" for node in NODES if node != follower)
+    cluster.controller.run(f"partitionNetwork([[`{follower}], {others}])")
+    # The node closes the connection. A tag in its refusal would end the client's reconnecting.
+    java.input.read()
+    with pytest.raises(RuntimeError, match="^value error: No majority"):
+        cluster.client(follower).ask(ask_topic)
+    cluster.controller.run("healNetwork()")
+
+    def is_served() -> bool:
+        with suppress(RuntimeError):
+            return cluster.client(follower).ask(ask_topic) == [topic, ["id"]]
+        return False
+
+    eventually(is_served)
 
 
 def test_a_repeated_request_takes_effect_once(cluster: Cluster) -> None:

@@ -232,6 +232,44 @@ def test_answers_that_xdb_reads(tmp_path: Path, answer: bytes, shown: str) -> No
     assert shown in done.stdout + done.stderr
 
 
+def test_tensors_reach_the_clients_that_read_them(server: Server) -> None:
+    script = "tensor(matrix(1 4, 2 5, 3 6))"
+    with closing(Client(server.start())) as client:
+        assert client.run(script).startswith("tensor<int[2][3]>")
+        client.socket.sendall(request("script\n" + script, flags=0))
+        read_until(client, b"OK\n")
+        expected = tensor([2, 3], [3, 1], [1, 2, 3, 4, 5, 6])
+        assert client.input.read(len(expected)) == expected
+        assert client.run("1") == 1
+
+
+@pytest.mark.parametrize(("script", "tag"), [("symbol(`a`b)", b"\x11\1"), ("symbol(`a`a`a)", b"\x91\1")])
+def test_symbols_come_with_a_dictionary_where_they_repeat(server: Server, script: str, tag: bytes) -> None:
+    with closing(Client(server.start())) as client:
+        client.socket.sendall(request("script\n" + script))
+        read_until(client, b"OK\n")
+        assert client.input.read(2) == tag
+
+
+def test_the_java_client_subscribes_anew(server: Server) -> None:
+    server.start(password="secret12")
+    names = [string("t"), string("a")]
+    with closing(Client(server)) as writer, closing(Client(server)) as java, closing(Client(server)) as probe:
+        for client in [writer, java]:
+            client.ask(call("login", string("admin"), string("secret12")))
+        writer.run("share streamTable(1:0, [`id], [INT]) as t")
+        topic = java.ask(call("getSubscriptionTopic", *names, flags=STREAMING))[0].encode() + b"\0"
+        java.ask(publish("t"))
+        # These requests come without a login, and may be those of another subscriber with the same names.
+        assert probe.run("1", flags=0) == 1
+        assert probe.ask(call("activeClosePublishConnection", *names[::-1], TRUE, flags=0)) is None
+        # A client that has missed the first schema would subscribe a second time.
+        for _ in range(3):
+            read_until(java, topic + b"\0\6" + ints(0, 1))
+        writer.run("insert into t values (7)")
+        read_until(java, topic + b"\x19\1" + ints(1, 1) + b"\4\1" + ints(1, 1, 7))
+
+
 def test_a_client_follows_a_streaming_query(server: Server) -> None:
     null = b"\0\0\1"
     with closing(Client(server.start())) as writer, closing(Client(server)) as subscriber:

@@ -5,9 +5,9 @@ import WeirTables
 extension ReplicationGroup {
   /// Returns when the replica of a node has all that was committed before the call.
   /// - Throws: `.value` when no majority confirms it.
-  func readBarrier(on node: NodeID, _ mode: ReadMode) throws {
+  func readBarrier(on node: NodeID, _ mode: ReadMode, atMost nanoseconds: Int64 = .max) throws {
     let clock = nodes[0].host.clock
-    let end = clock.monotonicNanoseconds() + patience
+    let end = clock.monotonicNanoseconds() + min(nanoseconds, patience)
     while clock.monotonicNanoseconds() < end {
       if case .read(_?)? = try ask(node, atMost: settings.electionTimeout, { .read(ticket: $0, mode) }) { return }
       clock.sleep(nanoseconds: Self.retryInterval)

@@ -31,7 +31,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   let readsLatestRows: Bool
   /// Whether the nodes have ports. Messages and writes then take no simulated time.
   let isServed: Bool
-  /// The subscriptions of clients, which end when their node loses the lead.
+  /// The subscriptions of clients, which end when their node loses the lead or starts an election.
   var publications: [ReplicaPublication] = []
   /// The nodes that have ended such a subscription.
   var formerPublishers: NodeSet = []
@@ -312,6 +312,8 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   }
 
   func install(_ snapshot: Snapshot, on id: NodeID) {
+    // The snapshot replaces the tables that clients follow.
+    withdrawPublications { $0.node == id }
     do { try states[id].install(snapshot) } catch {
       fail("\(nodes[id].alias) cannot read snapshot \(snapshot.lastIndex): \(error)")
     }
@@ -378,6 +380,9 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     let leads =
       servers[id].node.role == .leader
       && servers[id].node.log.term(at: appliedIndex(of: id)) == servers[id].node.currentTerm
+    if !publications.isEmpty, servers[id].node.role == .preCandidate || servers[id].node.role == .candidate {
+      withdrawPublications { $0.node == id }
+    }
     guard leads != leading.contains(id) else { return true }
     if leads { leading.insert(id) } else { leading.remove(id) }
     if !leads { withdrawPublications { $0.node == id } }

@@ -19,6 +19,13 @@ extension ReplicationGroup {
     guard leader == node else { throw redirection(from: node, to: leader) }
   }
 
+  /// Returns if the node has all committed rows, and so hears from a majority.
+  /// - Throws: `.value` without a tag, after five election timeouts at most.
+  func requireMajority(on node: NodeID) throws {
+    _ = try loop.wait(for: "the leader of raft group \(id)", atMost: settings.electionTimeout * 3) { activeLeader }
+    try readBarrier(on: node, .readIndex, atMost: settings.electionTimeout * 2)
+  }
+
   private func redirection(from node: NodeID, to leader: NodeID?) -> KernelError {
     guard let request = ClusterRequest.current, request.node == node else { return notLeader(leader) }
     let text = "<NotLeader>\(nodes[leader ?? node].address)"
@@ -68,22 +75,26 @@ struct ReplicaPublication {
 }
 
 extension Publication {
-  /// Subscribes with the arguments of `publishTable`. Only the leader of a served group publishes its tables.
+  /// Subscribes with the arguments of `publishTable`. The leader of a served group publishes its tables.
+  /// - Parameter takesFollower: lets a follower publish too, until it loses contact with the leader.
   /// - Returns: also the addresses of all members for such a table; nil for any other table.
   /// - Throws: `<NotLeader>…`, and the errors of `init`.
-  package static func ofLeader(_ call: borrowing Call, for client: RemotePeer) throws -> (Publication, [String]?) {
+  package static func ofMember(
+    _ call: borrowing Call, for client: RemotePeer, takesFollower: Bool
+  ) throws -> (Publication, [String]?) {
     let name = try call.string(2)
     let table = call.session.shared.value(name)?.table
     guard let replica = table?.replicator as? TableReplicator, replica.group.isServed else {
       return (try Publication(call, for: client), nil)
     }
     let group = replica.group
-    try group.requireLead(on: replica.node)
+    if !takesFollower { try group.requireLead(on: replica.node) }
     let publication = try Publication(call, for: client)
     return group.loop.perform {
       // The node may have lost the lead or the table meanwhile.
       let hasTable = group.table(name, on: replica.node)?.table === table
-      if !group.leading.contains(replica.node) || !hasTable { publication.withdraw() }
+      let mayPublish = takesFollower ? group.servers[replica.node].isUp : group.leading.contains(replica.node)
+      if !mayPublish || !hasTable { publication.withdraw() }
       group.publications.removeAll { $0.publication == nil }
       group.publications.append(ReplicaPublication(node: replica.node, table: replica.table, publication: publication))
       return (publication, group.membership.members.map { group.nodes[$0].address })
@@ -105,12 +116,12 @@ extension SessionContext {
     if isPublisherDown { try group.requireLead(on: replica.node) }
   }
 
-  /// A topic that is the same on all leaders: that on the first node of the cluster.
+  /// A topic that is the same on all members: that on the first node of the cluster.
   /// - Returns: nil unless the table belongs to a served group.
-  /// - Throws: `<NotLeader>…` where another node publishes the table.
+  /// - Throws: `.value` on a node that hears from no majority.
   package func lastingTopic(of table: String, action: String) throws -> String? {
     guard let replica = servedReplica(table) else { return nil }
-    try replica.group.requireLead(on: replica.node)
+    try replica.group.requireMajority(on: replica.node)
     return "\(replica.group.nodes[0].address)/\(table)" + (action.isEmpty ? "" : "/\(action)")
   }
 

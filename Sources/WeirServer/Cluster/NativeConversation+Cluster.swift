@@ -28,19 +28,19 @@ extension NativeConversation {
   /// The C++ client, which Python uses, marks a topic as lost until such a message names it. With a mark left, it
   /// would subscribe twice when the lead returns to that node. The Java client takes only one topic.
   func schemaTopics(of publication: Publication, for request: WireRequest) -> String {
-    guard request.flags.contains(Self.cppClient) else { return javaTopic ?? publication.topic }
+    guard request.flags.contains(.cppClient) else { return javaTopic ?? publication.topic }
     return ([publication.topic] + session.context.formerTopics(of: publication.topic)).joined(separator: ",")
   }
 
-  /// The answer to `getSubscriptionTopic` for the Java client, which alone asks on the connection of the subscription.
+  /// The answer to `getSubscriptionTopic` for the Java client.
   ///
-  /// With `backupSites` that client tries the next site only if this call fails, so a follower refuses it. It also
-  /// mixes up its queues when a topic changes, so it gets the same one from all leaders.
+  /// That client remembers only the first `<NotLeader>` of each node, and stops reconnecting after one that names
+  /// another leader. So any member serves it. With `backupSites` it tries the next site only if this call fails, so a
+  /// node without a majority refuses it. It also mixes up its queues when a topic changes, so all give one topic.
   /// - Returns: nil for other clients, and for tables that are not replicated.
   func topicForJava(_ request: WireRequest, in context: SessionContext) throws -> EmbeddedValue? {
     let names = request.arguments.compactMap { $0.cell.stringValue }
-    guard request.flags.contains(.streaming), !request.flags.contains(Self.cppClient), !transport.isWebSocket,
-      names.count == 2, let topic = try context.lastingTopic(of: names[0], action: names[1]),
+    guard isJavaSubscriber, names.count == 2, let topic = try context.lastingTopic(of: names[0], action: names[1]),
       let table = context.shared.value(names[0])?.table
     else { return nil }
     javaTopic = topic
@@ -53,12 +53,10 @@ extension NativeConversation {
   /// Called before `getSubscriptionTopic`. The C++ client asks any member for the topic, but then subscribes at its
   /// last publisher, unless this call has named another one.
   func redirectFromLostPublisher(_ request: WireRequest, in context: SessionContext) throws {
-    guard request.flags.contains(Self.cppClient), let table = request.arguments.first.flatMap({ $0.cell.stringValue })
+    guard request.flags.contains(.cppClient), let table = request.arguments.first.flatMap({ $0.cell.stringValue })
     else { return }
     try context.requireLeadAfterLoss(of: table)
   }
-
-  private static let cppClient = WireRequest.Flags(rawValue: 32)
 
   /// An error as the clients of a cluster need it.
   static func inCluster(_ answer: WireAnswer) -> WireAnswer {

@@ -30,6 +30,11 @@ extension NativeConversation {
       return try beginScram(try strings(2, of: request, "scramClientFirst(user, nonce)"))
     case .function("scramClientFinal") where isPlain:
       return try endScram(try strings(3, of: request, "scramClientFinal(user, nonce, proof)"))
+    // The Java client makes these two requests without a login, before it subscribes anew. The second one names no
+    // subscriber, so it must end no subscription. The lost one has ended with its connection.
+    case .script("1", _) where session.needsLogin && !request.flags.contains(.cppClient):
+      return .value(EmbeddedValue(.int(1)))
+    case .function("activeClosePublishConnection") where isPlain: return .done
     case .function(let name) where Self.missingFunctions.contains(name): throw Self.unknownFunction(name)
     case .function(let name) where isPlain && session.needsLogin && Self.openFunctions.contains(name):
       // The built-in, whatever the session has defined before a `logout`.

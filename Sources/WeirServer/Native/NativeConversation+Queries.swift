@@ -41,6 +41,7 @@ extension NativeConversation {
     try transport.stopping(onClose: stop) {
       do {
         try send(try feed.schema())
+        awaitJavaQueue()
         while true {
           try feed.awaitChange()
           for message in try session.perform({ try feed.changes(in: $0) }) {

@@ -22,7 +22,8 @@ extension NativeConversation {
         guard try call.int(1) == 0, takesMessages else {
           throw KernelError.unsupported("publishTable: the server does not connect back to subscribers; use port 0")
         }
-        let (publication, sites) = try Publication.ofLeader(call, for: conversation.session.peer)
+        let (publication, sites) = try Publication.ofMember(
+          call, for: conversation.session.peer, takesFollower: conversation.javaTopic != nil)
         conversation.publication = publication
         conversation.firstTopics = conversation.schemaTopics(of: publication, for: request)
         let names = try StringVector(publication.columnNames)
@@ -52,7 +53,14 @@ extension NativeConversation {
     }
     try transport.stopping(onClose: stop) {
       try send(try publication.schema(), topics: firstTopics)
+      awaitJavaQueue()
+      var repetitions = isJavaSubscriber ? Self.schemaRepetitionMilliseconds.map { Deadline(milliseconds: $0) } : []
       while true {
+        if let deadline = repetitions.first, deadline.isOver || !publication.awaitRows(until: deadline) {
+          repetitions.removeFirst()
+          try send(try publication.schema(), topics: firstTopics)
+          continue
+        }
         let next: (message: EmbeddedValue, offset: Int)?
         do { next = try nextMessage(of: publication) } catch {
           // Clients look for the new leader when the connection closes, and give up after an error message.
@@ -64,6 +72,17 @@ extension NativeConversation {
         if let next { try send(next.message.cell, offset: next.offset) }
       }
     }
+  }
+
+  /// The times at which the Java client gets the schema again.
+  ///
+  /// After subscribing anew, that client marks the topic as unconfirmed until a schema arrives. If the first schema is
+  /// faster than the mark, the client subscribes once more after three seconds, and then gets each row twice.
+  private static let schemaRepetitionMilliseconds = [500, 2000]
+
+  /// Holds back the first rows for the Java client, which starts its reader before it has made the queue for them.
+  func awaitJavaQueue() {
+    if isJavaSubscriber { session.context.host.clock.sleep(nanoseconds: 30_000_000) }
   }
 
   /// Tells the operator why a subscription has ended. Clients on TCP cannot be told: they take a string for a broken

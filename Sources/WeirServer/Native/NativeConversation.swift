@@ -19,6 +19,8 @@ final class NativeConversation {
   var publication: Publication?
   /// The topics of its first message.
   var firstTopics: String?
+  /// Whether the client has asked for a topic on the connection of its subscription, as only the Java client does.
+  private(set) var isJavaSubscriber = false
   /// The topic of a replicated table that the Java client has got; see `topicForJava`.
   var javaTopic: String?
   /// The condition of that subscription, from the address of a WebSocket.
@@ -170,8 +172,11 @@ final class NativeConversation {
       try context.run(text, name: "script", linesBefore: firstLine - 1)
       return output.takeResult()
     case .function(let name):
-      if name == "getSubscriptionTopic", let topic = try topicForJava(request, in: context) { return topic.cell.copy() }
-      if name == "getSubscriptionTopic" { try redirectFromLostPublisher(request, in: context) }
+      if name == "getSubscriptionTopic" {
+        isJavaSubscriber = request.flags.intersection([.streaming, .cppClient]) == .streaming && !transport.isWebSocket
+        if let topic = try topicForJava(request, in: context) { return topic.cell.copy() }
+        try redirectFromLostPublisher(request, in: context)
+      }
       return try call(try function(name, request, in: context), request, in: context)
     case .variables(let names):
       try context.checkUpload(of: names)

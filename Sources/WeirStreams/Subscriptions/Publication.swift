@@ -110,6 +110,19 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
     return passed.rowCount > 0 ? EmbeddedValue(try passed.message(asTable: isTable)) : nil
   }
 
+  /// Waits until `nextRows` would not wait.
+  /// - Returns: false when the deadline has come first.
+  package func awaitRows(until deadline: Deadline) -> Bool {
+    monitor.withLock {
+      while endReason == nil, offset >= endOffset {
+        if deadline.isOver { return false }
+        isWaiting = true
+        monitor.wait(until: deadline)
+      }
+      return true
+    }
+  }
+
   /// Waits for the next rows.
   /// - Throws: `.value` after `end`, and for rows that the table has dropped.
   package func nextRows() throws -> MessageBlock {
