@@ -19,16 +19,24 @@ package struct AttributeType: Sendable {
   package let kind: Kind
   /// The type as written in the class.
   package let text: String
+  /// The tag of scalars that go in as they are.
+  private let scalarTag: UInt64?
 
   package init(_ kind: Kind, text: String) {
     self.kind = kind
     self.text = text
+    if case .scalar(let type, let scale) = kind, type != .void, type.storage != .wide {
+      let null = Cell.null(type, scale: scale)
+      scalarTag = null.isVoid ? nil : null.tag
+    } else {
+      scalarTag = nil
+    }
   }
 
   /// - Throws: `.type` when the words name neither a type nor a class that `isClass` knows.
   init(_ name: TypeName, isClass: (String) -> Bool) throws {
-    text = name.words.joined(separator: " ") + (name.isArray ? "[]" : "")
-    kind = try AttributeType.kind(name, isClass)
+    let text = name.words.joined(separator: " ") + (name.isArray ? "[]" : "")
+    self.init(try AttributeType.kind(name, isClass), text: text)
   }
 
   private static func kind(_ name: TypeName, _ isClass: (String) -> Bool) throws -> Kind {
@@ -67,7 +75,13 @@ package struct AttributeType: Sendable {
 
   /// `value` as the attribute keeps it: numbers go into numbers of another width, nothing else changes its type.
   /// - Throws: `.type` when it does not go into the attribute.
+  @inline(__always)
   package func converted(_ value: consuming Cell, attribute: String) throws -> Cell {
+    if value.tag == scalarTag { return value }
+    return try convertedByKind(value, attribute)
+  }
+
+  private func convertedByKind(_ value: consuming Cell, _ attribute: String) throws -> Cell {
     switch kind {
     case .any: return value
     case .scalar(let type, let scale):

@@ -7,10 +7,16 @@ import WeirTables
 /// overriding method.
 package final class ClassObject: Function, @unchecked Sendable {
   // Unchecked: complete once its unit is lowered.
-  package struct Attribute {
+  package final class Attribute {
     package let name: String
     package let type: AttributeType
     let initial: ConstantNode?
+
+    init(name: String, type: AttributeType, initial: ConstantNode?) {
+      self.name = name
+      self.type = type
+      self.initial = initial
+    }
   }
 
   let definition: ClassDefinition
@@ -92,7 +98,7 @@ enum ReceiverCall {
 /// A method bound to its instance: `a.m` without parentheses, `a.m{…}`.
 package final class BoundMethod: Function, @unchecked Sendable {
   // Unchecked: as `Function`.
-  let method: ScriptFunction
+  package let method: ScriptFunction
   package let instance: InstanceObject
 
   /// This method, bound to another instance of the class.
