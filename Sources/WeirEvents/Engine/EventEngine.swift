@@ -53,7 +53,7 @@ final class EventEngine: ReportingEngine, TextRepresentable, @unchecked Sendable
     self.session = session
     try session.receive(Definitions(of: creator))
     classes = try options.schema.types.map { type in
-      let classObject = try session.classObject(named: type.className ?? type.name)
+      let classObject = try session.classObject(named: type.classObject?.name ?? type.name)
       guard classObject.attributes.map(\.name) == type.fields.map(\.name),
         classObject.attributes.map(\.type.elementName) == type.fields.map(\.type.elementName),
         classObject.attributes.map(\.type.ids.form) == type.fields.map(\.type.ids.form)

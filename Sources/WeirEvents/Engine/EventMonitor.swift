@@ -22,6 +22,7 @@ final class EventMonitor: EngineScope, @unchecked Sendable {
   @exclusivity(unchecked) var isEnded = false
   /// For each name that was given more than once, the last number after it.
   private var repeatCounts: [ByteKey: Int] = [:]
+  private var lastHandler: BoundMethod?
 
   init(in subEngine: SubEngine, number: Int, parent: EventMonitor?) {
     self.subEngine = subEngine
@@ -63,6 +64,16 @@ final class EventMonitor: EngineScope, @unchecked Sendable {
       free = name + String(number)
     }
     return free
+  }
+
+  /// The handler of the previous listener if it is the same method, so that many listeners need one object.
+  func shared(_ handler: Function) -> Function {
+    guard let method = handler as? BoundMethod else { return handler }
+    if let lastHandler, lastHandler.method === method.method, lastHandler.instance === method.instance {
+      return lastHandler
+    }
+    lastHandler = method
+    return method
   }
 
   func add(_ listener: Listener) { listeners[ByteKey(listener.name)] = listener }

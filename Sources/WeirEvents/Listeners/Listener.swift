@@ -27,8 +27,8 @@ final class Listener: HeapObject, TextRepresentable {
   @exclusivity(unchecked) var condition: EventCondition?
   /// The number of calls until its end; nil for no limit.
   @exclusivity(unchecked) var callsLeft: Int?
-  /// The list of the `ListenerIndex` that has it.
-  @exclusivity(unchecked) var list: ListenerList?
+  /// Its list in the `ListenerIndex`.
+  @exclusivity(unchecked) var place: ListenerIndex.Place?
   /// The time of its timer on the sub-engine's clock.
   @exclusivity(unchecked) var dueTime: Int64 = 0
   /// For `at`, the local time that `dueTime` stands for.

@@ -18,31 +18,63 @@ enum FieldKey: Hashable {
 }
 
 /// Listeners in the order of their addition. Ended ones are removed when they are half of the list.
-final class ListenerList {
-  @exclusivity(unchecked) fileprivate(set) var listeners: [Listener] = []
-  @exclusivity(unchecked) fileprivate var endedCount = 0
-  /// The entry of the index that has this list; nil for a list of listeners without a key.
-  fileprivate let entry: (field: ListenerIndex.FieldLists, key: FieldKey)?
+///
+/// Most keys have one listener. It stands in the list itself, which saves an event two reads of distant memory.
+struct ListenerList: RandomAccessCollection {
+  private var head: Listener?
+  private var tail: [Listener] = []
+  private var endedCount = 0
 
-  fileprivate init(entry: (field: ListenerIndex.FieldLists, key: FieldKey)? = nil) { self.entry = entry }
+  var startIndex: Int { 0 }
+  var endIndex: Int { head == nil ? 0 : 1 + tail.count }
+
+  subscript(index: Int) -> Listener {
+    if index == 0, let head { return head }
+    return tail[index - 1]
+  }
+
+  fileprivate mutating func append(_ listener: Listener) {
+    if head == nil { head = listener } else { tail.append(listener) }
+  }
+
+  fileprivate mutating func noteEnd() {
+    endedCount += 1
+    if endedCount * 2 > count { replace(with: filter(\.isActive)) }
+  }
+
+  fileprivate mutating func merge(_ other: ListenerList) {
+    guard other.head != nil else { return }
+    guard head != nil else { return self = other }
+    replace(with: (Array(self) + other).sorted { $0.number < $1.number })
+  }
+
+  private mutating func replace(with listeners: [Listener]) {
+    (head, tail, endedCount) = (listeners.first, Array(listeners.dropFirst()), 0)
+  }
 }
 
 /// The listeners of a sub-engine by event type and by `field = constant`, so that an event meets only those that may
 /// match it.
 final class ListenerIndex {
-  fileprivate final class FieldLists {
-    let name: String
-    @exclusivity(unchecked) var lists: [FieldKey: ListenerList] = [:]
-
-    init(_ name: String) { self.name = name }
+  enum Place {
+    case anyType
+    case type(TypeLists)
+    case key(FieldLists, FieldKey)
   }
 
-  private final class TypeLists {
-    let plain = ListenerList()
-    @exclusivity(unchecked) var fields: [FieldLists] = []
+  final class FieldLists {
+    fileprivate let name: String
+    @exclusivity(unchecked) fileprivate var lists: [FieldKey: ListenerList] = [:]
+
+    fileprivate init(_ name: String) { self.name = name }
   }
 
-  private let ofAnyType = ListenerList()
+  final class TypeLists {
+    @exclusivity(unchecked) fileprivate var plain = ListenerList()
+    @exclusivity(unchecked) fileprivate var fields: [FieldLists] = []
+  }
+
+  @exclusivity(unchecked) private var ofAnyType = ListenerList()
   /// By the numbers of the types.
   @exclusivity(unchecked) private var types: [TypeLists] = []
   @exclusivity(unchecked) private var addedCount = 0
@@ -55,55 +87,52 @@ final class ListenerIndex {
 
   /// - Parameter typeNumber: nil for events of any type.
   func add(_ listener: Listener, typeNumber: Int?, key: (field: String, value: FieldKey)?) {
-    let list = typeNumber.map { self.list(ofType: $0, key) } ?? ofAnyType
-    list.listeners.append(listener)
-    listener.list = list
+    let place = typeNumber.map { self.place(ofType: $0, key) } ?? .anyType
+    changeList(at: place) { $0.append(listener) }
+    listener.place = place
   }
 
-  private func list(ofType number: Int, _ key: (field: String, value: FieldKey)?) -> ListenerList {
+  private func place(ofType number: Int, _ key: (field: String, value: FieldKey)?) -> Place {
     while types.count <= number { types.append(TypeLists()) }
     let type = types[number]
-    guard let key else { return type.plain }
+    guard let key else { return .type(type) }
     let known = type.fields.first { $0.name == key.field }
     let field = known ?? FieldLists(key.field)
     if known == nil { type.fields.append(field) }
-    if let list = field.lists[key.value] { return list }
-    let list = ListenerList(entry: (field, key.value))
-    field.lists[key.value] = list
-    return list
+    return .key(field, key.value)
   }
 
   /// - Precondition: the listener has ended.
   func remove(_ listener: Listener) {
     precondition(!listener.isActive, "an active listener is removed")
-    guard let list = listener.list else { return }
-    listener.list = nil
-    list.endedCount += 1
-    guard list.endedCount * 2 > list.listeners.count else { return }
-    list.listeners.removeAll { !$0.isActive }
-    list.endedCount = 0
-    if list.listeners.isEmpty, let entry = list.entry { entry.field.lists[entry.key] = nil }
+    guard let place = listener.place else { return }
+    listener.place = nil
+    changeList(at: place) { $0.noteEnd() }
+  }
+
+  private func changeList(at place: Place, _ change: (inout ListenerList) -> Void) {
+    switch place {
+    case .anyType: change(&ofAnyType)
+    case .type(let type): change(&type.plain)
+    case .key(let field, let key):
+      var list = field.lists.removeValue(forKey: key) ?? ListenerList()
+      change(&list)
+      if !list.isEmpty { field.lists[key] = list }
+    }
   }
 
   /// The listeners whose type and key fit the event, in the order of their addition. Some may have ended.
-  func candidates(for event: QueuedEvent) -> [Listener] {
-    var found = ofAnyType.listeners
+  func candidates(for event: QueuedEvent) -> ListenerList {
+    var found = ofAnyType
     guard event.typeNumber < types.count else { return found }
     let type = types[event.typeNumber]
-    ListenerIndex.merge(type.plain.listeners, into: &found)
+    found.merge(type.plain)
     for field in type.fields {
       guard let index = event.instance.classObject.index(ofAttribute: field.name),
         let key = FieldKey(event.instance.field(at: index)), let list = field.lists[key]
       else { continue }
-      ListenerIndex.merge(list.listeners, into: &found)
+      found.merge(list)
     }
     return found
-  }
-
-  private static func merge(_ listeners: [Listener], into found: inout [Listener]) {
-    guard !listeners.isEmpty else { return }
-    guard !found.isEmpty else { return found = listeners }
-    found += listeners
-    found.sort { $0.number < $1.number }
   }
 }

@@ -57,7 +57,7 @@ extension SubEngine {
     let template = try request.condition.map { try engine.conditions.template(of: $0, type: wantedType, in: session) }
     let name = monitor.freeListenerName(like: request.name ?? template?.text ?? request.type ?? "timer")
     let listener = Listener(
-      name, of: monitor, number: listeners.nextNumber(), handler: request.handler, timer: request.timer)
+      name, of: monitor, number: listeners.nextNumber(), handler: monitor.shared(request.handler), timer: request.timer)
     listener.callsLeft = request.times
     var key: (field: String, value: FieldKey)?
     if let template, let code = request.condition {

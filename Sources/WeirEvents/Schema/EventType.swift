@@ -10,19 +10,19 @@ struct EventType: Sendable {
   }
 
   let name: String
-  /// The name of the class with its module; nil for a type from a table.
-  let className: String?
+  /// Nil for a type from a table.
+  let classObject: ClassObject?
   let fields: [Field]
 
   init(_ classObject: ClassObject) {
     name = classObject.ownName
-    className = classObject.name
+    self.classObject = classObject
     fields = classObject.attributes.map { Field(name: $0.name, type: $0.type) }
   }
 
   init(name: String, fields: [Field]) {
     self.name = name
-    className = nil
+    classObject = nil
     self.fields = fields
   }
 
@@ -31,8 +31,10 @@ struct EventType: Sendable {
   /// A field of an instance or dictionary, in its declared type.
   /// - Throws: `.name` for a missing field, `.type` for a value that does not convert.
   func value(_ index: Int, of event: borrowing Cell) throws -> Cell {
+    let instance = event.instance
+    if let instance, instance.classObject === classObject, instance.proxy == nil { return instance.field(at: index) }
     let field = fields[index]
-    if let instance = event.instance {
+    if let instance {
       let attributes = instance.classObject.attributes
       let isInPlace = index < attributes.count && attributes[index].name == field.name && instance.proxy == nil
       let value = isInPlace ? instance.field(at: index) : try instance.attribute(field.name)
