@@ -420,6 +420,32 @@ def test_accounts_hold_on_all_ports(cluster: Cluster, tmp_path: Path) -> None:
             ann.run(f"file('{tmp_path}/password').readLines()")
 
 
+def test_rights_hold_on_replicated_mvcc_tables(cluster: Cluster) -> None:
+    cluster.configuration.write_text("mvccTableRaftGroups=5:NODE1:NODE2:NODE3\n" + SLOW_DISK)
+    cluster.start()
+    cluster.controller.ask(call("login", string("admin"), string("123456")))
+    cluster.controller.run("createUser(`ann, 'secret123'); leader = getHaMvccLeader(5)")
+    ann = cluster.client("wire")
+    ann.ask(call("login", string("ann"), string("secret123")))
+    ann.run("def onLeader(script) { return runScriptOnNode(getHaMvccLeader(5), script) }")
+    ann.run("onLeader('t = haMvccTable(1:0, table(1:0, [`id], [INT]), `prices, 5); insert into t values (1); 0')")
+    cluster.controller.run("grant(`ann, TABLE_READ, `prices)")
+    for script in [
+        "insert into t values (2)",
+        "update t set id = 3",
+        "delete from t",
+        "setHaMvccColumnNullability(t, `id, false)",
+        "dropHaMvccTable(`prices)",
+    ]:
+        with pytest.raises(RuntimeError, match="NoPrivilege"):
+            ann.run(f"onLeader('t = loadHaMvccTable(`prices); {script}')")
+    ann.run("assert onLeader('exec sum(id) from loadHaMvccTable(`prices)') == 1")
+    cluster.controller.run("deny(`ann, TABLE_READ, `prices)")
+    with pytest.raises(RuntimeError, match="NoPrivilege"):
+        ann.run("onLeader('select * from loadHaMvccTable(`prices)')")
+    ann.run("assert size(getHaMvccTableInfo(5)) == 0")
+
+
 def test_a_subscription_of_the_group_keeps_its_user_and_its_offset(cluster: Cluster) -> None:
     subscribe = f"""
         def note(rows) {{

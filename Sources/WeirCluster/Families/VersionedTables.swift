@@ -26,8 +26,9 @@ extension ClusterCatalog {
       let group = try call.group(3, in: cluster, with: .versionedTables)
       let node = try call.member(of: group, in: cluster)
       let (definition, rows) = try tableDefinition(call)
+      try AccessGate.require(.insert, to: SecuredObject(.shared, table: definition.name))
       _ = try group.commit(.versions(.createTable(definition, rows)), on: node.id)
-      return .table(try table(definition.name, on: node, in: cluster).table)
+      return .table(try table(definition.name, for: .read, on: node, in: cluster).table)
     },
     Builtin(
       "loadHaMvccTable(tableName)", summary: "The copy of a replicated MVCC table on this node.",
@@ -36,7 +37,7 @@ extension ClusterCatalog {
           + "advanceSimTime(1s)\nnames = runScriptOnNode(`NODE2, \"columnNames(loadHaMvccTable(`prices))\")\n"
           + "dropSimCluster(c)\nnames",
         gives: "[\"id\",\"v\"]")
-    ) { call in .table(try table(try call.string(0), on: try node(call), in: try call.cluster()).table) },
+    ) { call in .table(try table(try call.string(0), for: .read, on: try node(call), in: try call.cluster()).table) },
     Builtin(
       "dropHaMvccTable(tableName)", summary: "Removes a replicated MVCC table from all nodes. Called on the leader.",
       example: Example(
@@ -46,7 +47,7 @@ extension ClusterCatalog {
         gives: "0")
     ) { call in
       let (name, node) = (try call.string(0), try node(call))
-      let group = try table(name, on: node, in: try call.cluster()).group
+      let group = try table(name, for: .drop, on: node, in: try call.cluster()).group
       _ = try group.commit(.versions(.dropTable(name)), on: node.id)
       return .missing
     },
@@ -125,7 +126,10 @@ extension ClusterCatalog {
       let tables = group.loop.perform {
         (member ?? group.currentLeader).map { group.machine(of: $0).versions.descriptions } ?? []
       }
-      return .table(try infoTable(tables))
+      let visible = try tables.filter {
+        try AccessGate.permits(.describe, to: SecuredObject(.shared, table: $0.definition.name))
+      }
+      return .table(try infoTable(visible))
     },
     Builtin(
       "checkpointHaMvcc(groupId)",
@@ -161,7 +165,7 @@ extension ClusterCatalog {
   }
 
   private static func table(
-    _ name: String, on node: ClusterNode, in cluster: SimulatedCluster
+    _ name: String, for access: TableAccess, on node: ClusterNode, in cluster: SimulatedCluster
   ) throws -> (group: ReplicationGroup, table: Table) {
     let found = cluster.loop.perform {
       cluster.groups(of: node.id, with: .versionedTables).lazy.compactMap { group in
@@ -169,6 +173,7 @@ extension ClusterCatalog {
       }.first
     }
     guard let found else { throw KernelError.value(VersionMachine.missing(name)) }
+    try found.table.require(access)
     return found
   }
 
@@ -197,6 +202,7 @@ extension ClusterCatalog {
   private static func commit(
     on node: ClusterNode, _ table: Table, _ call: borrowing Call, _ makeCommand: (_ table: Int) -> VersionCommand
   ) throws {
+    try table.require(.alter)
     let (group, id) = try place(of: table, on: node, in: try call.cluster())
     _ = try group.commit(.versions(makeCommand(id)), on: node.id)
   }

@@ -114,6 +114,7 @@ struct VersionMachine {
       rows, kind: .multiVersion, sink: VersionReplicator(group, node, table: id),
       preparation: group.readPreparation(on: node))
     table.isShared = true
+    table.secure(as: SecuredObject(.shared, table: definition.name))
     members.append(Member(id: id, definition: definition, table: table, lastChange: lastChange))
   }
 
