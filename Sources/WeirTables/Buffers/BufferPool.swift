@@ -25,6 +25,20 @@ package enum BufferPool {
     var usedBytesMax = 0
     /// Grows with each block that is used or freed.
     var turnover = 0
+    /// For each capacity, how many of the first blocks have been idle since `removeUnused` was last called.
+    var unusedCounts: [Int: Int] = [:]
+
+    /// Takes out the blocks that nobody has used since the last call.
+    mutating func removeUnused() -> [Int: [UInt]] {
+      var unused: [Int: [UInt]] = [:]
+      for (capacity, count) in unusedCounts {
+        unused[capacity] = Array(blocks[capacity, default: []].prefix(count))
+        blocks[capacity]?.removeFirst(count)
+        bytes -= capacity * count
+      }
+      unusedCounts = blocks.mapValues(\.count)
+      return unused
+    }
 
     mutating func use(_ capacity: Int) {
       turnover += 1
@@ -106,7 +120,7 @@ package enum BufferPool {
   }
 
   /// Makes `malloc` return freed memory every few seconds. A server's requests run on many threads, and the arena of
-  /// each would stay as large as the largest request that it ever served.
+  /// each would stay as large as the largest request that it ever served. Blocks of the pool that stay idle go, too.
   package static func trimRegularly() {
     isTrimming.store(true, ordering: .relaxed)
     if AddressSpace.bytesMax >> 30 >= 16 { weir_keep_freed_memory(4 << 20) }
@@ -127,9 +141,13 @@ package enum BufferPool {
   package static func giveBackIdle() {
     for empty in caches.withLock({ $0 }) { empty() }
     let blocks = idle.withLock { state -> [Int: [UInt]] in
-      defer { (state.blocks, state.bytes) = ([:], 0) }
+      defer { (state.blocks, state.unusedCounts, state.bytes) = ([:], [:], 0) }
       return state.blocks
     }
+    giveBack(blocks)
+  }
+
+  private static func giveBack(_ blocks: [Int: [UInt]]) {
     for (capacity, addresses) in blocks {
       for case let base? in addresses.map(UnsafeMutableRawPointer.init(bitPattern:)) { giveBack(base, capacity) }
     }
@@ -138,8 +156,13 @@ package enum BufferPool {
 
   /// Returns idle blocks to the system when none was used or freed for a while. Called now and then.
   static func giveBackForgotten() {
-    if isTrimming.load(ordering: .relaxed), lookCount.add(1, ordering: .relaxed).newValue % looksBetweenTrims == 0 {
-      weir_give_back_freed_memory()
+    if isTrimming.load(ordering: .relaxed) {
+      let look = lookCount.add(1, ordering: .relaxed).newValue
+      if look % quietLooksMin == 0 {
+        giveBack(idle.withLock { $0.removeUnused() })
+      } else if look % looksBetweenTrims == 0 {
+        weir_give_back_freed_memory()
+      }
     }
     let turnover = idle.withLock { state -> (count: Int, bytes: Int) in (state.turnover, state.bytes) }
     let last = lastTurnover.exchange(turnover.count, ordering: .relaxed)
@@ -185,6 +208,9 @@ package enum BufferPool {
     idle.withLock { state in
       let capacity = orLarger ? state.capacity(for: capacity) ?? capacity : capacity
       guard let address = state.blocks[capacity]?.popLast() else { return nil }
+      if let count = state.unusedCounts[capacity], count > state.blocks[capacity, default: []].count {
+        state.unusedCounts[capacity] = count - 1
+      }
       state.bytes -= capacity
       state.use(capacity)
       return (address, capacity)
