@@ -62,3 +62,26 @@ void weir_sum_by_group(weir_element element, const int32_t *groups, weir_summand
 
 WEIR_EXTREMES(i32, int32_t, INT32_MIN, INT32_MAX)
 WEIR_EXTREMES(i64, int64_t, INT64_MIN, INT64_MAX)
+
+#define WEIR_COUNT_PRESENT(name, element, is_present) \
+  WEIR_CLONES \
+  size_t weir_count_present_##name(const element *values, size_t count) { \
+    size_t present = 0; \
+    for (size_t row = 0; row < count; row++) { \
+      element value = values[row]; \
+      present += is_present; \
+    } \
+    return present; \
+  }
+
+WEIR_COUNT_PRESENT(i32, int32_t, value != INT32_MIN)
+WEIR_COUNT_PRESENT(i64, int64_t, value != INT64_MIN)
+WEIR_COUNT_PRESENT(f64, double, (value != -DBL_MAX) & (value == value))
+
+WEIR_CLONES
+void weir_widen_i32_f64(const int32_t *values, size_t count, double *target) {
+  for (size_t row = 0; row < count; row++) {
+    double value = values[row];
+    target[row] = value == INT32_MIN ? -DBL_MAX : value;
+  }
+}

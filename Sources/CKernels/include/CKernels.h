@@ -226,6 +226,14 @@ void weir_sum_by_group(weir_element element, const int32_t *groups, weir_summand
 /// Asks for the memory at an address that will soon be read. Any address will do.
 static inline void weir_prefetch(const void *address) { __builtin_prefetch(address); }
 
+/// The number of values that are neither null nor NaN.
+size_t weir_count_present_i32(const int32_t *values, size_t count);
+size_t weir_count_present_i64(const int64_t *values, size_t count);
+size_t weir_count_present_f64(const double *values, size_t count);
+
+/// Converts integers to doubles; null stays null.
+void weir_widen_i32_f64(const int32_t *values, size_t count, double *target);
+
 /// The lowest and the highest of integers; of none, the highest and the lowest that there can be.
 void weir_extremes_i32(const int32_t *values, size_t count, int32_t *lowest, int32_t *highest);
 void weir_extremes_i64(const int64_t *values, size_t count, int64_t *lowest, int64_t *highest);

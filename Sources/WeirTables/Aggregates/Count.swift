@@ -1,3 +1,5 @@
+import CKernels
+
 /// Rows that have a value.
 enum PresentRows {
   /// How many elements of `vector` are not null.
@@ -7,9 +9,9 @@ enum PresentRows {
     case .int16: count(vector.pointer(Int16.self), vector.count)
     case .symbol: count(vector.pointer(UInt32.self), vector.count) { $0 != 0 }
     case .string: count(vector.pointer(UInt64.self), vector.count) { $0 != 0 }
-    case .int32: count(vector.pointer(Int32.self), vector.count)
-    case .int64: count(vector.pointer(Int64.self), vector.count)
-    case .double: count(vector.pointer(Double.self), vector.count) { !$0.isNull && !$0.isNaN }
+    case .int32: weir_count_present_i32(vector.pointer(Int32.self), vector.count)
+    case .int64: weir_count_present_i64(vector.pointer(Int64.self), vector.count)
+    case .double: weir_count_present_f64(vector.pointer(Double.self), vector.count)
     case .float: count(vector.pointer(Float.self), vector.count) { !$0.isNull && !$0.isNaN }
     case .array: (vector as? ArrayVector).map { count($0.values) } ?? 0
     default: (0..<vector.count).reduce(0) { vector.isNull(at: $1) ? $0 : $0 + 1 }

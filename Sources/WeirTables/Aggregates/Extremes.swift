@@ -94,6 +94,7 @@ extension Aggregate {
     _ doubles: Doubles.Type,
     _ double: (Doubles) -> Double, isLargest: Bool
   ) throws -> Cell where Integers.Value == Int64, Doubles.Value == Double {
+    let vector = narrowedToExtreme(vector, threads, isLargest: isLargest)
     let result: Int64?
     switch vector.storage {
     case .int8:
@@ -123,6 +124,26 @@ extension Aggregate {
     }
     guard let result, vector.type != .void else { return .null(vector.type, scale: vector.scale) }
     return vector.type.isDecimal ? .decimal(result, vector.type, scale: vector.scale) : .integer(result, vector.type)
+  }
+
+  /// The first block of a long column that has its least or greatest value; else the column itself.
+  private static func narrowedToExtreme(_ vector: Vector, _ threads: any Threads, isLargest: Bool) -> Vector {
+    let (blockRows, step) = (1024, Reduction.morselRows / 1024)
+    guard vector.count >= 4 * blockRows, CodeRange.takes(vector) else { return vector }
+    let count = (vector.count + blockRows - 1) / blockRows
+    func rows(_ block: Int) -> Range<Int> { block * blockRows..<min(vector.count, (block + 1) * blockRows) }
+    // The highest rank is the best; 0 stands for a block of nulls.
+    let ranks = [UInt64].build(count) { ranks in
+      Reduction.perform((count + step - 1) / step, vector.count, threads) { morsel in
+        for block in morsel * step..<min(count, (morsel + 1) * step) {
+          let range = CodeRange(vector, rows(block))
+          ranks[block] = isLargest || range.greatest == 0 ? range.greatest : range.least.map { ~$0 &+ 1 } ?? .max
+        }
+      }
+    }
+    let best = ranks.max() ?? 0
+    guard isLargest || best != .max, let block = ranks.firstIndex(of: best) else { return vector }
+    return vector.slice(rows(block).lowerBound, rows(block).count)
   }
 
   @inline(__always)

@@ -82,6 +82,9 @@ extension NumericSide {
     switch storage {
     case .int8: NumericSide.widen(pointer(Int8.self) + start, count, scratch) { Element(widening: $0) }
     case .int16: NumericSide.widen(pointer(Int16.self) + start, count, scratch) { Element(widening: $0) }
+    case .int32 where Element.storage == .double:
+      weir_widen_i32_f64(
+        pointer(Int32.self) + start, count, UnsafeMutableRawPointer(scratch).assumingMemoryBound(to: Double.self))
     case .int32: NumericSide.widen(pointer(Int32.self) + start, count, scratch) { Element(widening: $0) }
     case .int64: NumericSide.widen(pointer(Int64.self) + start, count, scratch) { Element(widening: $0) }
     case .float: NumericSide.widen(pointer(Float.self) + start, count, scratch) { Element(widening: $0) }
