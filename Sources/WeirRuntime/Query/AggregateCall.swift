@@ -11,6 +11,8 @@ struct AggregateCall {
   fileprivate let kernel: (function: BuiltinFunction, arguments: [PlannedExpression])?
   /// `count(distinct x)`: the argument of the kernel is `x`.
   fileprivate var countsDistinct = false
+  /// The operands within the arguments that the kernel needs to be scalars.
+  private var scalars: [Node] = []
   /// Of `filter (where …)`: the rows that count.
   fileprivate let condition: PlannedExpression?
 
@@ -29,19 +31,26 @@ struct AggregateCall {
     }
     guard !isRowCount, let plain = PlainCall(function), filter.map(binder.isRowwise) ?? true,
       let function = binder.lowerer.function(named: plain.name) as? BuiltinFunction,
-      function.declaration.grouped != nil, binder.hasRowwiseArguments(plain)
+      function.declaration.grouped != nil, let operands = binder.scalarsOfRowwiseArguments(plain)
     else {
       kernel = nil
       return
     }
     kernel = (function, plain.arguments.map { PlannedExpression($0) })
+    scalars = operands
+  }
+
+  /// The arguments of the kernel for all rows; nil when the call has to be evaluated group by group.
+  fileprivate func arguments(_ groups: QueryGroups) throws -> [Vector]? {
+    guard let kernel, try scalars.allSatisfy({ try $0.eval(groups.query.frame).isScalar }) else { return nil }
+    return try groups.arguments(of: kernel.arguments)
   }
 
   /// One value for each group, in the order in which the groups come, over its sorted rows.
   /// - Returns: nil when the call has to be evaluated group by group.
   func values(ofSorted groups: QueryGroups) throws -> Vector? {
     guard condition == nil, !countsDistinct, let kernel, let windowed = kernel.function.declaration.windowed,
-      let arguments = try groups.arguments(of: kernel.arguments)
+      let arguments = try arguments(groups)
     else { return nil }
     let offsets = groups.offsets
     let ranges = RowRanges(
@@ -68,7 +77,7 @@ extension QueryGroups {
   func kernelValues(_ call: AggregateCall) throws -> Vector? {
     if call.isRowCount { return try rowCounts() }
     guard let kernel = call.kernel, let grouped = kernel.function.declaration.grouped,
-      let arguments = try arguments(of: kernel.arguments)
+      let arguments = try call.arguments(self)
     else { return nil }
     let condition = try call.condition.map { try query.value(of: $0) }
     do {

@@ -164,9 +164,19 @@ extension QueryBinder {
     return builtin
   }
 
-  /// Whether the arguments have a value for each row, which depends on that row alone. Only `count` takes `*`.
-  func hasRowwiseArguments(_ call: PlainCall) -> Bool {
-    call.arguments.allSatisfy { isRowwise($0) && (call.name == "count" || !$0.isStar) }
+  /// Tells whether the arguments have a value for each row, which depends on that row alone. Only `count` takes `*`.
+  /// - Returns: the operands that must be scalars for that; nil when it never holds.
+  func scalarsOfRowwiseArguments(_ call: PlainCall) -> [Node]? {
+    guard call.name == "count" || !call.arguments.contains(where: \.isStar) else { return nil }
+    var scalars: [Node] = []
+    for argument in call.arguments where !isRowwise(argument) {
+      // An argument that cannot be lowered is reported when the call is.
+      guard isRepeatable(argument), let dependence = try? RowDependence(argument, self), dependence.blocker == nil,
+        (try? bind(argument).columns.isEmpty) == false, let nodes = try? dependence.scalars.map({ try bind($0).node })
+      else { return nil }
+      scalars += nodes
+    }
+    return scalars
   }
 
   /// Whether an expression tests the value of each row against a constant, as `name like "a%"` does.

@@ -81,6 +81,33 @@ struct CandidateRows {
     return keys.isEmpty ? nil : keys
   }
 
+  /// Leaves out the blocks whose rows all sort after those that the query shows, by the first key of `order by`. The
+  /// best blocks are read first, to find how good a row has to be.
+  /// - Parameter filtered: gives the query over some pieces, after its conditions.
+  func narrow(
+    _ pieces: [SegmentRows.Piece], _ shape: QueryExecution,
+    filtered: ([SegmentRows.Piece]) throws -> QueryExecution
+  ) throws -> [SegmentRows.Piece] {
+    guard groups.isEmpty, let (key, item) = order.first, item.nulls == nil,
+      let column = (try key.bound(shape).node as? ColumnNode)?.index,
+      let blocks = try BlockRanges(pieces, column: column)
+    else { return pieces }
+    let ranked = blocks.bestFirst(isDescending: item.isDescending)
+    var left = Array(0..<blocks.count)
+    var size = 1
+    while size * 4 <= left.count, size <= ranked.count {
+      let sample = ranked.prefix(size).sorted()
+      let values = try filtered(blocks.pieces(of: sample)).rows.column(column)
+      let best = try SortKernel.firstRows(shown.count, keys: [SortKey(values, descending: item.isDescending)])
+      if best.count == shown.count, let limit = OrderKey.of(values, at: best[shown.count - 1]) {
+        left = blocks.reaching(limit, isDescending: item.isDescending, lastTie: order.count == 1 ? sample.last : nil)
+        if size >= shown.count { break }
+      }
+      size = size < shown.count ? min(size * 8, shown.count) : size * 8
+    }
+    return blocks.pieces(of: left)
+  }
+
   /// Keeps the candidates among the rows of an execution.
   func choose(in query: QueryExecution) throws {
     func column(_ key: PlannedExpression) throws -> Vector? {

@@ -29,6 +29,14 @@ struct MergePlan {
     return try made?.scalars.allSatisfy { try $0.eval(query.frame).isScalar } == true ? made : nil
   }
 
+  /// Whether each aggregate takes its value from one row, or counts the rows.
+  var picksRows: Bool { aggregations.allSatisfy { $0.form.pick != nil || $0.arguments.isEmpty } }
+
+  /// Whether the first and the last row make the result.
+  var readsEndsOnly: Bool {
+    keys.isEmpty && aggregations.allSatisfy { $0.form.pick == .first || $0.form.pick == .last }
+  }
+
   private init?(_ query: QueryExecution) throws {
     let statement = query.statement
     let clause = query.plan.grouping
@@ -71,8 +79,9 @@ struct MergePlan {
     else { return false }
     if builtin.declaration.isElementwise { return try call.arguments.allSatisfy { try admit($0, query) } }
     guard builtin.isAggregate, let form = builtin.declaration.merge, call.arguments.count == form.columnCount,
-      query.binder.hasRowwiseArguments(call)
+      let operands = query.binder.scalarsOfRowwiseArguments(call)
     else { return false }
+    scalars += operands
     add(expression, call.arguments, form)
     if try call.arguments.allSatisfy({ try query.binder.bind($0).columns.isEmpty }) { hasConstants = true }
     return true
@@ -145,7 +154,10 @@ final class PartialAggregates {
     }
     if let grouping { try prepareSums(grouping, query) }
     for (index, aggregation) in plan.aggregations.enumerated() {
-      guard let parts = try grouping.map({ try values(of: aggregation, $0, query) }) ?? values(of: aggregation, query)
+      let picked = try pickedValues(of: aggregation, grouping, query).map { [$0] }
+      guard
+        let parts = try picked ?? grouping.map({ try values(of: aggregation, $0, query) })
+          ?? values(of: aggregation, query)
       else { return false }
       for (place, part) in parts.enumerated() { try values[index][place].add(.vector(part), count: count) }
     }
@@ -191,6 +203,33 @@ final class PartialAggregates {
   private func prepareSums(_ grouping: RowGrouping, _ query: QueryExecution) throws {
     let summed = try plan.aggregations.filter { $0.form.readsSums }.compactMap { try columns($0, query)?.first }
     do { try grouping.prepareSums(summed) } catch { throw ScriptError(error, at: query.statement.span) }
+  }
+
+  /// The first, last, least or greatest value of a stored column in each group, from the blocks that have them.
+  /// - Returns: nil when the whole column has to be read.
+  private func pickedValues(
+    of aggregation: MergePlan.Aggregation, _ grouping: RowGrouping?, _ query: QueryExecution
+  ) throws -> Vector? {
+    guard let pick = aggregation.form.pick,
+      let index = (try aggregation.arguments[0].bound(query).node as? ColumnNode)?.index,
+      let stored = query.source.columns[index].stored, !stored.rows.shape.columns[stored.index].storage.isNested,
+      stored.rows.hasBlocks
+    else { return nil }
+    let (aggregate, rowCount) = (aggregation.form.parts[0], query.rows.rowCount)
+    let values: Vector
+    switch pick {
+    case .first, .last:
+      let rows = pick == .first ? grouping?.firstRows ?? [0] : grouping?.lastRows ?? [rowCount - 1]
+      values = try query.rows.arranged(rows).column(index)
+      if grouping != nil { return values }
+    case .least, .greatest:
+      guard grouping?.groupCount ?? 1 == 1, rowCount == query.source.rowCount,
+        let candidates = try stored.rows.extremeCandidates(stored.index, isLargest: pick == .greatest)
+      else { return nil }
+      values = candidates
+      if grouping != nil { return try aggregate.byGroup([values], try RowGrouping.single(rowCount: values.count)) }
+    }
+    return try Vector.repeating(try aggregate.whole([values], query.session.host.threads), count: 1)
   }
 
   /// One value per group.

@@ -72,16 +72,31 @@ struct SegmentExecution {
   private static func isCount(_ expression: Expression) -> Bool { PlainCall(expression)?.name == "count" }
 
   private func chooseWay(canMerge: Bool = true) throws -> Way {
-    guard pieces.count > 1 else { return .together(because: "no more than one partition has rows") }
+    guard try pieces.count > 1 || skipsBlocks() else {
+      return .together(because: "no more than one partition has rows")
+    }
     if statement.isMap { return .map }
     guard try isFilteredByRow() else {
       return .together(because: "partitions together: a condition looks at other rows")
     }
     if canMerge, let merging = try MergePlan.of(shape) {
-      let units = merging.hasConstants ? pieces.indices.map { [$0] } : units(Array(pieces.indices))
-      if units.count > 1 { return .aggregates(merging, units: units) }
+      let units = merging.hasConstants ? pieces.indices.map { [$0] } : units(Array(pieces.indices), of: pieces)
+      if try units.count > 1 || skipsBlocks() { return .aggregates(merging, units: units) }
     }
     return try unitsOfGroups().map { .groups(units: $0) } ?? .filtered
+  }
+
+  private var hasBlocks: Bool { SegmentRows(segments.view.shape, pieces).hasBlocks }
+
+  /// Whether there are so many rows that leaving some out early saves time.
+  private var isLarge: Bool { pieces.reduce(0) { $0 + $1.rowCount } > SegmentExecution.unitRowsMin || hasBlocks }
+
+  /// Whether the query needs only some blocks, so that even a single unit is not read whole.
+  private func skipsBlocks() throws -> Bool {
+    guard !statement.isMap, hasBlocks else { return false }
+    guard let merging = try MergePlan.of(shape) else { return try plan.grouping == nil && LimitedRows(shape) != nil }
+    let tested = try plan.conditions.flatMap { try $0.bound(shape).columns }
+    return merging.picksRows && tested.allSatisfy { PartitionPruning.isLevel($0, segments.view) }
   }
 
   private func run(by way: Way) throws -> QueryResult {
@@ -100,12 +115,19 @@ struct SegmentExecution {
         try result.gather(order, frame.session.host.threads)
       }
       return try shape.finish(&result, alignedColumns: nil)
-    case .filtered: return try execution(plan.ofFilteredRows, filtered()).run()
+    case .filtered: return try execution(plan.ofFilteredRows, selected()).run()
     }
   }
 
   private func execution(_ plan: QueryPlan, _ pieces: [SegmentRows.Piece]) -> QueryExecution {
     QueryExecution(plan, SourceRows(SegmentRows(segments.view.shape, pieces), name: segments.name), frame)
+  }
+
+  /// The query over some pieces, after its conditions.
+  private func filtered(_ pieces: [SegmentRows.Piece]) throws -> QueryExecution {
+    let query = execution(plan, pieces)
+    try query.filterSource()
+    return query
   }
 
   /// Whether the conditions say of each row what they would say of it among fewer others.
@@ -120,7 +142,9 @@ struct SegmentExecution {
   /// Places of pieces that go together: as many as have rows enough. With keys to look conditions up by each is by
   /// itself.
   /// - Parameter places: of the pieces, in their order; `isBorder` says whether a unit may end between two of them.
-  private func units(_ places: [Int], isBorder: (Int, Int) -> Bool = { _, _ in true }) -> [[Int]] {
+  private func units(
+    _ places: [Int], of pieces: [SegmentRows.Piece], isBorder: (Int, Int) -> Bool = { _, _ in true }
+  ) -> [[Int]] {
     let looksUp = !statement.conditions.isEmpty && pieces.contains { $0.rows.keyed != nil }
     var units: [[Int]] = []
     var rows = 0
@@ -145,12 +169,19 @@ struct SegmentExecution {
   /// Nil when the types of the columns have no merging.
   private func aggregates(_ merging: MergePlan, _ units: [[Int]]) throws -> QueryResult? {
     let partial = PartialAggregates(merging)
-    for unit in units {
-      let query = execution(plan, pieces(of: unit))
-      try query.filterSource()
+    for unit in try merging.readsEndsOnly && isLarge ? outermost(units) : units {
+      let query = try filtered(pieces(of: unit))
       guard try frame.session.step("aggregates of partitions", { try partial.add(query) }) else { return nil }
     }
     return try frame.session.step("merge") { try partial.merged(frame.session).map { try shape.run(merged: $0) } }
+  }
+
+  /// The first and the last unit in which the conditions leave a row.
+  private func outermost(_ units: [[Int]]) throws -> [[Int]] {
+    func hasRows(_ unit: [Int]) throws -> Bool { try filtered(pieces(of: unit)).rows.rowCount > 0 }
+    guard units.count > 2 else { return units }
+    guard let first = try units.firstIndex(where: hasRows) else { return [] }
+    return try [units[first]] + (units[(first + 1)...].last(where: hasRows).map { [$0] } ?? [])
   }
 
   // MARK: Groups that lie in one partition each
@@ -167,7 +198,7 @@ struct SegmentExecution {
       guard let sorted = try sortedByFirstKey(clause) else { return nil }
       places = sorted
     }
-    let units = units(places) { left, right in
+    let units = units(places, of: pieces) { left, right in
       (0..<levels).contains {
         segments.view.place(of: partitions[left], at: $0) != segments.view.place(of: partitions[right], at: $0)
       }
@@ -222,32 +253,36 @@ struct SegmentExecution {
   // MARK: Rows
 
   /// The selected rows of each partition, without most of those that `top` or `limit` leaves out.
-  private func filtered() throws -> [SegmentRows.Piece] {
-    let areMany = pieces.reduce(0) { $0 + $1.rowCount } > SegmentExecution.unitRowsMin
-    let candidates = areMany ? try CandidateRows(shape) : nil
+  private func selected() throws -> [SegmentRows.Piece] {
+    let isLarge = isLarge
+    if isLarge, statement.grouping.isEmpty, statement.order.isEmpty, !statement.isDistinct,
+      let shown = try LimitedRows(shape), !shown.fromEnd
+    {
+      return try leading(shown.count)
+    }
+    let candidates = isLarge ? try CandidateRows(shape) : nil
     guard !statement.conditions.isEmpty || candidates != nil else { return pieces }
+    let narrowed = try candidates?.narrow(pieces, shape, filtered: filtered) ?? pieces
     var left: [SegmentRows.Piece] = []
-    for unit in units(Array(pieces.indices)) {
-      let query = execution(plan, pieces(of: unit))
-      try query.filterSource()
+    for unit in units(Array(narrowed.indices), of: narrowed) {
+      let members = unit.map { narrowed[$0] }
+      let query = try filtered(members)
       try candidates?.choose(in: query)
-      left += SegmentExecution.split(query.rows.parts[0], pieces(of: unit))
+      left += SegmentRows.split(query.rows.parts[0], members)
     }
     return left
   }
 
-  /// Positions among the rows of several pieces, ascending, as those of each.
-  private static func split(_ positions: [Int]?, _ pieces: [SegmentRows.Piece]) -> [SegmentRows.Piece] {
-    guard let positions else { return pieces }
-    if pieces.count == 1 { return [SegmentRows.Piece(pieces[0].rows, at: positions)] }
-    var (start, next) = (0, 0)
-    return pieces.map { piece in
-      let end = start + piece.rowCount
-      let first = next
-      while next < positions.count, positions[next] < end { next += 1 }
-      let own = positions[first..<next].map { $0 - start }
-      start = end
-      return SegmentRows.Piece(piece.rows, at: own)
+  /// The first rows that the conditions leave, up to `count`.
+  private func leading(_ count: Int) throws -> [SegmentRows.Piece] {
+    var left: [SegmentRows.Piece] = []
+    var missing = count
+    for unit in units(Array(pieces.indices), of: pieces) where missing > 0 {
+      let rows = try filtered(pieces(of: unit)).rows
+      if rows.rowCount > missing { rows.keep(Array(0..<missing)) }
+      missing -= rows.rowCount
+      left += SegmentRows.split(rows.parts[0], pieces(of: unit))
     }
+    return left
   }
 }

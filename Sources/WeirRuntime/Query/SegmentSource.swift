@@ -1,3 +1,4 @@
+import WeirStorage
 import WeirSyntax
 import WeirTables
 
@@ -68,8 +69,7 @@ struct SegmentRows: Sendable {
     var rowCount: Int { positions?.count ?? rows.rowCount }
 
     func column(_ index: Int) throws -> Vector {
-      let column = try rows.column(index)
-      return try positions.map { try column.gather($0) } ?? column
+      try positions.map { try rows.column(index, at: $0) } ?? rows.column(index)
     }
   }
 
@@ -93,12 +93,46 @@ struct SegmentRows: Sendable {
     }
     return all
   }
+
+  /// Whether some piece can be read block by block.
+  var hasBlocks: Bool { pieces.contains { $0.rows.blockCount > 0 } }
+
+  /// The elements at a few positions, in any order; nil when reading the whole column costs no more.
+  func column(_ index: Int, at positions: [Int]) throws -> Vector? {
+    guard positions.count * 64 <= rowCount, positions.allSatisfy({ $0 >= 0 }), hasBlocks else { return nil }
+    let sorted = positions.sorted()
+    let values = try SegmentRows(shape, SegmentRows.split(sorted, pieces)).column(index)
+    guard sorted != positions else { return values }
+    return try values.gather(positions.map { position in sorted.indices.firstOfSuffix { sorted[$0] >= position } })
+  }
+
+  /// Some elements of a column, among them its least or greatest; nil when block statistics save little.
+  func extremeCandidates(_ index: Int, isLargest: Bool) throws -> Vector? {
+    guard let blocks = try BlockRanges(pieces, column: index) else { return nil }
+    let chosen = blocks.holdingExtreme(isLargest: isLargest)
+    return chosen.count * 2 <= blocks.count ? try SegmentRows(shape, blocks.pieces(of: chosen)).column(index) : nil
+  }
+
+  /// Positions among the rows of several pieces, ascending, as those of each.
+  static func split(_ positions: [Int]?, _ pieces: [Piece]) -> [Piece] {
+    guard let positions else { return pieces }
+    if pieces.count == 1 { return [Piece(pieces[0].rows, at: SourceRows.compose(pieces[0].positions, positions))] }
+    var (start, next) = (0, 0)
+    return pieces.map { piece in
+      let end = start + piece.rowCount
+      let first = next
+      while next < positions.count, positions[next] < end { next += 1 }
+      let own = positions[first..<next].map { $0 - start }
+      start = end
+      return Piece(piece.rows, at: SourceRows.compose(piece.positions, own))
+    }
+  }
 }
 
 extension SourceRows {
   init(_ rows: SegmentRows, name: String?) {
     let columns = rows.shape.columns.enumerated().map { index, column in
-      SourceColumn(DeferredColumn { try rows.column(index) }, column.type, part: 0)
+      SourceColumn(DeferredColumn(index, of: rows), column.type, part: 0)
     }
     self.init(names: rows.shape.names, columns: columns, parts: [nil], rowCount: rows.rowCount)
     key = rows.shape.key

@@ -44,8 +44,7 @@ final class SelectedRows {
   }
 
   private func rows(of column: SourceColumn) throws -> Vector {
-    let vector = try column.vector()
-    return try parts[column.part].map { try vector.gather($0, threads) } ?? vector.sharingHeader()
+    try parts[column.part].map { try column.vector(at: $0, threads) } ?? column.vector().sharingHeader()
   }
 
   private static let parallelRowsMin = 200_000

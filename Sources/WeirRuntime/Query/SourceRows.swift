@@ -1,4 +1,5 @@
 import Synchronization
+import WeirHost
 import WeirTables
 
 /// A column that a query can name: a vector of a table, and which list of rows picks from it.
@@ -37,6 +38,17 @@ struct SourceColumn {
     }
   }
 
+  /// The elements at some positions; null for -1.
+  func vector(at positions: [Int], _ threads: any Threads) throws -> Vector {
+    if case .deferred(let column) = content, let few = try column.few(at: positions) { return few }
+    return try vector().gather(positions, threads)
+  }
+
+  /// The partitions that this is a column of; nil for any other source.
+  var stored: (rows: SegmentRows, index: Int)? {
+    if case .deferred(let column) = content { column.stored } else { nil }
+  }
+
   /// Whether asking for the elements takes time.
   var isDeferred: Bool {
     if case .deferred = content { true } else { false }
@@ -47,8 +59,29 @@ struct SourceColumn {
 final class DeferredColumn: Sendable {
   private let make: @Sendable () throws -> Vector
   private let known = Mutex<Vector?>(nil)
+  let stored: (rows: SegmentRows, index: Int)?
+  private let partialReadCount = Atomic(0)
 
-  init(_ make: @escaping @Sendable () throws -> Vector) { self.make = make }
+  /// The number of partial reads after which the whole column is read and kept.
+  private static let partialReadsMax = 4
+
+  init(_ make: @escaping @Sendable () throws -> Vector) {
+    self.make = make
+    stored = nil
+  }
+
+  init(_ index: Int, of rows: SegmentRows) {
+    make = { try rows.column(index) }
+    stored = (rows, index)
+  }
+
+  /// The elements at some positions, read without the others; nil when that saves nothing.
+  func few(at positions: [Int]) throws -> Vector? {
+    guard let stored, known.withLock({ $0 == nil }),
+      partialReadCount.wrappingAdd(1, ordering: .relaxed).newValue <= DeferredColumn.partialReadsMax
+    else { return nil }
+    return try stored.rows.column(stored.index, at: positions)
+  }
 
   func vector() throws -> Vector {
     if let vector = known.withLock({ $0 }) { return vector }

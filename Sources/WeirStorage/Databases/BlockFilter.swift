@@ -27,6 +27,7 @@ struct BlockFilter: @unchecked Sendable {
 
   private static func test(_ values: ColumnBound.Values, _ column: DatabaseColumn) throws -> Test? {
     func integers(_ values: Vector) throws -> [Int64]? {
+      if column.type == .double { return try keys(ofNumbers: values) }
       let isAlike =
         column.type.isTemporal
         ? values.rowType == column.type : column.type.category == .integral && values.rowType.category == .integral
@@ -47,6 +48,14 @@ struct BlockFilter: @unchecked Sendable {
       guard least != nil || greatest != nil, least != .null, greatest != .null else { return nil }
       return .within(least ?? .min <= greatest ?? .max ? [(least ?? .min)...(greatest ?? .max)] : [])
     }
+  }
+
+  /// The keys of numbers that are compared with a DOUBLE column; nil unless all are finite.
+  private static func keys(ofNumbers values: Vector) throws -> [Int64]? {
+    guard values.rowType.isNumeric, values.storage.isFixedWidth else { return nil }
+    let doubles = try values.doubles()
+    let numbers = (0..<doubles.count).map { doubles.cell(at: $0).rawDouble }
+    return numbers.allSatisfy(\.isFinite) ? numbers.map { OrderKey.of($0) } : nil
   }
 
   /// The rows of the blocks that may have such rows.

@@ -16,6 +16,8 @@ final class DatabaseFile: Sendable {
   private let symbols = LoadedColumn()
   /// The footer of a packed file, or nil for another one; unknown until the file is read.
   private let footer = Mutex<PackedColumn??>(nil)
+  /// The number of rows that were decoded for single queries since the whole column was.
+  private let decodedRowCount = Atomic(0)
 
   /// A file that the table has.
   init(number: Int, identity: ColumnFile.Identity, path: String, on disk: any Disk) {
@@ -73,12 +75,20 @@ final class DatabaseFile: Sendable {
     }
   }
 
-  /// Some rows of the column. A packed one that is not in memory decodes only these.
+  /// Whether the column is in memory.
+  var isLoaded: Bool { loaded.present != nil }
+
+  /// Some rows of the column. A packed one that is not in memory decodes only these, until that has cost as much as
+  /// decoding all of it, which later queries share.
   /// - Parameter ranges: of whole blocks, at least one.
   /// - Throws: as `column()`.
   func column(in ranges: [Range<Int>], of rowCount: Int) throws -> Vector {
     if loaded.present == nil, let packed = try packed(), packed.count == rowCount {
-      return try reading { try values(in: ranges, of: packed, $0) }
+      let count = ranges.reduce(0) { $0 + $1.count }
+      if decodedRowCount.wrappingAdd(count, ordering: .relaxed).newValue <= rowCount {
+        return try reading { try values(in: ranges, of: packed, $0) }
+      }
+      decodedRowCount.store(0, ordering: .relaxed)
     }
     let whole = try column()
     guard whole.count == rowCount else { throw FilePlace(path).damaged("it has not \(rowCount) rows") }

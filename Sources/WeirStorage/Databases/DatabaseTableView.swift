@@ -1,4 +1,3 @@
-import Synchronization
 import WeirLog
 import WeirTables
 
@@ -130,96 +129,6 @@ struct DatabaseTableView: PartitionView {
 
   /// All columns of one partition.
   func snapshot(of partition: Int) throws -> TableSnapshot { try rows(of: partition).snapshot() }
-}
-
-/// The rows of a partition; each column is read at its first use.
-final class DatabaseRows: PartitionRows {
-  private let partition: DatabasePartition
-  private let definition: TableDefinition
-  private let levels: [DatabaseLevel]
-  private let columns = Mutex<[Int: Vector]>([:])
-  /// The sorted order of rows from several writes; nil when the rows are not sorted.
-  private let order = Mutex<[Int]?>(nil)
-
-  /// For each segment the rows that are read; nil for all.
-  private let chosen: [[Range<Int>]?]
-  let rowCount: Int
-
-  init(
-    _ partition: DatabasePartition, _ definition: TableDefinition, _ levels: [DatabaseLevel],
-    chosen: [[Range<Int>]?]? = nil
-  ) {
-    (self.partition, self.definition, self.levels) = (partition, definition, levels)
-    self.chosen = chosen ?? partition.segments.map { _ in nil }
-    rowCount = zip(partition.segments, self.chosen).reduce(0) {
-      $0 + ($1.1?.reduce(0) { $0 + $1.count } ?? $1.0.rowCount)
-    }
-  }
-
-  var keyed: KeyedRows? { nil }
-
-  /// All columns.
-  func snapshot() throws -> TableSnapshot {
-    var snapshot = try definition.shape()
-    snapshot.columns = try definition.columns.indices.map { try column($0) }
-    snapshot.rowCount = rowCount
-    return snapshot
-  }
-
-  func column(_ index: Int) throws -> Vector {
-    if let known = columns.withLock({ $0[index] }) { return known }
-    var column = try unsorted(index)
-    if isMerged { column = try column.gather(try mergedOrder()) }
-    // A query opens all its partitions at once, and must not hold their decoded blocks.
-    if partition.segments.count == 1, column.storage.isFixedWidth || column.storage == .symbol { return column }
-    return columns.withLock { columns in
-      if let known = columns[index] { return known }
-      columns[index] = column
-      return column
-    }
-  }
-
-  private var isMerged: Bool { partition.segments.count > 1 && !definition.sortColumns.isEmpty }
-
-  private func mergedOrder() throws -> [Int] {
-    if let known = order.withLock({ $0 }) { return known }
-    let keys = try definition.sortColumns.map { name in
-      SortKey(try unsorted(definition.columns.firstIndex { $0.name == name } ?? 0))
-    }
-    let sorted = try SortKernel.order(keys: keys)
-    order.withLock { $0 = sorted }
-    return sorted
-  }
-
-  /// The rows of one write behind those of the one before.
-  private func unsorted(_ index: Int) throws -> Vector {
-    let column = definition.columns[index]
-    if let value = definition.constantColumn(index, partition.labels, levels, count: rowCount) { return try value() }
-    if partition.segments.count == 1 { return try read(0, column) }
-    guard column.type == .symbol, rowCount == partition.rowCount else { return try joined(column) }
-    return try partition.symbols(of: column.number) { try joined(column) }
-  }
-
-  private func joined(_ column: DatabaseColumn) throws -> Vector {
-    let all = try column.nulls(0)
-    try all.reserve(rowCount)
-    for segment in partition.segments.indices { try all.append(contentsOf: try read(segment, column)) }
-    return all
-  }
-
-  private func read(_ index: Int, _ column: DatabaseColumn) throws -> Vector {
-    let (segment, ranges) = (partition.segments[index], chosen[index])
-    let count = ranges?.reduce(0) { $0 + $1.count } ?? segment.rowCount
-    guard let file = segment.files[column.number], ranges?.isEmpty != true else { return try column.nulls(count) }
-    let values = try ranges.map { try file.column(in: $0, of: segment.rowCount) } ?? file.column()
-    guard values.count == count, values.type == column.type else {
-      throw KernelError(
-        .io,
-        "the files of the column `\(column.name)` do not belong to its table: \(values.count) rows of \(values.type.name)"
-      )
-    }
-    return values
-  }
 }
 
 extension TableDefinition {

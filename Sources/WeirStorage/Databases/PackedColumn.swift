@@ -15,7 +15,7 @@ struct PackedColumn: Sendable {
   struct Section: Sendable {
     let end: Int
     let checksum: UInt32
-    /// The range of integers, times or codes of symbols; null is `Int64.min`. All of `Int64` for other types.
+    /// The least and the greatest `OrderKey`, or code of a symbol. All of `Int64` where they are unknown.
     let range: ClosedRange<Int64>
   }
 
@@ -82,7 +82,7 @@ struct PackedColumn: Sendable {
       guard withExtendedLifetime((values, decoded), { memcmp(values.raw, decoded.raw, values.count * width) == 0 }),
         (file.bytes.count + block.bytes.count) * 4 <= (first + 4 * blockRows) * width * 3
       else { return nil }
-      try add(block.bytes, plain.isFloating ? .min ... .max : range(of: wide))
+      try add(block.bytes, plain.isFloating ? range(ofDoubles: try wide.doubles()) : range(of: wide))
     }
     guard file.bytes.count * 4 <= column.count * width * 3 else { return nil }
     try add(column.storage == .symbol ? encoded.withSection(1) { Array($0) } : [], .min ... .max)
@@ -95,6 +95,15 @@ struct PackedColumn: Sendable {
     let range = withExtendedLifetime(integers) { weir_range_of_integers(integers.pointer(Int64.self), integers.count) }
     guard range.missing < integers.count else { return .null ... .null }
     return (range.missing > 0 ? .null : range.least)...range.greatest
+  }
+
+  private static func range(ofDoubles doubles: Vector) -> ClosedRange<Int64> {
+    defer { withExtendedLifetime(doubles) {} }
+    let values = UnsafeBufferPointer(start: doubles.pointer(Double.self), count: doubles.count)
+    let range = weir_range_of_doubles(values.baseAddress, values.count)
+    guard range.missing > 0 else { return OrderKey.of(range.least)...OrderKey.of(range.greatest) }
+    guard !values.contains(where: { $0.isNaN }) else { return .min ... .max }
+    return .null...(range.missing < values.count ? OrderKey.of(range.greatest) : .null)
   }
 
   // MARK: Reading

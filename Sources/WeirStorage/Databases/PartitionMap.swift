@@ -87,7 +87,7 @@ struct PartitionMap: Sendable {
 extension Range<Int> {
   /// Binary search for the first index that passes a test; `upperBound` when none does.
   /// - Precondition: all indices after one that passes pass, too.
-  func firstOfSuffix(where passes: (Int) -> Bool) -> Int {
+  package func firstOfSuffix(where passes: (Int) -> Bool) -> Int {
     var (low, high) = (lowerBound, upperBound)
     while low < high {
       let middle = (low + high) / 2

@@ -2,6 +2,9 @@ import CKernels
 
 /// How partial aggregates, one per partition, are merged into the value over all rows.
 package struct MergeForm: Sendable {
+  /// The row that has the value of an aggregate.
+  package enum Pick: Sendable { case least, greatest, first, last }
+
   /// The partial aggregates that each partition computes. A single one is the aggregate itself.
   package let parts: [Aggregate]
   /// The number of columns that the aggregate takes. A call with another number of arguments cannot be merged.
@@ -13,30 +16,33 @@ package struct MergeForm: Sendable {
   package let merged: @Sendable (_ values: [Vector], _ grouping: RowGrouping) throws -> Vector?
   /// States that rows are added to batch by batch.
   package let slots: SlotsMaker
+  /// Nil for an aggregate that needs the values of all rows.
+  package let pick: Pick?
 
   init(
-    _ parts: [Aggregate], columnCount: Int = 1, readsSums: Bool = false, slots: @escaping SlotsMaker,
+    _ parts: [Aggregate], columnCount: Int = 1, readsSums: Bool = false, pick: Pick? = nil, slots: @escaping SlotsMaker,
     merged: @escaping @Sendable (_ values: [Vector], _ grouping: RowGrouping) throws -> Vector?
   ) {
     self.parts = parts
     self.columnCount = columnCount
     self.readsSums = readsSums
     self.slots = slots
+    self.pick = pick
     self.merged = merged
   }
 
   /// An aggregate of values that are its own for parts: a sum of sums.
-  private static func again(_ aggregate: Aggregate, _ slots: @escaping SlotsMaker) -> MergeForm {
-    MergeForm([aggregate], slots: slots) { try aggregate.byGroup($0, $1) }
+  private static func again(_ aggregate: Aggregate, _ slots: @escaping SlotsMaker, pick: Pick? = nil) -> MergeForm {
+    MergeForm([aggregate], pick: pick, slots: slots) { try aggregate.byGroup($0, $1) }
   }
 
   package static let sum = MergeForm([.sum], readsSums: true, slots: AggregateSlots.sum) {
     try Aggregate.sum.byGroup($0, $1)
   }
-  package static let maximum = again(.maximum, AggregateSlots.maximum)
-  package static let minimum = again(.minimum, AggregateSlots.minimum)
-  package static let first = again(.first, AggregateSlots.first)
-  package static let last = again(.last, AggregateSlots.last)
+  package static let maximum = again(.maximum, AggregateSlots.maximum, pick: .greatest)
+  package static let minimum = again(.minimum, AggregateSlots.minimum, pick: .least)
+  package static let first = again(.first, AggregateSlots.first, pick: .first)
+  package static let last = again(.last, AggregateSlots.last, pick: .last)
   package static let firstPresent = again(.firstPresent, AggregateSlots.firstPresent)
   package static let lastPresent = again(.lastPresent, AggregateSlots.lastPresent)
   package static let product = again(

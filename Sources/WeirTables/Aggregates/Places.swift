@@ -28,6 +28,11 @@ enum PlacesByGroup {
   }
 }
 
+extension RowGrouping {
+  /// The last row of each group; -1 for a group without rows.
+  package var lastRows: [Int] { PlacesByGroup.last(ids, self, skippingNulls: false) }
+}
+
 /// The same for ranges of rows.
 enum PlacesByRange {
   /// What `place` answers for the ends of each range; -1 for an empty range and where that row is not in it.

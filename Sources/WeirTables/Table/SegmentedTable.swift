@@ -89,6 +89,18 @@ package protocol PartitionRows: Sendable {
   var runs: [RowRun]? { get }
   /// A column with `rowCount` elements, which must not be changed. On disk it is read at the first call. Thread-safe.
   func column(_ index: Int) throws -> Vector
+  /// Some elements of a column. A source with blocks reads only those that have them.
+  /// - Parameter positions: ascending.
+  func column(_ index: Int, at positions: [Int]) throws -> Vector
+
+  /// The number of blocks, which can be read one by one; 0 when columns are read whole. A block is any subset of the
+  /// rows, the same for all columns.
+  var blockCount: Int { get }
+  /// For each block the least and the greatest `OrderKey` of a column; nil where they are unknown.
+  func blockRanges(of column: Int) throws -> [ClosedRange<Int64>?]
+  /// The rows of some blocks, in the order that they have here.
+  /// - Parameter blocks: ascending.
+  func keeping(blocks: [Int]) -> any PartitionRows
 }
 
 /// A table with a key, and a snapshot of it.
@@ -104,6 +116,10 @@ package struct KeyedRows: Sendable {
 
 extension PartitionRows {
   package var runs: [RowRun]? { nil }
+  package func column(_ index: Int, at positions: [Int]) throws -> Vector { try column(index).gather(positions) }
+  package var blockCount: Int { 0 }
+  package func blockRanges(of column: Int) throws -> [ClosedRange<Int64>?] { [] }
+  package func keeping(blocks: [Int]) -> any PartitionRows { self }
 }
 
 extension PartitionView {
