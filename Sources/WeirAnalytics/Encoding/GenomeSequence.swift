@@ -17,15 +17,16 @@ package enum GenomeSequence {
     return Int64(bases.count) << Int64(shift(bases.count)) | bits
   }
 
-  /// Empty for a number that is not such a sequence.
-  package static func decoded(_ code: Int64) -> [UInt8] {
-    guard code > 0, let count = (1...basesMax).first(where: { code >> Int64(shift($0)) == Int64($0) }) else {
-      return []
-    }
-    return (0..<count).map { index in
-      let bits = code >> Int64((count - 1 - index) * 2)
-      return letters[Int(bits & 3)]
-    }
+  /// Writes up to `basesMax` bases, and gives their number; 0 for a number that is not such a sequence.
+  package static func decode(_ code: Int64, to bases: UnsafeMutableBufferPointer<UInt8>) -> Int {
+    guard code > 0 else { return 0 }
+    // The count is the highest byte that is not zero.
+    let position = (63 - code.leadingZeroBitCount) / 8 * 8
+    let count = Int(code >> position)
+    guard count <= basesMax, shift(count) == position else { return 0 }
+    let letters = letters
+    for index in 0..<count { bases[index] = letters[Int(code &>> Int64((count &- 1 &- index) &* 2) & 3)] }
+    return count
   }
 
   /// Where the count stands: above the bits of the bases, filled up to whole bytes.

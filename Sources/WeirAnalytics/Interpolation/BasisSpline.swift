@@ -29,7 +29,7 @@ package struct BasisSpline: Sendable {
     var basis = DenseMatrix(zeros: places.count, knots.count - order)
     for (row, place) in places.enumerated() {
       let (start, weights) = BasisSpline.weights(knots, place)
-      for (offset, weight) in weights.enumerated() { basis[row, start + offset] = weight }
+      for offset in weights.indices { basis[row, start + offset] = weights[offset] }
     }
     guard MatrixFunctions.rank(basis, tolerance: nil) == basis.columns else {
       throw KernelError.value("too few points lie between the knots")
@@ -41,16 +41,16 @@ package struct BasisSpline: Sendable {
   /// The value at `place`; outside of the knots the outermost piece is extrapolated.
   package func value(at place: Double) -> Double {
     let (start, weights) = BasisSpline.weights(knots, place)
-    return weights.enumerated().reduce(0) { $0 + $1.element * coefficients[start + $1.offset] }
+    return weights.indices.reduce(0) { $0 + weights[$1] * coefficients[start + $1] }
   }
 
   /// The B-splines that are not 0 at `place`: the first one's number, and the values of four.
-  private static func weights(_ knots: [Double], _ place: Double) -> (start: Int, weights: [Double]) {
+  private static func weights(_ knots: [Double], _ place: Double) -> (start: Int, weights: SIMD4<Double>) {
     var span = degree
     while span < knots.count - degree - 2, place >= knots[span + 1] { span += 1 }
-    var weights = [1.0]
+    var weights = SIMD4<Double>(1, 0, 0, 0)
     for order in 1...degree {
-      var next = Array(repeating: 0.0, count: order + 1)
+      var next = SIMD4<Double>.zero
       for index in 0..<order {
         let (left, right) = (knots[span + index + 1 - order], knots[span + index + 1])
         let share = right > left ? weights[index] / (right - left) : 0

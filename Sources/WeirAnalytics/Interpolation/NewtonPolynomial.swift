@@ -29,6 +29,9 @@ package struct NewtonPolynomial: Sendable {
 
   /// The value or a derivative at `place`.
   package func value(at place: Double, derivative: Int = 0) -> Double {
+    guard derivative > 0 else {
+      return coefficients.indices.reversed().reduce(0) { $0 * (place - places[$1]) + coefficients[$1] }
+    }
     // Taylor's coefficients at `place`, multiplied up factor by factor.
     var terms = Array(repeating: 0.0, count: derivative + 1)
     for index in stride(from: coefficients.count - 1, through: 0, by: -1) {

@@ -151,15 +151,14 @@ extension Distribution {
     if x <= 0 { return 1 }
     if x < 1.18 {
       var sum = 0.0
-      for odd in stride(from: 1.0, to: 40, by: 2) { sum += exp(-odd * odd * Double.pi * Double.pi / (8 * x * x)) }
+      // Later terms are below the last digit, here and in the other series.
+      for odd in stride(from: 1.0, through: 5, by: 2) { sum += exp(-odd * odd * Double.pi * Double.pi / (8 * x * x)) }
       return 1 - (2 * Double.pi).squareRoot() / x * sum
     }
-    var sum = 0.0
-    var sign = 1.0
-    for k in 1..<100 {
-      sum += sign * exp(-2.0 * Double(k * k) * x * x)
-      sign = -sign
-    }
-    return 2 * sum
+    // The terms are the powers 1, 4, 9 and 16 of the first.
+    let first = exp(-2 * x * x)
+    let fourth = (first * first) * (first * first)
+    let eighth = fourth * fourth
+    return 2 * (first - fourth + eighth * first - eighth * eighth)
   }
 }

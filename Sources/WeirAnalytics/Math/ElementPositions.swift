@@ -88,6 +88,15 @@ package enum ElementPositions {
   /// For each of `keys` the index of the first element of `sorted` that is not smaller.
   /// - Throws: `.type` when they cannot be compared.
   package static func lowerBound(_ sorted: Vector, _ keys: Vector) throws -> Vector {
+    if sorted.count <= keys.count, sorted.storage.isFixedWidth, keys.storage.isFixedWidth {
+      let types = [sorted.type, keys.type]
+      if types.allSatisfy({ $0.category == .integral }) || types[0] == types[1] && types[0].isTemporal {
+        return try lowerBound(try sorted.longs(), try keys.longs(), Int64.self)
+      }
+      if types.contains(.double), types.allSatisfy(\.isNumeric) {
+        return try lowerBound(try sorted.doubles(), try keys.doubles(), Double.self)
+      }
+    }
     let result = try FixedVector(.int, count: keys.count)
     for row in 0..<keys.count {
       try Interruption.check(atRow: row)
@@ -104,5 +113,23 @@ package enum ElementPositions {
       result.pointer(Int32.self)[row] = Int32(truncatingIfNeeded: low)
     }
     return result
+  }
+
+  private static func lowerBound<Element: Comparable & VectorElement>(
+    _ sorted: Vector, _ keys: Vector, _ element: Element.Type
+  ) throws -> Vector {
+    let result = try FixedVector(.int, count: keys.count)
+    let (values, wanted, target) = (sorted.pointer(element), keys.pointer(element), result.pointer(Int32.self))
+    let count = sorted.count
+    for row in 0..<keys.count {
+      try Interruption.check(atRow: row)
+      var (low, high) = (0, count)
+      while low < high {
+        let middle = (low &+ high) &>> 1
+        if values[middle] < wanted[row] { low = middle &+ 1 } else { high = middle }
+      }
+      target[row] = Int32(truncatingIfNeeded: low)
+    }
+    return withExtendedLifetime((sorted, keys)) { result }
   }
 }

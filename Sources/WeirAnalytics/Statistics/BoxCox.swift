@@ -1,4 +1,5 @@
 import CKernels
+import WeirHost
 import WeirTables
 
 /// The Box–Cox transformation.
@@ -63,7 +64,7 @@ package enum SphericalDistance {
 
   /// Great-circle distances by the haversine formula, a DOUBLE per pair; null for a null point.
   /// - Throws: `.type` unless both are vectors of POINT, `.shape` when they differ in length.
-  package static func between(_ left: Vector, _ right: Vector) throws -> Vector {
+  package static func between(_ left: Vector, _ right: Vector, _ threads: any Threads) throws -> Vector {
     guard left.type == .point, right.type == .point else {
       throw KernelError.type("distance: points are expected, got \(left.type.name) and \(right.type.name)")
     }
@@ -71,10 +72,15 @@ package enum SphericalDistance {
       throw KernelError.shape("distance: the vectors differ in length: \(left.count) and \(right.count)")
     }
     let (x, y) = (left.pointer(Wide.self), right.pointer(Wide.self))
-    return try Numbers.vector(
-      (0..<left.count).mapRows { row in
-        left.isNull(at: row) || right.isNull(at: row) ? .null : distance(x[row], y[row])
-      })
+    let result = try FixedVector(.double, count: left.count)
+    let target = result.pointer(Double.self)
+    try RowPieces.forEachChunk(rows: left.count, threads) { _, rows in
+      for row in rows {
+        let metres = left.isNull(at: row) || right.isNull(at: row) ? .null : distance(x[row], y[row])
+        target[row] = metres.isFinite ? metres : .null
+      }
+    }
+    return result
   }
 
   private static func distance(_ left: Wide, _ right: Wide) -> Double {

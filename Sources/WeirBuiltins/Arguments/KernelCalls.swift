@@ -65,6 +65,21 @@ func inPieces(_ vector: Vector, _ call: borrowing Call, _ kernel: (Vector) throw
   return try Vector.concatenated(pieces)
 }
 
+/// Applies a costly function to the numbers of an argument, on several threads; see `ElementMath.map`.
+func mappingNumbersInPieces(_ call: borrowing Call, _ index: Int, _ body: (Double) -> Double) throws -> Cell {
+  let name = call.name
+  guard let numbers = call[index].vector as? FixedVector else { return try ElementMath.map(call[index], name, body) }
+  return .vector(try inPieces(numbers, call) { try ElementMath.map(.vector($0), name, body).vector ?? $0 })
+}
+
+/// Converts the first argument; on several threads where strings are read or written, or decimals are made.
+func castInPieces(_ call: borrowing Call, to type: ElementType, scale: Int = 0) throws -> Cell {
+  guard let vector = call[0].vector, vector.count >= textRowsInPiecesMin, vector.type != type, type != .symbol,
+    vector is StringVector && !type.isLiteral || vector is FixedVector && (type.isLiteral || type.isDecimal)
+  else { return try call[0].cast(to: type, scale: scale) }
+  return .vector(try inPieces(vector, call) { try $0.cast(to: type, scale: scale) })
+}
+
 /// The number of strings from which a second thread saves time.
 private let textRowsInPiecesMin = 20_000
 

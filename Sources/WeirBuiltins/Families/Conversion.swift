@@ -14,7 +14,7 @@ extension StandardCatalog {
       "\(name)([X])", summary: summary, example: example, scalar: { Cell.plainNumber($0, as: type) }, rowwiseFrom: 1
     ) { call in
       guard call.has(0) else { return .null(type) }
-      return try call[0].cast(to: type)
+      return try castInPieces(call, to: type)
     }
   }
 
@@ -50,7 +50,7 @@ extension StandardCatalog {
     ) { call in
       if let shape = call[1].pair { return .matrix(try reshaped(call, 0, shape)) }
       let (type, scale) = try call.elementType(1)
-      guard TypeDesignator.isArray(call[1]) else { return try call[0].cast(to: type, scale: scale) }
+      guard TypeDesignator.isArray(call[1]) else { return try castInPieces(call, to: type, scale: scale) }
       return .vector(try arrayVector(call, 0, type, scale))
     },
     Builtin(
@@ -77,7 +77,7 @@ extension StandardCatalog {
         throw KernelError.range("Scale out of bound (valid range: [0, \(most)], but get: \(scale))")
       }
       guard call.has(0) else { return .null(type, scale: scale) }
-      return try call[0].cast(to: type, scale: scale)
+      return try castInPieces(call, to: type, scale: scale)
     }
   }
 
@@ -104,7 +104,7 @@ extension StandardCatalog {
       guard call.has(0) else { return .string("") }
       switch call[0].heapKind {
       case .function, .code, .instance, .resource: return .string(ConsoleDisplay.text(call[0]))
-      default: return try call[0].cast(to: .string)
+      default: return try castInPieces(call, to: .string)
       }
     },
     caster("symbol", .symbol, "`X` as SYMBOL.", Example("typestr(symbol(`a`b))", gives: "FAST SYMBOL VECTOR")),

@@ -50,7 +50,8 @@ extension StandardCatalog {
         throw call.invalid(1, "must be at least 3 points, none of them null")
       }
       let points = try call.vectorOrScalar(0)
-      let result = try Polygon(corners).contain(points, withBorder: try call.bool(2, default: true))
+      let (polygon, withBorder) = (Polygon(corners), try call.bool(2, default: true))
+      let result = try inPieces(points, call) { try polygon.contain($0, withBorder: withBorder) }
       return call[0].isScalar ? result.cell(at: 0) : .vector(result)
     }.takingRowByRow(0),
   ]
@@ -97,9 +98,13 @@ extension StandardCatalog {
 
 /// A polygon by its corners; the last one is joined to the first.
 private struct Polygon {
-  private let corners: [(x: Double, y: Double)]
+  private let sides: [(from: (x: Double, y: Double), to: (x: Double, y: Double))]
 
-  init(_ vector: Vector) { corners = (0..<vector.count).map { Polygon.coordinates(vector, $0) } }
+  init(_ corners: Vector) {
+    sides = (0..<corners.count).map {
+      (Polygon.coordinates(corners, $0), Polygon.coordinates(corners, ($0 + 1) % corners.count))
+    }
+  }
 
   private static func coordinates(_ vector: Vector, _ row: Int) -> (x: Double, y: Double) {
     let bits = vector.pointer(Wide.self)[row]
@@ -131,9 +136,5 @@ private struct Polygon {
       (from.y > point.y) != (to.y > point.y)
         && point.x < (to.x - from.x) * (point.y - from.y) / (to.y - from.y) + from.x
     } % 2 == 1
-  }
-
-  private var sides: [(from: (x: Double, y: Double), to: (x: Double, y: Double))] {
-    corners.indices.map { (corners[$0], corners[($0 + 1) % corners.count]) }
   }
 }

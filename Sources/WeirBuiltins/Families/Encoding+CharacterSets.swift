@@ -50,20 +50,23 @@ struct CharacterSet {
   /// Converts through UTF-8. An invalid byte stays unchanged; a character that the target set does not have is an
   /// error.
   func convert(_ call: borrowing Call, to target: CharacterSet) throws -> Cell {
+    try mappingTextsInPieces(call) { try convert($0, to: target) }
+  }
+
+  /// Opens converters of its own: they have a state, which threads cannot share.
+  private func convert(_ texts: Vector, to target: CharacterSet) throws -> Vector {
     let decoder = name == "UTF-8" ? nil : CharacterConverter(from: name, to: "UTF-8")
     let encoder = target.name == "UTF-8" ? nil : CharacterConverter(from: "UTF-8", to: target.name)
     let convertedLead = decoder.flatMap(CharacterSet.convertedLead)
     let ownEncoder = convertedLead == nil ? nil : CharacterConverter(from: "UTF-8", to: name)
-    return try mappingTexts(call) { texts in
-      try TextRows.strings(texts, keepsType: texts.type == .symbol) { bytes, result in
-        let text: [UInt8]
-        if let decoder, let convertedLead, let ownEncoder, CharacterSet.isConverted(bytes, lead: convertedLead) {
-          text = CharacterSet.recovered(Array(bytes), ownEncoder, decoder)
-        } else {
-          text = decoder.map { CodePageText.utf8(of: bytes, $0) } ?? Array(bytes)
-        }
-        result += try encoder.map { try CharacterSet.encoded(text, $0, target) } ?? text
+    return try TextRows.strings(texts, keepsType: texts.type == .symbol) { bytes, result in
+      let text: [UInt8]
+      if let decoder, let convertedLead, let ownEncoder, CharacterSet.isConverted(bytes, lead: convertedLead) {
+        text = CharacterSet.recovered(Array(bytes), ownEncoder, decoder)
+      } else {
+        text = decoder.map { CodePageText.utf8(of: bytes, $0) } ?? Array(bytes)
       }
+      result += try encoder.map { try CharacterSet.encoded(text, $0, target) } ?? text
     }
   }
 

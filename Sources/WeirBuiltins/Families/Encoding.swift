@@ -124,7 +124,7 @@ extension StandardCatalog {
         guard numbers.storage.isFixedWidth else { throw call.expected(0, "numbers") }
         let width = numbers.storage.width
         let bytes = numbers.raw.assumingMemoryBound(to: UInt8.self)
-        func letter(_ digit: UInt8) -> UInt8 { digit &+ (digit < 10 ? 48 : 87) }
+        func letter(_ digit: UInt8) -> UInt8 { digit &+ 48 &+ 39 &* ((9 &- digit) &>> 7) }
         return try StringVector.written(count: numbers.count, bytesMax: 2 * width) { row, text in
           for index in 0..<width {
             let byte = bytes[row * width + (isReversed ? index : width - 1 - index)]
@@ -155,13 +155,15 @@ extension StandardCatalog {
       example: Example("decodeShortGenomeSeq(465691)", gives: "TCGATCG"), axis: .elementwise
     ) { call in
       try mapping(call) { codes in
-        let result = try StringVector(count: 0)
-        for row in 0..<codes.count {
-          try Interruption.check(atRow: row)
-          let bases = codes.isNull(at: row) ? [] : GenomeSequence.decoded(try codes.cell(at: row).asInt64())
-          try bases.withUnsafeBufferPointer { try result.appendBytes($0) }
+        guard codes.isNumericLike || codes.type.isTemporal || (0..<codes.count).allSatisfy(codes.isNull) else {
+          throw KernelError.type("an integer is expected, got a \(codes.type.name)")
         }
-        return result
+        return try inPieces(try codes.longs(), call) { longs in
+          let values = longs.pointer(Int64.self)
+          return try StringVector.written(count: longs.count, bytesMax: GenomeSequence.basesMax) {
+            GenomeSequence.decode(values[$0], to: $1)
+          }
+        }
       }
     },
     Builtin(

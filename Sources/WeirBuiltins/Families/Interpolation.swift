@@ -132,6 +132,9 @@ extension StandardCatalog {
 
   /// Reads a curve at the places that argument `index` gives.
   static func evaluated(_ call: borrowing Call, _ index: Int, _ curve: (Double) -> Double) throws -> Cell {
+    if let places = call[index].vector as? FixedVector, places.type.isNumeric {
+      return try mappingNumbersInPieces(call, index, curve)
+    }
     let result = try FixedVector.ofDoubles(numbers(call, index).map { $0.isNull ? .nan : curve($0) })
     return call[index].isScalar ? result.cell(at: 0) : .vector(result)
   }

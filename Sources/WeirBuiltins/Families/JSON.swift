@@ -65,9 +65,17 @@ extension StandardCatalog {
       throw call.invalid(2, "must be \"int\", \"long\", \"double\" or \"string\"")
     }
     let steps = try jsonSteps(call)
-    let texts = try call.strings(0)
-    let result = try Vector.empty(type, capacity: texts.count)
-    for text in texts { try result.append(try extracted(text, steps, type)) }
+    let column = try call[0].vector.flatMap { $0.rowType.isLiteral ? $0 : nil } ?? StringVector(try call.strings(0))
+    let result = try inPieces(column, call) { piece in
+      try TextRows.mapped(piece) { texts in
+        let values = try Vector.empty(type, capacity: texts.count)
+        for row in 0..<texts.count {
+          try Interruption.check(atRow: row)
+          try values.append(try extracted(texts.text(at: row), steps, type))
+        }
+        return values
+      }
+    }
     return call[0].vector == nil ? result.cell(at: 0) : .vector(result)
   }
 

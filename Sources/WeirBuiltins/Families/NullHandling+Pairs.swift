@@ -44,13 +44,10 @@ extension StandardCatalog {
     }
     let isComparable =
       left.type == right.type || [left.type, right.type].allSatisfy { $0.isLiteral || $0 == .char }
-    let places = try (0..<rows).mapRows { row -> Int in
-      let place = call[0].vector == nil ? 0 : row
-      guard isComparable else { return place }
-      let answer = try OperatorKernel.apply(
-        .equal, left.cell(at: place), right.cell(at: call[1].vector == nil ? 0 : row))
-      return answer.isTrue ? -1 : place
-    }
+    let equal = isComparable ? try OperatorKernel.apply(.equal, call[0], call[1]) : .bool(false)
+    let flags = try equal.vector ?? Vector.repeating(equal, count: rows)
+    let (isEqual, step) = (flags.pointer(Int8.self), call[0].vector == nil ? 0 : 1)
+    let places = try withExtendedLifetime(flags) { try (0..<rows).mapRows { isEqual[$0] == 1 ? -1 : $0 * step } }
     let result = try left.gather(places)
     return isList ? .vector(result) : result.cell(at: 0)
   }

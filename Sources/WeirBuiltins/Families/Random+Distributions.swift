@@ -117,7 +117,7 @@ extension StandardCatalog {
     ) { call in
       let distribution = try distribution(family, call)
       // An element may take a millisecond and more.
-      return try ElementMath.map(call[family.parameters.count], call.name) {
+      return try mappingNumbersInPieces(call, family.parameters.count) {
         StopFlag.isRaised ? .null : body(distribution, $0)
       }
     }.takingRowByRow(family.parameters.count)
@@ -128,7 +128,7 @@ extension StandardCatalog {
       Builtin(
         "cdfKolmogorov(X)", summary: "The probability that Kolmogorov's statistic exceeds `X`.",
         example: Example("cdfKolmogorov(1)", gives: "0.27")
-      ) { call in try ElementMath.map(call[0], call.name) { Distribution.kolmogorovTail($0) } }.takingRowByRow(0)
+      ) { call in try mappingNumbersInPieces(call, 0) { Distribution.kolmogorovTail($0) } }.takingRowByRow(0)
     ]
 
   static let inverseDistributions: [Builtin] =

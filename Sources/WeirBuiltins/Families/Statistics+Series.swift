@@ -60,7 +60,8 @@ extension StandardCatalog {
       summary: "The distance in metres of two points of longitude and latitude on a sphere of the size of the Earth.",
       example: Example("distance(point(0, 0), point(0, 0))", gives: "0")
     ) { call in
-      let result = try PairAxis.apply(call) { .vector(try SphericalDistance.between($0, $1)) }
+      let threads = call.session.host.threads
+      let result = try PairAxis.apply(call) { .vector(try SphericalDistance.between($0, $1, threads)) }
       guard call[0].isScalar, call[1].isScalar, let vector = result.vector, vector.count == 1 else { return result }
       return vector.cell(at: 0)
     }.takingRowByRow(0...1),
@@ -121,13 +122,16 @@ extension StandardCatalog {
   }
 
   private static func wordCount(_ call: borrowing Call) throws -> Cell {
-    func words(_ text: String) -> Int { text.utf8.split { $0 == 32 || $0 >= 9 && $0 <= 13 }.count }
-    if let text = call[0].stringValue { return .int(words(text)) }
-    let vector = try call.vector(0)
-    guard vector.rowType.isLiteral else { throw call.expected(0, "a string") }
-    let result = try FixedVector(.int, count: vector.count)
-    for row in 0..<vector.count { result.pointer(Int32.self)[row] = Int32(words(vector.text(at: row))) }
-    return .vector(result)
+    guard try call[0].stringValue != nil || call.vector(0).rowType.isLiteral else { throw call.expected(0, "a string") }
+    return try mappingTexts(call, toInts: { text in
+      var (count, isInWord) = (0, false)
+      for byte in text {
+        let isLetter = byte != 32 && byte &- 9 > 4
+        count &+= isLetter && !isInWord ? 1 : 0
+        isInWord = isLetter
+      }
+      return count
+    })
   }
 }
 

@@ -91,13 +91,17 @@ extension StandardCatalog {
       example: Example("toCharArray(\"abc\")", gives: "['a','b','c']")
     ) { call in
       guard let texts = call[0].vector else { return .vector(try StringArguments.chars(try call.string(0))) }
-      let result = try ArrayVector(.char)
+      var (bytes, offsets): ([UInt8], [Int]) = ([], [0])
       try naming(call.name) {
-        try TextRows.forEach(texts) {
-          try result.append(.vector(try StringArguments.chars(String(decoding: $0, as: UTF8.self))))
+        try TextRows.forEach(texts) { text in
+          if bytes.count + text.count > bytes.capacity { try bytes.checkRoom(toAppend: text.count) }
+          bytes += text
+          offsets.append(bytes.count)
         }
       }
-      return .vector(result)
+      let chars = try FixedVector(.char, count: bytes.count)
+      chars.raw.copyMemory(from: bytes, byteCount: bytes.count)
+      return .vector(ArrayVector(offsets: offsets, values: chars))
     }.takingRowByRow(0),
   ]
 }

@@ -23,7 +23,10 @@ extension StandardCatalog {
     ) { call in
       let other = try call.vectorOrScalar(1)
       let unit = try call.string(2, default: "")
-      return try mapping(call) { try TemporalArguments.difference($0, other, unit) }
+      return try mapping(call) { values in
+        guard other.count == 1 else { return try TemporalArguments.difference(values, other, unit) }
+        return try inPieces(values, call) { try TemporalArguments.difference($0, other, unit) }
+      }
     },
     Builtin(
       "temporalDeltas(X, [unit])", aliases: ["datetimeDeltas"],
@@ -158,27 +161,14 @@ enum TemporalArguments {
     }
     let grid = try grid(ofUnit: unit)
     let type: ElementType = left.type.storage == .int64 ? .long : .int
-    if grid == nil, right.rowType != .void {
-      let (first, second, step) = (try left.longs(), try right.longs(), right.count == 1 ? 0 : 1)
-      return try FixedVector.ofIntegers(type, count: left.count) { row in
-        let (end, start) = (first.pointer(Int64.self)[row], second.pointer(Int64.self)[row * step])
-        return end.isNull || start.isNull ? nil : end &- start
-      }
+    guard right.rowType != .void else { return try FixedVector.ofIntegers(type, count: left.count) { _ in nil } }
+    let (first, second, step) = (try left.longs(), try right.longs(), right.count == 1 ? 0 : 1)
+    return try FixedVector.ofIntegers(type, count: left.count) { row in
+      let (end, start) = (first.pointer(Int64.self)[row], second.pointer(Int64.self)[row * step])
+      guard !end.isNull, !start.isNull else { return nil }
+      guard let grid else { return end &- start }
+      return Int64(try number(Int(end), grid) - number(Int(start), grid))
     }
-    let result = try Vector.empty(type, capacity: left.count)
-    for row in 0..<left.count {
-      try Interruption.check(atRow: row)
-      let first = left.cell(at: row)
-      let second = right.cell(at: right.count == 1 ? 0 : row)
-      guard !first.isNull, !second.isNull else {
-        try result.append(.null(result.type))
-        continue
-      }
-      let difference =
-        try grid.map { Int64(try number(first, $0) - number(second, $0)) } ?? first.rawInteger &- second.rawInteger
-      try result.append(.integer(difference, result.type))
-    }
-    return result
   }
 
   /// Nil for days.
@@ -195,8 +185,7 @@ enum TemporalArguments {
     }
   }
 
-  private static func number(_ date: borrowing Cell, _ grid: CalendarGrid) throws -> Int {
-    let day = Int(date.rawInteger)
+  private static func number(_ day: Int, _ grid: CalendarGrid) throws -> Int {
     try grid.require(day)
     return grid.index(of: day)
   }
@@ -212,16 +201,13 @@ enum TemporalArguments {
     guard let count = Vector.pairedCount(dates, times) else {
       throw KernelError.shape("\(dates.count) dates and \(times.count) times")
     }
-    let result = try Vector.empty(type, capacity: count)
     let units = TemporalConversion.nanosecondsPerDay / type.nanosecondsPerUnit
-    for row in 0..<count {
-      try Interruption.check(atRow: row)
-      let date = dates.cell(at: dates.count == 1 ? 0 : row)
-      let time = times.cell(at: times.count == 1 ? 0 : row)
-      let clock = time.rawInteger &* (times.type.nanosecondsPerUnit / type.nanosecondsPerUnit)
-      let moment = date.rawInteger.multipliedReportingOverflow(by: units).partialValue &+ clock
-      try result.append(date.isNull || time.isNull ? .null(type) : .integer(moment, type))
+    let factor = times.type.nanosecondsPerUnit / type.nanosecondsPerUnit
+    let (days, clocks) = (try dates.longs(), try times.longs())
+    let (dayStep, clockStep, storage) = (dates.count == 1 ? 0 : 1, times.count == 1 ? 0 : 1, type.storage)
+    return try FixedVector.ofIntegers(type, count: count) { row in
+      let (day, clock) = (days.pointer(Int64.self)[row * dayStep], clocks.pointer(Int64.self)[row * clockStep])
+      return day.isNull || clock.isNull ? nil : Cell.wrapped(day &* units &+ clock &* factor, to: storage)
     }
-    return result
   }
 }

@@ -196,7 +196,7 @@ extension StandardCatalog {
     ) { call in
       let source = try zone(call, 1)
       let target = try zone(call, 2)
-      return try mapping(call) { try ZoneConversion.convert($0, from: source, to: target) }
+      return try mapping(call) { try inPieces($0, call) { try ZoneConversion.convert($0, from: source, to: target) } }
     },
   ]
 

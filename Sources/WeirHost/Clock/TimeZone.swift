@@ -40,11 +40,12 @@ package struct TimeZone: Sendable, Equatable {
 
   /// - Precondition: `transitions[0] <= seconds`.
   private func lastTransition(notAfter seconds: Int64) -> Int {
-    var low = 0
-    var high = transitions.count
-    while high - low > 1 {
-      let middle = (low + high) / 2
-      if transitions[middle] <= seconds { low = middle } else { high = middle }
+    var (low, count) = (0, transitions.count)
+    // The number of turns is the same for all times, so that no branch is mispredicted.
+    while count > 1 {
+      let half = count &>> 1
+      low &+= half & (transitions[low &+ half] <= seconds ? -1 : 0)
+      count &-= half
     }
     return low
   }

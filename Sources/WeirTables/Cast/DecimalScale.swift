@@ -22,9 +22,17 @@ package enum DecimalScale {
     }
   }
 
-  package static func power(_ exponent: Int) -> Int128 { (0..<exponent).reduce(Int128(1)) { power, _ in power * 10 } }
+  private static let powers = (0...38).map { (0..<$0).reduce(Int128(1)) { power, _ in power * 10 } }
+  private static let doublePowers = (0...38).map { pow(10, Double($0)) }
 
-  package static func double(_ value: Int128, scale: Int) -> Double { Double(value) / pow(10, Double(scale)) }
+  /// - Precondition: `exponent` is from 0 to 38.
+  package static func power(_ exponent: Int) -> Int128 { powers[exponent] }
+
+  private static func doublePower(_ exponent: Int) -> Double {
+    doublePowers.indices.contains(exponent) ? doublePowers[exponent] : pow(10, Double(exponent))
+  }
+
+  package static func double(_ value: Int128, scale: Int) -> Double { Double(value) / doublePower(scale) }
 
   /// Changes the scale of an unscaled decimal; surplus digits are truncated.
   /// - Throws: `.overflow` when the result does not fit 128 bits.
@@ -56,11 +64,11 @@ package enum DecimalScale {
   /// cut, after a correction of the rounding error of the float: 4.35 with scale 2 gives 435.
   /// Digits after the 16th are those of the product of two doubles, as in DolphinDB.
   package static func unscaled(_ value: Double, scale: Int) throws -> Int128 {
-    let exact = value * pow(10, Double(scale))
+    let exact = value * doublePower(scale)
     guard exact.magnitude < 1.7e38 else { throw KernelError(.overflow, "Decimal math overflow") }
     let nearest = exact.rounded(.toNearestOrAwayFromZero)
     if truncates { return Int128(abs(exact - nearest) <= 4 * exact.ulp ? nearest : exact.rounded(.towardZero)) }
-    return Int128(nearest)
+    return exact.magnitude < 1e18 ? Int128(Int64(nearest)) : Int128(nearest)
   }
 
   /// A scalar of the decimal type `type`.

@@ -23,6 +23,7 @@ extension Vector {
     if let fixed = self as? FixedVector, let result = try fixed.castNumbers(to: type) ?? fixed.castTemporal(to: type) {
       return result
     }
+    if type.isDecimal, self.type.isNumeric, storage.isFixedWidth { return try decimals(type, scale: scale) }
     if type == .symbol, storage == .string, count >= groupingChunkRows { return try distinctTextsAsSymbols() }
     if let symbols = self as? SymbolVector { return try symbols.mappingValues { try $0.cast(to: type, scale: scale) } }
     if type.isLiteral, storage != .any, storage != .array { return try texts(as: type) }
@@ -64,6 +65,25 @@ extension Vector {
       return nil
     }
     return try (0..<count).mapRows { text(at: $0) }
+  }
+
+  /// Converts numbers as `castScalar` does.
+  private func decimals(_ target: ElementType, scale: Int) throws -> Vector {
+    let result = try FixedVector(target, count: count, scale: scale)
+    let source = try type.isFloating ? doubles() : longs()
+    defer { withExtendedLifetime(source) {} }
+    let isFloating = type.isFloating
+    for row in 0..<count {
+      try Interruption.check(atRow: row)
+      if isFloating, case let value = source.pointer(Double.self)[row], !value.isNull {
+        try DecimalElements.store(try DecimalScale.unscaled(value, scale: scale), result, row)
+      } else if !isFloating, case let value = source.pointer(Int64.self)[row], !value.isNull {
+        try DecimalElements.store(try DecimalScale.rescale(Int128(value), from: 0, to: scale), result, row)
+      } else {
+        DecimalElements.storeNull(result, row)
+      }
+    }
+    return result
   }
 
   /// Converts each distinct string once.
@@ -120,7 +140,7 @@ extension Vector {
 }
 
 extension StringVector {
-  /// The strings as integers, doubles or temporal values, as `ScalarParser` reads them; nil for other types.
+  /// The strings as numbers, times, durations or identifiers, as `ScalarParser` reads them; nil for other types.
   fileprivate func parsed(as type: ElementType) throws -> Vector? {
     if type.isTemporal {
       return try FixedVector.ofIntegers(type, count: count) { row in
@@ -130,6 +150,23 @@ extension StringVector {
     }
     if type.category == .integral, type != .char {
       return try FixedVector.ofIntegers(type, count: count) { ScalarParser.leadingInteger(bytes(at: $0)) }
+    }
+    if type == .duration {
+      let result = try Vector.empty(type, capacity: count)
+      for row in 0..<count {
+        try Interruption.check(atRow: row)
+        try result.append(ScalarParser.duration(bytes(at: row)))
+      }
+      return result
+    }
+    if type == .uuid || type == .int128 || type == .ipAddress {
+      let result = try FixedVector(type, count: count)
+      let (target, null) = (result.pointer(Wide.self), type.nullWide)
+      for row in 0..<count {
+        try Interruption.check(atRow: row)
+        target[row] = WideParser.parse(bytes(at: row), as: type) ?? null
+      }
+      return result
     }
     guard type == .double else { return nil }
     let result = try FixedVector(.double, count: count)

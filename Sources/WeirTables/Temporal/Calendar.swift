@@ -10,18 +10,20 @@ package struct CivilDate: Sendable, Equatable {
     self.day = day
   }
 
-  /// From the number of days since 1970.01.01 (Hinnant's algorithm over 400-year eras).
+  /// From the number of days since 1970.01.01 (Neri and Schneider, "Euclidean affine functions", 2022).
   @inlinable
   package init(daysSinceEpoch days: Int) {
-    let shifted = days + 719_468
-    let era = (shifted >= 0 ? shifted : shifted - 146_096) / 146_097
-    let dayOfEra = shifted - era * 146_097
-    let yearOfEra = (dayOfEra - dayOfEra / 1460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-    let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-    let shiftedMonth = (5 * dayOfYear + 2) / 153
-    day = dayOfYear - (153 * shiftedMonth + 2) / 5 + 1
-    month = shiftedMonth < 10 ? shiftedMonth + 3 : shiftedMonth - 9
-    year = yearOfEra + era * 400 + (month <= 2 ? 1 : 0)
+    // So many eras of 400 years are added that the days of all types are positive.
+    let eras = 1 << 32
+    let quarters = 4 &* UInt64(truncatingIfNeeded: days &+ 719_468 &+ 146_097 &* eras) &+ 3
+    let product = 2_939_745 &* (quarters % 146_097 | 3)
+    let dayOfYear = Int(truncatingIfNeeded: UInt32(truncatingIfNeeded: product) / 11_758_980)
+    let monthAndDay = 2141 &* dayOfYear &+ 197_913
+    // The years of this calculation begin in March.
+    let next = dayOfYear >= 306 ? 1 : 0
+    day = Int(truncatingIfNeeded: UInt16(truncatingIfNeeded: monthAndDay) / 2141) &+ 1
+    month = monthAndDay &>> 16 &- 12 &* next
+    year = Int(truncatingIfNeeded: 100 &* (quarters / 146_097) &+ product &>> 32) &- 400 &* eras &+ next
   }
 
   /// Days since 1970.01.01.

@@ -6,26 +6,21 @@ extension TemporalPattern {
     let (integers, type) = (try values.longs(), values.type)
     let source = integers.pointer(Int64.self)
     defer { withExtendedLifetime(integers) {} }
+    let unit = type == .month ? TemporalConversion.nanosecondsPerDay : type.nanosecondsPerUnit
+    let (unitsPerDay, isMonth) = (TemporalConversion.nanosecondsPerDay / unit, type == .month)
     let bytesMax = elements.reduce(0) { $0 + ($1.part == nil ? 1 : NumberText.integerBytesMax) }
     return try elements.withUnsafeBufferPointer { elements in
       try StringVector.written(count: values.count, bytesMax: bytesMax) { row, bytes in
         guard !source[row].isNull, let start = bytes.baseAddress else { return 0 }
-        let (civil, clock) = TemporalPattern.split(source[row], type)
+        let value = isMonth ? TemporalConversion.firstDay(ofMonth: source[row]) : source[row]
+        // A time of day lies on the first day.
+        let days = unitsPerDay == 1 ? value : TemporalConversion.floorDivide(value, unitsPerDay)
+        let (civil, clock) = (CivilDate(daysSinceEpoch: Int(days)), (value &- days &* unitsPerDay) &* unit)
         var end = start
         for element in elements { TemporalPattern.write(element, civil, clock, to: &end) }
         return end - start
       }
     }
-  }
-
-  /// The day and the nanosecond of it; a time of day lies on the first day.
-  private static func split(_ value: Int64, _ type: ElementType) -> (CivilDate, Int64) {
-    if type == .month { return (CivilDate(daysSinceEpoch: Int(TemporalConversion.firstDay(ofMonth: value))), 0) }
-    let unitsPerDay = TemporalConversion.nanosecondsPerDay / type.nanosecondsPerUnit
-    return (
-      CivilDate(daysSinceEpoch: Int(TemporalConversion.floorDivide(value, unitsPerDay))),
-      TemporalConversion.floorModulo(value, unitsPerDay) * type.nanosecondsPerUnit
-    )
   }
 
   @inline(__always)
@@ -61,15 +56,37 @@ extension TemporalPattern {
   /// Writes a number with zeros before it, up to `width` bytes.
   @inline(__always)
   private static func write(_ value: Int, _ width: Int, to end: inout UnsafeMutablePointer<UInt8>) {
+    if width == 2, value >= 0, value < 100 { return write(twoDigits: value, to: &end) }
+    if width == 4, value >= 0, value < 10_000 {
+      write(twoDigits: value / 100, to: &end)
+      return write(twoDigits: value % 100, to: &end)
+    }
+    end = written(value, width, at: end)
+  }
+
+  @inline(__always)
+  private static func write(twoDigits value: Int, to end: inout UnsafeMutablePointer<UInt8>) {
+    let number = UInt8(truncatingIfNeeded: value)
+    write(48 &+ number / 10, to: &end)
+    write(48 &+ number % 10, to: &end)
+  }
+
+  /// Writes a number of any width.
+  /// - Returns: the address after it.
+  private static func written(
+    _ value: Int, _ width: Int, at start: UnsafeMutablePointer<UInt8>
+  ) -> UnsafeMutablePointer<UInt8> {
+    var end = start
     var (rest, offset) = (value.magnitude, width)
     while offset > 0 {
       offset &-= 1
       end[offset] = 48 &+ UInt8(truncatingIfNeeded: rest % 10)
       rest /= 10
     }
-    guard rest > 0 || value < 0 else { return end += width }
+    guard rest > 0 || value < 0 else { return end + width }
     let text = String(value).utf8
     for _ in 0..<max(0, width - text.count) { write(UInt8(ascii: "0"), to: &end) }
     for byte in text { write(byte, to: &end) }
+    return end
   }
 }

@@ -72,9 +72,11 @@ package struct DecimalPattern: Sendable {
   /// - Throws: `.type` unless the values are numbers; `.memory`, `.interrupted`.
   package func format(each values: Vector) throws -> Vector {
     let doubles = try values.doubles()
+    let numbers = doubles.pointer(Double.self)
+    defer { withExtendedLifetime(doubles) {} }
     return try StringVector.written(count: values.count) { row, bytes in
-      guard !doubles.isNull(at: row) else { return }
-      let value = doubles.pointer(Double.self)[row]
+      let value = numbers[row]
+      guard !value.isNull else { return }
       guard value.isFinite else { return bytes += NumberText.shortest(value).utf8 }
       guard value < 0 else { return write(value, positive, to: &bytes) }
       if negative == nil { bytes.append(UInt8(ascii: "-")) }

@@ -15,7 +15,7 @@ package enum ScalarParser {
       case .temporal: return TemporalParser.parse(buffer, as: type).map { .integer($0, type) } ?? .null(type)
       case .literal: return .literal(text, type)
       case .decimal: return try decimal(buffer, type, scale: scale)
-      case .wide: return WideParser.parse(text, as: type).map { .wide($0, type) } ?? .null(type)
+      case .wide: return WideParser.parse(buffer, as: type).map { .wide($0, type) } ?? .null(type)
       case .duration: return duration(buffer)
       default: throw KernelError.type("a STRING cannot be converted to \(type.name)")
       }
@@ -154,7 +154,7 @@ package enum ScalarParser {
     return try DecimalScale.cell(negative ? -value : value, type, scale: scale)
   }
 
-  private static func duration(_ bytes: UnsafeBufferPointer<UInt8>) -> Cell {
+  static func duration(_ bytes: UnsafeBufferPointer<UInt8>) -> Cell {
     let split = bytes.firstIndex { !($0 &- 48 <= 9 || $0 == UInt8(ascii: "-")) } ?? bytes.count
     guard let count = Int32(String(decoding: bytes[..<split], as: UTF8.self)),
       let value = Duration(count: count, unitText: String(decoding: bytes[split...], as: UTF8.self))

@@ -1,30 +1,46 @@
 /// Parses values of 16 bytes (`Wide`).
 package enum WideParser {
   package static func parse(_ text: String, as type: ElementType) -> Wide? {
+    var text = text
+    return text.withUTF8 { parse($0, as: type) }
+  }
+
+  static func parse(_ bytes: UnsafeBufferPointer<UInt8>, as type: ElementType) -> Wide? {
     switch type {
-    case .uuid: hexadecimal(text.filter { $0 != "-" })
-    case .int128: hexadecimal(text)
-    case .ipAddress: text.contains(":") ? ipv6(text) : ipv4(text)
+    case .uuid: hexadecimal(bytes, skipsDashes: true)
+    case .int128: hexadecimal(bytes, skipsDashes: false)
+    case .ipAddress: bytes.contains(UInt8(ascii: ":")) ? ipv6(String(decoding: bytes, as: UTF8.self)) : ipv4(bytes)
     default: nil
     }
   }
 
-  private static func hexadecimal(_ digits: String) -> Wide? {
-    guard digits.utf8.count == 32, let high = UInt64(digits.prefix(16), radix: 16),
-      let low = UInt64(digits.suffix(16), radix: 16)
-    else { return nil }
-    return Wide(low: low, high: high)
+  private static func hexadecimal(_ bytes: UnsafeBufferPointer<UInt8>, skipsDashes: Bool) -> Wide? {
+    var (high, low, count): (UInt64, UInt64, Int) = (0, 0, 0)
+    for byte in bytes where !skipsDashes || byte != UInt8(ascii: "-") {
+      guard byte &- 48 <= 9 || (byte | 0x20) &- 97 <= 5 else { return nil }
+      high = high &<< 4 | low &>> 60
+      // Letters have the bit 0x40, and their lowest bits count from 1.
+      low = low &<< 4 | UInt64(byte & 15 &+ 9 &* (byte &>> 6))
+      count &+= 1
+    }
+    return count == 32 ? Wide(low: low, high: high) : nil
   }
 
-  private static func ipv4(_ text: String) -> Wide? {
-    let parts = text.split(separator: ".", omittingEmptySubsequences: false).map { UInt8($0) }
-    guard parts.count == 4 else { return nil }
-    var low: UInt64 = 0
-    for part in parts {
-      guard let part else { return nil }
-      low = low << 8 | UInt64(part)
+  private static func ipv4(_ bytes: UnsafeBufferPointer<UInt8>) -> Wide? {
+    var (address, part, dots, hasDigit): (UInt64, UInt64, Int, Bool) = (0, 0, 0, false)
+    for byte in bytes {
+      if byte == UInt8(ascii: "."), hasDigit {
+        address = address &<< 8 | part
+        part = 0
+        dots &+= 1
+        hasDigit = false
+        continue
+      }
+      part = part &* 10 &+ UInt64(byte &- 48)
+      guard byte &- 48 <= 9, part <= 255 else { return nil }
+      hasDigit = true
     }
-    return Wide(low: low, high: 0)
+    return dots == 3 && hasDigit ? Wide(low: address &<< 8 | part, high: 0) : nil
   }
 
   private static func ipv6(_ text: String) -> Wide? {

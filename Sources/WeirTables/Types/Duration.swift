@@ -24,12 +24,12 @@ package enum DurationUnit: UInt8, Sendable, CaseIterable {
 
   /// Accepts `h` for hours, too, though in a script a number with `h` is a SHORT.
   package init?(spelling: String) {
-    let spelling = spelling == "h" ? DurationUnit.hour.spelling : spelling
-    guard let unit = DurationUnit.allCases.first(where: { $0 != .calendar && $0.spelling == spelling }) else {
-      return nil
-    }
+    guard let unit = DurationUnit.bySpelling.first(where: { $0.spelling == spelling })?.unit else { return nil }
     self = unit
   }
+
+  private static let bySpelling: [(spelling: String, unit: DurationUnit)] =
+    allCases.filter { $0 != .calendar }.map { ($0.spelling, $0) } + [("h", .hour)]
 
   /// The length in nanoseconds; nil when it varies (years, months, business days, calendars).
   package var nanoseconds: Int64? {
