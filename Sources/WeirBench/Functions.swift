@@ -7,7 +7,8 @@ import WeirTables
 /// `weir-bench functions [ROWS] [WORD]`: times every built-in that goes row by row and has WORD in its name, of both
 /// languages, on columns of each kind that its example takes. Prints nanoseconds for a row, slowest first.
 ///
-/// The calls come from the examples of the declarations, with a column in place of one argument.
+/// The calls come from the examples of the declarations, with a column in place of one argument. Other vectors of
+/// that argument's length are repeated beside it.
 func benchmarkFunctions(_ words: [String]) throws {
   // The command sets up `malloc` in this way.
   BufferPool.keepFreedMemory()
@@ -63,9 +64,17 @@ private struct FunctionSweep {
 
   mutating func time(_ function: Builtin) {
     let index = function.rowArguments?.lowerBound ?? 0
-    guard let arguments = arguments(of: function.name, in: function.example?.script ?? ""), index < arguments.count,
+    guard var arguments = arguments(of: function.name, in: function.example?.script ?? ""), index < arguments.count,
       let model = try? script.evaluate("ofExample = take(\(arguments[index]), rowCount); ofExample[0]")
     else { return untimed.append(function.name) }
+    let first = arguments[index]
+    for other in arguments.indices
+    where other != index && function.tests == nil && function.rowArguments?.contains(other) ?? true {
+      // An error says that the argument is not such a vector.
+      let test = "form(\(arguments[other])) == VECTOR and size(\(arguments[other])) == size(\(first))"
+      let repeating = "if (!(\(test))) throw \"no column\"; beside\(other) = take(\(arguments[other]), rowCount)"
+      if (try? script.evaluate(repeating)) != nil { arguments[other] = "beside\(other)" }
+    }
     let type = model.cell.elementType
     let kinds =
       type.isNumeric
