@@ -15,7 +15,10 @@ final class ImageWriting: @unchecked Sendable {
   /// - Precondition: the work that was started last has ended.
   /// - Throws: `.io` when no thread can be started.
   func start(_ work: @escaping @Sendable () -> Void) throws {
-    monitor.withLock { isRunning = true }
+    monitor.withLock {
+      assert(!isRunning, "an image is still being written")
+      isRunning = true
+    }
     do {
       _ = try host.threads.start(name: "weir image", stackBytes: ImageWriting.stackBytes) { [self] in
         work()

@@ -87,6 +87,7 @@ final class SeriesDatabase {
 
   /// - Precondition: the name is new.
   func add(_ table: SeriesTable) {
+    assert(tablesByName[table.name] == nil, "the name of a table is taken")
     tablesByName[table.name] = table
     if table.family == nil { normalNames.insert(table.name) }
     note(table.name)

@@ -24,6 +24,7 @@ enum ColumnBlock {
 
   /// - Precondition: at most 65,535 elements, of a fixed width or strings.
   static func encode(_ values: Vector, into encoder: inout ByteEncoder) throws {
+    assert(values.count <= UInt16.max, "a block has too many elements")
     if let strings = values as? StringVector { return add(bytes(of: strings), to: &encoder) }
     switch decodedStorage(of: values.storage) {
     case .int64:

@@ -16,6 +16,7 @@ enum PackedIntegers {
 
   /// - Precondition: at most 65,535 values.
   static func encode(_ values: UnsafeBufferPointer<Int64>, into encoder: inout ByteEncoder) {
+    assert(values.count <= UInt16.max, "a block has too many values")
     let (range, steps) = (
       weir_range_of_integers(values.baseAddress, values.count), weir_range_of_steps(values.baseAddress, values.count)
     )
