@@ -81,13 +81,13 @@ package final class SeriesSite: @unchecked Sendable {
   /// Whether a flush runs, or waits for the end of claims.
   @exclusivity(unchecked) var isFlushDue = false
   private(set) lazy var segments = SegmentDirectory(home.map { (directory($0), $0.disk) }, site.host.threads)
-  let syncing: JournalSyncing
+  let syncing: AlarmThread
   let images: ImageWriting
 
   private init(_ session: SessionContext) {
     (site, catalog) = (session.site, session.catalog)
     network = StreamNetwork(lock)
-    syncing = JournalSyncing(session.host)
+    syncing = AlarmThread(session.host, name: "weir journal")
     images = ImageWriting(session.host)
     network.didPublish = { [unowned self] in recordOutput(of: $0, $1, childCount: $2) }
     network.didChange = { [unowned self] in try logRows(of: $0) }

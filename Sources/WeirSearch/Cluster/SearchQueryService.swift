@@ -11,10 +11,10 @@ package final class SearchQueryService: Sendable {
   private let host: Host
   private let site: Site
   private let idleSessions = Mutex<[Lent]>([])
-  private let syncing: JournalSyncing
+  private let syncing: AlarmThread
   private let unsyncedTopics = Mutex<[SearchTopic]>([])
   /// Calls `cancelLateQueries` at the next deadline.
-  private let alarm: JournalSyncing
+  private let alarm: AlarmThread
   private let deadlines = Mutex<[(nanoseconds: Int64, query: Cancellation)]>([])
 
   /// One thread at a time has the session.
@@ -27,7 +27,8 @@ package final class SearchQueryService: Sendable {
 
   init(on host: Host) {
     (self.host, site) = (host, Site(on: host))
-    (syncing, alarm) = (JournalSyncing(host), JournalSyncing(host))
+    syncing = AlarmThread(host, name: "weir journal")
+    alarm = AlarmThread(host, name: "weir timeout")
   }
 
   /// Answers `SQL&&kvpair=…` in the form that it asks for.
@@ -122,7 +123,7 @@ package final class SearchQueryService: Sendable {
   }
 
   private func setAlarm(_ time: Int64) throws {
-    try alarm.sync(within: time - host.clock.monotonicNanoseconds()) { [weak self] in self?.cancelLateQueries() }
+    try alarm.ring(within: time - host.clock.monotonicNanoseconds()) { [weak self] in self?.cancelLateQueries() }
   }
 
   private func cancelLateQueries() {
@@ -143,7 +144,7 @@ package final class SearchQueryService: Sendable {
       return !topics.isEmpty
     }
     guard !isKnown else { return }
-    do { try syncing.sync(within: Self.syncDelayNanoseconds) { [weak self] in self?.syncTopics() } } catch {
+    do { try syncing.ring(within: Self.syncDelayNanoseconds) { [weak self] in self?.syncTopics() } } catch {
       // Without a thread, the writer waits for the disk itself.
       syncTopics()
     }

@@ -130,7 +130,7 @@ extension SeriesSite {
       if delay == 0 {
         try journal.sync()
       } else {
-        try syncing.sync(within: delay) { [weak self] in self?.syncJournal() }
+        try syncing.ring(within: delay) { [weak self] in self?.syncJournal() }
       }
     } catch { throw Self.unknownOutcome(of: error) }
   }

@@ -9,7 +9,7 @@ package final class WideSite: SiteService {
   let store: WideStore
   let host: Host
   let notify: @Sendable (String) -> Void
-  private let syncing: JournalSyncing
+  private let syncing: AlarmThread
   private let written = Mutex<[WideTable]>([])
   /// A little less than the 4 MiB that a `SharedLog` reserves at a time, so that a file needs one reservation.
   private let fileBytes = Atomic((4 << 20) - (64 << 10))
@@ -19,7 +19,7 @@ package final class WideSite: SiteService {
 
   private init(_ site: Site) {
     (store, host, notify) = (.shared(site.databases.home), site.host, site.settings.notify)
-    syncing = JournalSyncing(site.host)
+    syncing = AlarmThread(site.host, name: "weir journal")
   }
 
   package static func of(_ session: SessionContext) -> WideSite {
@@ -80,7 +80,7 @@ package final class WideSite: SiteService {
   func syncSoon(_ table: WideTable) throws {
     written.withLock { if !$0.contains(where: { $0 === table }) { $0.append(table) } }
     do {
-      try syncing.sync(within: Self.syncDelayNanoseconds) { [weak self] in
+      try syncing.ring(within: Self.syncDelayNanoseconds) { [weak self] in
         for error in self?.forEachWritten({ try $0.sync() }) ?? [] { self?.notify("weir: \(error.text)") }
       }
     } catch {

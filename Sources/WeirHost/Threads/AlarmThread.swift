@@ -1,21 +1,27 @@
-import WeirHost
-
-/// A thread that lets the journal reach the disk some time after a statement, so that statements need not wait.
-package final class JournalSyncing: @unchecked Sendable {
+/// Calls a function on a thread of its own at a deadline: to sync a journal, or to cancel late queries.
+///
+///     let alarm = AlarmThread(host, name: "weir journal")
+///     try alarm.ring(within: 1_000_000_000) { journal.sync() }
+package final class AlarmThread: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the monitor.
   private let host: Host
+  private let threadName: String
   private let monitor = Monitor()
-  /// When the journal has to be on the disk, by the monotonic clock; nil when it is.
+  /// The time of the next call, by the monotonic clock; nil when none is due.
   private var deadline: Int64?
   private var isRunning = false
   private var isStopped = false
 
-  package init(_ host: Host) { self.host = host }
+  package init(_ host: Host, name threadName: String) {
+    self.host = host
+    self.threadName = threadName
+  }
 
   private static let stackBytes = 1 << 20
 
-  /// Lets `sync` be called after `delay` nanoseconds at most.
-  package func sync(within delay: Int64, _ sync: @escaping @Sendable () -> Void) throws {
+  /// Calls `action` after `delay` nanoseconds at most. An earlier deadline stays, and one call serves both.
+  /// - Precondition: all calls pass the same action, because a running thread keeps the first.
+  package func ring(within delay: Int64, _ action: @escaping @Sendable () -> Void) throws {
     let isNeeded = monitor.withLock {
       deadline = min(deadline ?? .max, host.clock.monotonicNanoseconds() + delay)
       isStopped = false
@@ -25,15 +31,15 @@ package final class JournalSyncing: @unchecked Sendable {
     }
     guard isNeeded else { return }
     do {
-      _ = try host.threads.start(name: "weir journal", stackBytes: JournalSyncing.stackBytes) { [self] in work(sync) }
+      _ = try host.threads.start(name: threadName, stackBytes: AlarmThread.stackBytes) { [self] in work(action) }
     } catch {
       monitor.withLock { isRunning = false }
-      throw KernelError(.io, "no thread can be started that syncs the journal: \(error)")
+      throw KernelError(.io, "the thread '\(threadName)' cannot be started: \(error)")
     }
   }
 
-  private func work(_ sync: @Sendable () -> Void) {
-    while waitForWork() { sync() }
+  private func work(_ action: @Sendable () -> Void) {
+    while waitForWork() { action() }
   }
 
   /// - Returns: false when there is nothing to do any more.
