@@ -45,7 +45,7 @@ package struct Sampler {
   private func inverse(_ probability: Double) -> Double {
     guard let table else { return distribution.inverse(probability) }
     let target = Distribution.reachable(probability)
-    return table.first + Double(min(table.sums.partitionPoint { $0 < target }, table.sums.count - 1))
+    return table.first + Double(min(table.sums.partitionPoint(where: { $0 < target }), table.sums.count - 1))
   }
 
   /// A number in 0 to 1, neither included.
@@ -79,18 +79,5 @@ package struct Sampler {
   private static func beta(_ alpha: Double, _ beta: Double, _ generator: inout some RandomNumberGenerator) -> Double {
     let x = gamma(alpha, &generator)
     return x / (x + gamma(beta, &generator))
-  }
-}
-
-extension [Double] {
-  /// The number of leading elements for which `isBefore` is true (binary search).
-  /// - Precondition: those elements come first.
-  package func partitionPoint(_ isBefore: (Double) -> Bool) -> Int {
-    var (low, high) = (0, count)
-    while low < high {
-      let middle = (low + high) / 2
-      if isBefore(self[middle]) { low = middle + 1 } else { high = middle }
-    }
-    return low
   }
 }

@@ -63,8 +63,8 @@ extension StandardCatalog {
     guard !x.isEmpty, !y.isEmpty else { throw call.invalid(x.isEmpty ? 0 : 1, "must have numbers") }
     let distance = (x + y).reduce(0.0) { largest, value in
       let shares = (
-        Double(x.partitionPoint { $0 <= value }) / Double(x.count),
-        Double(y.partitionPoint { $0 <= value }) / Double(y.count)
+        Double(x.partitionPoint(where: { $0 <= value })) / Double(x.count),
+        Double(y.partitionPoint(where: { $0 <= value })) / Double(y.count)
       )
       return max(largest, abs(shares.0 - shares.1))
     }

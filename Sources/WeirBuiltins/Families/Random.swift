@@ -164,7 +164,7 @@ extension StandardCatalog {
     for weight in weights { sums.append((sums.last ?? 0) + weight) }
     let rows = try (0..<count).mapRows { _ -> Int in
       let point = call.session.random.nextUnit() * sums[sums.count - 1]
-      return min(sums.partitionPoint { $0 <= point }, sums.count - 1)
+      return min(sums.partitionPoint(where: { $0 <= point }), sums.count - 1)
     }
     return .vector(try values.gather(rows))
   }

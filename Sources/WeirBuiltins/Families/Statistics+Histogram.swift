@@ -113,11 +113,6 @@ extension StandardCatalog {
   /// The part that holds `value`: each without its upper border, the last one with it.
   private static func bin(_ value: Double, _ edges: [Double]) -> Int? {
     guard value >= edges[0], value <= edges[edges.count - 1] else { return nil }
-    var (low, high) = (0, edges.count - 1)
-    while high - low > 1 {
-      let middle = (low + high) / 2
-      if edges[middle] <= value { low = middle } else { high = middle }
-    }
-    return low
+    return max(edges.dropLast().partitionPoint(where: { $0 <= value }) - 1, 0)
   }
 }

@@ -44,13 +44,9 @@ struct EditorText {
 
   private func position(of offset: Int) -> EditorJSON {
     let offset = min(offset, bytes.count)
-    var (low, high) = (0, lineStarts.count)
-    while high - low > 1 {
-      let middle = (low + high) / 2
-      if lineStarts[middle] <= offset { low = middle } else { high = middle }
-    }
-    let character = bytes[lineStarts[low]..<offset].reduce(0) { $0 + Self.units($1) }
-    return .raw(#"{"line":\#(low),"character":\#(character)}"#)
+    let line = max(lineStarts.partitionPoint(where: { $0 <= offset }) - 1, 0)
+    let character = bytes[lineStarts[line]..<offset].reduce(0) { $0 + Self.units($1) }
+    return .raw(#"{"line":\#(line),"character":\#(character)}"#)
   }
 
   /// The UTF-16 code units of the character that begins with a byte; 0 for a byte within a character.

@@ -191,12 +191,7 @@ struct RollWindows {
   /// The first place at or behind `border`; a window that is closed on the right has the border itself.
   private func first(from border: Int64, in range: Range<Int>) -> Int {
     let places = line.pointer(Int64.self)
-    var (low, high) = (range.lowerBound, range.upperBound)
-    while low < high {
-      let middle = (low + high) / 2
-      if closesRight ? places[middle] <= border : places[middle] < border { low = middle + 1 } else { high = middle }
-    }
-    return low
+    return range.partitionPoint(where: { closesRight ? places[$0] <= border : places[$0] < border })
   }
 
   /// The rows that a moving function sees at the end of a window.

@@ -103,7 +103,7 @@ struct SegmentRows: Sendable {
     let sorted = positions.sorted()
     let values = try SegmentRows(shape, SegmentRows.split(sorted, pieces)).column(index)
     guard sorted != positions else { return values }
-    return try values.gather(positions.map { position in sorted.indices.firstOfSuffix { sorted[$0] >= position } })
+    return try values.gather(positions.map { position in sorted.partitionPoint(where: { $0 < position }) })
   }
 
   /// Some elements of a column, among them its least or greatest; nil when block statistics save little.

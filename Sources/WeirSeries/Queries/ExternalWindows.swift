@@ -97,9 +97,9 @@ struct ExternalWindows {
         let window = sorted[matches.right[next]]
         next += 1
         try Interruption.check()
-        let first = members.firstIndex(sortedBy: { ticks[$0] < starts[window] })
+        let first = members.partitionPoint(where: { ticks[$0] < starts[window] })
         let end = ends[window] &+ (includesEnd ? 1 : 0)
-        let last = max(first, members.firstIndex(sortedBy: { ticks[$0] < end }))
+        let last = max(first, members.partitionPoint(where: { ticks[$0] < end }))
         let number = Int64(partitions.count)
         if first < last {
           pairs += members[first..<last].map { Pair(row: $0, window: window, number: number, isEmpty: false) }

@@ -85,6 +85,6 @@ struct PartitionOrder {
 extension [Int] {
   /// The indices of those of these ascending rows that lie in a range.
   func positions(of rows: Range<Int>) -> Range<Int> {
-    firstIndex(sortedBy: { $0 < rows.lowerBound })..<firstIndex(sortedBy: { $0 < rows.upperBound })
+    partitionPoint(where: { $0 < rows.lowerBound })..<partitionPoint(where: { $0 < rows.upperBound })
   }
 }

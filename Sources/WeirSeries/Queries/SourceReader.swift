@@ -26,7 +26,7 @@ struct SourceReader {
       columns = try columns.map { $0.count == count ? try $0.gather(rows) : $0 }
       var first = 0
       runs = runs.compactMap { run in
-        let end = rows.firstIndex(sortedBy: { $0 < run.rows.upperBound })
+        let end = rows.partitionPoint(where: { $0 < run.rows.upperBound })
         defer { first = end }
         return first < end ? RowRun(table: run.table, rows: first..<end) : nil
       }
@@ -123,7 +123,7 @@ struct SourceReader {
     // The table and the time that `count` rows do not exceed.
     var bound = (Int.max, Int64.max)
     while next < parts.count {
-      let end = origins.firstIndex(sortedBy: { $0 <= origins[next] })
+      let end = origins.partitionPoint(where: { $0 <= origins[next] })
       let head = next > 0 ? try parts.open(next) : nil
       var missing = count
       if let head, let table = head.runs?.first?.table, (table, try head.column(0).integer(at: 0)) > bound {

@@ -141,7 +141,7 @@ struct WindowRanges {
       program.shows(SeriesWindow(start: all.starts[index], end: all.ends[index], rowCount: all.rows[index].count))
     }
     (rows, starts, ends) = (kept.map { all.rows[$0] }, kept.map { all.starts[$0] }, kept.map { all.ends[$0] })
-    offsets = all.offsets.map { offset in kept.firstIndex(sortedBy: { $0 < offset }) }
+    offsets = all.offsets.map { offset in kept.partitionPoint(where: { $0 < offset }) }
     return kept
   }
 

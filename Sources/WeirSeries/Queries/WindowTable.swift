@@ -38,7 +38,7 @@ struct WindowTable {
   mutating func repeatWindows(_ counts: [Int]) throws {
     let windows = counts.indices.flatMap { repeatElement($0, count: counts[$0]) }
     (starts, ends) = (windows.map { starts[$0] }, windows.map { ends[$0] })
-    offsets = offsets.map { offset in windows.firstIndex(sortedBy: { $0 < offset }) }
+    offsets = offsets.map { offset in windows.partitionPoint(where: { $0 < offset }) }
     values = try values.map { try $0?.gather(windows) }
   }
 }

@@ -39,9 +39,9 @@ struct KeyOrder {
       }
       return Position(chunk: 0, place: Int(low - run.lowerBound))
     }
-    let chunk = chunks.firstIndex(sortedBy: { isBefore($0[$0.count - 1]) })
+    let chunk = chunks.partitionPoint(where: { isBefore($0[$0.count - 1]) })
     guard chunk < chunks.count else { return Position(chunk: chunk, place: 0) }
-    return Position(chunk: chunk, place: chunks[chunk].firstIndex(sortedBy: isBefore))
+    return Position(chunk: chunk, place: chunks[chunk].partitionPoint(where: isBefore))
   }
 
   // MARK: Changes

@@ -77,7 +77,7 @@ extension RowStore {
       var pieces: [StoreScan.Piece] = []
       for (table, ranges) in wanted {
         guard let run = index.run(of: table) else { continue }
-        for range in ranges[ranges.firstIndex(sortedBy: { $0.upperBound < run.times.lowerBound })...] {
+        for range in ranges[ranges.partitionPoint(where: { $0.upperBound < run.times.lowerBound })...] {
           guard range.lowerBound <= run.times.upperBound else { break }
           for rows in segments[place].liveRows(in: try cursor.rows(of: run, in: range)) {
             pieces.append(StoreScan.Piece(table: table, rows: rows))

@@ -82,7 +82,7 @@ final class SegmentIndex: Sendable {
   }
 
   func run(of table: Int) -> Run? {
-    let index = runs.firstIndex(sortedBy: { $0.table < table })
+    let index = runs.partitionPoint(where: { $0.table < table })
     return index < runs.count && runs[index].table == table ? runs[index] : nil
   }
 
@@ -160,7 +160,7 @@ struct SegmentView {
   /// The parts of a range that are not dead.
   func liveRows(in rows: Range<Int>) -> [Range<Int>] {
     var (live, start): ([Range<Int>], Int) = ([], rows.lowerBound)
-    for dead in deadRows[deadRows.firstIndex(sortedBy: { $0.upperBound <= start })...] {
+    for dead in deadRows[deadRows.partitionPoint(where: { $0.upperBound <= start })...] {
       guard dead.lowerBound < rows.upperBound else { break }
       if start < dead.lowerBound { live.append(start..<dead.lowerBound) }
       start = dead.upperBound
@@ -171,8 +171,8 @@ struct SegmentView {
   /// - Parameter ranges: ascending, of live rows.
   mutating func markDead(_ ranges: [Range<Int>]) {
     guard let first = ranges.first, let last = ranges.last else { return }
-    let low = deadRows.firstIndex(sortedBy: { $0.upperBound < first.lowerBound })
-    let high = deadRows.firstIndex(sortedBy: { $0.lowerBound <= last.upperBound })
+    let low = deadRows.partitionPoint(where: { $0.upperBound < first.lowerBound })
+    let high = deadRows.partitionPoint(where: { $0.lowerBound <= last.upperBound })
     var joined: [Range<Int>] = []
     for range in (deadRows[low..<high] + ranges).sorted(by: { $0.lowerBound < $1.lowerBound }) {
       let start = joined.last?.upperBound == range.lowerBound ? joined.removeLast().lowerBound : range.lowerBound

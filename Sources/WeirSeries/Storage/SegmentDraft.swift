@@ -41,10 +41,10 @@ struct SegmentDraft {
     let times = column.pointer(Int64.self)
     var pieces: [Int64: [RowRun]] = [:]
     for run in runs {
-      var first = rows[run.rows].firstIndex(sortedBy: { times[$0] < firstTime })
+      var first = rows[run.rows].partitionPoint(where: { times[$0] < firstTime })
       while first < run.rows.upperBound {
         let number = times[rows[first]] / span
-        let end = rows[first..<run.rows.upperBound].firstIndex(sortedBy: { times[$0] / span == number })
+        let end = rows[first..<run.rows.upperBound].partitionPoint(where: { times[$0] / span == number })
         pieces[number, default: []].append(RowRun(table: run.table, rows: first..<end))
         first = end
       }

@@ -34,7 +34,7 @@ struct OutputContest {
     let (hidden, isShown) = known < row ? (known, true) : (row, false)
     if isShown { shown[place] = row }
     var others = rivals[place] ?? []
-    let index = others.firstIndex(sortedBy: { $0 < hidden })
+    let index = others.partitionPoint(where: { $0 < hidden })
     if index == others.count || others[index] != hidden { others.insert(hidden, at: index) }
     if isShown { others.removeAll { $0 == row } }
     rivals[place] = others

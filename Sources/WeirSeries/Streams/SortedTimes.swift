@@ -14,7 +14,7 @@ struct SortedTimes {
 
   private func place(of time: Int64) -> Int {
     if let last = times.last, last < time { return times.count }
-    return times.firstIndex(sortedBy: { $0 < time })
+    return times.partitionPoint(where: { $0 < time })
   }
 
   mutating func insert(_ time: Int64) {

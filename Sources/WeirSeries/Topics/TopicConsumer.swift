@@ -249,7 +249,7 @@ package final class TopicConsumer: @unchecked Sendable {
         guard !kept.isEmpty else { return [] }
         batch.columns = try inputs.map { $0.isEmpty ? $0 : try $0.gather(kept) }
         batch.count = kept.count
-        starts = starts.map { start in kept.firstIndex(sortedBy: { $0 < start }) }
+        starts = starts.map { start in kept.partitionPoint(where: { $0 < start }) }
       }
       columns = projection.columns
       values = try projection.items.map { try $0.values(batch) }

@@ -51,7 +51,7 @@ struct HistogramBins: Hashable {
   func counts(_ values: [Double]) -> String {
     var counts = [Int](repeating: 0, count: borders.count - 1)
     for value in values {
-      let bin = borders.firstIndex(sortedBy: { $0 < value }) - 1
+      let bin = borders.partitionPoint(where: { $0 < value }) - 1
       if bin >= 0, bin < counts.count { counts[bin] += 1 }
     }
     let total = Double(max(1, counts.reduce(0, +)))

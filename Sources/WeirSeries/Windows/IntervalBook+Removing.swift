@@ -209,7 +209,7 @@ extension IntervalBook {
 
 extension IntervalBook.Line {
   mutating func removeWindow(_ start: Int64) {
-    let place = windowStarts.firstIndex(sortedBy: { $0 < start })
+    let place = windowStarts.partitionPoint(where: { $0 < start })
     if place < windowStarts.count, windowStarts[place] == start { windowStarts.remove(at: place) }
   }
 }

@@ -33,7 +33,7 @@ extension IntervalBook {
 
   func place(of start: Int64, in partition: Int) -> Int {
     if rule.isTumbling { return lines[partition].place(of: start) }
-    return lines[partition].windowStarts.firstIndex(sortedBy: { $0 < start })
+    return lines[partition].windowStarts.partitionPoint(where: { $0 < start })
   }
 
   // MARK: Values

@@ -338,7 +338,7 @@ extension IntervalBook.Line {
   /// The index of the first slice that starts at a moment or later.
   func place(of start: Int64) -> Int {
     if let last = sliceStarts.last, last < start { return sliceStarts.count }
-    return sliceStarts.firstIndex(sortedBy: { $0 < start })
+    return sliceStarts.partitionPoint(where: { $0 < start })
   }
 
   /// - Parameter new: ascending by start.
@@ -360,7 +360,7 @@ extension IntervalBook.Line {
   }
 
   mutating func addWindow(_ start: Int64) {
-    let place = windowStarts.firstIndex(sortedBy: { $0 < start })
+    let place = windowStarts.partitionPoint(where: { $0 < start })
     if place == windowStarts.count || windowStarts[place] != start { windowStarts.insert(start, at: place) }
   }
 }

@@ -88,7 +88,7 @@ struct PartitionLine {
   /// The place of the first window that starts at a moment or later.
   func index(of start: Int64) -> Int {
     if let last = windows.last, last.start < start { return windows.count }
-    return windows.firstIndex(sortedBy: { $0.start < start })
+    return windows.partitionPoint(where: { $0.start < start })
   }
 
   // MARK: Windows that follow from the rows before
@@ -241,7 +241,7 @@ struct PartitionLine {
   private mutating func addBetween(
     _ row: UnsafePointer<Word>, _ stamp: RowStamp, _ program: PartitionProgram, _ effect: inout Effect
   ) -> Bool {
-    let next = windows.firstIndex(sortedBy: { $0.first < stamp })
+    let next = windows.partitionPoint(where: { $0.first < stamp })
     let isInside = next > 0 && stamp < windows[next - 1].last
     switch program.rule {
     case .session(let tolerance):
@@ -307,7 +307,7 @@ struct PartitionLine {
     let first = changes[index].stamp
     var all = windows
     // Windows that ended before the change stay; the row behind may still join the last of them.
-    var kept = all.firstIndex(sortedBy: { $0.first < first })
+    var kept = all.partitionPoint(where: { $0.first < first })
     while kept > 0, !(all[kept - 1].last < first) { kept -= 1 }
     var position = rows.position(of: kept < all.count ? min(all[kept].first, first) : first)
     if case .event(let rule) = program.rule, rule.hasStreaks {
@@ -382,18 +382,5 @@ struct PartitionLine {
   ) -> Bool {
     guard case .count(let size, let step) = program.rule else { return begins(row, number, program) }
     return size == step && shift == 0 && old.firstNumber == number
-  }
-}
-
-extension RandomAccessCollection where Index == Int {
-  /// The first element that `isBefore` does not hold for.
-  /// - Precondition: it holds for a part at the beginning.
-  func firstIndex(sortedBy isBefore: (Element) -> Bool) -> Int {
-    var (low, high) = (startIndex, endIndex)
-    while low < high {
-      let middle = (low + high) / 2
-      if isBefore(self[middle]) { low = middle + 1 } else { high = middle }
-    }
-    return low
   }
 }

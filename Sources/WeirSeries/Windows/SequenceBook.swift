@@ -122,7 +122,7 @@ final class SequenceBook: WindowBook {
   private func isExpired(_ time: Int64, _ partition: Int, _ limit: Int64) -> Bool {
     guard time < limit else { return false }
     let windows = lines[partition].windows
-    let next = windows.firstIndex(sortedBy: { $0.start <= time })
+    let next = windows.partitionPoint(where: { $0.start <= time })
     // A row joins the window that it lies in, or the one behind it.
     return ![next - 1, next].contains { place in
       windows.indices.contains(place) && joins(time, windows[place])

@@ -78,7 +78,7 @@ struct BlockFilter: @unchecked Sendable {
       let statistics = packed.blocks
       blocks.removeAll { block in
         let range = statistics[block].range
-        let next = wanted.indices.firstOfSuffix { wanted[$0].upperBound >= range.lowerBound }
+        let next = wanted.partitionPoint(where: { $0.upperBound < range.lowerBound })
         return next == wanted.count || wanted[next].lowerBound > range.upperBound
       }
     }

@@ -150,7 +150,7 @@ extension DatabaseRows {
     let order = isMerged ? try mergedOrder() : nil
     let rows = order.map { order in positions.map { order[$0] } } ?? positions
     let ends = blocks.reduce(into: [Int]()) { $0.append(($0.last ?? 0) + $1.rows.count) }
-    let numbers = rows.map { row in ends.indices.firstOfSuffix { ends[$0] > row } }
+    let numbers = rows.map { row in ends.partitionPoint(where: { $0 <= row }) }
     var isRead = [Bool](repeating: false, count: blocks.count)
     for number in numbers { isRead[number] = true }
     let read = blocks.indices.filter { isRead[$0] }

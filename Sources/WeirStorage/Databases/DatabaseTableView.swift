@@ -92,7 +92,7 @@ struct DatabaseTableView: PartitionView {
   /// The index that a partition has, or would have.
   private func position(of rank: Rank, _ labels: [String]) -> Int {
     let path = labels.joined(separator: "/")
-    return ranks.indices.firstOfSuffix { !ranks[$0].precedes(rank, paths: (partitions[$0].path, path)) }
+    return ranks.indices.partitionPoint(where: { ranks[$0].precedes(rank, paths: (partitions[$0].path, path)) })
   }
 
   /// The index of a partition; nil for one without rows.

@@ -54,9 +54,9 @@ struct PartitionMap: Sendable {
   /// The position that a path has, or would have.
   /// - Precondition: there is a chunk.
   private func position(of path: String) -> (chunk: Int, index: Int, isThere: Bool) {
-    let chunk = max(0, chunks.indices.firstOfSuffix { path < chunks[$0].partitions[0].path } - 1)
+    let chunk = max(0, chunks.partitionPoint(where: { $0.partitions[0].path <= path }) - 1)
     let partitions = chunks[chunk].partitions
-    let index = partitions.indices.firstOfSuffix { path <= partitions[$0].path }
+    let index = partitions.partitionPoint(where: { $0.path < path })
     return (chunk, index, index < partitions.count && partitions[index].path == path)
   }
 
@@ -81,18 +81,5 @@ struct PartitionMap: Sendable {
   func encode(into encoder: inout ByteEncoder) {
     encoder.add(UInt32(chunks.reduce(0) { $0 + $1.partitions.count }))
     for chunk in chunks { encoder.add(chunk.bytes) }
-  }
-}
-
-extension Range<Int> {
-  /// Binary search for the first index that passes a test; `upperBound` when none does.
-  /// - Precondition: all indices after one that passes pass, too.
-  package func firstOfSuffix(where passes: (Int) -> Bool) -> Int {
-    var (low, high) = (lowerBound, upperBound)
-    while low < high {
-      let middle = (low + high) / 2
-      if passes(middle) { high = middle } else { low = middle + 1 }
-    }
-    return low
   }
 }

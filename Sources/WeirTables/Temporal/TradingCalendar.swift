@@ -106,14 +106,7 @@ package final class TradingCalendar: Sendable {
   }
 
   /// How many of `days` are not behind `day`.
-  private func count(upTo day: Int) -> Int {
-    var (low, high) = (0, days.count)
-    while low < high {
-      let middle = (low + high) / 2
-      if days[middle] <= day { low = middle + 1 } else { high = middle }
-    }
-    return low
-  }
+  private func count(upTo day: Int) -> Int { days.partitionPoint(where: { $0 <= day }) }
 
   package func index(of day: Int) -> Int {
     let count = count(upTo: day)

@@ -51,7 +51,7 @@ final class ChangeCursor {
   private func openFile() throws {
     file = nil
     let times = files.logTimes
-    let index = max(0, SortedCells.count(of: times.count) { times[$0] <= position.time || times[$0] < earliest } - 1)
+    let index = max(0, times.partitionPoint(where: { $0 <= position.time || $0 < earliest }) - 1)
     let opened = try files.open(.log, times[index])
     if position.time <= times[index] {
       position = ChangePosition(time: times[index])

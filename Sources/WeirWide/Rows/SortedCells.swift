@@ -25,19 +25,9 @@ struct SortedCells: Sendable {
   /// The first entry that has the prefix or sorts after it; with `isAfter`, the first that sorts after it.
   private func bound(_ prefix: [UInt8], isAfter: Bool = false) -> Index {
     let limit: Int32 = isAfter ? 0 : -1
-    let chunk = Self.count(of: chunks.count) { Self.compare(chunks[$0][chunks[$0].count - 1], prefix) <= limit }
+    let chunk = chunks.partitionPoint(where: { Self.compare($0[$0.count - 1], prefix) <= limit })
     guard chunk < chunks.count else { return (chunk, 0) }
-    return (chunk, Self.count(of: chunks[chunk].count) { Self.compare(chunks[chunk][$0], prefix) <= limit })
-  }
-
-  /// A binary search: the number of leading indices for which `isBefore` holds.
-  static func count(of total: Int, while isBefore: (Int) -> Bool) -> Int {
-    var (low, high) = (0, total)
-    while low < high {
-      let middle = (low + high) / 2
-      if isBefore(middle) { low = middle + 1 } else { high = middle }
-    }
-    return low
+    return (chunk, chunks[chunk].partitionPoint(where: { Self.compare($0, prefix) <= limit }))
   }
 
   private func has(_ prefix: [UInt8], at index: Index) -> Bool {

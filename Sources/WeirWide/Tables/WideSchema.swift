@@ -32,7 +32,7 @@ struct WideSchema: Sendable, Equatable {
       var fields = try WriteRecord(bytes).fields
       key.add(ordered: try fields.value())
     }
-    return SortedCells.count(of: splitPoints.count) { !key.lexicographicallyPrecedes(splitPoints[$0]) }
+    return splitPoints.partitionPoint(where: { !key.lexicographicallyPrecedes($0) })
   }
 }
 
