@@ -28,6 +28,9 @@ import WeirHost
       words: ["/none.dos"], errors: "weir: cannot open '/none.dos': No such file or directory\n", status: .inputOutput),
     Run(words: ["/"], errors: "weir: cannot read '/': Is a directory\n", status: .inputOutput),
     Run(words: ["/binary"], errors: "weir: cannot read '/binary': it is not UTF-8 text\n", status: .inputOutput),
+    Run(
+      words: ["sim", "--nodes", "7"],
+      errors: "weir: '--nodes' takes a number from 3 to 5, not '7'\nTry 'weir --help'.\n", status: .usage),
     Run(words: ["--what"], errors: "weir: unknown option '--what'\nTry 'weir --help'.\n", status: .usage),
     Run(words: ["--version"], output: "weir 9.9\n"),
     Run(words: ["--help"], output: helpText),

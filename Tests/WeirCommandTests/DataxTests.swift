@@ -56,6 +56,14 @@ import WeirHost
     if status != 2 { #expect(output.count { $0 == "\n" } == 2) }
   }
 
+  @Test(arguments: [
+    "datax -p'-Dstart=1 -Dend=2'", "datax --params='-Dstart=1 -Dend=2' -j-Xms1g -m standalone",
+    "--json datax -p -Dstart=1 --params -Dend=2 --jvm x --mode=local --jobid 7 --loglevel=info --",
+  ]) func takesEveryFormOfTheLaunchersOptions(words: String) throws {
+    let output = try Self.sandbox().run("weir \(words) job.json; echo $?")
+    #expect(output.contains("读出记录总数") && output.hasSuffix("\n0\n"), "\(output)")
+  }
+
   @Test func linesThatCannotBePrintedLeaveNoStatus() throws {
     let box = try Self.sandbox()
     #expect(try box.run("\(Self.command) job.json >/dev/full").contains("WriteFailed: cannot write the output"))

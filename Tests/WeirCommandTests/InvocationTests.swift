@@ -21,7 +21,7 @@ import WeirCommand
       (["--check", "--json", "a.dos"], .check([.file("a.dos")], format: .json)),
       (["--version"], .version),
       (["-h", "--nonsense"], .help),
-      (["sim"], .simulateGroup(GroupSimulation())),
+      (["sim"], .subcommand("sim", arguments: [])),
       (["./sim"], .run(.file("./sim"), arguments: [], format: .console)),
     ] as [([String], Invocation)])
   func commandLinesMeanWhatTheySay(words: [String], meaning: Invocation) throws {
@@ -48,7 +48,6 @@ import WeirCommand
       (["--completions"], "'--completions' needs a shell: bash, zsh, fish"),
       (["--completions", "csh"], "no completions for 'csh', only for bash, zsh, fish"),
       (["--check"], "'--check' needs a file"),
-      (["sim", "--nodes", "7"], "'--nodes' takes a number from 3 to 5, not '7'"),
     ] as [([String], String)])
   func mistakesAreNamed(words: [String], text: String) {
     let error = #expect(throws: UsageError.self) { try Invocation(parsing: words) }

@@ -19,6 +19,7 @@ import WeirCommand
     (["/usr/inclu"], "/usr/include"), (["a.dos", "/etc/nsswitc"], "/etc/nsswitch.conf"), (["si"], "sim"),
     (["--home", "/tmp", "sim", "--no"], "--nodes"), (["serve", "--rest"], "--rest-port"),
     (["test", "a.dos", "--ju"], "--junit"), (["serve", "/etc/nsswitc"], "/etc/nsswitch.conf"),
+    (["datax", "--"], "--params --strict"), (["lsp", "--"], "--module-dir --portable"),
   ]) func bashOffersWhatFits(words: [String], offered: String) throws {
     guard access("/bin/bash", X_OK) == 0 else { return }
     let line = (["weir"] + words).joined(separator: " ")
@@ -43,6 +44,21 @@ import WeirCommand
     for line in manual.split(separator: "\n") where line.hasPrefix(".") {
       #expect([".TH", ".SH", ".TP", ".B", ".br"].contains { line == $0 || line.hasPrefix($0 + " ") })
     }
+  }
+
+  @Test(arguments: [
+    ("sim", "--mutant NAME"), ("datax", "-p, --params TEXT"), ("lsp", "--portable"), ("ui", "--rest-port"),
+  ]) func aSubcommandHasItsOwnHelp(word: String, option: String) throws {
+    let text = try Sandbox().run("weir \(word) --help; echo $?")
+    #expect(text.hasPrefix("Usage: weir ") && text.prefix { $0 != "\n" }.split(separator: " ").contains(word[...]))
+    #expect(text.contains("\n  " + option) && text.hasSuffix("\n0\n") && !text.contains("weir serve"), "\(text)")
+  }
+
+  @Test func theLanguageServerTakesTheOptionsOfClientsAndScripts() throws {
+    let options = "--stdio --clientProcessId=7 --module-dir=m --portable --home h --read-only --simulate=2"
+    let exit = #"printf 'Content-Length: 33\r\n\r\n{"jsonrpc":"2.0","method":"exit"}'"#
+    #expect(try Sandbox().run("\(exit) | weir lsp \(options); echo $?") == "1\n")
+    #expect(try Sandbox().run("weir lsp --stdi; echo $?").hasPrefix("weir: unknown option '--stdi' for 'lsp'"))
   }
 
   @Test func helpTellsOfEveryOption() {

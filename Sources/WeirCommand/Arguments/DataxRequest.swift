@@ -1,44 +1,16 @@
 /// The arguments of `weir datax`.
-package struct DataxRequest: Equatable, Sendable {
-  /// The word that asks for it, in the place of a script.
-  static let word = "datax"
-  static let usage = "weir [--home DIR] [--simulate-at MOMENT] datax [-p \"-Dname=value ...\"] [--strict] JOB.json"
-
-  package var path: String
+struct DataxRequest: Sendable {
+  let path: String
   /// The values for `${name}` in the job file.
-  package var parameters: [String: String] = [:]
-  package var isStrict = false
-
-  /// The options of DataX's launcher that take a value. Only `-p` has an effect.
-  private static let options = ["-p", "--params", "-j", "--jvm", "-m", "--mode", "--jobid", "--loglevel"]
+  private(set) var parameters: [String: String] = [:]
+  let isStrict: Bool
 
   /// Errors never show a value, which may be an `accessKey`.
-  package init(parsing words: some Sequence<String>) throws(UsageError) {
-    var paths: [String] = []
-    var words = words.makeIterator()
-    path = ""
-    while let word = words.next() {
-      if word == "--strict" {
-        isStrict = true
-      } else if word == "--" {
-        while let rest = words.next() { paths.append(rest) }
-      } else if word.hasPrefix("-") {
-        // The value may be attached: `-p"-Da=1"`, `--jobid=7`.
-        let isLong = word.hasPrefix("--")
-        let name = String(isLong ? word.prefix { $0 != "=" } : word.prefix(2))
-        guard Self.options.contains(name) else {
-          throw UsageError(description: "unknown option '\(name)'; usage: \(Self.usage)")
-        }
-        guard let value = word == name ? words.next() : String(word.dropFirst(name.count + (isLong ? 1 : 0))) else {
-          throw UsageError(description: "'\(name)' needs a value")
-        }
-        if name == "-p" || name == "--params" { try addParameters(value) }
-      } else {
-        paths.append(word)
-      }
-    }
-    guard paths.count == 1 else { throw UsageError(description: "one job file is needed; usage: \(Self.usage)") }
-    path = paths[0]
+  init(_ arguments: SubcommandArguments) throws(UsageError) {
+    guard arguments.operands.count == 1 else { throw UsageError(description: "'datax' takes one job file") }
+    path = arguments.operands[0]
+    isStrict = arguments["--strict"] != nil
+    for option in arguments.options where option.name == "--params" { try addParameters(option.value) }
   }
 
   /// Splits at blanks outside quotes, as the shell does to which DataX's launcher passes the text.

@@ -2,15 +2,7 @@ import WeirRaft
 
 /// What `weir sim` is asked for: runs of a simulated Raft group, one for each seed.
 package struct GroupSimulation: Equatable, Sendable {
-  /// The word that asks for it, in the place of a script.
-  static let word = "sim"
   static let usage = "weir sim --seeds N [--from S] [--nodes 3|5] [--time 60s] [--load 100] [--mutant NAME]"
-
-  static let options = [
-    SubcommandOption("--seeds N", "the number of runs"), SubcommandOption("--from S", "the first seed"),
-    SubcommandOption("--nodes N", "the size of the group"), SubcommandOption("--time TIME", "the length of a run"),
-    SubcommandOption("--load N", "appends in a second"), SubcommandOption("--mutant NAME", "a rule to break"),
-  ]
 
   package var seedCount = 100
   package var firstSeed: UInt64 = 1
@@ -21,13 +13,8 @@ package struct GroupSimulation: Equatable, Sendable {
   /// A rule that the servers break, to see that it is noticed.
   package var mutant: RaftMutant?
 
-  package init() {}
-
-  package init(parsing words: some Sequence<String>) throws(UsageError) {
-    let arguments = try SubcommandArguments(Array(words), of: Self.word, Self.options)
-    guard arguments.operands.isEmpty, !arguments.wantsHelp else {
-      throw UsageError(description: "usage: \(Self.usage)")
-    }
+  init(_ arguments: SubcommandArguments) throws(UsageError) {
+    guard arguments.operands.isEmpty else { throw UsageError(description: "usage: \(Self.usage)") }
     for (option, value) in arguments.options.map({ ($0.name, $0.value) }) {
       switch option {
       case "--seeds": seedCount = Int(try Self.number(value, for: option))
@@ -35,7 +22,8 @@ package struct GroupSimulation: Equatable, Sendable {
       case "--nodes": serverCount = Int(try Self.number(value, for: option, in: 3...5))
       case "--time": seconds = try Self.seconds(value, for: option)
       case "--load": load = Int(try Self.number(value, for: option, in: 1...10_000))
-      default: mutant = try Self.mutant(value)
+      case "--mutant": mutant = try Self.mutant(value)
+      default: break
       }
     }
   }

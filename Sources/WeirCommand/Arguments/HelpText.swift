@@ -2,7 +2,7 @@
 let usageLines =
   [
     "weir [--home DIR] [--module-dir DIR]... [--simulate[=SEED]] [--json | --mode MODE] [FILE | -c SCRIPT | -] [ARGUMENT...]",
-    "weir [--json] [--portable] [--strict] --check FILE...", GroupSimulation.usage, DataxRequest.usage,
+    "weir [--json] [--portable] [--strict] --check FILE...",
   ] + Subcommand.all.map(\.usage)
 
 /// What `weir --help` prints.
@@ -10,8 +10,7 @@ package let helpText = """
   usage: \(usageLines.joined(separator: "\n       "))
 
   Runs scripts of tables and streams. Without a script it opens a prompt; where standard input is no terminal,
-  it runs standard input. `weir sim` lets simulated Raft groups run through faults, and names a seed that violates an invariant.
-  `weir datax` runs a DataX job that exports the changes of a wide table.
+  it runs standard input.
   \(Subcommand.all.map { "`weir \($0.word)` \($0.summary)" }.joined(separator: "\n"))
 
   \(helpLines(

@@ -37,11 +37,7 @@ extension Invocation {
       self = format == .json ? .run(.standardInput, arguments: [], format: .json) : .interactive(readsInit: readsInit)
       return
     }
-    if script == GroupSimulation.word {
-      self = .simulateGroup(try GroupSimulation(parsing: reader.takeRest()))
-    } else if script == DataxRequest.word, !isScript(script) {
-      self = .datax(try DataxRequest(parsing: reader.takeRest()))
-    } else if Subcommand.named(script) != nil, !isScript(script) {
+    if let subcommand = Subcommand.named(script), !(subcommand.yieldsToScript && isScript(script)) {
       self = .subcommand(script, arguments: (format == .json ? ["--json"] : []) + reader.takeRest())
     } else {
       self = .run(Self.source(script), arguments: reader.takeRest(), format: format)

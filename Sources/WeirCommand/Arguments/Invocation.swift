@@ -5,8 +5,6 @@ package enum Invocation: Equatable, Sendable {
   case run(ScriptSource, arguments: [String], format: OutputFormat)
   /// Parse only.
   case check([ScriptSource], format: OutputFormat)
-  case simulateGroup(GroupSimulation)
-  case datax(DataxRequest)
   case subcommand(String, arguments: [String])
   case completions(Shell)
   case manual

@@ -55,7 +55,8 @@ package struct RunSettings: Equatable, Sendable {
     }
   }
 
-  private static let kinds: Set<CommandOption.Kind> = [
+  /// The kinds of options that these settings hold.
+  static let kinds: Set<CommandOption.Kind> = [
     .moduleDirectory, .home, .readOnly, .stay, .simulate, .simulateAt, .configuration, .mode, .cluster, .portable,
     .strict,
   ]

@@ -91,8 +91,6 @@ package struct CommandLineTool: Sendable {
     case .help: write(helpText)
     case .licenses: write(String(cString: weir_licenses()))
     case .check(let sources, let format): check(sources, format)
-    case .simulateGroup(let request): simulate(request)
-    case .datax(let request): runJob(request)
     case .subcommand(let word, let arguments): try Subcommand.named(word)?.run(self, arguments) ?? .usage
     case .completions(let shell): write(ShellCompletions.script(for: shell))
     case .manual: write(ManualPage.text(version: version))

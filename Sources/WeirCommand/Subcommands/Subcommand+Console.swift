@@ -4,28 +4,30 @@ extension Subcommand {
   static let console = [
     Subcommand(
       word: "ui", usage: "weir ui [FILE] [OPTION...]",
-      summary: "is 'weir serve' for the console in a browser: it prints the page's address.",
+      summary: "serves the console for a browser, and prints its address; see 'weir ui --help'.",
+      details: """
+        Runs FILE, prints the address of the console, and serves it until SIGTERM or Ctrl-C. The clients of DolphinDB
+        and TDengine can connect too. A free port replaces a default port that is in use.
+        """,
       options: servingOptions + SubcommandOption.ofScripts
-    ) { tool, words throws(UsageError) in try tool.serveConsole(words) }
+    ) { tool, arguments throws(UsageError) in try tool.serveConsole(arguments) }
   ]
 }
 
 extension CommandLineTool {
-  fileprivate func serveConsole(_ words: [String]) throws(UsageError) -> ExitCode {
-    guard !zip(words, words.dropFirst()).contains(where: { $0 == ("--rest-port", "off") }),
-      !words.contains("--rest-port=off")
-    else { throw UsageError(description: "'ui' needs the port of '--rest-port', which has the page") }
-    if words.contains("--help") || words.contains("-h") {
-      streams.output.write("'weir ui' is 'weir serve', and prints the address of its page for a browser.\n\n")
+  fileprivate func serveConsole(_ given: SubcommandArguments) throws(UsageError) -> ExitCode {
+    guard given["--rest-port"] != "off" else {
+      throw UsageError(description: "'ui' needs the port of '--rest-port', which has the page")
     }
     var tool = self
     tool.announcesConsole = true
-    // A browser keeps the editor's text for each port, so the usual ports come first. Later options replace these.
+    // A browser keeps the editor's text for each port, so the usual ports come first.
+    var arguments = given
     let usual = ServerOptions()
-    let taken = [("--port", usual.port), ("--rest-port", usual.restPort)].filter { option, port in
-      !words.contains { $0.hasPrefix(option) } && port.map(isFree) == false
+    for (option, port) in [("--port", usual.port), ("--rest-port", usual.restPort)] {
+      if given[option] == nil, port.map(isFree) == false { arguments.append(option, "0") }
     }
-    return try Subcommand.named("serve")?.run(tool, taken.flatMap { [$0.0, "0"] } + words) ?? .usage
+    return try tool.serve(arguments)
   }
 
   private func isFree(_ port: Int) -> Bool {

@@ -6,22 +6,32 @@ extension Subcommand {
     Subcommand(
       word: "lsp", usage: "weir [--module-dir DIR]... [--portable] lsp",
       summary: "is the language server for editors, on standard input and output.",
-      run: { tool, words throws(UsageError) in try tool.serveEditor(words) }),
+      details: "Serves an editor by the Language Server Protocol, on standard input and output. It runs no script.",
+      options: editorOptions
+    ) { tool, arguments throws(UsageError) in try tool.serveEditor(arguments) },
     assistant,
   ]
+
+  /// Clients of VS Code add `--stdio` and `--clientProcessId`. The other options of a script are accepted too.
+  private static var editorOptions: [SubcommandOption] {
+    let own: [SubcommandOption] = [
+      .moduleDirectory, SubcommandOption("--portable", "warn of functions, arguments and SQL that only Weir has"),
+      .ignored("--stdio"), .ignored("--clientProcessId PID"),
+    ]
+    let ofScripts = CommandOption.all.filter { RunSettings.kinds.contains($0.kind) }
+    return own + ofScripts.map { .ignored($0.usage) }.filter { option in !own.contains { $0.name == option.name } }
+  }
 }
 
 extension CommandLineTool {
-  fileprivate func serveEditor(_ words: [String]) throws(UsageError) -> ExitCode {
-    // Clients of VS Code add these two.
-    var rest = words.filter { $0 != "--stdio" && !$0.hasPrefix("--clientProcessId=") }
-    let own = try RunSettings(taking: &rest)
-    if rest == ["--help"] || rest == ["-h"] { return run(["--help"]) }
-    guard rest.isEmpty else { throw UsageError(description: "'lsp' does not take '\(rest[0])'") }
+  fileprivate func serveEditor(_ arguments: SubcommandArguments) throws(UsageError) -> ExitCode {
+    if let word = arguments.operands.first { throw UsageError(description: "'lsp' does not take '\(word)'") }
+    var own = settings
+    for option in arguments.options { _ = own.take(option) }
     var options = LanguageServer.Options()
     options.version = version
-    options.moduleDirectories = settings.moduleDirectories + own.moduleDirectories
-    options.isPortable = settings.isPortable || own.isPortable
+    options.moduleDirectories = own.moduleDirectories
+    options.isPortable = settings.isPortable || arguments["--portable"] != nil
     options.topic = LanguageTopic.editorHelp
     options.scripts = { try ScriptFolder.files(in: $0, endings: Self.scriptEndings, on: host.disk) }
     if streams.input.isTerminal { streams.report("weir: waiting for the messages of an editor; Ctrl-D ends") }

@@ -48,7 +48,7 @@ private struct ServeRequest {
     self.settings = settings
     script = arguments.operands.first.map(ScriptSource.file)
     if let other = arguments.operands.dropFirst().first {
-      throw UsageError(description: "'serve' takes one script, not also '\(other)'")
+      throw UsageError(description: "'\(arguments.command)' takes one script, not also '\(other)'")
     }
     for option in arguments.options where !self.settings.take(option) {
       do { try options.set(option.name, to: option.value) } catch { throw UsageError(description: "\(error)") }
@@ -57,7 +57,7 @@ private struct ServeRequest {
       throw UsageError(description: "'--tls-cert' and '--tls-key' need each other")
     }
     guard settings.simulationSeed == nil, settings.simulationStart == nil else {
-      throw UsageError(description: "'serve' runs in real time, without --simulate")
+      throw UsageError(description: "'\(arguments.command)' runs in real time, without --simulate")
     }
     guard self.settings.clusterPath == nil || self.settings.home == nil || !self.settings.isReadOnly else {
       throw UsageError(description: "the nodes of '--cluster' write into '--home', so it cannot be '--read-only'")
@@ -71,7 +71,7 @@ extension CommandLineTool {
   /// The process ends after this time, whatever still runs.
   private static let endingMilliseconds = 4500
 
-  fileprivate func serve(_ arguments: SubcommandArguments) throws(UsageError) -> ExitCode {
+  func serve(_ arguments: SubcommandArguments) throws(UsageError) -> ExitCode {
     let request = try ServeRequest(arguments, settings)
     var tool = self
     tool.settings = request.settings

@@ -9,15 +9,18 @@ struct Subcommand: Sendable {
   let summary: String
   /// Empty for a subcommand that keeps the syntax of another program, or takes a script's options.
   var options: [SubcommandOption] = []
+  /// Whether a script with the name of the subcommand runs instead.
+  var yieldsToScript = true
   /// Parses the words after the name, and does the work.
   let run: @Sendable (CommandLineTool, [String]) throws(UsageError) -> ExitCode
 
-  static let all: [Subcommand] = testing + editing + console + serving + backups + remote + flink + search + examples
+  static let all: [Subcommand] =
+    [simulation, datax] + testing + editing + console + serving + backups + remote + flink + search + examples
 
   static func named(_ word: String) -> Subcommand? { all.first { $0.word == word } }
 
   /// The words that a shell completes in the place of a script.
-  static var words: String { ([GroupSimulation.word, DataxRequest.word] + all.map(\.word)).joined(separator: " ") }
+  static var words: String { all.map(\.word).joined(separator: " ") }
 }
 
 extension Subcommand {
@@ -25,21 +28,28 @@ extension Subcommand {
   /// - Parameter details: the text of the help between the usage and the options.
   init(
     word: String, usage: String, summary: String, details: String, options: [SubcommandOption],
+    yieldsToScript: Bool = true,
     work: @escaping @Sendable (CommandLineTool, SubcommandArguments) throws(UsageError) -> ExitCode
   ) {
-    self.init(word: word, usage: usage, summary: summary, options: options) { tool, words throws(UsageError) in
+    self.init(word: word, usage: usage, summary: summary, options: options, yieldsToScript: yieldsToScript) {
+      tool, words throws(UsageError) in
       let arguments = try SubcommandArguments(words, of: word, options)
       guard arguments.wantsHelp else { return try work(tool, arguments) }
-      let list = options.isEmpty ? [] : [helpLines(options.map { ($0.usage, $0.summary) })]
-      tool.streams.output.writeLine((["Usage: " + usage, details] + list).joined(separator: "\n\n"))
+      tool.streams.output.writeLine((["Usage: " + usage, details] + Self.help(on: options)).joined(separator: "\n\n"))
       return .success
     }
   }
 
+  /// The paragraphs of the help that list the options.
+  private static func help(on options: [SubcommandOption]) -> [String] {
+    let listed = options.compactMap { option in option.summary.map { (name: option.fullUsage, summary: $0) } }
+    let ignored = options.filter { $0.summary == nil }.flatMap { [$0.shortName, $0.name].compactMap { $0 } }
+    return (listed.isEmpty ? [] : [helpLines(listed)])
+      + (ignored.isEmpty ? [] : ["Accepted, without effect: " + ignored.joined(separator: " ")])
+  }
+
   /// The names of the options of each word that has some, for the completions.
   static var optionNames: [(word: String, names: [String])] {
-    let declared = all.map { ($0.word, $0.options.map(\.name)) }
-    let others = [(GroupSimulation.word, GroupSimulation.options.map(\.name)), (DataxRequest.word, ["--strict"])]
-    return (others + declared).filter { !$0.1.isEmpty }
+    all.map { ($0.word, $0.options.filter { $0.summary != nil }.map(\.name)) }.filter { !$0.1.isEmpty }
   }
 }

@@ -3,14 +3,24 @@ struct SubcommandOption: Sendable {
   let name: String
   /// The form in the help: `--plan`, `--home DIR`, or `--simulate[=SEED]` for a value that may be missing.
   let usage: String
-  let summary: String
+  /// A name of one letter, such as `-p`. Its value may be attached: `-pVALUE`.
+  let shortName: String?
+  /// Nil for an option without effect, which other programs or earlier command lines pass.
+  let summary: String?
 
-  init(_ usage: String, _ summary: String) {
+  init(_ usage: String, short shortName: String? = nil, _ summary: String?) {
     name = String(usage.prefix { $0 != " " && $0 != "[" })
     self.usage = usage
+    self.shortName = shortName
     self.summary = summary
   }
 
+  static func ignored(_ usage: String, short shortName: String? = nil) -> SubcommandOption {
+    SubcommandOption(usage, short: shortName, nil)
+  }
+
+  /// The form in the help, with both names.
+  var fullUsage: String { (shortName.map { $0 + ", " } ?? "") + usage }
   var needsValue: Bool { usage.contains(" ") }
   fileprivate var isFlag: Bool { usage == name }
 
@@ -34,12 +44,16 @@ struct SubcommandArguments {
     let place: Int
   }
 
+  /// The name of the subcommand, for errors.
+  let command: String
   private(set) var options: [Option] = []
   private(set) var operands: [String] = []
   private(set) var wantsHelp = false
 
   /// A value follows its option after a blank or a `=`. All words after `--` are operands, and so is `-`.
   init(_ words: [String], of command: String, _ known: [SubcommandOption]) throws(UsageError) {
+    self.command = command
+    let hasShortNames = known.contains { $0.shortName != nil }
     var rest = words[...]
     while let word = rest.popFirst() {
       if word == "--" {
@@ -50,9 +64,9 @@ struct SubcommandArguments {
       } else if word == "-" || !word.hasPrefix("-") {
         operands.append(word)
       } else {
-        let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        let parts = Self.nameAndValue(word, isShort: hasShortNames && !word.hasPrefix("--"))
         // An error shows no value, which may be a secret.
-        guard let option = known.first(where: { $0.name == parts[0] }) else {
+        guard let option = known.first(where: { $0.name == parts[0] || $0.shortName == parts[0] }) else {
           throw UsageError(description: "unknown option '\(parts[0])' for '\(command)'")
         }
         guard parts.count == 1 || !option.isFlag else { throw UsageError(description: "'\(parts[0])' takes no value") }
@@ -62,6 +76,17 @@ struct SubcommandArguments {
         options.append(Option(name: option.name, value: value, place: operands.count))
       }
     }
+  }
+
+  /// The name in a word, and the value if one is attached.
+  private static func nameAndValue(_ word: String, isShort: Bool) -> [String] {
+    if isShort { return [word.prefix(2), word.dropFirst(2)].filter { !$0.isEmpty }.map(String.init) }
+    return word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+  }
+
+  /// Adds an option, as if it were the last word.
+  mutating func append(_ name: String, _ value: String) {
+    options.append(Option(name: name, value: value, place: operands.count))
   }
 
   /// The value of the last option with this name.
