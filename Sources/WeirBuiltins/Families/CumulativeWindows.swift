@@ -90,10 +90,10 @@ extension StandardCatalog {
     .cumulative(
       "cummin", "The least value up to each row.", Example("cummin(3 1 2)", gives: "[3,1,1]"), WindowExtremes.minimum),
     .cumulative(
-      "cumimax", "The place of the greatest value up to each row.", Example("cumimax(1 3 2)", gives: "[0,1,1]"),
+      "cumimax", "The index of the greatest value up to each row.", Example("cumimax(1 3 2)", gives: "[0,1,1]"),
       WindowExtremes.maximumIndex),
     .cumulative(
-      "cumimin", "The place of the least value up to each row.", Example("cumimin(3 1 2)", gives: "[0,1,1]"),
+      "cumimin", "The index of the least value up to each row.", Example("cumimin(3 1 2)", gives: "[0,1,1]"),
       WindowExtremes.minimumIndex),
     .cumulative(
       "cumfirstNot(X, [k])", "The first value up to each row that is neither null nor `k`.",

@@ -77,7 +77,7 @@ extension StandardCatalog {
     },
     Builtin(
       "scriptDirectory()",
-      summary: "The directory of the script that was started; the current one where there is none.",
+      summary: "The directory of the script that was started; without a script, the working directory.",
       example: Example("scriptDirectory()", gives: ".")
     ) { call in .string(FilePath.parent(of: call.session.scriptName ?? "")) },
   ]

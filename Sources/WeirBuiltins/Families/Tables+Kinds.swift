@@ -63,7 +63,8 @@ extension StandardCatalog {
     Builtin(
       "getMvccStat(table)",
       summary:
-        "What becomes of an MVCC table: how many changes it has seen, how many of its versions somebody reads or holds, the present one included, and how many rows it has.",
+        "Statistics of an MVCC table: its numbers of changes, of versions in use (with the current one), and "
+        + "of rows.",
       example: Example(
         "t = mvccTable(1 2 as id)\ninsert into t values(3)\ngetMvccStat(t)",
         gives: "version->1\nliveVersions->1\nrows->3")

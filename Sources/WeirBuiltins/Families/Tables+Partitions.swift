@@ -7,7 +7,8 @@ extension StandardCatalog {
     Builtin(
       "explainAccess(query)",
       summary:
-        "Runs a query, given as metacode, and tells how it came to its rows: `access` is scan, keyLookup, prefixLookup or prefixRange.",
+        "Runs a query, given as metacode, and reports how it found its rows: `access` is scan, keyLookup, "
+        + "prefixLookup or prefixRange.",
       example: Example(
         "t = keyedTable(`id, 1 2 3 as id, 4 5 6 as v)\nexplainAccess(<select v from t where id = 2>)[`access]",
         gives: "keyLookup")

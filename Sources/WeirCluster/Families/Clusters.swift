@@ -9,7 +9,8 @@ extension ClusterCatalog {
     Builtin(
       "createSimCluster(nodes, [config], [seed=1], [mode=\"sim\"])",
       summary:
-        "Starts nodes within this process, and uses their cluster from now on. `nodes` are their names or their number, `config` what `cluster.cfg` of a server has, or its path.",
+        "Starts simulated nodes in this process, and makes them the current cluster. `nodes` is their number "
+        + "or their names; `config` has the settings of a `cluster.cfg`, or is its path.",
       example: Example(
         "c = createSimCluster(2)\nalias = runOnNode(`NODE2, getNodeAlias)\ndropSimCluster(c)\nalias", gives: "NODE2")
     ) { call in
@@ -31,7 +32,7 @@ extension ClusterCatalog {
     },
     Builtin(
       "useSimCluster(cluster)",
-      summary: "Lets this session and others of its process reach the nodes of a cluster by their names.",
+      summary: "Makes a cluster the current one, so that the sessions of this process reach its nodes by name.",
       example: Example(
         "a = createSimCluster([\"A\"])\nb = createSimCluster([\"B\"])\nuseSimCluster(a)\nalias = rpc(\"A\", getNodeAlias)\n"
           + "dropSimCluster(a)\ndropSimCluster(b)\nalias",
@@ -44,7 +45,7 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin(
-      "dropSimCluster(cluster)", summary: "Ends the nodes of a cluster. What they have on their disks goes with them.",
+      "dropSimCluster(cluster)", summary: "Stops the nodes of a cluster, and deletes their simulated disks.",
       example: Example(
         "dropSimCluster(createSimCluster(3))\nanswer = \"\"\ntry { getSimTime() } catch(ex) { answer = ex[1] }\nanswer",
         gives: "getSimTime: there is no cluster; `createSimCluster` makes one")
@@ -80,7 +81,8 @@ extension ClusterCatalog {
     Builtin(
       "submitOnNode(node, func, args...)",
       summary:
-        "Begins a call on a node, in a session of its own, and answers the id of the job. `getJobReturn(id, true)` lets time pass until it is done.",
+        "Starts a call on a node, in a new session, and gives the id of the job. `getJobReturn(id, true)` "
+        + "advances time until it is done.",
       example: Example(
         "c = createSimCluster(1)\nid = submitOnNode(`NODE1, sleep, 5000)\ngetJobReturn(id, true)\nt = getSimTime()\ndropSimCluster(c)\nt",
         gives: "2000.01.01T00:00:05.000")
@@ -97,7 +99,8 @@ extension ClusterCatalog {
       return .string(try session.site.jobs.submit(request, id: "node", at: session.site))
     },
     Builtin(
-      "advanceSimTime(duration)", summary: "Lets time pass in the cluster: all that is due by then happens.",
+      "advanceSimTime(duration)",
+      summary: "Advances the simulated time of the cluster, and runs all events that are due by then.",
       example: Example(
         "c = createSimCluster(1)\nadvanceSimTime(90s)\nt = getSimTime()\ndropSimCluster(c)\nt",
         gives: "2000.01.01T00:01:30.000")
@@ -108,13 +111,14 @@ extension ClusterCatalog {
     Builtin(
       "runSimUntil(cond, [timeout=60s])",
       summary:
-        "Lets time pass in the cluster until `cond`, a function without arguments or metacode, gives true. False if it did not within `timeout`.",
+        "Advances simulated time until `cond`, a function without arguments or metacode, gives true. Gives "
+        + "false after `timeout`.",
       example: Example(
         "c = createSimCluster(1)\nisLate = runSimUntil(<second(getSimTime()) >= 5>)\ndropSimCluster(c)\nisLate",
         gives: "true")
     ) { call in .bool(try runUntil(call)) },
     Builtin(
-      "getSimTime()", summary: "The time in the cluster.",
+      "getSimTime()", summary: "The simulated time of the cluster.",
       example: Example(
         "c = createSimCluster(1)\nt = getSimTime()\ndropSimCluster(c)\nt", gives: "2000.01.01T00:00:00.000")
     ) { call in

@@ -33,7 +33,8 @@ extension ClusterCatalog {
     Builtin(
       "addRaftMember(groupId, node, [learner=false])",
       summary:
-        "Adds a node to a Raft group: as a learner at first, which gets the tables, and then with a vote unless `learner` is true.",
+        "Adds a node to a Raft group. It first copies the tables as a learner, and then gets a vote unless "
+        + "`learner` is true.",
       example: Example(
         group + "addRaftMember(2, `NODE4)\nvoters = getRaftStatus(2).voters[0]\ndropSimCluster(c)\nvoters",
         gives: "NODE1,NODE2,NODE3,NODE4")
@@ -64,7 +65,7 @@ extension ClusterCatalog {
     ) { call in try change(call) { .remove($0) } },
     Builtin(
       "checkpointStreamingRaft(groupId)",
-      summary: "Lets the members of a Raft group write their tables down, so that their logs can forget old entries.",
+      summary: "Makes the members of a Raft group write snapshots of their tables, and drop old log entries.",
       example: Example(
         groupWithTable
           + "checkpointStreamingRaft(2)\nisThere = getRaftStatus(2).snapshotIndex[0] > 0\ndropSimCluster(c)\nisThere",
@@ -78,7 +79,9 @@ extension ClusterCatalog {
     Builtin(
       "raftReadBarrier(groupId, [mode=\"readIndex\"])",
       summary:
-        "Waits until the tables of this node have all rows that were there before the call. An error when no majority can say so. With `mode` \"lease\" the leader asks nobody for a while after its last heartbeat, which is right only as long as clocks run equally fast; `raftLeaseReads=true` in the configuration of the cluster allows it.",
+        "Waits until this node has all rows that were committed before the call; an error if no majority "
+        + "confirms that. With `mode` \"lease\" the leader skips the confirmation shortly after a heartbeat, "
+        + "which is safe only while clocks run equally fast; it needs the setting `raftLeaseReads=true`.",
       example: Example(
         groupWithTable + "runScriptOnNode(getStreamingLeader(2), \"insert into trades values(5)\")\n"
           + "rows = runScriptOnNode(`NODE3, \"raftReadBarrier(2); size(trades)\")\ndropSimCluster(c)\nrows",
@@ -132,7 +135,8 @@ extension ClusterCatalog {
     Builtin(
       "haAppend(tableName, data, [session], [seq])",
       summary:
-        "Appends rows to a replicated table from anywhere in the cluster, whichever node leads. In a session each `seq`, counted from 1, takes effect once, however often it is sent. Answers how many rows came in.",
+        "Appends rows to a replicated table through its current leader, and gives their number. In a session "
+        + "each `seq`, counted from 1, takes effect once, however often it is sent.",
       example: Example(
         groupWithTable + "count = haAppend(`trades, table(1..3 as a))\ndropSimCluster(c)\ncount", gives: "3")
     ) { call in .long(try append(call)) },

@@ -8,7 +8,8 @@ extension ClusterCatalog {
     Builtin(
       "partitionNetwork(groups)",
       summary:
-        "Cuts all links between nodes of different groups, given as a tuple of vectors of names. It takes the place of the partition before.",
+        "Cuts all links between nodes of different groups, given as a tuple of vectors of names. It replaces "
+        + "an earlier partition.",
       example: Example(
         "c = createSimCluster(3)\npartitionNetwork([[\"NODE1\"], [\"NODE2\", \"NODE3\"]])\nanswer = \"\"\n"
           + "try { runScriptOnNode(`NODE1, \"rpc(`NODE2, getNodeAlias)\") } catch(ex) { answer = ex[1] }\ndropSimCluster(c)\nanswer",
@@ -26,7 +27,7 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin(
-      "cutLink(from, to)", summary: "Loses all messages that one node sends to another one.",
+      "cutLink(from, to)", summary: "Drops all messages from one node to another, until `restoreLink`.",
       example: Example(
         "c = createSimCluster(2)\ncutLink(`NODE1, `NODE2)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s the link from NODE1 to NODE2 is cut")
@@ -39,7 +40,7 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin(
-      "restoreLink(from, to)", summary: "Ends what `cutLink` has begun.",
+      "restoreLink(from, to)", summary: "Restores a link that `cutLink` has cut.",
       example: Example(
         "c = createSimCluster(2)\ncutLink(`NODE1, `NODE2)\nrestoreLink(`NODE1, `NODE2)\n"
           + "alias = runScriptOnNode(`NODE1, \"rpc(`NODE2, getNodeAlias)\")\ndropSimCluster(c)\nalias",
@@ -51,7 +52,7 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin(
-      "healNetwork()", summary: "Makes all links as good as they were at first, and lets held messages go on.",
+      "healNetwork()", summary: "Removes the faults of all links, and delivers the held messages.",
       example: Example(
         "c = createSimCluster(2)\ncutLink(`NODE1, `NODE2)\nhealNetwork()\nalias = runScriptOnNode(`NODE1, \"rpc(`NODE2, getNodeAlias)\")\n"
           + "dropSimCluster(c)\nalias",
@@ -65,7 +66,8 @@ extension ClusterCatalog {
     Builtin(
       "setLinkFault(from, to, [dropRate=0], [duplicateRate=0], [minDelay=1], [maxDelay=10], [reorder=true])",
       summary:
-        "Lets a link lose messages of Raft groups, repeat them, or take `minDelay` to `maxDelay` milliseconds. An empty name stands for all nodes.",
+        "Makes a link drop or duplicate Raft messages, or delay them by `minDelay` to `maxDelay` "
+        + "milliseconds. An empty name stands for all nodes.",
       example: Example(
         "c = createSimCluster(2)\nsetLinkFault(\"\", `NODE2, 0.5)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s links change")
@@ -95,7 +97,7 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin(
-      "unclogNode(node)", summary: "Lets the messages go on that `clogNode` holds.",
+      "unclogNode(node)", summary: "Delivers the messages that `clogNode` holds.",
       example: Example(
         "c = createSimCluster(2)\nclogNode(`NODE1)\nunclogNode(`NODE1)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s held messages go on")
@@ -107,20 +109,23 @@ extension ClusterCatalog {
     Builtin(
       "dropMessages(from, to, type, [count=1])",
       summary:
-        "Loses the next `count` messages of a type between servers of Raft groups. Types are preVote, vote, preVoteReply, voteReply, append, heartbeat, appendReply, snapshot, snapshotReply, timeoutNow, read and readReply; an empty text stands for all, an empty name for all nodes.",
+        "Drops the next `count` Raft messages of a type: preVote, vote, preVoteReply, voteReply, append, "
+        + "heartbeat, appendReply, snapshot, snapshotReply, timeoutNow, read or readReply. An empty string "
+        + "stands for all types or all nodes.",
       example: Example(
         "c = createSimCluster(2)\ndropMessages(`NODE1, \"\", \"vote\", 2)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s messages to be lost: 2")
     ) { call in try addTrap(call, isHolding: false) },
     Builtin(
       "holdMessages(from, to, type, [count=1])",
-      summary: "Holds the next `count` messages of a type, as `dropMessages` loses them, until `releaseMessages`.",
+      summary: "Holds the next `count` messages of a type until `releaseMessages`. The types are those of "
+        + "`dropMessages`.",
       example: Example(
         "c = createSimCluster(2)\nholdMessages(`NODE1, `NODE2, \"append\")\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s messages to be held: 1")
     ) { call in try addTrap(call, isHolding: true) },
     Builtin(
-      "releaseMessages()", summary: "Lets held messages go on.",
+      "releaseMessages()", summary: "Delivers the held messages.",
       example: Example(
         "c = createSimCluster(2)\nreleaseMessages()\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s held messages go on")

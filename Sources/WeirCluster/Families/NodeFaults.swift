@@ -34,7 +34,8 @@ extension ClusterCatalog {
     Builtin(
       "crashDataNode(nodes, [lossMode=\"power\"])",
       summary:
-        "Lets nodes crash. They lose their memory, and with \"power\" also what their disks have not synced; with \"process\" the memory alone.",
+        "Crashes nodes. They lose their memory; with \"power\" also the unsynced data of their disks, but not "
+        + "with \"process\".",
       example: Example(
         "c = createSimCluster(1)\nrunScriptOnNode(`NODE1, \"share table(1..3 as a) as shared\")\ncrashDataNode(`NODE1)\nstartDataNode(`NODE1)\n"
           + "isThere = runScriptOnNode(`NODE1, \"defined(`shared, SHARED)\")\ndropSimCluster(c)\nisThere",
@@ -54,7 +55,8 @@ extension ClusterCatalog {
     },
     Builtin(
       "pauseDataNode(nodes)",
-      summary: "Lets nodes stand still. They answer nobody, and find old messages when they go on.",
+      summary: "Pauses nodes. They answer nothing until `resumeDataNode`, and then get the messages that came "
+        + "meanwhile.",
       example: Example(
         "c = createSimCluster(1)\npauseDataNode(`NODE1)\nadvanceSimTime(5s)\nresumeDataNode(`NODE1)\nalias = runOnNode(`NODE1, getNodeAlias)\n"
           + "dropSimCluster(c)\nalias",
@@ -65,7 +67,7 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin(
-      "resumeDataNode(nodes)", summary: "Lets nodes go on that stand still.",
+      "resumeDataNode(nodes)", summary: "Resumes paused nodes.",
       example: Example(
         "c = createSimCluster(1)\npauseDataNode(`NODE1)\nresumeDataNode(`NODE1)\nalias = runOnNode(`NODE1, getNodeAlias)\ndropSimCluster(c)\nalias",
         gives: "NODE1")
@@ -77,7 +79,10 @@ extension ClusterCatalog {
     Builtin(
       "setDiskFault(node, [fsyncDelay], [fsyncErrorRate], [writeErrorRate], [corruptRate], [fullAfter])",
       summary:
-        "Says how the disk of a node is from now on. Each write of its Raft logs takes `fsyncDelay`; syncs and writes fail with chances of 0 to 1; the disk is full after `fullAfter` bytes. A node whose log cannot be written stops. With the chance `corruptRate` each of the logs is damaged at once, while the node is down.",
+        "Sets the faults of the disk of a node. Each write of its Raft logs takes `fsyncDelay`, syncs and "
+        + "writes fail with probabilities of 0 to 1, and the disk is full after `fullAfter` bytes. A node that "
+        + "cannot write its log stops. `corruptRate` damages each log of a stopped node at once, with that "
+        + "probability.",
       example: Example(
         "c = createSimCluster(2)\nsetDiskFault(`NODE1, 50ms)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
         gives: "0.000s the disk of NODE1 changes")
@@ -103,7 +108,8 @@ extension ClusterCatalog {
     Builtin(
       "setNodeClock(node, [skew], [driftPpm=0], [jump])",
       summary:
-        "Sets the clock of a node wrong: by `skew` against the right time, or by `jump` more than it is; `driftPpm` millionths too fast.",
+        "Makes the clock of a node wrong: `skew` sets its offset from the true time, `jump` adds to the "
+        + "offset, and `driftPpm` makes it run fast by that many millionths.",
       example: Example(
         "c = createSimCluster(1)\nsetNodeClock(`NODE1, 1H)\nt = runOnNode(`NODE1, now)\ndropSimCluster(c)\nt",
         gives: "2000.01.01T01:00:00.000")

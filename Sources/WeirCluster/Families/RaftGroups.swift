@@ -22,7 +22,8 @@ extension ClusterCatalog {
     Builtin(
       "getRaftStatus(groupId, [node])",
       summary:
-        "The servers of a Raft group: their roles, terms and logs, and a digest of the tables behind the last entry applied.",
+        "The members of a Raft group: their roles, terms and logs, and a digest of their tables after the "
+        + "last applied entry.",
       example: Example(
         "c = createSimCluster(3, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
           + "status = select node, role, term from getRaftStatus(2)\ndropSimCluster(c)\nstatus",
@@ -68,7 +69,7 @@ extension ClusterCatalog {
     },
     Builtin(
       "getRaftLog(groupId, node, [from], [to])",
-      summary: "The entries in the log of a server, without those that it has forgotten.",
+      summary: "The entries in the Raft log of a node, except those that a snapshot has replaced.",
       example: Example(
         "c = createSimCluster(3, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
           + "runScriptOnNode(`NODE1, \"haStreamTable(2, table(1:0, [`a], [INT]), `trades, 100000)\")\n"

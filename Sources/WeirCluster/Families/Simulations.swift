@@ -8,7 +8,7 @@ import WeirTables
 extension ClusterCatalog {
   static let simulations: [Builtin] = [
     Builtin(
-      "stepSim([n=1])", summary: "Lets the next `n` events of the cluster happen, or all that are planned.",
+      "stepSim([n=1])", summary: "Runs the next `n` events of the cluster, or fewer if no more are scheduled.",
       example: Example(
         "c = createSimCluster(3, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
           + "stepSim(5)\nisLater = getSimTime() > 2000.01.01T00:00:00.000\ndropSimCluster(c)\nisLater",
@@ -22,7 +22,7 @@ extension ClusterCatalog {
     },
     Builtin(
       "getSimTrace([n])",
-      summary: "What has happened in the cluster, line by line: all that is known, or the last `n` lines.",
+      summary: "The recorded events of the cluster, one on each line: all of them, or the last `n`.",
       example: Example(
         "c = createSimCluster(1)\nlines = getSimTrace(1)\ndropSimCluster(c)\nlines", gives: "[\"0.000s NODE1 starts\"]")
     ) { call in
@@ -33,7 +33,8 @@ extension ClusterCatalog {
     Builtin(
       "plotSimTrace(file)",
       summary:
-        "Draws what has happened in the cluster as an SVG file: the nodes over time, who led in which term, crashes, cut links and commits.",
+        "Draws the history of the cluster as an SVG file: the leader of each term, crashes, cut links and "
+        + "commits.",
       example: Example(
         "c = createSimCluster(3, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
           + "advanceSimTime(10s)\nplotSimTrace(\"/tmp/weirTrace.svg\")\ndropSimCluster(c)\nexists(\"/tmp/weirTrace.svg\")",
@@ -50,7 +51,7 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin(
-      "getSimNodes()", summary: "The nodes of the cluster: how they are, and which Raft groups they lead.",
+      "getSimNodes()", summary: "The nodes of the cluster, their states, and the Raft groups that they lead.",
       example: Example(
         "c = createSimCluster(2)\nstopDataNode(`NODE2)\nnodes = select node, state from getSimNodes()\ndropSimCluster(c)\nnodes",
         gives: "node  state  \n----- -------\nNODE1 running\nNODE2 down   ")
@@ -73,7 +74,7 @@ extension ClusterCatalog {
     },
     Builtin(
       "getSimHash()",
-      summary: "A number that stands for all events of the cluster so far: the same for the same script and seed.",
+      summary: "A hash of all events of the cluster so far. The same script and seed give the same hash.",
       example: Example(
         "def trial(seed) { c = createSimCluster(2, , seed); advanceSimTime(1s); h = getSimHash(); dropSimCluster(c); return h }\n"
           + "trial(3) == trial(3)",
@@ -84,7 +85,8 @@ extension ClusterCatalog {
     },
     Builtin(
       "checkSimInvariants()",
-      summary: "An error when the Raft groups of the cluster have broken a promise: they are checked after each event.",
+      summary: "Raises an error if a Raft group has violated an invariant. The invariants are checked after each "
+        + "event.",
       example: Example(
         "c = createSimCluster(1)\nisFine = true\ntry { checkSimInvariants() } catch(ex) { isFine = false }\ndropSimCluster(c)\nisFine",
         gives: "true")
@@ -100,7 +102,9 @@ extension ClusterCatalog {
     Builtin(
       "startNemesis(spec)",
       summary:
-        "Lets faults come at random times, decided by the seed. `spec` says how often a second: crash, powerFailure, pause, isolation, partition, deafness, oneWay, swizzle, slowDisk, badNetwork, transfer.",
+        "Starts random faults, which the seed decides. `spec` has the rate per second of each kind: crash, "
+        + "powerFailure, pause, isolation, partition, deafness, oneWay, swizzle, slowDisk, badNetwork, "
+        + "transfer.",
       example: Example(
         "c = createSimCluster(3, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
           + "startNemesis(dict([\"crash\", \"partition\"], [0.2, 0.1]))\nadvanceSimTime(60s)\ncheckSimInvariants()\n"
@@ -116,7 +120,7 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin(
-      "stopNemesis()", summary: "Lets no more random faults come. Those that are under way end in their time.",
+      "stopNemesis()", summary: "Starts no more random faults. Those that have begun end as scheduled.",
       example: Example(
         "c = createSimCluster(1)\nstartNemesis(dict([`pause], [1.0]))\nstopNemesis()\nadvanceSimTime(60s)\n"
           + "count = size(getSimTrace())\ndropSimCluster(c)\ncount",

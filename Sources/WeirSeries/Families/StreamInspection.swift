@@ -42,7 +42,8 @@ package enum SeriesCatalog {
     Builtin(
       "lateRows(name)",
       summary:
-        "The rows that a stream did not count, the newest `lateRowsMax` of them (100,000): their time, when they came, by how many ticks they were late, and why.",
+        "The newest `lateRowsMax` rows that a stream ignored: their timestamps, their times of arrival, their "
+        + "lateness in ticks, and the reasons.",
       example: Example(
         "create database if not exists late\nuse late\n" + exampleStream + "exec delay from lateRows(`watched)",
         gives: "[19000]")

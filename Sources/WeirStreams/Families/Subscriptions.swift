@@ -181,7 +181,8 @@ extension StreamCatalog {
     Builtin(
       "setStreamingMode(mode)",
       summary:
-        "Who calls the handlers of subscriptions: threads of their own (\"async\"), or the statement that appends rows, before it ends (\"sync\").",
+        "Chooses where the handlers of subscriptions run: on worker threads (\"async\"), or inside the "
+        + "statement that appends the rows (\"sync\").",
       example: Example(
         "setStreamingMode(\"sync\")\nshare streamTable(10:0, [`a], [INT]) as syncExample\nshare table(10:0, [`a], [INT]) as doneExample\n"
           + "subscribeTable(tableName=`syncExample, handler=doneExample)\n"
