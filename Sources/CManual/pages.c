@@ -71,9 +71,6 @@ static const WeirManualPage pages[] = {
   {"backtests", (const unsigned char[]){
 #embed "../../docs/backtests.md" suffix(, 0)
   }},
-  {"functions", (const unsigned char[]){
-#embed "../../docs/functions.md" suffix(, 0)
-  }},
   {"limits", (const unsigned char[]){
 #embed "../../docs/limits.md" suffix(, 0)
   }},

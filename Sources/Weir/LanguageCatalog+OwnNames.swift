@@ -1,5 +1,5 @@
 extension LanguageCatalog {
-  /// The functions and aliases that DolphinDB does not document. `.help` and `docs/functions.md` mark them.
+  /// The functions and aliases that DolphinDB does not document. `.help` and `docs/reference.md` mark them.
   package static let ownNames = Set(
     """
     addRaftMember advanceSimTime checkSimInvariants checkpointStreamingRaft clogNode closeHaSession crashDataNode

@@ -12,11 +12,24 @@ import WeirWire
 
 /// All built-in functions of the language, from all modules.
 package enum LanguageCatalog {
-  package static let declarations =
-    StandardCatalog.declarations + StreamCatalog.declarations + [streamTopology]
-    + SeriesCatalog.declarations + ClusterCatalog.declarations + WideCatalog.declarations
-    + SearchCatalog.declarations + WireCatalog.declarations + ParquetCatalog.declarations
-    + EventCatalog.declarations + BacktestCatalog.declarations
+  package static let declarations = StandardCatalog.declarations + topicsOfOtherModules.flatMap(\.functions)
+
+  /// The same functions under the headings of the reference.
+  package static var topics: [FunctionTopic] { StandardCatalog.topics + topicsOfOtherModules }
+
+  private static var topicsOfOtherModules: [FunctionTopic] {
+    [
+      FunctionTopic("Streams", StreamCatalog.declarations, [streamTopology]),
+      FunctionTopic("Time-series databases", SeriesCatalog.declarations),
+      FunctionTopic("Clusters", ClusterCatalog.declarations),
+      FunctionTopic("Wide tables", WideCatalog.declarations),
+      FunctionTopic("Search", SearchCatalog.declarations),
+      FunctionTopic("Servers and clients", WireCatalog.declarations),
+      FunctionTopic("Files", ParquetCatalog.declarations),
+      FunctionTopic("Events", EventCatalog.declarations),
+      FunctionTopic("Backtests", BacktestCatalog.declarations),
+    ]
+  }
 
   package static let functions = FunctionCatalog(
     declarations, unbuilt: StandardCatalog.unbuilt, foreignNames: { StandardCatalog.foreignNames },

@@ -1,21 +1,56 @@
 import WeirRuntime
 
+/// Families of functions under one heading of the reference.
+package struct FunctionTopic {
+  package let title: String
+  package let functions: [Builtin]
+
+  package init(_ title: String, _ families: [Builtin]...) {
+    self.title = title
+    functions = families.flatMap { $0 }
+  }
+}
+
 /// Every built-in function of the language, family by family; a family is a file of declarations. To add a function,
 /// add an entry to its family's file and nothing else.
 ///
 /// Functions that make several declarations are `@inline(never)`: the compiler would repeat them in each declaration.
 package enum StandardCatalog {
-  package static let declarations: [Builtin] = [
-    operators, mathematics, statistics, rowFunctions,
-    conversion, forms, construction, dictionaries,
-    dataManipulation, listRows, nullHandling, nullPairs, cumulativeWindows, movingWindows, timeWindows, topNWindows,
-    strings, encoding, json, temporal, files, binaryFiles, arrayFiles,
-    tables, databases, databaseBackups, catalogs, packedValues, dataSources, sqlFunctions, groupLists, higherOrder,
-    metaprogramming, random,
-    regression, learning, charts, optimization, conicOptimization, minima, interpolation, finance, bonds, options,
-    copies, jobs,
-    scheduledJobs, nodes, server, serverSettings, users, sharing, system, definitions, classes, modules, functionViews,
-  ].flatMap { $0 }
+  package static let declarations: [Builtin] = topics.flatMap(\.functions)
+
+  /// The families under the headings of the reference. A heading may occur twice.
+  package static var topics: [FunctionTopic] {
+    [
+      FunctionTopic("Operators", operators),
+      FunctionTopic("Mathematics and matrices", mathematics),
+      FunctionTopic("Aggregates and statistics", statistics),
+      FunctionTopic("Across the columns of a row", rowFunctions),
+      FunctionTopic("Types and conversion", conversion, forms),
+      FunctionTopic("Making vectors, matrices and dictionaries", construction, dictionaries),
+      FunctionTopic("Selecting, sorting and reshaping", dataManipulation, listRows),
+      FunctionTopic("Nulls", nullHandling, nullPairs),
+      FunctionTopic("Cumulative windows", cumulativeWindows),
+      FunctionTopic("Moving windows", movingWindows, timeWindows, topNWindows),
+      FunctionTopic("Strings, encodings and JSON", strings, encoding, json),
+      FunctionTopic("Dates, times and calendars", temporal),
+      FunctionTopic("Files", files, binaryFiles, arrayFiles),
+      FunctionTopic("Tables", tables),
+      FunctionTopic("Databases and data sources", databases, databaseBackups, catalogs, packedValues, dataSources),
+      FunctionTopic("Joins and SQL", sqlFunctions, groupLists),
+      FunctionTopic("Functions of functions, and metacode", higherOrder, metaprogramming),
+      FunctionTopic("Random numbers, distributions and tests", random),
+      FunctionTopic("Regression and learning", regression, learning),
+      FunctionTopic("Charts", charts),
+      FunctionTopic("Optimisation and interpolation", optimization, conicOptimization, minima, interpolation),
+      FunctionTopic("Finance", finance, bonds, options),
+      FunctionTopic("Making vectors, matrices and dictionaries", copies),
+      FunctionTopic("Jobs", jobs, scheduledJobs),
+      FunctionTopic("Servers and clients", nodes, server, serverSettings),
+      FunctionTopic("Users and rights", users),
+      FunctionTopic("Tables", sharing),
+      FunctionTopic("Sessions, modules and classes", system, definitions, classes, modules, functionViews),
+    ]
+  }
 
   package static let functions = FunctionCatalog(declarations, unbuilt: unbuilt, foreignNames: { foreignNames })
 }

@@ -60,6 +60,13 @@ import WeirRuntime
     #expect(pages.dropFirst().map(\.name).filter { !links.contains($0) } == [])
   }
 
+  @Test func theManualIsShort() throws {
+    let pages = try Page.all().filter { $0.name.hasPrefix("docs/") && $0.name != "docs/reference.md" }
+    let byteCount = try pages.map { try Repository.disk.contents(of: $0.path).count }.reduce(0, +)
+    #expect(pages.count > 20)
+    #expect(byteCount <= 200_000, "cut repetition, or move details for contributors to the module's article")
+  }
+
   @Test func ownFunctionsExist() {
     let declared = LanguageCatalog.declarations.flatMap { [$0.name] + $0.aliases }
     #expect(LanguageCatalog.ownNames.subtracting(declared) == [])

@@ -16,18 +16,26 @@ enum GeneratedText {
     }
   }
 
-  private static let declarations = LanguageCatalog.declarations.map { (key: $0.name.lowercased(), declaration: $0) }
-    .sorted { ($0.key, $0.declaration.name) < ($1.key, $1.declaration.name) }.map(\.declaration)
+  /// The functions of each heading, in alphabetical order.
+  private static var topics: [(title: String, functions: [Builtin])] {
+    let topics = LanguageCatalog.topics
+    var seen: Set<String> = []
+    return topics.map(\.title).filter { seen.insert($0).inserted }.map { title in
+      let functions = topics.filter { $0.title == title }.flatMap(\.functions)
+      return (title, functions.sorted { ($0.name.lowercased(), $0.name) < ($1.name.lowercased(), $1.name) })
+    }
+  }
 
   private static func reference() -> [String] {
-    var lines = ["\(declarations.count) functions, and \(declarations.flatMap(\.aliases).count) other names for them."]
-    var letter = ""
-    for declaration in declarations {
-      let initial = declaration.name.prefix(1).uppercased()
-      if initial != letter { lines += ["", "## \(initial)", ""] }
-      letter = initial
-      let aliases = declaration.aliases.map { " Also `\($0)`\(mark($0))." }.joined()
-      lines.append("- `\(declaration.signature)`\(mark(declaration.name)): \(prose(declaration.summary))\(aliases)")
+    let all = LanguageCatalog.declarations
+    var lines = ["\(all.count) functions, and \(all.flatMap(\.aliases).count) other names for them.", ""]
+    lines += topics.map { "- [\($0.title)](#\($0.title.lowercased().filter { $0 != "," }.replacing(" ", with: "-")))" }
+    for topic in topics {
+      lines += ["", "## \(topic.title)", ""]
+      for function in topic.functions {
+        let aliases = function.aliases.map { " Also `\($0)`\(mark($0))." }.joined()
+        lines.append("- `\(function.signature)`\(mark(function.name)): \(prose(function.summary))\(aliases)")
+      }
     }
     return lines
   }
@@ -35,11 +43,11 @@ enum GeneratedText {
   private static func mark(_ name: String) -> String { LanguageCatalog.ownNames.contains(name) ? " (Weir only)" : "" }
 
   private static func ownFunctions() -> [String] {
-    declarations.flatMap { declaration in
-      ([declaration.name] + declaration.aliases).filter(LanguageCatalog.ownNames.contains).map { name in
-        "- `\(name)\(declaration.signature.dropFirst(declaration.name.count))`: \(prose(declaration.summary))"
+    ["| topic | functions |", "|---|---|"]
+      + topics.compactMap { topic -> String? in
+        let names = topic.functions.flatMap { [$0.name] + $0.aliases }.filter(LanguageCatalog.ownNames.contains)
+        return names.isEmpty ? nil : "| \(topic.title) | \(names.map { "`\($0)`" }.joined(separator: " ")) |"
       }
-    }
   }
 
   private static func seriesFunctions() -> [String] {
