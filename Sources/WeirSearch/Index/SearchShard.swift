@@ -58,37 +58,6 @@ final class SearchShard: Sendable {
   var size: SearchLogSize { contents.withLock { SearchLogSize(messages: $0.liveCount, bytes: $0.liveBytes) } }
 }
 
-/// The postings of one index.
-final class SearchInvertedIndex {
-  @exclusivity(unchecked) private var terms = SearchTermTable()
-  @exclusivity(unchecked) private var postings: [SearchPostings] = []
-  @exclusivity(unchecked) private var pending: [(term: Int, entry: UInt64)] = []
-  /// The number of terms in each row, as INT.
-  let lengths: FixedVector
-  /// The sum of the lengths of the live rows.
-  @exclusivity(unchecked) var totalLength = 0
-
-  private static let pendingMax = 4096
-
-  init() throws { lengths = try FixedVector(.int, count: 0) }
-
-  /// - Precondition: `flush` was called after the last `add`.
-  func postings(of term: TextBytes) -> SearchPostings { terms.number(of: term).map { postings[$0] } ?? [] }
-
-  @inline(__always)
-  func add(_ term: TextBytes, row: Int, position: Int) {
-    pending.append((terms.number(adding: term), UInt64(truncatingIfNeeded: row << 32 | position)))
-    if pending.count == Self.pendingMax { flush() }
-  }
-
-  /// Moves the added occurrences to their postings. In a loop of their own, the misses of the cache overlap.
-  func flush() {
-    postings.append(contentsOf: repeatElement([], count: terms.count - postings.count))
-    postings.withUnsafeMutableBufferPointer { lists in for (term, entry) in pending { lists[term].append(entry) } }
-    pending.removeAll(keepingCapacity: true)
-  }
-}
-
 /// Rows are only appended. A change marks the old row as removed, and appends a new one.
 final class SearchShardContents: @unchecked Sendable {
   // Unchecked: it changes under the lock of its shard.
@@ -180,6 +149,8 @@ final class SearchShardContents: @unchecked Sendable {
   private func add(_ message: SearchMessage, key: TextBytes, encoded: TextBytes) throws {
     let row = isLive.count
     guard row < Int32.max else { throw KernelError.memory("a shard holds at most \(Int32.max) rows") }
+    let probe = SearchTermTable.Probe(key)
+    keys.prefetch(probe)
     try documents.appendBytes(encoded)
     for column in columns.indices {
       guard let vector = columns[column] else { continue }
@@ -198,7 +169,7 @@ final class SearchShardContents: @unchecked Sendable {
         if !index.parse($0, into: target) { target.update(repeating: .nan, count: index.dimension) }
       }
     }
-    let keyNumber = keys.number(adding: key)
+    let keyNumber = keys.number(adding: key, probe)
     if keyNumber == keyRows.count { keyRows.append(-1) }
     remove(keyNumber)
     keyRows[keyNumber] = Int32(row)
