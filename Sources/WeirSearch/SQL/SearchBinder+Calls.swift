@@ -14,15 +14,18 @@ extension SearchBinder {
       let (source, match) = try search(name, arguments)
       let column = source.read(.matches(match), as: "m\(source.scanColumns.count)")
       return reference(column, SearchValueType(.bool), source, shownAs: name.uppercased())
-    case "contain", "ha_in", "notcontain":
+    case "contain", "ha_in", "notcontain", "not_ha_in":
       guard let values = SearchLiteral.alternatives(in: arguments) else {
         throw SearchFailure("\(name) takes a column, and a string of values such as 'a|b'")
       }
       let operand = try bind(arguments[0])
       let texts = values.filter { !$0.isEmpty || !operand.type.element.isNumber }
       let test = try membership(operand, texts.map { SearchLiteral(text: $0, isNumber: false) })
-      return name == "notcontain" ? negated(test) : test
+      return name.hasPrefix("not") ? negated(test) : test
     case "vector_score": return try vectorScore(arguments)
+    case "normalizescore": return try normalizedScore(arguments)
+    case "matchscore": return try matchScore(arguments)
+    case "rangevalue": return try rangeValue(arguments)
     default: throw SearchFailure("unknown function \(name.cited)")
     }
   }

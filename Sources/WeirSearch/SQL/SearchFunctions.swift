@@ -118,7 +118,25 @@ enum SearchFunctions {
         return isFound
       }
     },
+    Builtin("weighed(X, keys, weights)", summary: "The sum of the weights of an integer or a list.") { call in
+      let sums = try weighed(try call.vectorOrScalar(0), try call.vectorOrScalar(1), try call.vectorOrScalar(2))
+      return call[0].isScalar ? sums.cell(at: 0) : .vector(sums)
+    },
   ]
+
+  private static func weighed(_ values: Vector, _ keys: Vector, _ weights: Vector) throws -> Vector {
+    var weightByKey: [Int64: Double] = [:]
+    for index in 0..<keys.count { weightByKey[keys.cell(at: index).rawInteger] = weights.cell(at: index).rawDouble }
+    let result = try FixedVector(.double, count: values.count)
+    let lists = values as? StringVector
+    for row in 0..<values.count {
+      try Interruption.check(atRow: row)
+      var sum = lists == nil ? weightByKey[values.cell(at: row).rawInteger] ?? 0 : 0
+      lists?.bytes(at: row).unmarked.forEachListValue { sum += SearchType.integer($0).flatMap { weightByKey[$0] } ?? 0 }
+      result.pointer(Double.self)[row] = sum
+    }
+    return result
+  }
 
   private static func filled(_ value: borrowing Cell, with zero: borrowing Cell) throws -> Cell {
     guard let vector = value.vector else { return value.isNull ? zero.copy() : value.copy() }
