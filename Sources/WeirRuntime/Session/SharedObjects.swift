@@ -57,7 +57,7 @@ package final class SharedObjects: @unchecked Sendable {
     return (names.isEmpty ? [name] : names.sorted()).map(secured)
   }
 
-  private func secured(_ name: String) -> SecuredObject {
+  package func secured(_ name: String) -> SecuredObject {
     var object = SecuredObject(.shared, table: name)
     object.sharer = gate.read { cells[name]?.sharer }
     return object

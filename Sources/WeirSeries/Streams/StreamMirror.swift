@@ -52,9 +52,16 @@ struct StreamMirror {
   static func sources(of table: SeriesTable, at site: Site) -> [SecuredObject] {
     guard table.columns.dropFirst().first?.name == keyName else { return [] }
     let isWide = table.columns.last?.name == MirrorLayout.numberName
-    return isWide
-      ? [SecuredObject(.wide, database: table.database.name, table: table.name)]
-      : site.shared.secured(inAnyCase: table.name)
+    // The name of the table is in small letters, and its comment has the name of the source as it is written.
+    let (database, name) = (table.database.name, table.name)
+    let written = table.options.comment ?? ""
+    guard isWide else {
+      let exact = written.lowercased() == name.lowercased() ? [site.shared.secured(written)] : []
+      return exact + site.shared.secured(inAnyCase: name)
+    }
+    let dot = written.indices.first { written[$0] == "." && written[..<$0].lowercased() == database.lowercased() }
+    guard let dot else { return [SecuredObject(.wide, database: database, table: name)] }
+    return [SecuredObject(.wide, database: String(written[..<dot]), table: String(written[dot...].dropFirst()))]
   }
 
   private static func path(_ database: String, _ name: String) -> QualifiedName {
@@ -68,7 +75,7 @@ struct StreamMirror {
     if isNewDatabase { try run("create database `\(database)`") }
     if isNew {
       let columns = layout.declarations(key: Self.keyName).joined(separator: ", ")
-      try run("create table `\(database)`.`\(name)` (\(columns))")
+      try run("create table `\(database)`.`\(name)` (\(columns)) comment \(Scalar.text(publishedName).literal)")
     }
     let result: Cell
     do { result = try create() } catch {
