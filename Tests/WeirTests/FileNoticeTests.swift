@@ -25,6 +25,8 @@ private func notices(_ bytes: [UInt8]) throws -> [String] {
   ("code\n600104\n", ", line 2: `code` is read as dates (yyMMdd), because all cells fit, such as '600104'"),
   ("t\n2024-03-08 09:30:00+00\n2024-03-08 09:30:00+01\n", ", line 3: `t` is converted to UTC"),
   ("{\"x\":1}\n{\"x\":\"tbd\"}\n", ", object 2: \"x\" is read as strings, because of the value \"tbd\""),
+  ("a, b\n1, Lee\n", ", line 2: `b` keeps the spaces around cells such as 'Lee'"),
+  ("a,b\r\n1,Kim\r\n2,Lee \r\n", ", line 3: `b` keeps the spaces around cells such as 'Lee'"),
   ("a,b\n1,2\n,\n,\n", ", line 3: the records from here on have only empty cells"),
 ])
 func aGuessHasOneNotice(text: String, start: String) throws {
@@ -44,6 +46,6 @@ func aGuessHasOneNotice(text: String, start: String) throws {
 }
 
 @Test func ordinaryColumnsHaveNoNotice() throws {
-  let text = "code,name,day,x,none\n600000,A1,20240308,NA,\n000001,B2,20240309,1.250,\n"
+  let text = "code,name,day,x,none\n600000,A1,20240308,NA,\n000001,\" B2\",20240309, 1.250,\n"
   #expect(try notices(Array(text.utf8)).isEmpty)
 }

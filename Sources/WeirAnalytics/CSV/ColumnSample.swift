@@ -37,6 +37,9 @@ struct ColumnSample {
     let own = CellKind(bytes)
     dates.add(bytes)
     if evidence.first == nil { evidence.first = .init(field) }
+    if bytes.count < field.count, evidence.padded == nil, field.start[field.count] != FieldScanner.quote {
+      evidence.padded = .init(field)
+    }
     if own == .text, rules.hasGivenTypes || kind != .text, addWrittenNumber(field) { return }
     if own == .text { evidence.stringCount += 1 } else { evidence.valueCount += 1 }
     if own == .text, texts != nil { countText(bytes) }

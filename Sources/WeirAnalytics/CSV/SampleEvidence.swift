@@ -28,6 +28,8 @@ struct SampleEvidence {
   var ambiguous: Example?
   /// The first timestamp with an offset from UTC other than zero.
   var shifted: Example?
+  /// The first cell without quotes that has spaces before or after its text.
+  var padded: Example?
   /// The number of cells that are numbers, dates or booleans.
   var valueCount = 0
   var stringCount = 0
@@ -38,6 +40,7 @@ struct SampleEvidence {
     stray = stray ?? other.stray
     ambiguous = ambiguous ?? other.ambiguous
     shifted = shifted ?? other.shifted
+    padded = padded ?? other.padded
     valueCount += other.valueCount
     stringCount += other.stringCount
   }

@@ -82,7 +82,11 @@ extension ColumnSample {
     // A code with a leading zero is meant to be a string.
     let isCode = cell.text.hasPrefix("0") && cell.text.utf8.allSatisfy { $0 &- 48 <= 9 }
     guard !isCode, !hasLeadingZero, evidence.valueCount >= evidence.stringCount || ColumnSample.isAmount(cell.text)
-    else { return nil }
+    else {
+      return evidence.padded.map {
+        ($0, "`\(name)` keeps the spaces around cells such as '\($0.text)'; `strip` removes them")
+      }
+    }
     return (cell, "\(start) of the cell '\(cell.text)'; to read values, give its type in a `schema`")
   }
 
