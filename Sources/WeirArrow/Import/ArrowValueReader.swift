@@ -8,6 +8,9 @@ struct ArrowValueReader {
   private let scale: Int
   private let isExact: Bool
 
+  /// A larger block would leave much of the arena's last chunk unused.
+  private static let blockBytesMax = 1 << 24
+
   /// - Throws: `.type` when Weir has no such type.
   init(_ field: ArrowField, on disk: any Disk) throws {
     (layout, type, scale) = try ArrowLayout.of(field, on: disk)
@@ -32,6 +35,7 @@ struct ArrowValueReader {
       return try fill(ArrowTransfer(rows: rows, target: try fixed.extend(rows.count), firstRow: firstRow, type: type))
     }
     guard let strings = vector as? StringVector, case .bytes(let encoding) = layout else { return }
+    if type == .string, case .offsets(let width) = encoding, try appendBlock(rows, width: width, to: strings) { return }
     let source = ArrowBytes(rows, encoding)
     for row in 0..<rows.count {
       let bytes = try source.bytes(row)
@@ -41,6 +45,28 @@ struct ArrowValueReader {
         try strings.appendBytes(bytes)
       }
     }
+  }
+
+  /// Copies the bytes of all strings at once.
+  /// - Returns: false, with nothing done, for rows without bytes or with too many.
+  private func appendBlock(_ rows: ArrowRows, width: Int, to strings: StringVector) throws -> Bool {
+    guard let offsets = rows.optionalBuffer(1), let data = rows.optionalBuffer(2) else { return false }
+    let first = try rows.range(0, offsets: offsets, width: width).lowerBound
+    let end = try rows.range(rows.count - 1, offsets: offsets, width: width).upperBound
+    guard (1...Self.blockBytesMax).contains(end - first) else { return false }
+    try BufferPool.checkRoom(bytes: end - first)
+    let block = TextBytes(start: (data + first).assumingMemoryBound(to: UInt8.self), count: end - first)
+    let shift = try strings.arena.add(block).offset - first
+    let references = try FixedVector(.long, count: rows.count)
+    let target = references.pointer(UInt64.self)
+    for row in 0..<rows.count {
+      let range = try rows.range(row, offsets: offsets, width: width)
+      guard range.upperBound <= end else { throw KernelError.invalidArrow("offsets do not ascend") }
+      let isNull = range.isEmpty || !rows.isValid(row)
+      target[row] = isNull ? 0 : StringReference(offset: range.lowerBound + shift, length: range.count).bits
+    }
+    try strings.append(contentsOf: StringVector(type, references: references, arena: strings.arena))
+    return true
   }
 
   private func fill(_ transfer: ArrowTransfer) throws {
