@@ -64,7 +64,7 @@ extension SeriesSite {
       case .createSubtables(let tables) where tables[0].columnSources == nil: tables.map { $0.name }
       case .alterTable(let alter) where !alter.isVirtual: [alter.table]
       case .describe(let name): [name]
-      case .drop(let drop) where ![.database, .stream, .topic].contains(drop.kind): drop.names
+      case .drop(let drop) where ![.database, .stream, .topic, .consumerGroup].contains(drop.kind): drop.names
       case .show(let show) where show.words == ["queries"]: []
       case .use, .createDatabase, .setTimeZone: []
       default: nil

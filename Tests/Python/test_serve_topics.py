@@ -86,6 +86,22 @@ def test_offsets_and_messages_survive_a_kill(server: Server) -> None:
         again.act("seek", topic="whole", vgroup_id=1, offset=4)
 
 
+def test_a_dropped_group_loses_its_offset_for_good(server: Server) -> None:
+    fill(server.start())
+    for group in ("g", "h"):
+        consumer = Consumer(server, "whole", group)
+        assert consumer.drain() == [("a", 2)]
+        consumer.act("commit")
+    assert "a consumer reads for the group `h`" in server.sql("drop consumer group h on whole")["desc"]
+    server.rows("drop consumer group force h on whole")
+    server.stop(signal.SIGKILL)
+    assert [row[1] for row in server.start().rows("show subscriptions")] == ["g"]
+    server.rows("drop consumer group g on whole; drop consumer group if exists g on whole")
+    assert "has no consumer group `g`" in server.sql("drop consumer group g on whole")["desc"]
+    assert "Topic not exist" in server.sql("drop consumer group g on other")["desc"]
+    assert Consumer(server, "whole").drain() == [("a", 2)]
+
+
 def test_the_journal_supplies_messages_that_a_crash_has_lost(server: Server) -> None:
     fill(server.start())
     Consumer(server, "whole")

@@ -171,7 +171,7 @@ extension Lowerer {
     case .alterTable(let alter): return alter.isVirtual || isTimeSeriesName(alter.table, scope)
     case .drop(let drop):
       switch drop.kind {
-      case .stream, .superTable, .virtualTable, .tsma, .view, .topic: return true
+      case .stream, .superTable, .virtualTable, .tsma, .view, .topic, .consumerGroup: return true
       case .index: return usesTimeSeries
       case .database: return drop.names.allSatisfy { isPlain($0) && !isSchema($0.last.text) }
       case .table: return drop.names.allSatisfy { isTimeSeriesName($0, scope) }

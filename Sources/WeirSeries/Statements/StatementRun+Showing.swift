@@ -21,6 +21,7 @@ extension StatementRun {
     case .tsma: site.tell("`drop tsma` changes nothing: Weir keeps no TSMAs")
     case .view: try dropViews(drop)
     case .topic: try dropTopics(drop)
+    case .consumerGroup: try dropConsumerGroup(drop)
     default: try dropTables(drop)
     }
   }

@@ -39,6 +39,20 @@ extension StatementRun {
     try site.commit(drop.names.map { .dropTopic($0.last.seriesText) })
   }
 
+  /// Removes the committed offset of a group. It takes the right to drop the topic.
+  func dropConsumerGroup(_ drop: DropStatement) throws {
+    let (group, name) = (drop.names[0].last.seriesText, drop.names[1].last.seriesText)
+    guard let topic = site.topic(named: name) else {
+      if drop.ifExists { return }
+      throw KernelError(.name, "Topic not exist: \(name)")
+    }
+    try site.require(.drop, to: .series(topic.database, topic.name))
+    try site.journalForWriting()
+    guard try site.topicLogs.log(of: topic)?.drop(group, isForced: drop.isForced) == true || drop.ifExists else {
+      throw KernelError(.name, "the topic `\(name)` has no consumer group `\(group)`")
+    }
+  }
+
   /// Binds a topic for consumers.
   func scope(
     ofTopic create: CreateNamedStatement

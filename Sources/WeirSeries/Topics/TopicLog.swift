@@ -222,6 +222,24 @@ final class TopicLog: @unchecked Sendable {
     }
   }
 
+  /// Removes a group, and returns when that is on the disk. A consumer that still reads begins the group again.
+  /// - Returns: false if there is no such group.
+  /// - Throws: `.value` while a consumer reads for it, unless the drop is forced.
+  func drop(_ group: String, isForced: Bool) throws -> Bool {
+    try committing.withLock {
+      let owner = monitor.withLock { owners[group] }
+      guard isForced || owner?.deadline.isOver != false else {
+        throw KernelError.value("a consumer reads for the group `\(group)`: close it, or write `force`")
+      }
+      var new = offsets
+      let hadOffset = new.removeValue(forKey: group) != nil
+      if hadOffset { try Self.writeManifest(scope, startTime, new, in: directory, on: disk) }
+      offsets = new
+      monitor.withLock { owners[group] = nil }
+      return hadOffset || owner != nil
+    }
+  }
+
   /// Lets a consumer read for its group, unless another one does.
   /// - Parameter deadline: after it, another consumer may take over.
   /// - Returns: nil if another one reads; true if the consumer has just taken over.

@@ -147,7 +147,10 @@ extension Parser {
     return settings
   }
 
+  private var dropsConsumerGroup: Bool { text(peek(1)).lowercased() == "consumer" && isNext(.group, 2) }
+
   func startsDrop() -> Bool {
+    if dropsConsumerGroup { return true }
     guard DropStatement.Kind(rawValue: peek(1).keyword.rawValue) != nil, !endsLine(peek(2)) else { return false }
     switch peek(2).kind {
     case .identifier: return !isOperatorWord(2)
@@ -160,6 +163,7 @@ extension Parser {
   ///
   /// grammar: drop
   mutating func parseDrop() throws(SyntaxError) -> DropStatement {
+    if dropsConsumerGroup { return try parseDropConsumerGroup() }
     advance()
     let kind = DropStatement.Kind(rawValue: advance().keyword.rawValue) ?? .table
     let ifExists = take(.if, .exists)
@@ -171,5 +175,18 @@ extension Parser {
     // Streams go with their database, with this word and without.
     if kind == .database, !endsLine(current) { _ = take(.force) }
     return DropStatement(kind: kind, ifExists: ifExists, names: names)
+  }
+
+  /// `drop consumer group [if exists] [force] g on t`
+  ///
+  /// grammar: drop
+  private mutating func parseDropConsumerGroup() throws(SyntaxError) -> DropStatement {
+    for _ in 0..<3 { advance() }
+    var drop = DropStatement(kind: .consumerGroup, ifExists: take(.if, .exists), names: [])
+    drop.isForced = !isNext(.on) && take(.force)
+    drop.names.append(try parseQualifiedName("the name of a group"))
+    try expect(.on, "before the topic")
+    drop.names.append(try parseQualifiedName("the name of a topic"))
+    return drop
   }
 }

@@ -5,7 +5,7 @@ extension Parser {
   /// The second words of these statements, by their first word.
   private static let missingStatements: [String: Set<String>] = [
     "create": nodeKinds.union(["aggregate", "encrypt_key", "function", "mount", "role", "rsma", "sma", "token"]),
-    "drop": nodeKinds.union(["consumer", "function", "mount", "role", "rsma", "token"]),
+    "drop": nodeKinds.union(["function", "mount", "role", "rsma", "token"]),
     "alter": ["all", "cluster", "dnode", "local", "rsma", "token"],
     "balance": ["vgroup"], "merge": ["vgroup"], "redistribute": ["vgroup"], "split": ["vgroup"],
     "restore": ["dnode", "mnode", "qnode", "vnode"], "kill": ["compact", "connection", "scan", "transaction"],

@@ -18,7 +18,8 @@ extension TreePrinter {
       "alter \(alter.isVirtual ? "vtable" : "table") \(text(alter.table)) "
         + alter.changes.map(text).joined(separator: ", ")
     case .drop(let drop):
-      "drop \(drop.kind.rawValue) \(drop.ifExists ? "if exists " : "")" + drop.names.map(text).joined(separator: ", ")
+      "drop \(drop.kind.rawValue) \(drop.ifExists ? "if exists " : "")\(drop.isForced ? "force " : "")"
+        + drop.names.map(text).joined(separator: drop.kind == .consumerGroup ? " on " : ", ")
     case .show(let show): text(show)
     case .describe(let name): "describe \(text(name))"
     default: streamText(statement)

@@ -264,11 +264,15 @@ package struct DropStatement: Sendable {
     case topic
     case view
     case index
+    case consumerGroup = "consumer group"
   }
 
   package var kind: Kind
   package var ifExists: Bool
+  /// For a consumer group: the group, then its topic.
   package var names: [QualifiedName]
+  /// Whether a consumer group is dropped although a consumer reads for it.
+  package var isForced = false
 
   package init(kind: Kind, ifExists: Bool, names: [QualifiedName]) {
     self.kind = kind
