@@ -49,8 +49,8 @@ void weir_index_spans(weir_span_table *table, size_t first, size_t end);
 /// The tokens of a pattern that are no bytes, and the answer for a string that is left to the caller.
 enum { WEIR_ANY_TEXT = -1, WEIR_ONE_CHARACTER = -2, WEIR_UNDECIDED = 2 };
 
-/// Writes 1 for each string that matches a pattern of `like`, else 0. Undecided are strings of more than 48 bytes,
-/// those that may have foreign bytes, and those beyond ASCII for a pattern that counts characters.
+/// Writes 1 for each string that matches a pattern of `like`, else 0. Undecided are strings of more than 64 bytes,
+/// those that may have foreign bytes, those beyond ASCII for a pattern that counts characters, and neighbours of these.
 /// With `ignores_case` the letters of the pattern are small ones.
 void weir_match_wildcards(
     const weir_span *spans, size_t count, const int16_t *tokens, size_t token_count, bool ignores_case, int8_t *flags);

@@ -11,45 +11,61 @@ package enum SecureHash: String, Sendable {
   package var blockSize: Int { self == .sha384 || self == .sha512 ? 128 : 64 }
 
   package func digest(_ message: [UInt8]) -> [UInt8] {
+    var result: [UInt8] = []
+    message.withUnsafeBufferPointer { digest($0) { result.append($0) } }
+    return result
+  }
+
+  /// Gives the bytes of the digest one by one, without using the heap.
+  package func digest(_ message: TextBytes, _ take: (UInt8) -> Void) {
     switch self {
-    case .sha1:
-      return Compression32.run(padded(message), Compression32.firstOfSHA1, Compression32.addSHA1).flatMap(
-        SecureHash.bytes)
-    case .sha224:
-      return Array(
-        Compression32.run(padded(message), Compression32.first224, Compression32.addSHA2).flatMap(SecureHash.bytes)
-          .prefix(28))
-    case .sha256:
-      return Compression32.run(padded(message), Compression32.first256, Compression32.addSHA2).flatMap(SecureHash.bytes)
-    case .sha384:
-      return Array(Compression64.run(padded(message), Compression64.first384).flatMap(SecureHash.bytes).prefix(48))
-    case .sha512: return Compression64.run(padded(message), Compression64.first512).flatMap(SecureHash.bytes)
+    case .sha1: Self.run(message, Compression32.firstOfSHA1, Compression32.addSHA1, byteCount: 20, take)
+    case .sha224: Self.run(message, Compression32.first224, Compression32.addSHA2, byteCount: 28, take)
+    case .sha256: Self.run(message, Compression32.first256, Compression32.addSHA2, byteCount: 32, take)
+    case .sha384: Self.run(message, Compression64.first384, Compression64.addSHA2, byteCount: 48, take)
+    case .sha512: Self.run(message, Compression64.first512, Compression64.addSHA2, byteCount: 64, take)
     }
   }
 
-  /// A one bit, zeros, and the length in bits at the end of the last block.
-  private func padded(_ message: [UInt8]) -> [UInt8] {
-    let lengthSize = blockSize / 8
-    var result = message + [0x80]
-    while result.count % blockSize != blockSize - lengthSize { result.append(0) }
-    result += Array(repeating: 0, count: lengthSize - 8)
-    return result + SecureHash.bytes(UInt64(message.count) &* 8)
-  }
-
-  fileprivate static func bytes(_ word: some FixedWidthInteger & UnsignedInteger) -> [UInt8] {
-    stride(from: word.bitWidth - 8, through: 0, by: -8).map { UInt8(truncatingIfNeeded: word >> $0) }
-  }
-
-  fileprivate static func words<Word: FixedWidthInteger & UnsignedInteger>(
-    _ block: ArraySlice<UInt8>, _ type: Word.Type
-  ) -> [Word] {
-    let size = Word.bitWidth / 8
-    return (0..<16).map { index in (0..<size).reduce(0) { $0 << 8 | Word(block[block.startIndex + index * size + $1]) }
+  /// - Parameter add: compresses the first 16 of 80 words into the state.
+  private static func run<Word: FixedWidthInteger & UnsignedInteger>(
+    _ message: TextBytes, _ first: [Word],
+    _ add: (_ state: UnsafeMutablePointer<Word>, _ words: UnsafeMutablePointer<Word>) -> Void, byteCount: Int,
+    _ take: (UInt8) -> Void
+  ) {
+    let size = MemoryLayout<Word>.size
+    withUnsafeTemporaryAllocation(of: Word.self, capacity: 88) { memory in
+      memory.initialize(repeating: 0)
+      let (words, state) = (memory.baseAddress.unsafelyUnwrapped, memory.baseAddress.unsafelyUnwrapped + 80)
+      state.update(from: first, count: first.count)
+      // The message is followed by a one bit, zeros, and its length in bits, which has two words.
+      let end = message.count + 1 + 2 * size
+      for start in stride(from: 0, to: end, by: 16 * size) where start & 0xFFFF != 0 || !StopFlag.isRaised {
+        load(message, from: start, into: UnsafeMutableRawBufferPointer(start: words, count: 16 * size), end: end)
+        for index in 0..<16 { words[index] = Word(bigEndian: words[index]) }
+        add(state, words)
+      }
+      for index in 0..<byteCount {
+        take(UInt8(truncatingIfNeeded: state[index / size] >> (8 * (size - 1 - index % size))))
+      }
     }
   }
 
+  /// Fills a block of the padded message.
+  private static func load(_ message: TextBytes, from start: Int, into block: UnsafeMutableRawBufferPointer, end: Int) {
+    block.initializeMemory(as: UInt8.self, repeating: 0)
+    if start <= message.count {
+      let own = message.bytes(start..<min(start + block.count, message.count))
+      block.copyMemory(from: UnsafeRawBufferPointer(own))
+      if own.count < block.count { block[own.count] = 0x80 }
+    }
+    guard start + block.count >= end else { return }
+    block.storeBytes(of: (UInt64(message.count) &* 8).bigEndian, toByteOffset: block.count - 8, as: UInt64.self)
+  }
+
+  @inline(__always)
   fileprivate static func rotated<Word: FixedWidthInteger & UnsignedInteger>(_ word: Word, _ count: Int) -> Word {
-    word >> count | word << (Word.bitWidth - count)
+    word &>> count | word &<< (Word.bitWidth - count)
   }
 
   /// The first prime numbers, whose roots are the constants of the standard.
@@ -115,18 +131,9 @@ private enum Compression32 {
   static let first224 = Compression64.first384.map { UInt32(truncatingIfNeeded: $0) }
   private static let constants = SecureHash.primes(64).map { UInt32(SecureHash.rootFraction($0, power: 3) >> 32) }
 
-  static func run(_ message: [UInt8], _ first: [UInt32], _ add: (inout [UInt32], [UInt32]) -> Void) -> [UInt32] {
-    var state = first
-    for start in stride(from: 0, to: message.count, by: 64) where start & 0xFFFF != 0 || !StopFlag.isRaised {
-      add(&state, SecureHash.words(message[start..<(start + 64)], UInt32.self))
-    }
-    return state
-  }
-
-  static func addSHA1(_ state: inout [UInt32], _ block: [UInt32]) {
-    var words = block
+  static func addSHA1(_ state: UnsafeMutablePointer<UInt32>, _ words: UnsafeMutablePointer<UInt32>) {
     for index in 16..<80 {
-      words.append(SecureHash.rotated(words[index - 3] ^ words[index - 8] ^ words[index - 14] ^ words[index - 16], 31))
+      words[index] = SecureHash.rotated(words[index - 3] ^ words[index - 8] ^ words[index - 14] ^ words[index - 16], 31)
     }
     var (a, b, c, d, e) = (state[0], state[1], state[2], state[3], state[4])
     for round in 0..<80 {
@@ -140,12 +147,16 @@ private enum Compression32 {
       let next = SecureHash.rotated(a, 27) &+ mixed.0 &+ e &+ mixed.1 &+ words[round]
       (a, b, c, d, e) = (next, a, SecureHash.rotated(b, 2), c, d)
     }
-    state = zip(state, [a, b, c, d, e]).map { $0 &+ $1 }
+    state[0] &+= a
+    state[1] &+= b
+    state[2] &+= c
+    state[3] &+= d
+    state[4] &+= e
   }
 
-  static func addSHA2(_ state: inout [UInt32], _ block: [UInt32]) {
+  static func addSHA2(_ state: UnsafeMutablePointer<UInt32>, _ words: UnsafeMutablePointer<UInt32>) {
     SHA2.add(
-      &state, block, constants,
+      state, words, constants,
       SHA2.Shifts(first: (2, 13, 22), second: (6, 11, 25), early: (7, 18, 3), late: (17, 19, 10)))
   }
 }
@@ -156,15 +167,10 @@ private enum Compression64 {
   static let first384 = SecureHash.primes(16).suffix(8).map { SecureHash.rootFraction($0, power: 2) }
   private static let constants = SecureHash.primes(80).map { SecureHash.rootFraction($0, power: 3) }
 
-  static func run(_ message: [UInt8], _ first: [UInt64]) -> [UInt64] {
-    var state = first
-    for start in stride(from: 0, to: message.count, by: 128) where start & 0xFFFF != 0 || !StopFlag.isRaised {
-      let block = SecureHash.words(message[start..<(start + 128)], UInt64.self)
-      SHA2.add(
-        &state, block, constants,
-        SHA2.Shifts(first: (28, 34, 39), second: (14, 18, 41), early: (1, 8, 7), late: (19, 61, 6)))
-    }
-    return state
+  static func addSHA2(_ state: UnsafeMutablePointer<UInt64>, _ words: UnsafeMutablePointer<UInt64>) {
+    SHA2.add(
+      state, words, constants,
+      SHA2.Shifts(first: (28, 34, 39), second: (14, 18, 41), early: (1, 8, 7), late: (19, 61, 6)))
   }
 }
 
@@ -178,29 +184,33 @@ private enum SHA2 {
     var late: (Int, Int, Int)
   }
 
+  @inline(__always)
   static func add<Word: FixedWidthInteger & UnsignedInteger>(
-    _ state: inout [Word], _ block: [Word], _ constants: [Word], _ shifts: Shifts
+    _ state: UnsafeMutablePointer<Word>, _ words: UnsafeMutablePointer<Word>, _ constants: [Word], _ shifts: Shifts
   ) {
-    var words = block
     for index in 16..<constants.count {
       let early = spread(words[index - 15], shifts.early), late = spread(words[index - 2], shifts.late)
-      words.append(words[index - 16] &+ early &+ words[index - 7] &+ late)
+      words[index] = words[index - 16] &+ early &+ words[index - 7] &+ late
     }
-    var s = state
+    var (a, b, c, d) = (state[0], state[1], state[2], state[3])
+    var (e, f, g, h) = (state[4], state[5], state[6], state[7])
     for round in constants.indices {
-      let choice = s[4] & s[5] ^ ~s[4] & s[6]
-      let sum = s[7] &+ turn(s[4], shifts.second) &+ choice &+ constants[round] &+ words[round]
-      let majority = s[0] & s[1] ^ s[0] & s[2] ^ s[1] & s[2]
-      (s[7], s[6], s[5], s[4]) = (s[6], s[5], s[4], s[3] &+ sum)
-      (s[3], s[2], s[1], s[0]) = (s[2], s[1], s[0], sum &+ turn(s[0], shifts.first) &+ majority)
+      let choice: Word = e & f ^ ~e & g
+      let sum: Word = h &+ turn(e, shifts.second) &+ choice &+ constants[round] &+ words[round]
+      let majority: Word = a & b ^ a & c ^ b & c
+      (h, g, f, e) = (g, f, e, d &+ sum)
+      (d, c, b, a) = (c, b, a, sum &+ turn(a, shifts.first) &+ majority)
     }
-    for index in state.indices { state[index] = state[index] &+ s[index] }
+    (state[0], state[1], state[2], state[3]) = (state[0] &+ a, state[1] &+ b, state[2] &+ c, state[3] &+ d)
+    (state[4], state[5], state[6], state[7]) = (state[4] &+ e, state[5] &+ f, state[6] &+ g, state[7] &+ h)
   }
 
+  @inline(__always)
   private static func turn<Word: FixedWidthInteger & UnsignedInteger>(_ word: Word, _ counts: (Int, Int, Int)) -> Word {
     SecureHash.rotated(word, counts.0) ^ SecureHash.rotated(word, counts.1) ^ SecureHash.rotated(word, counts.2)
   }
 
+  @inline(__always)
   private static func spread<Word: FixedWidthInteger & UnsignedInteger>(_ word: Word, _ counts: (Int, Int, Int)) -> Word
   {
     SecureHash.rotated(word, counts.0) ^ SecureHash.rotated(word, counts.1) ^ word >> counts.2

@@ -80,6 +80,7 @@ package struct WildcardPattern: Sendable {
   /// BOOL: whether each string matches; null for null.
   package func matches(each strings: StringVector) throws -> Vector {
     let result = try flags(of: strings, matches)
+    guard strings.hasNull else { return result }
     let (references, flags) = (strings.pointer(UInt64.self), result.pointer(Int8.self))
     for row in 0..<strings.count { flags[row] = references[row] == 0 ? .null : flags[row] }
     return result
@@ -106,6 +107,7 @@ package struct WildcardPattern: Sendable {
         spans[row] = weir_span(bytes: text.baseAddress, length: text.count)
       }
       weir_match_wildcards(spans, count, tokens, tokens.count, ignoresCase, flags)
+      guard UnsafeBufferPointer(start: flags, count: count).reduce(0, |) & Int8(WEIR_UNDECIDED) != 0 else { continue }
       for row in 0..<count where flags[row] == Int8(WEIR_UNDECIDED) {
         if spans[row].length > 256 { try Interruption.check() }
         flags[row] = try matches(TextBytes(start: spans[row].bytes, count: spans[row].length)) ? 1 : 0

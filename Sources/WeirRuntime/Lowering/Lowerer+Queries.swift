@@ -396,7 +396,7 @@ extension Lowerer {
 
 extension Expression {
   /// `x` of `distinct x`
-  var distinctOperand: Expression? {
+  package var distinctOperand: Expression? {
     guard let call = PlainCall(self), call.name.lowercased() == "distinct" else { return nil }
     return call.arguments.count == 1 ? call.arguments[0] : nil
   }

@@ -18,7 +18,7 @@ package enum OperatorFunctions {
   }
 
   /// The kernel of an operator; nil for operators that are computed by their function.
-  static func kernel(_ operation: BinaryOperator) -> BinaryOperation? {
+  package static func kernel(_ operation: BinaryOperator) -> BinaryOperation? {
     switch operation {
     case .or: .or
     case .orSign: .orSign

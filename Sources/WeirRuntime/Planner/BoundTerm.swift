@@ -73,7 +73,7 @@ final class BoundTerm {
 
 extension Expression {
   /// The conditions that `and` joins. The `and` of `x notBetween a and b` joins none.
-  var conjuncts: [Expression] {
+  package var conjuncts: [Expression] {
     guard case .binary(.and, let left, let right) = kind else { return [self] }
     return left.outsideRange(to: right)?.conjuncts ?? left.conjuncts + right.conjuncts
   }

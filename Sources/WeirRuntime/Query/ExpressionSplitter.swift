@@ -142,7 +142,7 @@ extension Expression {
 }
 
 extension Expression {
-  var isStar: Bool { if case .star = kind { true } else { false } }
+  package var isStar: Bool { if case .star = kind { true } else { false } }
 }
 
 extension BinaryOperator {

@@ -218,8 +218,15 @@ package struct PreparedInsert {
     var groupIndices: [ObjectIdentifier: Int] = [:]
     var newOrdinals: [String: Int32] = [:]
     var usual: SeriesDatabase?
+    // The ordinal of the table before, if that is a child of `family` and in the last group; else -1.
+    var last: Int32 = -1
     for (index, name) in names.enumerated() {
       try Interruption.check(atRow: index)
+      if last >= 0, name.database == nil, let ordinal = try family?.ordinal(of: name.table, behind: last) {
+        last = Int32(ordinal)
+        groups[groups.count - 1].members.append((index, last))
+        continue
+      }
       if name.database == nil, usual == nil { usual = try run.site.databaseInUse(databaseName(family, run.session)) }
       let database = try (name.database == nil ? usual : nil) ?? run.site.databaseInUse(name.database)
       let target: InsertPart.Target
@@ -247,6 +254,8 @@ package struct PreparedInsert {
         newOrdinals[name.table] = -Int32(groups[group].newChildren.count)
       }
       groups[group].members.append((index, ordinal.map { Int32($0) } ?? newOrdinals[name.table] ?? 0))
+      let isOfFamily = group == groups.count - 1 && target.store === family?.store && usual === family?.database
+      last = isOfFamily ? ordinal.map { Int32($0) } ?? -1 : -1
     }
     return groups
   }

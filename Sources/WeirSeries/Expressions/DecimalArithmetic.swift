@@ -33,20 +33,7 @@ struct DecimalArithmetic {
   }
 
   func expression(_ left: VectorExpression, _ right: VectorExpression) -> VectorExpression {
-    .scalars([left, right], type) { values in
-      guard let first = DecimalArithmetic.operand(values[0]), let second = DecimalArithmetic.operand(values[1]) else {
-        return .null
-      }
-      return try result(first, second).map { .decimal(DecimalValue(units: $0, scale: scale)) } ?? .null
-    }
-  }
-
-  static func operand(_ value: Scalar) -> DecimalValue? {
-    switch value {
-    case .decimal(let number): number
-    case .integer(let number): DecimalValue(units: Int128(number), scale: 0)
-    default: nil
-    }
+    .decimals(left, right, type) { try result($0, $1).map { .decimal(DecimalValue(units: $0, scale: scale)) } ?? .null }
   }
 
   /// In units of the result; nil for a division by zero.

@@ -13,18 +13,16 @@ extension ExpressionBinder {
     guard isExact, [.add, .subtract, .multiply, .modulo].contains(operation),
       [left, right].allSatisfy({ $0.type.form == .integer && $0.type.sessionElement == nil })
     else { return nil }
-    return VectorExpression(.bigint, isConstant: left.isConstant && right.isConstant) { batch in
-      try RowOperands.map([left, right], batch, to: .long) { row -> Int64 in
-        if operation == .modulo { return row[1] == 0 ? .null : row[0] % row[1] }
-        let (value, isOver) =
-          switch operation {
-          case .add: row[0].addingReportingOverflow(row[1])
-          case .subtract: row[0].subtractingReportingOverflow(row[1])
-          default: row[0].multipliedReportingOverflow(by: row[1])
-          }
-        guard !isOver, !value.isNull else { throw KernelError.range("a result is out of the range of BIGINT") }
-        return value
-      }
+    return .integers([left, right], .bigint) { row in
+      if operation == .modulo { return row[1] == 0 ? .null : row[0] % row[1] }
+      let (value, isOver) =
+        switch operation {
+        case .add: row[0].addingReportingOverflow(row[1])
+        case .subtract: row[0].subtractingReportingOverflow(row[1])
+        default: row[0].multipliedReportingOverflow(by: row[1])
+        }
+      guard !isOver, !value.isNull else { throw KernelError.range("a result is out of the range of BIGINT") }
+      return value
     }
   }
 

@@ -100,9 +100,7 @@ extension ExpressionBinder {
   private func converted(_ known: Scalar, _ member: VectorExpression, to type: DataType) throws -> Scalar? {
     if type == .timestamp { return try moment(member).scalar(now: 0) }
     let converted = try compared(member, as: type).scalar(now: 0)
-    guard let exact = DecimalArithmetic.operand(known), let own = DecimalArithmetic.operand(converted) else {
-      return converted
-    }
+    guard let exact = known.exactNumber, let own = converted.exactNumber else { return converted }
     return exact < own || own < exact ? nil : converted
   }
 }

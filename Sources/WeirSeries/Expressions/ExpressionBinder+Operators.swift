@@ -1,4 +1,5 @@
 import WeirHost
+import WeirRuntime
 import WeirSyntax
 import WeirTables
 
@@ -21,7 +22,7 @@ extension ExpressionBinder {
         operation.kernel, operands[0].converted(to: .text, clock), operands[1].converted(to: .text, clock))
     }
     if forms.contains(where: \.isDecimal), forms.allSatisfy({ $0.isDecimal || $0 == .integer || $0 == .boolean }) {
-      return decimals(operation, left, right)
+      return .decimals(left, right, .bool) { .integer(operation.holds($0, $1) ? 1 : 0) }
     }
     let type: DataType =
       forms.contains(.time) ? .timestamp : forms.contains { $0.isFractional || $0 == .text } ? .double : .bigint
@@ -42,7 +43,7 @@ extension ExpressionBinder {
   /// An operand in the type in which it is compared. A text counts as 0 unless all of it is a number.
   func compared(_ operand: VectorExpression, as type: DataType) -> VectorExpression {
     guard operand.type.form == .text, type.form == .real else { return operand.converted(to: type, clock) }
-    return .scalars([operand], type) { values in values[0].letters.map { .real(TextNumber.exact($0) ?? 0) } ?? .null }
+    return .reals([operand], type) { TextNumber.exact($0.text(0)) ?? 0 }
   }
 
   /// A comparison with a value of a type that only the script language has; nil for others.
@@ -85,18 +86,6 @@ extension ExpressionBinder {
     return operand.converted(to: .timestamp, clock)
   }
 
-  /// Decimals and integers, with all their digits.
-  private func decimals(
-    _ operation: BinaryOperator, _ left: VectorExpression, _ right: VectorExpression
-  ) -> VectorExpression {
-    .scalars([left, right], .bool) { values in
-      guard let first = DecimalArithmetic.operand(values[0]), let second = DecimalArithmetic.operand(values[1]) else {
-        return .null
-      }
-      return .integer(operation.holds(first, second) ? 1 : 0)
-    }
-  }
-
   /// Conditions with `and` or `or` between them, of which there may be very many. Null is neither true nor false.
   func joined(_ conditions: [VectorExpression], by operation: BinaryOperator) -> VectorExpression {
     let decisive: Int8 = operation == .and ? 0 : 1
@@ -129,14 +118,13 @@ extension ExpressionBinder {
     }
     let times = [left, right].filter { $0.type.form == .time }.count
     if times > 0, operation == .add || operation == .subtract {
-      let operands = [left.converted(to: .bigint, clock), right.converted(to: .bigint, clock)]
-      let isSum = operation == .add
-      return .integers(operands, times == 1 ? .timestamp : .bigint) { isSum ? $0[0] &+ $0[1] : $0[0] &- $0[1] }
+      let (first, second) = (left.converted(to: .bigint, clock), right.converted(to: .bigint, clock))
+      return .arithmetic(operation.kernel, first, second, times == 1 ? .timestamp : .bigint)
     }
     if let decimals = DecimalArithmetic(operation, left.type, right.type) { return decimals.expression(left, right) }
-    let (first, second) = (left.converted(to: .double, clock), right.converted(to: .double, clock))
-    guard operation == .modulo else { return .arithmetic(operation.kernel, first, second) }
-    return .reals([first, second]) { $0.real(0).truncatingRemainder(dividingBy: $0.real(1)) }
+    if operation == .modulo { return try SeriesFunctions.call("mod", [left, right], clock) }
+    return .arithmetic(
+      operation.kernel, left.converted(to: .double, clock), right.converted(to: .double, clock), .double)
   }
 }
 
@@ -151,26 +139,11 @@ extension VectorExpression {
 }
 
 extension BinaryOperator {
-  /// The kernel of a comparison, or of `+ - * /`.
-  fileprivate var kernel: BinaryOperation {
-    switch self {
-    case .less: .less
-    case .lessOrEqual: .lessOrEqual
-    case .greater: .greater
-    case .greaterOrEqual: .greaterOrEqual
-    case .equal: .equal
-    case .notEqual: .notEqual
-    case .add: .add
-    case .subtract: .subtract
-    case .multiply: .multiply
-    default: .ratio
-    }
-  }
+  /// The kernel of an operator that this dialect has. Its `/` never rounds.
+  var kernel: BinaryOperation { self == .divide ? .ratio : OperatorFunctions.kernel(self) ?? .ratio }
 
   /// Whether a comparison holds for two values.
   func holds<Value: Comparable>(_ left: Value, _ right: Value) -> Bool {
-    if left < right { return self == .less || self == .lessOrEqual || self == .notEqual }
-    if right < left { return self == .greater || self == .greaterOrEqual || self == .notEqual }
-    return self == .equal || self == .lessOrEqual || self == .greaterOrEqual
+    kernel.holds(left < right ? -1 : right < left ? 1 : 0)
   }
 }

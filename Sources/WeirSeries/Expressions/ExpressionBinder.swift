@@ -20,6 +20,7 @@ protocol ExpressionScope: AnyObject {
 
 extension ExpressionScope {
   var columnNames: [String] { [] }
+  func whole(_ expression: Expression) -> VectorExpression? { nil }
 }
 
 extension KernelError {
@@ -66,8 +67,7 @@ struct ExpressionBinder {
     switch expression.kind {
     case .constant(let constant): return try bindConstant(constant, expression)
     case .name(let name): return try bindName(Identifier(name.text, span: expression.span), of: nil)
-    case .quotedColumn(let name):
-      return try bindName(Identifier(name, span: expression.span, isQuoted: true), of: nil)
+    case .quotedColumn(let name): return try bindName(Identifier(name, span: expression.span, isQuoted: true), of: nil)
     case .member(let table, let member):
       guard let table = table.seriesName, let column = member.identifier(at: expression.span) else { break }
       return try bindName(column, of: table.text)
@@ -76,7 +76,9 @@ struct ExpressionBinder {
       return try bindBinary(operation, left, right)
     case .comparisons(let first, let links): return try bindChain(first, links)
     case .between(let value, let low, let high):
-      return try bindBetween(bindKeepingKind(value), bind(low), bind(high))
+      return try .sharing([bindKeepingKind(value), bind(low), bind(high)]) {
+        joined([try comparison(.greaterOrEqual, $0[0], $0[1]), try comparison(.lessOrEqual, $0[0], $0[2])], by: .and)
+      }
     case .isNull(let operand, let isNegated): return try bindKeepingKind(operand).nullTest(isNegated: isNegated)
     case .infix(let left, let function, let right) where expression.isOwnOperation:
       return try bindInfix(left, function.seriesName?.text.lowercased() ?? "", right)
@@ -84,7 +86,7 @@ struct ExpressionBinder {
     case .cast(let operand, let type):
       let (value, type) = (try bind(operand), try DataType(type))
       try requireNoTicks(between: [value.type, type])
-      return exact(cast(value, to: type), of: [value])
+      return exact(SeriesFunctions.cast(value, to: type, clock), of: [value])
     case .lambda(let function):
       guard let (table, column, member) = function.jsonMember else { break }
       return .jsonMember(member, of: try bindName(column, of: table))
@@ -116,7 +118,7 @@ struct ExpressionBinder {
       let name = Identifier(literal.text, span: expression.span, isQuoted: true)
       // A backquote that nothing closes begins a text of the script language.
       if literal.style == .word, try scope.column(name, of: nil) == nil { return .constant(.text(literal.text), .text) }
-      return try bindName(Identifier(literal.text, span: expression.span, isQuoted: true), of: nil)
+      return try bindName(name, of: nil)
     case .duration: return .constant(.integer(try ticks(expression)), .bigint)
     case .temporal(let literal):
       if let ticks = clock.ticks(ofText: literal.text) { return .constant(.integer(ticks), .timestamp) }
@@ -141,7 +143,7 @@ struct ExpressionBinder {
         }
         return try constant(variable.cell)
       }
-      if let value = SeriesFunctions.word(name.text.lowercased(), clock) { return value }
+      if let value = try SeriesFunctions.word(name.text.lowercased(), clock) { return value }
     }
     throw KernelError.noColumn((table.map { $0 + "." } ?? "") + name.text, among: scope.columnNames)
   }
@@ -181,17 +183,11 @@ struct ExpressionBinder {
     switch operation {
     case .not:
       let holds = condition(operand)
-      return .condition(of: [holds]) { batch in
-        try holds.flags(batch).transformed(to: .bool) { (flag: Int8) -> Int8 in flag.isNull ? flag : flag ^ 1 }
-      }
+      return .condition(of: [holds]) { try OperatorKernel.not(.vector(holds.flags($0))).elements }
     case .negate:
-      if operand.type.form == .integer { return .integers([operand], operand.type) { 0 &- $0[0] } }
-      if operand.type.isDecimal {
-        return .scalars([operand], operand.type) {
-          DecimalArithmetic.operand($0[0]).map { .decimal($0.negated) } ?? .null
-        }
-      }
-      return .real(operand.converted(to: .double, clock)) { -$0 }
+      let number =
+        operand.type.form == .integer || operand.type.isDecimal ? operand : operand.converted(to: .double, clock)
+      return number.mapped(to: number.type) { try OperatorKernel.negate(.vector($0)).elements }
     }
   }
 
@@ -199,7 +195,7 @@ struct ExpressionBinder {
     _ operation: BinaryOperator, _ left: Expression, _ right: Expression
   ) throws -> VectorExpression {
     if let quantified = try quantified(operation, left, right) { return quantified }
-    if [.less, .lessOrEqual, .equal, .greater, .greaterOrEqual, .notEqual].contains(operation) {
+    if operation.kernel.isComparison {
       return try comparison(operation, bindKeepingKind(left), bindKeepingKind(right))
     }
     let (first, second) = (try bind(left), try bind(right))
@@ -215,14 +211,9 @@ struct ExpressionBinder {
       if let whole = exactArithmetic(operation, first, second), !isMoment { return whole }
       let result = try arithmetic(operation, isMoment ? moment(first) : first, isLength ? moment(second) : second)
       return exact(result, of: [first, second])
-    case .bitAnd:
-      return .integers([first.converted(to: .bigint, clock), second.converted(to: .bigint, clock)], .bigint) {
-        $0[0] & $0[1]
-      }
-    case .bitOr:
-      return .integers([first.converted(to: .bigint, clock), second.converted(to: .bigint, clock)], .bigint) {
-        $0[0] | $0[1]
-      }
+    case .bitAnd, .bitOr:
+      let operands = [first, second].map { $0.converted(to: .bigint, clock) }
+      return .arithmetic(operation.kernel, operands[0], operands[1], .bigint)
     default: throw KernelError.unsupported("there is no operator `\(operation.rawValue)` for time-series tables")
     }
   }
@@ -239,14 +230,6 @@ struct ExpressionBinder {
     }
   }
 
-  private func bindBetween(
-    _ value: VectorExpression, _ low: VectorExpression, _ high: VectorExpression
-  ) throws -> VectorExpression {
-    try .sharing([value, low, high]) {
-      joined([try comparison(.greaterOrEqual, $0[0], $0[1]), try comparison(.lessOrEqual, $0[0], $0[2])], by: .and)
-    }
-  }
-
   // MARK: Words between operands
 
   private func bindInfix(_ left: Expression, _ function: String, _ right: Expression) throws -> VectorExpression {
@@ -256,15 +239,11 @@ struct ExpressionBinder {
       if listed.count == 1, listed[0].isQuery { return try isMember(bind(left), ofQuery: listed[0]) }
       return try isMember(try bindKeepingKind(left), of: try listed.flatMap { try members($0) })
     case "like", "match", "nmatch", "regexp":
-      guard case .text(let pattern) = try bind(right).scalar(now: 0) else {
-        throw KernelError.type("`\(function)` takes a text as pattern")
-      }
+      let pattern = try bind(right).constantText("`\(function)` takes a text as pattern")
       let texts = try bindKeepingKind(left).onlyStrings.converted(to: .text, clock)
       return try function == "like" ? .like(texts, pattern) : .matches(texts, pattern, isNegated: function == "nmatch")
     case "contains":
-      guard case .text(let member) = try bind(right).scalar(now: 0) else {
-        throw KernelError.type("`contains` takes the name of a member as text")
-      }
+      let member = try bind(right).constantText("`contains` takes the name of a member as text")
       return .hasJSONMember(member, try bind(left).converted(to: .text, clock))
     default: throw KernelError.unsupported("there is no operator `\(function)` for time-series tables")
     }
@@ -278,8 +257,7 @@ struct ExpressionBinder {
         cases.otherwise.map { try bind($0) } ?? .constant(.null, .bigint)
       ]
     try requireNoTicks(between: results.filter { !$0.isNull }.map(\.type))
-    let type = SeriesFunctions.commonType(results)
-    let values = results.map { $0.converted(to: type, clock) }
+    let values = SeriesFunctions.unified(results, clock)
     guard let subject else { return .choice(tests.map(condition), values) }
     return try .sharing([subject] + tests + values) { operands in
       let conditions = try tests.indices.map { try comparison(.equal, operands[0], operands[$0 + 1]) }
@@ -301,7 +279,7 @@ struct ExpressionBinder {
     if name == "timetruncate", (2...3).contains(written.count), let unit = try? TickSpan(written[1], clock.precision),
       unit.isCalendar
     {
-      return try SeriesFunctions.truncated(
+      return try ValueFunction.truncated(
         try bind(written[0]), toMonths: unit, usesZone: try written.dropFirst(2).first.map(bind), clock)
     }
     let bound = try arguments.enumerated().map { index, argument in
@@ -331,10 +309,6 @@ struct ExpressionBinder {
   private func unit(_ expression: Expression) throws -> VectorExpression {
     if case .constant(.null) = expression.kind { return .constant(.null, .bigint) }
     return .constant(.integer(try TickSpan.unit(expression, clock.precision)), .bigint)
-  }
-
-  private func cast(_ operand: VectorExpression, to type: DataType) -> VectorExpression {
-    SeriesFunctions.cast(operand, to: type, clock)
   }
 }
 

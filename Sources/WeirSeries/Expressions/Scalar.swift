@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirSyntax
 import WeirTables
 
@@ -11,6 +12,17 @@ enum Scalar: Sendable, Hashable {
   case text(String)
 
   var isNull: Bool { if case .null = self { true } else { false } }
+  /// The string; nil for any other value.
+  var letters: String? { if case .text(let text) = self { text } else { nil } }
+
+  /// A decimal or an integer; nil for any other value.
+  var exactNumber: DecimalValue? {
+    switch self {
+    case .decimal(let number): number
+    case .integer(let number): DecimalValue(units: Int128(number), scale: 0)
+    default: nil
+    }
+  }
 
   /// Strings are equal when their bytes are.
   static func == (left: Scalar, right: Scalar) -> Bool {
@@ -26,11 +38,8 @@ enum Scalar: Sendable, Hashable {
 
   /// The element of a vector whose values are computed with.
   init(_ values: Vector, at row: Int) {
-    guard !values.isNull(at: row) else {
-      self = .null
-      return
-    }
     switch values.storage {
+    case _ where values.isNull(at: row): self = .null
     case .int64: self = .integer(values.pointer(Int64.self)[row])
     case .double: self = .real(values.pointer(Double.self)[row])
     case .wide: self = .decimal(DecimalValue(units: DecimalElements.unscaled(values, row) ?? 0, scale: values.scale))
@@ -45,7 +54,7 @@ enum Scalar: Sendable, Hashable {
     case .integer(let value): Double(value)
     case .real(let value): value
     case .decimal(let value): value.number
-    case .text(let text): TextNumber.leading(text)
+    case .text(let text): text.withBytes(TextNumber.leading)
     }
   }
 
@@ -70,14 +79,10 @@ enum Scalar: Sendable, Hashable {
 
   /// As a decimal; nil for null.
   private func decimal(_ scale: Int) -> DecimalValue? {
-    switch self {
-    case .null: nil
-    case .integer(let value): DecimalValue(units: Int128(value), scale: 0).rescaled(to: scale)
-    case .decimal(let value): value.rescaled(to: scale)
-    case .real(let value): DecimalValue(NumberText.shortest(value), scale: scale)
-    case .text(let text):
-      DecimalValue(text, scale: scale) ?? DecimalValue(NumberText.shortest(TextNumber.leading(text)), scale: scale)
+    if let exact = exactNumber?.rescaled(to: scale) ?? letters.flatMap({ DecimalValue($0, scale: scale) }) {
+      return exact
     }
+    return number.flatMap { DecimalValue(NumberText.shortest($0), scale: scale) }
   }
 }
 
@@ -102,8 +107,7 @@ extension Vector {
 
   /// `count` times one value, in the form in which values are computed with.
   static func repeating(_ scalar: Scalar, _ form: ValueForm, count: Int) throws -> Vector {
-    let one = try form.stored.empty(capacity: 1)
-    try one.append(scalar: scalar)
+    let one = try of(CollectionOfOne(scalar), form)
     return count == 1 ? one : try one.repeatedRuns([0, count])
   }
 
@@ -118,52 +122,27 @@ extension Vector {
 /// Numbers in texts.
 enum TextNumber {
   /// The number that a text is, blanks around it aside; nil for any other text.
-  static func exact(_ text: String) -> Double? {
-    if let whole = Int64(written: text) { return Double(whole) }
-    let trimmed = String(text.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
+  static func exact(_ text: TextBytes) -> Double? {
+    if text.prefix(3).contains(where: { $0 | 32 == UInt8(ascii: "x") || $0 | 32 == UInt8(ascii: "b") }),
+      text.prefix(2).contains(48), let whole = Int64(written: text.string)
+    {
+      return Double(whole)
+    }
+    let trimmed = TextEdit.trimmed(text, left: true, right: true, onlySpaces: true)
     // `inf` and `nan` are no numbers here.
-    guard trimmed.last.map({ $0.isNumber || $0 == "." }) == true else { return nil }
-    return Double(trimmed)
+    return trimmed.last ?? .max <= UInt8(ascii: "9") ? NumberScan.slowDouble(trimmed) : nil
   }
 
-  /// The number that a text begins with; 0 when it begins with none.
-  static func leading(_ text: String) -> Double {
-    let trimmed = text.drop { $0 == " " }
-    var best = 0.0
-    var length = 0
-    for end in numberEnds(trimmed) where end > length {
-      guard let value = Double(trimmed.prefix(end)) else { continue }
-      (best, length) = (value, end)
-    }
-    return best
-  }
-
-  /// Where a number at the start may end: behind its digits, behind its fraction, behind its exponent.
-  private static func numberEnds(_ text: Substring) -> [Int] {
-    let letters = Array(text.utf8.prefix(64))
-    var ends: [Int] = []
-    var index = letters.first == 43 || letters.first == 45 ? 1 : 0
-    func skipDigits() { while index < letters.count, letters[index] &- 48 <= 9 { index += 1 } }
-    skipDigits()
-    ends.append(index)
-    if index < letters.count, letters[index] == 46 {
-      index += 1
-      skipDigits()
-      ends.append(index)
-    }
-    if index + 1 < letters.count, letters[index] | 32 == 101 {
-      index += letters[index + 1] == 43 || letters[index + 1] == 45 ? 2 : 1
-      skipDigits()
-      ends.append(index)
-    }
-    return ends
+  /// The longest decimal number that a text begins with; 0 when it begins with none.
+  static func leading(_ text: TextBytes) -> Double {
+    let trimmed = TextEdit.trimmed(text, left: true, right: false, onlySpaces: true)
+    let letters = trimmed.prefix(64).prefix { $0 &- 43 <= 14 || $0 | 32 == UInt8(ascii: "e") }
+    return letters.indices.reversed().lazy.compactMap { NumberScan.slowDouble(trimmed.bytes(0..<$0 + 1)) }.first ?? 0
   }
 
   /// A real cut towards zero; the nearest end of the range for what a BIGINT cannot hold.
   static func whole(_ value: Double) -> Int64 {
     if value.isNaN { return 0 }
-    if value >= 9.2233720368547748e18 { return .max }
-    if value <= -9.2233720368547748e18 { return -.max }
-    return Int64(value)
+    return value.magnitude < 0x1p63 ? Int64(value) : value < 0 ? -.max : .max
   }
 }

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirTables
 
 extension SeriesFunctions {
@@ -14,58 +15,38 @@ extension SeriesFunctions {
     }
     switch type.form {
     case .integer:
-      guard case .integer(let bytes, let isSigned) = type.kind, bytes < 8, operand.type.form != .boolean else {
-        return converted
-      }
-      return .integers([converted], type) { truncated($0[0], bytes, isSigned) }
+      guard case .integer(let bytes, let isSigned) = type.kind, bytes < 8 else { return converted }
+      let (unused, mask) = (Int64(64 - 8 * bytes), isSigned ? -1 : Int64(1) << (8 * bytes) - 1)
+      return .integers([converted], type) { (($0[0] &<< unused) &>> unused) & mask }
     case .text:
       let texts: VectorExpression =
         operand.type.form == .boolean ? .texts([operand]) { $1 += ($0[0] == 0 ? "false" : "true").utf8 } : converted
       guard type.length < DataType.lengthMax else { return texts }
       return .texts([texts], type) { $1 += type.cut($0.text(0)) }
     case .time where operand.type.form == .text:
-      return .scalars([operand], type) { values in
-        guard case .text(let text) = values[0] else { return .null }
-        // A text that is neither a time nor a number counts as 0.
-        return .integer(clock.ticks(ofMoment: text) ?? TextNumber.whole(Double(text) ?? 0))
+      // A text that is neither a time nor a number counts as 0.
+      return .integers([operand], type) { row in
+        clock.ticks(ofMoment: row.text(0)) ?? TextNumber.whole(NumberScan.slowDouble(row.text(0)) ?? 0)
       }
     default: return converted
     }
   }
 
   /// Numbers that a column of the type can hold; null for the others.
-  private static func fitted(
-    _ operand: VectorExpression, to type: DataType, _ clock: SeriesClock
-  ) -> VectorExpression {
+  private static func fitted(_ operand: VectorExpression, to type: DataType, _ clock: SeriesClock) -> VectorExpression {
     // A number beyond all integers would become the largest of them.
     let isWide = type.form == .integer && operand.type.form.stored.element != .long
-    let source =
-      isWide
-      ? VectorExpression.scalars([operand], operand.type) { ($0[0].number ?? 0).magnitude < 0x1p63 ? $0[0] : .null }
-      : operand
+    let source: VectorExpression =
+      isWide ? .scalars([operand], operand.type) { ($0[0].number ?? 0).magnitude < 0x1p63 ? $0[0] : .null } : operand
     let converted = source.converted(to: type, clock)
     if type.form == .integer { return .integers([converted], type) { type.holds($0[0]) ? $0[0] : .null } }
-    return type.kind == .float ? .real(converted, type) { Float($0).isFinite ? $0 : .null } : converted
-  }
-
-  private static func truncated(_ value: Int64, _ bytes: Int, _ isSigned: Bool) -> Int64 {
-    switch (bytes, isSigned) {
-    case (1, true): Int64(Int8(truncatingIfNeeded: value))
-    case (1, false): Int64(UInt8(truncatingIfNeeded: value))
-    case (2, true): Int64(Int16(truncatingIfNeeded: value))
-    case (2, false): Int64(UInt16(truncatingIfNeeded: value))
-    case (4, true): Int64(Int32(truncatingIfNeeded: value))
-    default: Int64(UInt32(truncatingIfNeeded: value))
-    }
+    return type.kind == .float ? converted.mappedReals { Float($0).isFinite ? $0 : .null } : converted
   }
 }
 
 extension DataType {
   /// As much of a text as the type holds: bytes of a VARCHAR, letters of an NCHAR.
-  func cut(_ text: String) -> String {
-    var text = text
-    return text.withUTF8 { String(decoding: cut($0), as: UTF8.self) }
-  }
+  func cut(_ text: String) -> String { text.withBytes { cut($0).string } }
 
   fileprivate func cut(_ text: TextBytes) -> TextBytes {
     var end = kind == .nchar ? text.offset(afterLetters: length) : min(length, text.count)

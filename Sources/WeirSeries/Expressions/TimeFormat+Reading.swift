@@ -1,122 +1,91 @@
 import WeirTables
 
 extension TimeFormat {
-  /// Reads a text in the format. What the text does not say is that of 1970-01-01 00:00:00; blanks do not count.
-  /// - Returns: ticks.
-  /// - Throws: `.value` for a text of another form.
-  func ticks(_ text: String, _ clock: SeriesClock) throws -> Int64 {
-    var reading = Reading(rest: text[...])
-    for part in parts {
-      let isRead =
-        switch part {
-        case .letter(let letter): reading.skip(letter)
-        case .field(let field, _): reading.take(field)
-        }
-      guard isRead else { throw KernelError.value("`\(text)` is not written as the format of `to_timestamp` says") }
+  /// Reads a string in the format. Missing fields are those of 1970-01-01 00:00:00; blanks do not count.
+  /// - Throws: `.value` for a string of another form.
+  func ticks(_ text: TextBytes, _ clock: SeriesClock) throws -> Int64 {
+    var reading = Reading(rest: text)
+    for part in parts where !reading.take(part, names) {
+      throw KernelError.value("`\(text.string)` is not written as the format of `to_timestamp` says")
     }
-    guard let ticks = reading.ticks(clock) else { throw KernelError.value("`\(text)` is no moment") }
+    guard let ticks = reading.ticks(clock) else { throw KernelError.value("`\(text.string)` is no moment") }
     return ticks
   }
 
-  /// What has been read of a text.
   private struct Reading {
-    var rest: Substring
-    private var (year, month, day) = (1970, 1, 1)
-    private var dayOfYear: Int?
-    private var (hour, minute, second, nanosecond) = (0, 0, 0, 0)
-    private var isAfternoon: Bool?
-    private var hasHalfDays = false
-    /// Seconds ahead of UTC.
-    private var offset: Int64?
+    var rest: TextBytes
+    /// The fields that were read, by their raw values; `Int.min` for the others.
+    var values = SIMD16<Int>(repeating: .min)
 
-    init(rest: Substring) { self.rest = rest }
-
-    private mutating func skipBlanks() { rest = rest.drop(while: \.isWhitespace) }
-
-    /// A letter of the format that the text does not have is left out.
-    mutating func skip(_ letter: Character) -> Bool {
-      skipBlanks()
-      if rest.first == letter { rest.removeFirst() }
-      return true
+    subscript(field: Field) -> Int? {
+      get { values[field.rawValue] == .min ? nil : values[field.rawValue] }
+      set { values[field.rawValue] = newValue ?? .min }
     }
 
-    mutating func take(_ field: Field) -> Bool {
-      skipBlanks()
-      switch field {
-      case .dayHalf(let hasDots):
-        guard let half = take(oneOf: hasDots ? ["a.m.", "p.m."] : ["am", "pm"]) else { return false }
-        isAfternoon = half == 1
-      case .year(let digits):
-        guard let (value, length) = takeNumber(digits) else { return false }
-        year = length > 2 ? (value < 1000 ? value + 2000 : value) : value + (value < 70 ? 2000 : 1900)
-      case .monthName(let isShort):
-        guard let place = take(oneOf: isShort ? months.map { String($0.prefix(3)) } : months) else { return false }
-        month = place + 1
-      case .weekdayName(let isShort):
-        return take(oneOf: isShort ? weekdays.map { String($0.prefix(3)) } : weekdays) != nil
-      case .fraction(let digits):
-        guard let (value, length) = takeNumber(digits) else { return false }
-        nanosecond += (length..<9).reduce(value) { scaled, _ in scaled * 10 }
-      case .zone:
-        let length = rest.dropFirst().prefix { $0.isNumber || $0 == ":" }.count + 1
-        var zone = String(rest.prefix(length))
-        if zone.first?.isNumber == true { zone = "+" + zone }
-        // `+8`
-        if zone.count == 2 { zone.insert("0", at: zone.index(after: zone.startIndex)) }
-        guard let seconds = SeriesClock.offsetSeconds(zone) else { return false }
-        offset = seconds
-        rest = rest.dropFirst(length)
-      case .dayOfWeek: return takeNumber(1) != nil
-      case .dayOfYear:
-        guard let (value, _) = takeNumber(3) else { return false }
-        dayOfYear = value
-      case .month, .day, .hour24, .hour12, .minute, .second:
-        guard let (value, _) = takeNumber(2) else { return false }
-        set(field, to: value)
+    mutating func take(_ part: Part, _ names: [[UInt8]]) -> Bool {
+      skip(rest.firstIndex(where: { $0 != 32 && $0 &- 9 > 4 }) ?? rest.count)
+      switch part {
+      // A letter of the format that the string does not have is left out.
+      case .byte(let byte): take(byte)
+      case .name(let field, let own):
+        guard let index = own.first(where: { take(name: names[$0]) }) else { return false }
+        self[field] = index - own.lowerBound + 1
+      case .number(.zone, _):
+        self[.zone] = takeZone()
+        return self[.zone] != nil
+      case .number(let field, let digits):
+        guard case (var value, let length)? = takeNumber(digits) else { return false }
+        if field == .year, value < 1000 { value += length > 2 || value < 70 ? 2000 : 1900 }
+        if field == .fraction { value = (length..<9).reduce(value) { scaled, _ in scaled * 10 } + (self[field] ?? 0) }
+        self[field] = value
       }
       return true
     }
 
-    private mutating func set(_ field: Field, to value: Int) {
-      switch field {
-      case .month: month = value
-      case .day: day = value
-      case .minute: minute = value
-      case .second: second = value
-      default: (hour, hasHalfDays) = (value, field == .hour12)
-      }
+    private mutating func skip(_ count: Int) { rest = rest.bytes(count..<rest.count) }
+
+    @discardableResult
+    private mutating func take(_ byte: UInt8) -> Bool {
+      guard rest.first == byte else { return false }
+      skip(1)
+      return true
+    }
+
+    private mutating func take(name: [UInt8]) -> Bool {
+      let letters = name.prefix { $0 != 32 }
+      guard rest.starts(with: letters, by: { $0 | 32 == $1 | 32 }) else { return false }
+      skip(letters.count)
+      return true
     }
 
     private mutating func takeNumber(_ digits: Int) -> (value: Int, length: Int)? {
-      let written = rest.prefix(digits).prefix { $0.isASCII && $0.isNumber }
-      guard let value = Int(written) else { return nil }
-      rest = rest.dropFirst(written.count)
-      return (value, written.count)
+      let written = rest.prefix(digits).prefix { $0 &- 48 <= 9 }
+      skip(written.count)
+      return written.isEmpty ? nil : (written.reduce(0) { $0 * 10 + Int($1 - 48) }, written.count)
     }
 
-    private mutating func take(oneOf names: [String]) -> Int? {
-      guard let place = names.firstIndex(where: { rest.lowercased().hasPrefix($0) }) else { return nil }
-      rest = rest.dropFirst(names[place].count)
-      return place
+    /// `Z`, `8`, `+08` or `-03:30` as seconds ahead of UTC.
+    private mutating func takeZone() -> Int? {
+      if take(UInt8(ascii: "Z")) || take(UInt8(ascii: "z")) { return 0 }
+      let sign = take(UInt8(ascii: "+")) || !take(UInt8(ascii: "-")) ? 1 : -1
+      guard let hours = takeNumber(2)?.value else { return nil }
+      take(UInt8(ascii: ":"))
+      let minutes = takeNumber(2)?.value ?? 0
+      return hours < 24 && minutes < 60 ? sign * (hours * 3600 + minutes * 60) : nil
     }
 
     /// Nil for a date or time that there is not.
     func ticks(_ clock: SeriesClock) -> Int64? {
-      guard (1...12).contains(month), (1...31).contains(day), minute < 60, second < 60, hour < 24 else { return nil }
-      var date = CivilDate(year: year, month: month, day: day).daysSinceEpoch
-      guard CivilDate(daysSinceEpoch: date).day == day else { return nil }
-      if let dayOfYear { date = CivilDate(year: year, month: 1, day: 1).daysSinceEpoch + dayOfYear - 1 }
-      var hour = hour
-      if let isAfternoon {
-        guard (1...12).contains(hour) else { return nil }
-        hour = hour % 12 + (isAfternoon ? 12 : 0)
-      } else if hasHalfDays, hour == 12 {
-        hour = 0
+      let date = CivilDate(year: self[.year] ?? 1970, month: self[.month] ?? 1, day: self[.day] ?? 1)
+      var (hour, minute, second) = (self[.hour12] ?? self[.hour24] ?? 0, self[.minute] ?? 0, self[.second] ?? 0)
+      guard date.isValid, minute < 60, second < 60, (self[.half] == nil ? 0...23 : 1...12).contains(hour) else {
+        return nil
       }
-      let local = Int64(date) * 86_400 + Int64(hour * 3600 + minute * 60 + second)
-      let seconds = offset.map { local - $0 } ?? clock.zone.utcSeconds(ofLocal: local)
-      let (whole, isOver) = seconds.multipliedReportingOverflow(by: clock.precision.ticksPerSecond)
-      return isOver ? nil : whole + Int64(nanosecond) / clock.precision.nanosecondsPerTick
+      if hour == 12, self[.half] != nil || self[.hour12] != nil { hour = 0 }
+      if self[.half] == 2 { hour += 12 }
+      let day = self[.dayOfYear].map { CivilDate(year: date.year, month: 1, day: 1).daysSinceEpoch + $0 - 1 }
+      let local = (day ?? date.daysSinceEpoch) * 86_400 + hour * 3600 + minute * 60 + second
+      return clock.ticks(ofLocal: Int64(local), Int64(self[.fraction] ?? 0), offset: self[.zone].map { Int64($0) })
     }
   }
 }

@@ -2,119 +2,109 @@ import WeirTables
 
 /// A pattern of `to_char` and `to_timestamp`, such as `yyyy-mm-dd hh24:mi:ss`.
 struct TimeFormat {
-  enum Field: Hashable {
-    /// `am`, `pm`; with dots `a.m.`.
-    case dayHalf(hasDots: Bool)
-    case year(digits: Int)
-    case month, day, dayOfYear, dayOfWeek, hour24, hour12, minute, second
-    /// The full name is filled with blanks up to the longest one.
-    case monthName(isShort: Bool)
-    case weekdayName(isShort: Bool)
-    case fraction(digits: Int)
-    /// `+08`; with minutes `+08:00`.
-    case zone(hasMinutes: Bool)
+  /// Fields with names count from 1: weekdays from Sunday, and the halves of a day from the morning.
+  enum Field: Int {
+    case year, month, day, dayOfYear, weekday, half, hour24, hour12, minute, second, fraction, zone
   }
 
   enum Part {
-    case letter(Character)
-    /// `capitals` is the number of them at the start of a name.
-    case field(Field, capitals: Int)
+    case byte(UInt8)
+    case number(Field, digits: Int)
+    /// The range is one of `names`.
+    case name(Field, Range<Int>)
   }
 
-  let parts: [Part]
+  private(set) var parts: [Part] = []
+  private(set) var names: [[UInt8]] = []
 
-  /// Between double quotes and behind a backslash letters stand for themselves.
+  /// Between double quotes and after a backslash letters stand for themselves.
   init(_ pattern: String) {
-    var parts: [Part] = []
-    var rest = pattern[...]
-    var isQuoted = false
+    var (rest, isQuoted) = (pattern[...], false)
     while let letter = rest.first {
-      if letter == "\\", rest.count > 1 {
-        rest.removeFirst()
-        parts.append(.letter(rest.removeFirst()))
-      } else if letter == "\"" {
+      if letter == "\"" {
         rest.removeFirst()
         isQuoted.toggle()
-      } else if !isQuoted, let (spelling, field) = TimeFormat.field(at: rest) {
-        let capitals = spelling == spelling.uppercased() ? Int.max : spelling == spelling.lowercased() ? 0 : 1
-        parts.append(.field(field, capitals: capitals))
-        rest = rest.dropFirst(spelling.count)
-      } else {
-        parts.append(.letter(rest.removeFirst()))
+      } else if isQuoted || !takeField(from: &rest) {
+        if letter == "\\", rest.count > 1 { rest.removeFirst() }
+        parts += rest.removeFirst().utf8.map(Part.byte)
       }
     }
-    self.parts = parts
   }
 
-  /// The longest field that a pattern begins with.
-  private static func field(at text: Substring) -> (Substring, Field)? {
-    for length in stride(from: min(5, text.count), to: 0, by: -1) {
-      let spelling = text.prefix(length)
-      guard let field = fields[spelling.lowercased()] else { continue }
-      // `Month` and `mon` differ in what they give; of numbers only `DD` and `dd` are fields.
-      let isPlain = spelling == spelling.lowercased() || spelling == spelling.uppercased()
-      if isPlain || (field.isName && spelling == spelling.lowercased().capitalizedFirst) { return (spelling, field) }
+  /// Adds the longest field that a pattern begins with. Names get the capitals of their field: `mon`, `MON` or `Mon`.
+  private mutating func takeField(from rest: inout Substring) -> Bool {
+    let styles: [(String) -> String] = [{ $0 }, { $0.uppercased() }, { $0.prefix(1).uppercased() + $0.dropFirst() }]
+    for length in (1...5).reversed() {
+      let word = rest.prefix(length).lowercased()
+      guard let style = styles.firstIndex(where: { $0(word) == rest.prefix(length) }) else { continue }
+      if let (field, digits) = Self.numbers[word], style < 2 {
+        parts.append(.number(field, digits: digits))
+      } else if let (field, own) = Self.words[word], style < 2 || field != .half {
+        parts.append(.name(field, names.count..<names.count + own.count))
+        names += own.map { Array(styles[style]($0).utf8) }
+      } else {
+        continue
+      }
+      rest = rest.dropFirst(length)
+      return true
     }
-    return nil
+    return false
   }
 
-  private static let fields: [String: Field] = [
-    "am": .dayHalf(hasDots: false), "pm": .dayHalf(hasDots: false), "a.m.": .dayHalf(hasDots: true),
-    "p.m.": .dayHalf(hasDots: true), "yyyy": .year(digits: 4), "yyy": .year(digits: 3), "yy": .year(digits: 2),
-    "y": .year(digits: 1), "month": .monthName(isShort: false), "mon": .monthName(isShort: true), "mm": .month,
-    "dd": .day, "day": .weekdayName(isShort: false), "dy": .weekdayName(isShort: true), "ddd": .dayOfYear,
-    "d": .dayOfWeek, "hh24": .hour24, "hh12": .hour12, "hh": .hour12, "mi": .minute, "ss": .second,
-    "ms": .fraction(digits: 3), "us": .fraction(digits: 6), "ns": .fraction(digits: 9), "tzh": .zone(hasMinutes: false),
-    "tz": .zone(hasMinutes: true),
+  private static let numbers: [String: (Field, digits: Int)] = [
+    "yyyy": (.year, 4), "yyy": (.year, 3), "yy": (.year, 2), "y": (.year, 1), "mm": (.month, 2), "dd": (.day, 2),
+    "ddd": (.dayOfYear, 3), "d": (.weekday, 1), "hh24": (.hour24, 2), "hh12": (.hour12, 2), "hh": (.hour12, 2),
+    "mi": (.minute, 2), "ss": (.second, 2), "ms": (.fraction, 3), "us": (.fraction, 6), "ns": (.fraction, 9),
+    "tzh": (.zone, 2), "tz": (.zone, 4),
   ]
 
-  static let months = [
-    "january", "february", "march", "april", "may", "june", "july", "august", "september", "october", "november",
-    "december",
+  private static let words: [String: (Field, names: [String])] = [
+    "am": (.half, ["am", "pm"]), "pm": (.half, ["am", "pm"]), "a.m.": (.half, ["a.m.", "p.m."]),
+    "p.m.": (.half, ["a.m.", "p.m."]), "month": (.month, fitted(months, 9)), "mon": (.month, fitted(months, 3)),
+    "day": (.weekday, fitted(weekdays, 9)), "dy": (.weekday, fitted(weekdays, 3)),
   ]
-  static let weekdays = ["sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"]
-  private static let nameLengthMax = 9
+  private static let months = "january february march april may june july august september october november december"
+  private static let weekdays = "sunday monday tuesday wednesday thursday friday saturday"
 
-  // MARK: Writing
+  /// Each word, cut or filled with blanks to a length.
+  private static func fitted(_ words: String, _ length: Int) -> [String] {
+    words.split(separator: " ").map { String(($0 + String(repeating: " ", count: length)).prefix(length)) }
+  }
 
-  /// Appends a moment as the clocks of a zone show it.
+  /// Appends a timestamp as the clocks of a zone show it.
   /// - Parameter offset: ticks that the clocks are ahead of UTC.
   func write(_ ticks: Int64, offset: Int64, _ precision: TimePrecision, to text: inout [UInt8]) {
-    let day = TemporalConversion.floorDivide(ticks &+ offset, precision.ticksPerDay)
-    let (date, rest) = (CivilDate(daysSinceEpoch: Int(day)), ticks &+ offset &- day &* precision.ticksPerDay)
-    let second = Int(rest / precision.ticksPerSecond)
-    // 0 for Sunday.
-    let (hour, weekday) = (second / 3600, Int(TemporalConversion.floorModulo(day + 4, 7)))
+    let day = Int(TemporalConversion.floorDivide(ticks &+ offset, precision.ticksPerDay))
+    let date = CivilDate(daysSinceEpoch: day)
+    let time = Int((ticks &+ offset &- Int64(day) &* precision.ticksPerDay) * precision.nanosecondsPerTick)
+    let second = time / 1_000_000_000
+    func value(_ field: Field, digits: Int) -> Int {
+      switch field {
+      case .year: digits == 4 ? date.year : abs(date.year) % (digits == 3 ? 1000 : digits == 2 ? 100 : 10)
+      case .month: date.month
+      case .day: date.day
+      case .dayOfYear: day - CivilDate(year: date.year, month: 1, day: 1).daysSinceEpoch + 1
+      case .weekday: (day % 7 + 11) % 7 + 1
+      case .half: second / 43_200 + 1
+      case .hour24: second / 3600
+      case .hour12: (second / 3600 + 11) % 12 + 1
+      case .minute: second / 60 % 60
+      case .second: second % 60
+      case .fraction: time % 1_000_000_000 / (digits == 3 ? 1_000_000 : digits == 6 ? 1000 : 1)
+      case .zone: Int(abs(offset) / precision.ticksPerSecond / 60)
+      }
+    }
     for part in parts {
       switch part {
-      case .letter(let letter): text += letter.utf8
-      case .field(.dayHalf(let hasDots), let capitals):
-        text.append(hour < 12 ? (hasDots ? "a.m." : "am") : (hasDots ? "p.m." : "pm"), capitals: capitals)
-      case .field(.year(4), _): text.append(date.year, digits: 4)
-      case .field(.year(let digits), _): text.append(abs(date.year) % [1, 10, 100, 1000][digits], digits: digits)
-      case .field(.month, _): text.append(date.month, digits: 2)
-      case .field(.day, _): text.append(date.day, digits: 2)
-      case .field(.dayOfYear, _):
-        text.append(Int(day) - CivilDate(year: date.year, month: 1, day: 1).daysSinceEpoch + 1, digits: 3)
-      case .field(.dayOfWeek, _): text.append(weekday + 1, digits: 1)
-      case .field(.monthName(let isShort), let capitals):
-        text.append(Self.months[date.month - 1], capitals: capitals, length: isShort ? 3 : Self.nameLengthMax)
-      case .field(.weekdayName(let isShort), let capitals):
-        text.append(Self.weekdays[weekday], capitals: capitals, length: isShort ? 3 : Self.nameLengthMax)
-      case .field(.hour24, _): text.append(hour, digits: 2)
-      case .field(.hour12, _): text.append((hour + 11) % 12 + 1, digits: 2)
-      case .field(.minute, _): text.append(second / 60 % 60, digits: 2)
-      case .field(.second, _): text.append(second % 60, digits: 2)
-      case .field(.fraction(let digits), _):
-        text.append(Int(rest % precision.ticksPerSecond * precision.nanosecondsPerTick), digits: 9)
-        text.removeLast(9 - digits)
-      case .field(.zone(let hasMinutes), _):
-        let minutes = Int(abs(offset) / precision.ticksPerSecond / 60)
+      case .byte(let byte): text.append(byte)
+      case .name(let field, let own): text += names[own.lowerBound + value(field, digits: 0) - 1]
+      case .number(.zone, let digits):
         text.append(UInt8(ascii: offset < 0 ? "-" : "+"))
-        text.append(minutes / 60, digits: 2)
-        guard hasMinutes else { continue }
+        text.append(value(.zone, digits: 0) / 60, digits: 2)
+        guard digits == 4 else { continue }
         text.append(UInt8(ascii: ":"))
-        text.append(minutes % 60, digits: 2)
+        text.append(value(.zone, digits: 0) % 60, digits: 2)
+      case .number(let field, let digits): text.append(value(field, digits: digits), digits: digits)
       }
     }
   }
@@ -124,29 +114,8 @@ extension [UInt8] {
   /// Appends a number with zeros before it, so that it has as many digits.
   fileprivate mutating func append(_ number: Int, digits: Int) {
     if number < 0 { append(UInt8(ascii: "-")) }
-    if digits > 1 || number.magnitude > 9 { append(abs(number / 10), digits: digits - 1) }
+    if digits > 2 || number.magnitude > 99 { append(abs(number / 100), digits: digits - 2) }
+    if digits > 1 || number.magnitude > 9 { append(48 + UInt8(number.magnitude / 10 % 10)) }
     append(48 + UInt8(number.magnitude % 10))
   }
-
-  /// Appends a name in small letters, cut or filled with blanks to a length.
-  fileprivate mutating func append(_ name: String, capitals: Int, length: Int? = nil) {
-    let length = length ?? name.utf8.count
-    for (index, byte) in name.utf8.prefix(length).enumerated() {
-      append(index < capitals && byte >= 97 ? byte - 32 : byte)
-    }
-    self += repeatElement(32, count: Swift.max(0, length - name.utf8.count))
-  }
-}
-
-extension TimeFormat.Field {
-  fileprivate var isName: Bool {
-    switch self {
-    case .monthName, .weekdayName: true
-    default: false
-    }
-  }
-}
-
-extension String {
-  fileprivate var capitalizedFirst: String { prefix(1).uppercased() + dropFirst() }
 }

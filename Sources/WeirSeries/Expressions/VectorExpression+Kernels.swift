@@ -1,35 +1,25 @@
-import CKernels
 import WeirHost
 import WeirTables
 
 // Operations that the kernels of the engine compute. Those take null for the least value, so the rule of this dialect
 // is applied as a mask.
 extension VectorExpression {
-  /// Arithmetic of two DOUBLE operands.
-  static func arithmetic(
-    _ operation: BinaryOperation, _ left: VectorExpression, _ right: VectorExpression
-  ) -> VectorExpression {
-    VectorExpression(.double, isConstant: left.isConstant && right.isConstant) {
-      try applying(operation, left, right, $0).result
-    }
+  /// Arithmetic of two operands that are stored as the result is.
+  static func arithmetic(_ operation: BinaryOperation, _ left: Self, _ right: Self, _ type: DataType) -> Self {
+    VectorExpression(type, of: [left, right]) { try applying(operation, left, right, $0) }
   }
 
   /// A comparison of two operands of one form.
-  static func condition(
-    _ operation: BinaryOperation, _ left: VectorExpression, _ right: VectorExpression
-  ) -> VectorExpression {
-    .condition(of: [left, right]) { batch in
-      let (result, operands) = try applying(operation, left, right, batch)
-      return result.masked(by: operands)
-    }
+  static func condition(_ operation: BinaryOperation, _ left: Self, _ right: Self) -> VectorExpression {
+    .condition(of: [left, right]) { try applying(operation, left, right, $0) }
   }
 
   private static func applying(
-    _ operation: BinaryOperation, _ left: VectorExpression, _ right: VectorExpression, _ batch: RowBatch
-  ) throws -> (result: Vector, operands: [Vector]) {
+    _ operation: BinaryOperation, _ left: Self, _ right: Self, _ batch: RowBatch
+  ) throws -> Vector {
     let (first, second) = (try right.known == nil ? left.compact(batch) : left.values(batch), try right.compact(batch))
-    let result = try OperatorKernel.apply(operation, first.operand(in: batch), second.operand(in: batch))
-    return (result.elements, [first, second])
+    let result = try OperatorKernel.apply(operation, first.operand(in: batch), second.operand(in: batch)).elements
+    return operation.isComparison ? result.masked(by: [first, second]) : result
   }
 
   /// `x is null`, `x is not null`
@@ -65,7 +55,7 @@ extension VectorExpression {
       }
     }
     guard !conditions.isEmpty else { return results[0] }
-    return VectorExpression(results[0].type, isConstant: (conditions + results).allSatisfy(\.isConstant)) { batch in
+    return VectorExpression(results[0].type, of: conditions + results) { batch in
       let values = try results.map { try $0.compact(batch) }
       guard values[0].storage == .string else { return try chosen(values, batch) }
       // Strings are chosen by their rows, so that each is copied once.
@@ -79,9 +69,7 @@ extension VectorExpression {
   }
 
   /// An expression that names its operands several times, though each is computed once.
-  static func sharing(
-    _ operands: [VectorExpression], _ make: ([VectorExpression]) throws -> VectorExpression
-  ) rethrows -> VectorExpression {
+  static func sharing(_ operands: [Self], _ make: ([Self]) throws -> Self) rethrows -> VectorExpression {
     guard operands.contains(where: { $0.known == nil && $0.column == nil }) else { return try make(operands) }
     var shared: [VectorExpression] = []
     let inner = try make(
@@ -98,15 +86,13 @@ extension VectorExpression {
       RowBatch(try shared.map { try $0.values(batch) }, count: batch.count, now: batch.now)
     }
     if inner.type == .bool { return .condition(of: operands) { try inner.flags(try computed($0)) } }
-    return VectorExpression(inner.type, isConstant: operands.allSatisfy(\.isConstant)) {
-      try inner.values(try computed($0))
-    }
+    return VectorExpression(inner.type, of: operands) { try inner.values(try computed($0)) }
   }
 }
 
 extension Cell {
   /// The result of a kernel that got a vector.
-  fileprivate var elements: Vector {
+  var elements: Vector {
     guard let vector else { preconditionFailure("a kernel gives a vector for a vector") }
     return vector
   }
@@ -116,34 +102,10 @@ extension Vector {
   /// The result of `compact` as an operand of a kernel.
   fileprivate func operand(in batch: RowBatch) -> Cell { count == batch.count ? .vector(self) : cell(at: 0) }
 
-  /// `hasNull`, by a vector kernel where there is one.
-  var hasMissing: Bool {
-    switch storage {
-    case .int64: weir_range_of_integers(pointer(Int64.self), count).missing > 0
-    case .double: weir_range_of_doubles(pointer(Double.self), count).missing > 0
-    case .string: UnsafeBufferPointer(start: pointer(UInt64.self), count: count).contains(0)
-    default: hasNull
-    }
-  }
-
-  /// The rows of a BOOL vector that are true.
-  var trueRows: [Int] {
-    let (flags, rowCount) = (pointer(Int8.self), count)
-    defer { withExtendedLifetime(self) {} }
-    return [Int](unsafeUninitializedCapacity: rowCount) { rows, total in
-      var found = 0
-      for row in 0..<rowCount {
-        rows[found] = row
-        found &+= Int(flags[row] & 1)
-      }
-      total = found
-    }
-  }
-
   /// Makes these new flags null where an operand is. An operand with one element stands for all rows.
   fileprivate func masked(by operands: [Vector]) -> Vector {
     let flags = pointer(Int8.self)
-    for operand in operands where operand.hasMissing {
+    for operand in operands where operand.hasNull {
       for row in 0..<count where operand.isNull(at: min(row, operand.count - 1)) { flags[row] = .null }
     }
     return self

@@ -12,7 +12,7 @@ struct RowOperands {
   }
 
   private let columns: UnsafeBufferPointer<Column>
-  fileprivate let row: Int
+  private var row = 0
 
   var count: Int { columns.count }
   subscript(index: Int) -> Int64 { columns[index].words[row &* columns[index].step] }
@@ -25,10 +25,13 @@ struct RowOperands {
 
   fileprivate var hasNull: Bool { columns.indices.contains { self[$0] == columns[$0].null } }
 
+  fileprivate func at(_ row: Int) -> RowOperands { RowOperands(columns: columns, row: row) }
+
+  /// Computes the operands, and calls `body` with their first row.
   @inline(__always)
-  fileprivate static func forEach(
-    _ operands: [VectorExpression], _ batch: RowBatch, _ body: (RowOperands) throws -> Void
-  ) throws {
+  fileprivate static func with(
+    _ operands: [VectorExpression], _ batch: RowBatch, _ body: (Self) throws -> Vector
+  ) throws -> Vector {
     let vectors = try operands.map { try $0.compact(batch) }
     let columns = zip(operands, vectors).map { operand, values in
       Column(
@@ -36,13 +39,7 @@ struct RowOperands {
         arena: (values as? StringVector).map { Unmanaged.passUnretained($0.arena) })
     }
     defer { withExtendedLifetime(vectors) {} }
-    try columns.withUnsafeBufferPointer { columns in
-      for row in 0..<batch.count {
-        // A row with long strings takes up to a millisecond.
-        if row & 63 == 0 { try Interruption.check() }
-        try body(RowOperands(columns: columns, row: row))
-      }
-    }
+    return try columns.withUnsafeBufferPointer { try body(RowOperands(columns: $0)) }
   }
 
   /// The results of a function of a fixed width; null where an operand is null.
@@ -50,65 +47,54 @@ struct RowOperands {
   static func map<Element: VectorElement>(
     _ operands: [VectorExpression], _ batch: RowBatch, to type: ElementType, _ body: (RowOperands) throws -> Element
   ) throws -> Vector {
-    let result = try FixedVector(type, count: batch.count)
-    let target = result.raw.assumingMemoryBound(to: Element.self)
-    try forEach(operands, batch) { target[$0.row] = $0.hasNull ? .null : try body($0) }
-    return result
+    try with(operands, batch) { first in
+      let result = try FixedVector(type, count: batch.count)
+      let target = result.raw.assumingMemoryBound(to: Element.self)
+      for row in 0..<batch.count {
+        // A row with long strings takes up to a millisecond.
+        if row & 63 == 0 { try Interruption.check() }
+        target[row] = first.at(row).hasNull ? .null : try body(first.at(row))
+      }
+      return result
+    }
   }
 }
 
 // Functions that are computed row by row. All but `scalars` give null where an operand is null.
 extension VectorExpression {
-  /// A function of one number. A result that is not finite is null.
   @inline(__always)
-  static func real(
-    _ operand: VectorExpression, _ type: DataType = .double, _ body: @escaping (Double) -> Double
-  ) -> VectorExpression {
-    operand.mapped(to: type) { values in
-      try values.transformed(to: .double) { (value: Double) -> Double in value.isNull ? .null : body(value).orNull }
-    }
+  static func reals(_ operands: [Self], _ type: DataType, _ body: @escaping (RowOperands) -> Double) -> Self {
+    VectorExpression(type, of: operands) { try RowOperands.map(operands, $0, to: .double) { body($0).orNull } }
   }
 
   @inline(__always)
-  static func reals(
-    _ operands: [VectorExpression], _ type: DataType = .double, _ body: @escaping (RowOperands) -> Double
+  static func integers(_ operands: [Self], _ type: DataType, _ body: @escaping (RowOperands) throws -> Int64) -> Self {
+    VectorExpression(type, of: operands) { try RowOperands.map(operands, $0, to: .long, body) }
+  }
+
+  /// A function of two decimals or integers, with all their digits.
+  static func decimals(
+    _ left: Self, _ right: Self, _ type: DataType, _ body: @escaping (DecimalValue, DecimalValue) throws -> Scalar
   ) -> VectorExpression {
-    VectorExpression(type, isConstant: operands.allSatisfy(\.isConstant)) { batch in
-      try RowOperands.map(operands, batch, to: .double) { body($0).orNull }
+    .scalars([left, right], type) { values in
+      guard let first = values[0].exactNumber, let second = values[1].exactNumber else { return .null }
+      return try body(first, second)
     }
   }
 
-  @inline(__always)
-  static func integers(
-    _ operands: [VectorExpression], _ type: DataType, _ body: @escaping (RowOperands) -> Int64
-  ) -> VectorExpression {
-    VectorExpression(type, isConstant: operands.allSatisfy(\.isConstant)) { batch in
-      try RowOperands.map(operands, batch, to: .long, body)
-    }
-  }
-
-  /// A function that writes the bytes of its result into an empty buffer.
+  /// A function that appends the bytes of its result to those of earlier rows.
   static func texts(
-    _ operands: [VectorExpression], _ type: DataType = .text,
+    _ operands: [VectorExpression], _ type: DataType = .text, takesNull: Bool = false,
     _ body: @escaping (RowOperands, inout [UInt8]) throws -> Void
   ) -> VectorExpression {
-    VectorExpression(type, isConstant: operands.allSatisfy(\.isConstant)) { batch in
-      let (references, arena) = (try FixedVector(.long, count: batch.count), StringArena())
-      let target = references.pointer(UInt64.self)
-      var (bytes, checkedBytes) = ([UInt8](), 1 << 20)
-      try RowOperands.forEach(operands, batch) { arguments in
-        guard !arguments.hasNull else { return target[arguments.row] = 0 }
-        bytes.removeAll(keepingCapacity: true)
-        try body(arguments, &bytes)
-        if arena.used + bytes.count > checkedBytes {
-          checkedBytes = 2 * (arena.used + bytes.count)
-          try BufferPool.checkRoom(bytes: checkedBytes)
+    VectorExpression(type, of: operands) { batch in
+      try RowOperands.with(operands, batch) { first in
+        let result = try StringVector.written(count: batch.count) { row, bytes in
+          if row & 63 == 63 { try Interruption.check() }
+          if takesNull || !first.at(row).hasNull { try body(first.at(row), &bytes) }
         }
-        target[arguments.row] = try bytes.withUnsafeBufferPointer {
-          try $0.isEmpty ? StringReference.emptyText : arena.add($0)
-        }.bits
+        return result.keepingEmpty { takesNull || !first.at($0).hasNull }
       }
-      return StringVector(.string, references: references, arena: arena)
     }
   }
 
@@ -117,7 +103,7 @@ extension VectorExpression {
     _ operands: [VectorExpression], _ type: DataType, _ body: @escaping ([Scalar]) throws -> Scalar
   ) -> VectorExpression {
     let hasStrings = type.form == .text || operands.contains { $0.type.form == .text }
-    return VectorExpression(type, isConstant: operands.allSatisfy(\.isConstant)) { batch in
+    return VectorExpression(type, of: operands) { batch in
       let sources = try operands.map { try $0.compact(batch) }
       let varying = sources.indices.filter { sources[$0].count == batch.count }
       let grouping =
@@ -134,8 +120,18 @@ extension VectorExpression {
         try results.append(scalar: body(arguments))
       }
       guard count != batch.count else { return results }
-      guard let ids = grouping?.ids else { return try results.repeatedRuns([0, batch.count]) }
-      return try results.gather(UnsafeBufferPointer(start: ids.pointer(Int32.self), count: ids.count).map { Int($0) })
+      return try grouping.map { try results.gather($0.groups) } ?? results.repeatedRuns([0, batch.count])
     }
+  }
+}
+
+extension StringVector {
+  /// Turns the nulls of a new column, which stand for rows without bytes, into empty strings where a row has a value.
+  func keepingEmpty(where hasValue: (_ row: Int) -> Bool) -> Vector {
+    let references = pointer(UInt64.self)
+    for row in 0..<count where references[row] == 0 && hasValue(row) {
+      references[row] = StringReference.emptyText.bits
+    }
+    return self
   }
 }

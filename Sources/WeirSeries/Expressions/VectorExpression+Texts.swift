@@ -7,9 +7,8 @@ extension VectorExpression {
     // The matcher ignores the case of ASCII letters only.
     let hasOtherCases = pattern.unicodeScalars.contains { !$0.isASCII && $0.properties.isCased }
     let (texts, matcher) = (hasOtherCases ? operand.cased(isUpper: false) : operand, WildcardPattern(like: pattern))
-    return .condition(of: [operand]) { batch in
-      guard let strings = try texts.values(batch) as? StringVector else { preconditionFailure("texts are strings") }
-      return try matcher.matches(each: strings)
+    return .condition(of: [operand]) {
+      try matcher.matches(each: unsafeDowncast(texts.values($0), to: StringVector.self))
     }
   }
 
@@ -29,11 +28,8 @@ extension VectorExpression {
   func cased(isUpper: Bool) -> VectorExpression {
     .texts([self], type) { row, result in
       let text = row.text(0)
-      guard text.allSatisfy({ $0 < 0x80 }) else {
-        let letters = String(decoding: text, as: UTF8.self)
-        return result += (isUpper ? letters.uppercased() : letters.lowercased()).utf8
-      }
-      for byte in text { result.append(byte &- (isUpper ? 97 : 65) < 26 ? byte ^ 32 : byte) }
+      guard text.isASCII else { return result += (isUpper ? text.string.uppercased() : text.string.lowercased()).utf8 }
+      try isUpper ? TextEdit.raise(text, to: &result) : TextEdit.lower(text, to: &result)
     }
   }
 }
@@ -44,13 +40,18 @@ extension WildcardPattern {
     self.init(pattern.lowercased(), ignoresCase: true, single: UInt8(ascii: "_"), escape: UInt8(ascii: "\\"))
   }
 
-  func matches(lowering text: String) -> Bool {
-    var text = text.lowercased()
-    return text.withUTF8 { matches($0) }
+  func matches(lowering text: String) -> Bool { text.lowercased().withBytes { matches($0) } }
+}
+
+extension String {
+  func withBytes<Value>(_ body: (TextBytes) -> Value) -> Value {
+    var text = self
+    return text.withUTF8(body)
   }
 }
 
 extension TextBytes {
+  var string: String { String(decoding: self, as: UTF8.self) }
   /// The number of code points.
   var letterCount: Int { reduce(0) { $0 &+ ($1 & 0xC0 == 0x80 ? 0 : 1) } }
 
@@ -69,5 +70,5 @@ extension TextBytes {
   }
 
   /// The first offset of a part from `start` on.
-  func offset(of part: TextBytes, from start: Int = 0) -> Int? { (start..<count).first { has(part, at: $0) } }
+  func offset(of part: TextBytes, from start: Int = 0) -> Int? { (start...count).first { has(part, at: $0) } }
 }

@@ -38,10 +38,13 @@ struct VectorExpression {
     self.values = values
   }
 
+  /// An expression that reads nothing but its operands.
+  init(_ type: DataType, of operands: [VectorExpression], _ values: @escaping (RowBatch) throws -> Vector) {
+    self.init(type, isConstant: operands.allSatisfy(\.isConstant), values)
+  }
+
   static func constant(_ value: Scalar, _ type: DataType) -> VectorExpression {
-    var expression = VectorExpression(type, isConstant: true) { batch in
-      try Vector.repeating(value, type.form, count: batch.count)
-    }
+    var expression = VectorExpression(type, of: []) { try Vector.repeating(value, type.form, count: $0.count) }
     expression.known = value
     return expression
   }
@@ -53,12 +56,8 @@ struct VectorExpression {
   }
 
   /// A condition whose function gives a vector of BOOL.
-  static func condition(
-    of operands: [VectorExpression], _ flags: @escaping (RowBatch) throws -> Vector
-  ) -> VectorExpression {
-    var expression = VectorExpression(.bool, isConstant: operands.allSatisfy(\.isConstant)) {
-      try flags($0).cast(to: .long)
-    }
+  static func condition(of operands: [Self], _ flags: @escaping (RowBatch) throws -> Vector) -> VectorExpression {
+    var expression = VectorExpression(.bool, of: operands) { try flags($0).cast(to: .long) }
     expression.ownFlags = flags
     return expression
   }
@@ -70,6 +69,13 @@ struct VectorExpression {
 
   /// The value of a constant expression.
   func scalar(now: Int64) throws -> Scalar { Scalar(try values(RowBatch([], count: 1, now: now)), at: 0) }
+
+  /// The value of an argument that has to be a constant string.
+  /// - Throws: `.type` with the message for any other.
+  func constantText(_ message: String) throws -> String {
+    guard isConstant, let text = try scalar(now: 0).letters else { throw KernelError.type(message) }
+    return text
+  }
 
   /// The values, of which a known one stands for all rows.
   func compact(_ batch: RowBatch) throws -> Vector {
@@ -93,15 +99,20 @@ struct VectorExpression {
     if let known { return .constant(known.converted(to: to, clock), type) }
     switch (from.stored.element, to) {
     case (_, from), (.long, .integer), (.long, .time): return VectorExpression(type, isConstant: isConstant, values)
-    case (.long, .real): return mapped(to: type) { try $0.cast(to: .double) }
-    case (.long, .text), (.double, .text): return mapped(to: type) { try $0.cast(to: .string) }
+    case (.long, .real), (.decimal128, .real), (_, .text):
+      return mapped(to: type) { try $0.cast(to: to.stored.element) }
     case (.long, .boolean): return .condition(of: [self], flags)
     case (.double, .boolean): return .condition(.notEqual, self, .constant(.real(0), .double))
     case (.double, .integer), (.double, .time):
       return mapped(to: type) { values in
-        try values.transformed(to: .long) { (value: Double) -> Int64 in
-          value.isMissing ? .null : TextNumber.whole(value)
-        }
+        try values.transformed(to: .long) { (value: Double) in value.isMissing ? Int64.null : TextNumber.whole(value) }
+      }
+    case (.string, .real): return .reals([self], type) { TextNumber.leading($0.text(0)) }
+    case (.string, .integer): return .integers([self], type) { TextNumber.whole(TextNumber.leading($0.text(0))) }
+    case (.string, .time): return .integers([self], type) { clock.ticks(ofMoment: $0.text(0)) ?? .null }
+    case (.string, .boolean):
+      return .integers([self], type) { row in
+        row.text(0).elementsEqual("true".utf8) { $0 | 32 == $1 } || TextNumber.leading(row.text(0)) != 0 ? 1 : 0
       }
     default: return .scalars([self], type) { $0[0].converted(to: to, clock) }
     }

@@ -15,7 +15,10 @@ struct AggregateStates {
 
   init(_ query: WindowedQuery) {
     self.query = query
-    shownInputs = Set(query.values.compactMap(\.value.shownInput)).sorted()
+    var shown: Set<Int> = []
+    for case (.column(let input, _), _) in query.values { shown.insert(input) }
+    for case (.tag(let input), _) in query.values { shown.insert(input) }
+    shownInputs = shown.sorted()
     states = [.row(.first, inputs: shownInputs)]
     for aggregate in query.program.aggregates {
       let needed = states(of: aggregate)
@@ -141,18 +144,4 @@ struct AggregateStates {
     let rows = (0..<windows.count).map { state[0].isNull(at: $0) ? $0 : windows.count + $0 }
     return try Vector.concatenated([ofFirstRows, state[shown + 1]]).gather(rows)
   }
-}
-
-extension WindowValue {
-  /// The input whose value in a chosen row this is.
-  fileprivate var shownInput: Int? {
-    switch self {
-    case .column(let input, _), .tag(let input): input
-    default: nil
-    }
-  }
-}
-
-extension Vector {
-  func integer(at row: Int) -> Int64 { pointer(Int64.self)[row] }
 }

@@ -64,12 +64,8 @@ struct ExternalWindows {
       throw ScriptError(
         .type, "the first two columns of windows are timestamps: their start and their end", at: name.span)
     }
-    try pair(keyCount: windows.partition.count, time: try ExternalWindows.timeColumn(source))
-  }
-
-  private static func timeColumn(_ source: SeriesSource) throws -> Int {
     guard let time = source.timeColumn else { throw KernelError.value("windows need a column of timestamps") }
-    return time
+    try pair(keyCount: windows.partition.count, time: time)
   }
 
   /// Finds the rows of each window: those from its start up to its end, which is outside.
@@ -120,7 +116,8 @@ struct ExternalWindows {
 
   private static let numberColumn = "%window"
 
-  private func joined() throws -> SeriesSource {
+  /// The query with a partition for each window.
+  private func joined() throws -> QueryBinding {
     let members = pairs.map(\.window)
     var columns = binding.source.columns
     var values = try rows.columns.map { try $0.gather(pairs.map(\.row)) }
@@ -129,9 +126,8 @@ struct ExternalWindows {
       values.append(try all.gather(members))
     }
     let (starts, ends) = (try windows.values[0].gather(members), try windows.values[1].gather(members))
-    let (first, last) = (starts.pointer(Int64.self), ends.pointer(Int64.self))
-    let durations = try ValueForm.integer.vector(members.indices.map { last[$0] &- first[$0] }, TextPool())
-    let numbers = try ValueForm.integer.vector(pairs.map(\.number), TextPool())
+    let durations = try OperatorKernel.apply(.subtract, .vector(ends), .vector(starts)).elements
+    let numbers = try FixedVector(words: pairs.map(\.number)) as Vector
     for (word, type, vector) in [
       ("_wstart", DataType.timestamp, starts), ("_wend", .timestamp, ends), ("_wduration", .bigint, durations),
       (ExternalWindows.numberColumn, .bigint, numbers),
@@ -139,35 +135,31 @@ struct ExternalWindows {
       columns.append(SeriesSource.Column(name: word, table: nil, type: type, isListed: false))
       values.append(vector)
     }
-    return SeriesSource(columns, values, count: pairs.count, binding.source.precision)
+    var statement = original
+    (statement.window, statement.fill, statement.conditions) = (nil, nil, [])
+    statement.partition.insert(SelectItem(expression: Expression(.quotedColumn(Self.numberColumn))), at: 0)
+    return try QueryBinding(
+      statement, SeriesSource(columns, values, count: pairs.count, binding.source.precision), context)
   }
 
   /// - Returns: a row for each window, the partitions one after the other.
   func result() throws -> SeriesResult {
-    var statement = original
-    (statement.window, statement.fill, statement.conditions) = (nil, nil, [])
-    let number = SelectItem(expression: Expression(.quotedColumn(ExternalWindows.numberColumn)))
-    statement.partition.insert(number, at: 0)
-    let joined = try QueryBinding(statement, try joined(), context)
-    let query = try joined.windowed(hidden: OrderClause(statement, context).expressions)
+    let joined = try joined()
+    let query = try joined.windowed(hidden: OrderClause(original, context).expressions)
     let table = try joined.windows(of: query)
     let listed = try WindowList(query, table, TimeBounds(), order: [table.keys[0]])
     let numbers = listed.spread { Int(table.keys[0].integer(at: $0)) }
     var values = try listed.columns(now: context.now)
     let shown = numbers.map { partitions[$0] }
     if isFilled { try fill(&values, query.items, numbers, shown) }
-    return SeriesResult(
-      columns: query.items.map { SeriesColumn(name: $0.name, type: $0.expression.type) }, values: values,
-      count: numbers.count, partitions: shown, hiddenCount: query.items.count - statement.items.count,
-      precision: windows.precision)
+    var result = SeriesResult(query.items, of: original, values, shown)
+    result.precision = windows.precision
+    return result
   }
 
   /// The rows of the windows one by one, for functions that look at the rows before within a window.
   func rowsResult() throws -> SeriesResult {
-    var statement = original
-    (statement.window, statement.fill, statement.trueFor, statement.conditions) = (nil, nil, nil, [])
-    statement.partition.insert(SelectItem(expression: Expression(.quotedColumn(ExternalWindows.numberColumn))), at: 0)
-    var result = try ProjectionQuery(QueryBinding(statement, joined(), context)).run()
+    var result = try ProjectionQuery(joined()).run()
     result.partitions = result.partitions.map { partitions[$0] }
     result.precision = windows.precision
     return result
@@ -185,7 +177,7 @@ struct ExternalWindows {
       + OrderClause(original, context).expressions
     let filled = expressions.map { !isKnownWithoutRows($0) }
     let count = filled.prefix(original.items.count).count { $0 }
-    let fill = GapFill(mode: clause.mode, values: try binding.fillValues(clause, for: count))
+    let fill = try binding.gapFill(for: count)
     let empty = Set(pairs.filter(\.isEmpty).map { Int($0.number) })
     let borders = partitions.indices.filter { $0 == 0 || partitions[$0] != partitions[$0 - 1] } + [partitions.count]
     try fill.apply(

@@ -43,10 +43,7 @@ struct FilledHaving {
     }
     let source = SeriesSource(columns, result.values, count: result.count, context.clock.precision)
     let binder = context.binder(RowScope(source, hasWindow: false))
-    let batch = RowBatch(result.values, count: result.count, now: context.now)
-    try result.keep(try binder.condition(try binder.bind(condition)).trueRows(in: batch))
-    result.columns.removeSubrange(itemCount..<itemCount + operands.count)
-    result.values.removeSubrange(itemCount..<itemCount + operands.count)
-    result.hiddenCount -= operands.count
+    try result.keep(try binder.condition(try binder.bind(condition)).trueRows(in: result.batch(now: context.now)))
+    result.removeHidden(itemCount..<itemCount + operands.count)
   }
 }

@@ -4,17 +4,17 @@ import WeirTables
 /// What windows without rows get.
 struct GapFill {
   let mode: FillClause.Mode
-  /// For `value`: in the order of the items that take one.
+  /// The values of `value` or of `surround`, in the order of the items that take one.
   let values: [Scalar]
-  var surround: Surround?
-
-  /// `surround(10s, 0)`: values that lie further away are not used; these are, one for each item.
-  struct Surround {
-    let reach: Int64
-    let values: [Scalar]
-  }
+  /// `surround(10s, 0)`: the distance beyond which a row gets one of `values`.
+  var reach: Int64?
 
   var isForced: Bool { mode == .forcedNull || mode == .forcedValue }
+
+  /// The value of the clause for one of the items that take one.
+  func value(_ index: Int, as form: ValueForm, _ clock: SeriesClock) -> Scalar {
+    index < values.count ? values[index].converted(to: form, clock) : .null
+  }
 
   /// Puts values into the rows of windows that have none.
   /// - Parameters:
@@ -29,14 +29,9 @@ struct GapFill {
     guard isEmpty.contains(true) else { return }
     let filler = try GapFiller(count: isEmpty.count, series: parts) { isEmpty[$0] }
     let rows = rows(filler, times, given: isEmpty.count)
-    var valueIndex = 0
-    for (index, item) in items.enumerated() where item.isFilled {
-      let written = surround?.values ?? values
-      let given = valueIndex < written.count ? written[valueIndex] : .null
-      valueIndex += 1
-      let form = item.type.form
-      let known = columns[index]
-      let column = try Vector.concatenated([known, Vector.of([given.converted(to: form, clock)], form)]).gather(rows)
+    for (position, index) in items.indices.filter({ items[$0].isFilled }).enumerated() {
+      let form = items[index].type.form
+      let column = try Vector.concatenated([columns[index], .of([value(position, as: form, clock)], form)]).gather(rows)
       columns[index] = mode == .linear ? try interpolated(column, filler, times, form) : column
     }
   }
@@ -49,7 +44,7 @@ struct GapFill {
     case .value, .forcedValue: filler.rows { _, _ in given }
     case .near: filler.rows(from: .nearest, times: times)
     case .previous, .next:
-      filler.rows(from: mode == .next ? .next : .previous, times: times, reach: surround?.reach ?? .max, beyond: given)
+      filler.rows(from: mode == .next ? .next : .previous, times: times, reach: reach ?? .max, beyond: given)
     }
   }
 

@@ -16,30 +16,20 @@ struct InterpolationItems {
 
   let items: [WindowItem]
   let encoder: RowEncoder
-  private let mode: FillClause.Mode
-  private let values: [Scalar]
-  private let surround: GapFill.Surround?
+  private let fill: GapFill
   private let clock: SeriesClock
   private let scope: InterpolationScope
 
   init(_ binding: QueryBinding) throws {
     clock = binding.context.clock
-    mode = binding.statement.fill?.mode ?? .none
-    let scope = InterpolationScope(
-      binding.binder, binding.keys, binding.source, tellsOrigin: [.previous, .next, .near].contains(mode))
+    let tellsOrigin = [.previous, .next, .near].contains(binding.statement.fill?.mode)
+    scope = InterpolationScope(binding.binder, binding.keys, binding.source, tellsOrigin: tellsOrigin)
     let binder = binding.context.binder(scope)
-    var items = try binding.statement.items.map { item in
-      WindowItem(
-        name: binding.context.name(of: item), expression: try binder.bind(item.expression), isFilled: false)
-    }
-    for expression in OrderClause(binding.statement, binding.context).expressions {
-      items.append(WindowItem(name: "", expression: try binder.bind(expression), isFilled: false))
-    }
+    let listed = binding.statement.items.map { (binding.context.name(of: $0), $0.expression) }
+    let hidden = OrderClause(binding.statement, binding.context).expressions.map { ("", $0) }
+    items = try (listed + hidden).map { WindowItem(name: $0, expression: try binder.bind($1), isFilled: false) }
     guard let time = binding.source.timeColumn else { throw KernelError.value("`interp` needs timestamps") }
-    let filledCount = binding.statement.items.count { $0.expression.calledFunctions.contains("interp") }
-    values = try binding.statement.fill.map { try binding.fillValues($0, for: filledCount) } ?? []
-    surround = try binding.statement.fill.flatMap { try binding.surround($0, for: filledCount) }
-    (self.items, self.scope) = (items, scope)
+    fill = try binding.gapFill(for: binding.statement.items.count { $0.expression.calledFunctions.contains("interp") })
     encoder = RowEncoder(
       keys: binding.keys.map(\.expression), inputs: scope.inputs.map(\.expression), timeColumn: time,
       secondColumn: binding.source.hasSecondKey ? 1 : nil, pool: TextPool())
@@ -64,20 +54,18 @@ struct InterpolationItems {
   /// The value of one input; nil where it cannot be made.
   private func value(of input: Int, at time: Int64, _ rows: TimeOrderedRows) -> Value? {
     let form = scope.inputs[input].expression.type.form
-    let (before, after) = neighbours(of: time, input, rows)
+    let (before, after) = neighbours(time, time, rows, passingNullsOf: input..<input + 1)
+    func given() -> Value { Value(word: form.word(fill.value(input, as: form, clock), encoder.pool)) }
     func stored(_ row: RowStamp?) -> Value? {
-      if let surround, row.map({ ($0.time - time).magnitude > surround.reach }) ?? !surround.values.isEmpty {
-        let given = input < surround.values.count ? surround.values[input] : .null
-        return Value(word: form.word(given.converted(to: form, clock), encoder.pool))
+      if let reach = fill.reach, row.map({ ($0.time - time).magnitude > reach }) ?? !fill.values.isEmpty {
+        return given()
       }
       guard let row else { return nil }
       return rows.word(input, of: row).map { Value(word: $0, isFilled: row.time != time, origin: row.time) }
     }
     if let before, before.time == time { return stored(before) }
-    switch mode {
-    case .null, .forcedNull, .value, .forcedValue:
-      let given = input < values.count ? values[input] : .null
-      return Value(word: form.word(given.converted(to: form, clock), encoder.pool))
+    switch fill.mode {
+    case .null, .forcedNull, .value, .forcedValue: return given()
     case .previous: return stored(before)
     case .next: return stored(after)
     case .near:
@@ -93,30 +81,26 @@ struct InterpolationItems {
     }
   }
 
-  /// The last row at or before a moment, and the first one at or after it. An input may pass over rows where it is
-  /// null.
+  /// The last row at or before one time, and the first row at or after another.
+  /// - Parameter inputs: the inputs that may pass over rows where they are null.
   private func neighbours(
-    of time: Int64, _ input: Int, _ rows: TimeOrderedRows
+    _ first: Int64, _ last: Int64, _ rows: TimeOrderedRows, passingNullsOf inputs: Range<Int>
   ) -> (before: RowStamp?, after: RowStamp?) {
-    var (before, after) = rows.neighbours(of: time)
-    guard scope.ignoresNull[input] else { return (before, after) }
-    let null = scope.inputs[input].expression.type.form.nullWord
-    while let row = before, rows.word(input, of: row) == null { before = rows.neighbours(of: row.time - 1).before }
-    while let row = after, rows.word(input, of: row) == null { after = rows.neighbours(of: row.time + 1).after }
+    func isPassedOver(_ row: RowStamp) -> Bool {
+      inputs.contains {
+        scope.ignoresNull[$0] && rows.word($0, of: row) == scope.inputs[$0].expression.type.form.nullWord
+      }
+    }
+    var (before, after) = rows.neighbours(of: first)
+    if last != first { after = rows.neighbours(of: last).after }
+    while let row = before, isPassedOver(row) { before = rows.neighbours(of: row.time - 1).before }
+    while let row = after, isPassedOver(row) { after = rows.neighbours(of: row.time + 1).after }
     return (before, after)
   }
 
   /// The rows around a moment that points beyond do not look past.
   func borders(of time: Int64, _ rows: TimeOrderedRows) -> (before: RowStamp?, after: RowStamp?) {
-    func isPassedOver(_ row: RowStamp) -> Bool {
-      scope.inputs.indices.contains { input in
-        scope.ignoresNull[input] && rows.word(input, of: row) == scope.inputs[input].expression.type.form.nullWord
-      }
-    }
-    var (before, after) = (rows.neighbours(of: time - 1).before, rows.neighbours(of: time + 1).after)
-    while let row = before, isPassedOver(row) { before = rows.neighbours(of: row.time - 1).before }
-    while let row = after, isPassedOver(row) { after = rows.neighbours(of: row.time + 1).after }
-    return (before, after)
+    neighbours(time - 1, time + 1, rows, passingNullsOf: scope.inputs.indices)
   }
 
   func columns(of points: [Point], keys: [[Word]], now: Int64) throws -> [Vector] {
@@ -163,9 +147,7 @@ final class InterpolationScope: ExpressionScope {
   func whole(_ expression: Expression) throws -> VectorExpression? {
     let text = expression.canonicalText
     if let key = keys.firstIndex(where: { $0.text == text }) { return value(.key(key), keys[key].expression.type) }
-    guard case .call(let function, let arguments) = expression.kind,
-      function.seriesName?.text.lowercased() == "interp"
-    else { return nil }
+    guard case ("interp", let arguments)? = expression.call else { return nil }
     guard (1...2).contains(arguments.count), let argument = arguments[0].value else {
       throw KernelError.arguments("`interp` takes a column, and 1 to pass over nulls")
     }
@@ -174,13 +156,11 @@ final class InterpolationScope: ExpressionScope {
       throw KernelError.value("the last argument of `interp` is 0 or 1")
     }
     let name = "\(argument.canonicalText) \(option)"
-    let index =
-      try inputs.firstIndex { $0.text == name }
-      ?? {
-        inputs.append(WindowScope.Input(text: name, expression: try rows.bind(argument)))
-        ignoresNull.append(option == 1)
-        return inputs.count - 1
-      }()
+    let index = inputs.firstIndex { $0.text == name } ?? inputs.count
+    if index == inputs.count {
+      inputs.append(WindowScope.Input(text: name, expression: try rows.bind(argument)))
+      ignoresNull.append(option == 1)
+    }
     return value(.input(index), inputs[index].expression.type)
   }
 

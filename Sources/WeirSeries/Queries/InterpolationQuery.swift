@@ -50,8 +50,7 @@ struct InterpolationQuery {
   func run() throws -> SeriesResult {
     let rows = try binding.filteredRows(binding.used)
     let encoder = items.encoder
-    let words = try encoder.encode(
-      RowBatch(rows.columns, count: rows.count, now: binding.context.now), tables: rows.tables)
+    let words = try encoder.encode(rows.batch(now: binding.context.now), tables: rows.tables)
     var (numbers, lines): (PartitionNumbers, [TimeOrderedRows]) = (PartitionNumbers(), [])
     words.forEach { row, key in
       let number = numbers.number(of: key)
@@ -65,9 +64,6 @@ struct InterpolationQuery {
       found += points.compactMap { items.point($0, partition: partition, line) }
     }
     let values = try items.columns(of: found, keys: numbers.keys, now: binding.context.now)
-    return SeriesResult(
-      columns: items.items.map { SeriesColumn(name: $0.name, type: $0.expression.type) }, values: values,
-      count: found.count, partitions: found.map(\.partition),
-      hiddenCount: items.items.count - binding.statement.items.count)
+    return SeriesResult(items.items, of: binding.statement, values, found.map(\.partition))
   }
 }

@@ -8,7 +8,7 @@ final class ItemScope: ExpressionScope {
   /// The calls that choose rows of a partition, or look at several of them.
   private(set) var sequences: [SequenceCall] = []
   /// Calls of the script language, which see the rows before any are left out.
-  private(set) var scripts: [EarlyCall] = []
+  private(set) var scripts: [VectorExpression] = []
   /// Whether an item names an expression of `partition by`.
   private(set) var readsKeys = false
   private var isInScript = false
@@ -19,15 +19,11 @@ final class ItemScope: ExpressionScope {
 
   func whole(_ expression: Expression) throws -> VectorExpression? {
     if let early = try early(expression) { return early }
-    guard case .call(let function, let arguments) = expression.kind, let name = function.seriesName?.text.lowercased()
-    else { return nil }
+    guard let (name, arguments) = expression.call else { return nil }
     let members = arguments.operands
     if name == "_group_key" {
-      guard members.count == 1, let key = keys.first(where: { $0.text == members[0].canonicalText }) else {
-        throw KernelError.value("`_group_key` takes an expression of `partition by`")
-      }
       readsKeys = true
-      return key.expression
+      return keys[try keys.index(ofGroupKey: members)].expression
     }
     guard SequenceFunction.names.contains(name) else { return nil }
     let call = try SequenceCall(name, members, binder)
@@ -53,9 +49,11 @@ final class ItemScope: ExpressionScope {
     own.scope = self
     let bound = try own.bind(expression)
     guard !bound.isConstant else { return nil }
-    let call = EarlyCall(bound)
-    scripts.append(call)
-    return VectorExpression(bound.type) { try call.chosen ?? bound.values($0) }
+    scripts.append(bound)
+    // Where rows were chosen, a batch ends with the values of `scripts`, the first of them last.
+    return VectorExpression(bound.type) { [width, distance = scripts.count] in
+      try $0.columns.count > width ? $0.columns[$0.columns.count - distance] : bound.values($0)
+    }
   }
 
   var columnNames: [String] { binder.scope.columnNames }
@@ -67,17 +65,6 @@ final class ItemScope: ExpressionScope {
     }
     return try binder.scope.column(name, of: table)
   }
-}
-
-/// An expression whose values are computed before functions such as `tail` choose among the rows.
-final class EarlyCall {
-  private let expression: VectorExpression
-  /// The values of the rows that were chosen last; nil where nothing chooses.
-  private(set) var chosen: Vector?
-
-  init(_ expression: VectorExpression) { self.expression = expression }
-
-  func run(_ batch: RowBatch, _ rows: [Int]) throws { chosen = try expression.values(batch).gather(rows) }
 }
 
 extension Expression {

@@ -5,7 +5,7 @@ import WeirTables
 // that has empty ones gets a second key, which says where it is null.
 extension Vector {
   /// A LONG vector that is null where this one is, and 0 elsewhere; nil where the kernels need no such key.
-  private func nullKey() throws -> Vector? {
+  fileprivate func nullKey() throws -> Vector? {
     guard storage == .string else { return nil }
     let references = UnsafeBufferPointer(start: pointer(UInt64.self), count: count)
     guard references.contains(StringReference.emptyText.bits) else { return nil }
@@ -13,9 +13,6 @@ extension Vector {
   }
 
   private func nullFlags() throws -> Vector { try FixedVector(words: (0..<count).map { isNull(at: $0) ? .null : 0 }) }
-
-  /// The keys by which the kernels group this column as the dialect does.
-  func groupKeys() throws -> [Vector] { [try nullKey(), self].compactMap { $0 } }
 
   /// The keys by which the kernels sort this column as the dialect does.
   func sortKeys(isDescending: Bool, nullsFirst: Bool) throws -> [SortKey] {
@@ -30,6 +27,9 @@ extension Vector {
 extension RowGrouping {
   /// Groups rows by the rules of the dialect, in the order of their first rows.
   static func make(seriesKeys: some Sequence<Vector>, threads: any Threads = SerialThreads()) throws -> RowGrouping {
-    try make(keys: try seriesKeys.flatMap { try $0.groupKeys() }, threads: threads)
+    try make(keys: try seriesKeys.flatMap { [try $0.nullKey(), $0].compactMap { $0 } }, threads: threads)
   }
+
+  /// The group of each row.
+  var groups: [Int] { UnsafeBufferPointer(start: ids.pointer(Int32.self), count: rowCount).map { Int($0) } }
 }

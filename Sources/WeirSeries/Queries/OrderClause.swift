@@ -4,38 +4,34 @@ import WeirTables
 
 /// `order by`: an item is meant by its place, name or text; anything else is computed beside the items.
 struct OrderClause {
-  private enum Target {
-    case place(Int)
-    case name(String)
-    /// The place among the hidden columns.
-    case hidden(Int)
-  }
-
-  private let targets: [(target: Target, item: OrderItem)]
+  /// For each key its index among the columns that are listed, then hidden.
+  private let targets: [(item: OrderItem, place: (_ listed: ArraySlice<SeriesColumn>) -> Int?)]
   let expressions: [Expression]
 
   init(_ statement: SelectStatement, _ context: QueryContext) {
     var hidden: [Expression] = []
     let names = statement.items.map { context.name(of: $0) }
+    let hasStar = statement.items.contains { $0.expression.isStar }
     targets = statement.order.map { item in
-      if let place = item.expression.wholeNumber { return (.place(place - 1), item) }
-      if let name = item.expression.seriesName?.seriesText, names.contains(name) { return (.name(name), item) }
+      if let place = item.expression.wholeNumber { return (item, { place > 0 && place <= $0.count ? place - 1 : nil }) }
+      if let name = item.expression.seriesName?.seriesText, names.contains(name) {
+        return (item, { listed in listed.firstIndex(where: { $0.name == name }) })
+      }
       let text = item.expression.canonicalText
-      let hasStar = statement.items.contains { $0.expression.isStar }
       if !hasStar, let place = statement.items.firstIndex(where: { $0.expression.canonicalText == text }) {
-        return (.place(place), item)
+        return (item, { _ in place })
       }
       hidden.append(item.expression)
-      return (.hidden(hidden.count - 1), item)
+      return (item, { [index = hidden.count - 1] in $0.count + index })
     }
     expressions = hidden
   }
 
   /// - Parameter result: with the hidden columns of `expressions` behind the others.
   func keys(_ result: SeriesResult) throws -> [SortKey] {
-    try targets.flatMap { target, item in
-      guard let key = key(target, item, result.columns, hiddenCount: result.hiddenCount) else {
-        throw ScriptError(.value, "there is no such column to order by", at: item.expression.span)
+    try targets.indices.flatMap { index in
+      guard let key = key(index, among: result.columns, hiddenCount: result.hiddenCount) else {
+        throw ScriptError(.value, "there is no such column to order by", at: targets[index].item.expression.span)
       }
       let values = result.values[key.place]
       let keys =
@@ -44,22 +40,13 @@ struct OrderClause {
     }
   }
 
-  /// A column of the result, and its direction.
+  /// The index of a column, and its direction.
   typealias Key = (place: Int, isDescending: Bool, nullsFirst: Bool)
 
-  func firstKey(among columns: [SeriesColumn], hiddenCount: Int) -> Key? {
-    targets.first.flatMap { key($0.target, $0.item, columns, hiddenCount: hiddenCount) }
-  }
-
-  private func key(_ target: Target, _ item: OrderItem, _ columns: [SeriesColumn], hiddenCount: Int) -> Key? {
-    let listed = columns.count - hiddenCount
-    let place: Int? =
-      switch target {
-      case .place(let place): (0..<listed).contains(place) ? place : nil
-      case .name(let name): columns[..<listed].firstIndex { $0.name == name }
-      case .hidden(let index): listed + index
-      }
-    return place.map { ($0, item.isDescending, item.nulls.map { $0 == .first } ?? item.isDescending) }
+  func key(_ index: Int, among columns: [SeriesColumn], hiddenCount: Int) -> Key? {
+    guard index < targets.count, let place = targets[index].place(columns.dropLast(hiddenCount)) else { return nil }
+    let item = targets[index].item
+    return (place, item.isDescending, item.nulls.map { $0 == .first } ?? item.isDescending)
   }
 }
 

@@ -100,14 +100,10 @@ struct PartialWindows {
 
   /// - Precondition: there is at least one part.
   static func joined(_ parts: [PartialWindows]) throws -> PartialWindows {
-    guard parts.count > 1 else { return parts[0] }
-    func joined(_ column: (PartialWindows) -> Vector) throws -> Vector { try Vector.concatenated(parts.map(column)) }
-    return PartialWindows(
-      keys: try parts[0].keys.indices.map { key in try joined { $0.keys[key] } }, starts: try joined(\.starts),
-      rowCounts: try joined(\.rowCounts),
-      columns: try parts[0].columns.enumerated().map { state, columns in
-        try columns.indices.map { index in try joined { $0.columns[state][index] } }
-      })
+    PartialWindows(
+      keys: try .stacked(parts.map(\.keys)), starts: try .concatenated(parts.map(\.starts)),
+      rowCounts: try .concatenated(parts.map(\.rowCounts)),
+      columns: try parts[0].columns.indices.map { state in try .stacked(parts.map { $0.columns[state] }) })
   }
 
   func gathered(_ rows: [Int], _ threads: any Threads) throws -> PartialWindows {
@@ -182,9 +178,8 @@ struct PartialWindows {
     let (timeColumn, tableColumn, seconds) = (columns[0], columns[1], columns[2])
     let (times, tables) = (timeColumn.pointer(Int64.self), tableColumn.pointer(Int64.self))
     func precedes(_ left: Int, _ right: Int) -> Bool {
-      if (times[left], tables[left]) != (times[right], tables[right]) {
-        return (times[left], tables[left]) < (times[right], tables[right])
-      }
+      let (first, second) = ((times[left], tables[left]), (times[right], tables[right]))
+      guard first == second else { return first < second }
       return !seconds.isEmpty && ScalarOrder.precedes(Scalar(seconds, at: left), Scalar(seconds, at: right))
     }
     let isExtreme = choice == .least || choice == .greatest

@@ -7,9 +7,8 @@ extension SeriesSource {
   /// columns of that row.
   func expandingPicks(of statement: SelectStatement) -> SelectStatement {
     var statement = statement
-    let picksRow = statement.items.contains { item in
-      guard case .call(let function, _) = item.expression.kind else { return false }
-      return ["first", "last", "last_row", "min", "max"].contains(function.seriesName?.text.lowercased())
+    let picksRow = statement.items.contains {
+      ["first", "last", "last_row", "min", "max"].contains($0.expression.call?.name)
     }
     statement.items = statement.items.flatMap { item -> [SelectItem] in
       if let members = item.pickedColumns { return members }
@@ -31,44 +30,27 @@ extension SeriesSource {
     }
     return statement
   }
-}
 
-extension SeriesSource {
   /// `count(t.*)` as the count of the rows of one table, which are those with a value in its first column.
   func countingRows(of statement: SelectStatement) throws -> SelectStatement {
-    let rewriter = TreeRewriter(replace: { part in
+    try TreeRewriter(replace: { part in
       guard case .call(let function, let arguments) = part.kind, function.seriesName?.text.lowercased() == "count",
         arguments.count == 1, let argument = arguments[0].value, case .starOf(let table) = argument.kind,
         let first = self.columns.first(where: { $0.table == table.seriesName?.seriesText })
-      else { return nil }
+      else { return part.isQuery ? part : nil }
       let column = Expression(.member(table, .string(first.name)), span: argument.span)
       return Expression(.call(function, [Argument(value: column)]), span: part.span)
-    })
-    var statement = statement
-    for index in statement.items.indices {
-      statement.items[index].expression = try rewriter.rewrite(statement.items[index].expression)
-    }
-    for index in statement.order.indices {
-      statement.order[index].expression = try rewriter.rewrite(statement.order[index].expression)
-    }
-    statement.having = try statement.having.map(rewriter.rewrite)
-    return statement
+    }).rewrite(statement)
   }
 
   /// Columns of ordinary tables keep their capital letters, however a query writes them.
-  fileprivate func properName(_ item: SelectItem) -> String? {
-    guard let name = item.columnName, !name.isQuoted, !columns.contains(where: { $0.name == name.seriesText })
-    else { return nil }
-    return columns.first { $0.name.lowercased() == name.seriesText }?.name
-  }
-
   func naming(_ statement: SelectStatement) -> SelectStatement {
     var statement = statement
-    statement.items = statement.items.map { item in
-      guard item.aliases.isEmpty, let name = properName(item) else { return item }
-      var item = item
-      item.aliases = [Identifier(name, span: item.span, isQuoted: true)]
-      return item
+    for (index, item) in statement.items.enumerated() where item.aliases.isEmpty {
+      guard let name = item.columnName, !name.isQuoted, !columns.contains(where: { $0.name == name.seriesText }),
+        let column = columns.first(where: { $0.name.lowercased() == name.seriesText })
+      else { continue }
+      statement.items[index].aliases = [Identifier(column.name, span: item.span, isQuoted: true)]
     }
     return statement
   }

@@ -12,30 +12,17 @@ struct ProjectionQuery {
 
   init(_ binding: QueryBinding) throws {
     self.binding = binding
-    let scope = ItemScope(binding)
+    scope = ItemScope(binding)
     let binder = binding.context.binder(scope)
-    var columns: [SeriesColumn] = []
-    var expressions: [VectorExpression] = []
-    for item in binding.statement.items {
-      if let listed = try binding.listedColumns(item) {
-        for index in listed {
-          let expression = binding.rows.use(index)
-          columns.append(SeriesColumn(name: binding.source.columns[index].name, type: expression.type))
-          expressions.append(expression)
-        }
-      } else {
-        let expression = try binder.bindKeepingKind(item.expression)
-        columns.append(SeriesColumn(name: binding.context.name(of: item), type: expression.type))
-        expressions.append(expression)
-      }
-    }
     let hidden = OrderClause(binding.statement, binding.context).expressions
-    for expression in hidden {
-      let bound = try binder.bindKeepingKind(expression)
-      columns.append(SeriesColumn(name: "", type: bound.type))
-      expressions.append(bound)
+    var items = try binding.statement.items.flatMap { item -> [(name: String, value: VectorExpression)] in
+      try binding.listedColumns(item)?.map { (binding.source.columns[$0].name, binding.rows.use($0)) }
+        ?? [(binding.context.name(of: item), binder.bindKeepingKind(item.expression))]
     }
-    (self.columns, self.expressions, hiddenCount, self.scope) = (columns, expressions, hidden.count, scope)
+    items += try hidden.map { ("", try binder.bindKeepingKind($0)) }
+    columns = items.map { SeriesColumn(name: $0.name, type: $0.value.type) }
+    expressions = items.map(\.value)
+    hiddenCount = hidden.count
   }
 
   /// - Parameter rowsMax: the query shows no row after so many in its order; nil where it may show any.
@@ -46,7 +33,8 @@ struct ProjectionQuery {
       }
       if let found { return try result(found.flatMap { $0 }) }
       let rows = try binding.filteredRows(binding.used)
-      return try result(pieces(rows, keys: binding.keys.map { try $0.expression.values(batch(rows)) }))
+      return try result(
+        pieces(rows, keys: binding.keys.map { try $0.expression.values(rows.batch(now: binding.context.now)) }))
     }
     let order = OrderClause(binding.statement, binding.context)
     let first = (binding.statement.isDistinct ? nil : rowsMax).map { count in
@@ -58,10 +46,10 @@ struct ProjectionQuery {
     return try result([piece(rows, [0..<rows.count])])
   }
 
-  private func columnOrder(_ order: OrderClause) -> TableScan.ColumnOrder? {
-    guard let key = order.firstKey(among: columns, hiddenCount: hiddenCount), let column = expressions[key.place].column
+  private func columnOrder(_ order: OrderClause) -> OrderClause.Key? {
+    guard let key = order.key(0, among: columns, hiddenCount: hiddenCount), let column = expressions[key.place].column
     else { return nil }
-    return TableScan.ColumnOrder(column: column, isDescending: key.isDescending, nullsFirst: key.nullsFirst)
+    return (column, key.isDescending, key.nullsFirst)
   }
 
   /// The rows of a batch that are among its first in the order of the query, ascending.
@@ -80,9 +68,7 @@ struct ProjectionQuery {
     let (statement, counts) = (binding.statement, pieces.flatMap(\.counts))
     let isLimited = !binding.keys.isEmpty && (statement.limit != nil || statement.partitionLimit != nil)
     return SeriesResult(
-      columns: columns,
-      values: try columns.indices.map { index in try Vector.concatenated(pieces.map { $0.values[index] }) },
-      count: counts.reduce(0, +),
+      columns: columns, values: try .stacked(pieces.map(\.values)), count: counts.reduce(0, +),
       partitions: isLimited ? counts.indices.flatMap { repeatElement($0, count: counts[$0]) } : [],
       hiddenCount: hiddenCount)
   }
@@ -115,18 +101,15 @@ struct ProjectionQuery {
   }
 
   private func piece(_ rows: SeriesSource.Rows, _ ranges: [Range<Int>]) throws -> Piece {
-    var (batch, counts) = (batch(rows), ranges.map(\.count))
+    var (batch, counts) = (rows.batch(now: binding.context.now), ranges.map(\.count))
     if !sequences.isEmpty {
       let chosen = try SequenceCall.run(sequences, batch, times: try times(rows), ranges)
-      for call in scope.scripts { try call.run(batch, chosen.rows) }
-      batch.columns = try batch.columns.map { $0.count == rows.count ? try $0.gather(chosen.rows) : $0 } + chosen.values
+      let scripts = try scope.scripts.reversed().map { try $0.values(batch).gather(chosen.rows) }
+      let columns = try batch.columns.map { $0.count == rows.count ? try $0.gather(chosen.rows) : $0 }
+      batch.columns = columns + chosen.values + scripts
       (batch.count, counts) = (chosen.rows.count, chosen.counts)
     }
     return (try expressions.map { try $0.values(batch) }, counts)
-  }
-
-  private func batch(_ rows: SeriesSource.Rows) -> RowBatch {
-    RowBatch(rows.columns, count: rows.count, now: binding.context.now)
   }
 
   private func times(_ rows: SeriesSource.Rows) throws -> Vector {

@@ -8,16 +8,11 @@ extension QueryBinding {
   /// The columns that the items read.
   var rowColumns: Set<Int> { rows.named }
 
-  private var expressions: [Expression] {
-    statement.conditions + statement.computedExpressions
-      + (statement.partition + statement.grouping.flatMap(\.keys)).map(\.expression)
-  }
-
   /// Whether the expressions give the same for parts of the rows as for all at once. A function of the script language
   /// may look at a whole column.
   /// - Precondition: the items have been bound.
   var isRowWise: Bool {
-    context.caller?.hasCalls != true && !expressions.contains { $0.calledFunctions.contains("rand") }
+    context.caller?.hasCalls != true && !statement.rowExpressions.contains { $0.calledFunctions.contains("rand") }
   }
 
   /// The ordinals of the tables for which `tableFilter` holds.
@@ -30,7 +25,7 @@ extension QueryBinding {
 
   /// The partitions of some tables; nil unless the keys read only tags and `tbname`.
   func tablePartitions(_ tables: [Int]) throws -> TablePartitions? {
-    guard let snapshot = source.snapshot, keyColumns.allSatisfy({ $0 >= source.valueCount }) else { return nil }
+    guard let snapshot = source.snapshot, source.areTags(keyColumns) else { return nil }
     var numbers = [Word](repeating: 0, count: (tables.last ?? 0) + 1)
     guard !keys.isEmpty else { return TablePartitions(numbers: numbers, count: 1, keyValues: []) }
     let children = try snapshot.childRows(tables, now: context.now)
@@ -46,7 +41,7 @@ extension QueryBinding {
 
   /// The threads that may compute the expressions. Functions of this dialect share no state.
   func threads(forRows count: Int) -> any Threads {
-    count >= Self.sharedRowsMin && isRowWise && expressions.allSatisfy(\.isOwn)
+    count >= Self.sharedRowsMin && isRowWise && statement.rowExpressions.allSatisfy(\.isOwn)
       ? context.site.site.host.threads : SerialThreads()
   }
 
@@ -92,7 +87,7 @@ extension QueryBinding {
   /// The rows that a query with a limit shows.
   struct FirstRows {
     let count: Int
-    let order: TableScan.ColumnOrder?
+    let order: OrderClause.Key?
     /// Gives the rows of a batch that can be among them, ascending; nil for a query without `order by`.
     let choose: ((RowBatch) throws -> [Int])?
   }
@@ -106,7 +101,7 @@ extension QueryBinding {
     }
     var rows = try source.read(used, bounds.range)
     guard let filter else { return rows }
-    let kept = try filter.trueRows(in: RowBatch(rows.columns, count: rows.count, now: context.now))
+    let kept = try filter.trueRows(in: rows.batch(now: context.now))
     if kept.count < rows.count { try rows.keep(kept) }
     return rows
   }

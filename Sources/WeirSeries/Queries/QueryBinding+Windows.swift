@@ -104,7 +104,7 @@ extension QueryBinding {
     let showsAll = leftOut.allSatisfy { $0 == nil } || (isFormat2 && context.caller?.isLasting == true)
     scope.stateKeys = states.map(\.canonicalText)
     return StateRule(
-      input: scope.input(state, of: scope.stateKeys.joined(separator: ",") + " "), keyCount: states.count, side: side,
+      input: scope.add(state, of: scope.stateKeys.joined(separator: ",") + " "), keyCount: states.count, side: side,
       zeroth: showsAll ? [] : leftOut, countsNullRows: !isFormat2 || side != .none)
   }
 
@@ -203,15 +203,24 @@ extension QueryBinding {
     guard let clause = statement.fill else { return nil }
     guard isInterval else { throw KernelError.value("`fill` belongs to `interval`") }
     guard clause.mode != .none else { return nil }
-    let count = items.count(where: \.isFilled)
-    var fill = GapFill(mode: clause.mode, values: try fillValues(clause, for: count))
-    fill.surround = try surround(clause, for: count)
-    return fill
+    return try gapFill(for: items.count(where: \.isFilled))
   }
 
+  /// The clause `fill`, with its values.
   /// - Parameter count: of the items that get a value.
-  func surround(_ clause: FillClause, for count: Int) throws -> GapFill.Surround? {
-    guard let reach = clause.surround.first else { return nil }
+  func gapFill(for count: Int) throws -> GapFill {
+    guard let clause = statement.fill else { return GapFill(mode: .none, values: []) }
+    func constant(_ value: Expression) throws -> Scalar { try context.constants.bind(value).scalar(now: context.now) }
+    let needsValues = clause.mode == .value || clause.mode == .forcedValue
+    guard needsValues != clause.values.isEmpty else {
+      throw KernelError.value("`fill(value, …)` takes values, other modes take none")
+    }
+    guard !needsValues || clause.values.count == count else {
+      throw KernelError.arguments("`fill` has \(clause.values.count) value(s) for \(count) item(s) that need one")
+    }
+    guard let reach = clause.surround.first else {
+      return GapFill(mode: clause.mode, values: try clause.values.map(constant))
+    }
     guard [.previous, .next, .near].contains(clause.mode) else {
       throw ScriptError(.value, "`surround` goes with `fill(prev)`, `next` and `near`", at: reach.span)
     }
@@ -220,20 +229,6 @@ extension QueryBinding {
       throw ScriptError(
         .arguments, "`surround` has \(values.count) value(s) for \(count) item(s) that need one", at: reach.span)
     }
-    return GapFill.Surround(
-      reach: try context.length(reach),
-      values: try values.map { try context.constants.bind($0).scalar(now: context.now) })
-  }
-
-  /// - Parameter count: of the items that get a value.
-  func fillValues(_ clause: FillClause, for count: Int) throws -> [Scalar] {
-    let needsValues = clause.mode == .value || clause.mode == .forcedValue
-    guard needsValues != clause.values.isEmpty else {
-      throw KernelError.value("`fill(value, …)` takes values, other modes take none")
-    }
-    guard !needsValues || clause.values.count == count else {
-      throw KernelError.arguments("`fill` has \(clause.values.count) value(s) for \(count) item(s) that need one")
-    }
-    return try clause.values.map { try context.constants.bind($0).scalar(now: context.now) }
+    return GapFill(mode: clause.mode, values: try values.map(constant), reach: try context.length(reach))
   }
 }

@@ -23,23 +23,18 @@ struct QueryBinding {
 
   init(_ statement: SelectStatement, _ source: SeriesSource, _ context: QueryContext) throws {
     (self.statement, self.source, self.context) = (statement, source, context)
-    rows = RowScope(source, hasWindow: statement.window != nil)
-    binder = context.binder(rows)
     bounds = try TimeBounds(statement.conditions, source, context)
-    rows.bounds = bounds.range
-    keyRows = RowScope(source, hasWindow: statement.window != nil)
-    keyRows.bounds = bounds.range
+    rows = RowScope(source, hasWindow: statement.window != nil, bounds: bounds.range)
+    binder = context.binder(rows)
+    keyRows = RowScope(source, hasWindow: statement.window != nil, bounds: bounds.range)
     let keyBinder = context.binder(keyRows)
     var (ofTables, ofRows, columns): ([VectorExpression], [VectorExpression], Set<Int>) = ([], [], [])
     var ofTimes: [VectorExpression] = []
     for condition in (statement.conditions + statement.countedRows).flatMap(\.conjuncts) {
-      let scope = RowScope(source, hasWindow: statement.window != nil)
-      scope.bounds = bounds.range
+      let scope = RowScope(source, hasWindow: statement.window != nil, bounds: bounds.range)
       let bound = binder.condition(try context.binder(scope).bind(condition))
       rows.require(scope.named)
-      if source.store != nil, condition.isOwn, !condition.calledFunctions.contains("rand"),
-        scope.named.allSatisfy({ $0 >= source.valueCount })
-      {
+      if source.store != nil, condition.isRepeatable, source.areTags(scope.named) {
         ofTables.append(bound)
       } else if source.store != nil, scope.named == [0], try TimeBounds.areExact(for: condition, source, context) {
         ofTimes.append(bound)
@@ -62,8 +57,7 @@ struct QueryBinding {
 
   /// Whether all rows of a child table belong to one partition.
   var keysFollowFromChild: Bool {
-    guard case .family = source.kind else { return false }
-    return keyRows.named.allSatisfy { $0 >= source.valueCount }
+    if case .family = source.kind { source.areTags(keyColumns) } else { false }
   }
 
   private static func key(_ item: SelectItem, _ binder: ExpressionBinder) throws -> WindowScope.Key {
@@ -85,6 +79,14 @@ extension SelectStatement {
   var computedExpressions: [Expression] {
     items.map(\.expression) + [having].compactMap { $0 } + order.map(\.expression)
   }
+
+  /// The computed expressions, the conditions and the keys.
+  var rowExpressions: [Expression] {
+    conditions + computedExpressions + (partition + grouping.flatMap(\.keys)).map(\.expression)
+  }
+
+  /// Whether an item calls a function.
+  func calls(_ function: String) -> Bool { items.contains { $0.expression.calledFunctions.contains(function) } }
 
   /// The items that have an alias, by it.
   var aliases: [String: Expression] {
@@ -114,10 +116,15 @@ extension SelectStatement {
 
 extension Expression {
   /// Whether an aggregate is called anywhere in it.
-  var hasAggregate: Bool {
-    var calls = CallCollector()
-    calls.visit(self)
-    return !calls.names.isDisjoint(with: AggregateFunction.names)
+  var hasAggregate: Bool { !calledFunctions.isDisjoint(with: AggregateFunction.names) }
+
+  /// Whether this dialect computes it, and it gives the same each time.
+  var isRepeatable: Bool { isOwn && !calledFunctions.contains("rand") }
+
+  /// The name of the function in small letters and the arguments, where it is a call.
+  var call: (name: String, arguments: [Argument])? {
+    guard case .call(let function, let arguments) = kind else { return nil }
+    return function.seriesName.map { ($0.text.lowercased(), arguments) }
   }
 
   /// The functions that it calls, in small letters.
@@ -160,7 +167,6 @@ struct CallCollector {
     case .constant(.string(let literal)):
       if literal.style == .closedWord || literal.style == .word { hasQuotedWord = true }
     case .constant, .name, .quotedColumn, .member, .star, .starOf: return
-    case .select: names.insert("")
     default: names.insert("")
     }
   }

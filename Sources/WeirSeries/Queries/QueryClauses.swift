@@ -14,26 +14,19 @@ enum QueryClauses {
       switch statement.window {
       case .interval, .external: break
       default:
-        let isInterpolation = statement.items.contains { $0.expression.calledFunctions.contains("interp") }
         throw ScriptError(
-          .syntax, isInterpolation ? "`fill` of `interp` needs `every(…)`" : "`fill` belongs to `interval`",
+          .syntax, statement.calls("interp") ? "`fill` of `interp` needs `every(…)`" : "`fill` belongs to `interval`",
           at: fill.span)
       }
     }
     if let having = statement.having, statement.grouping.isEmpty, statement.window == nil,
-      statement.partition.isEmpty || !statement.range.isEmpty, !joinsWindows(statement.source)
+      statement.partition.isEmpty || !statement.range.isEmpty, statement.joinKind?.isByWindow != true
     {
       throw ScriptError(.syntax, "`having` belongs to groups, partitions and windows", at: having.span)
     }
     if let limit = statement.partitionLimit, statement.partition.isEmpty, statement.grouping.isEmpty {
       throw ScriptError(.syntax, "`slimit` belongs to `partition by`", at: limit.count?.span ?? statement.span)
     }
-  }
-
-  /// A join over windows gives a group of rows for each row of one table.
-  private static func joinsWindows(_ source: TableSource?) -> Bool {
-    guard case .join(let kind, _, _, _, _) = source?.kind else { return false }
-    return kind == .leftWindow || kind == .rightWindow
   }
 
   private static func checkOrder(_ clauses: [WrittenClause]) throws {
@@ -69,9 +62,7 @@ enum QueryClauses {
     guard query.commonTables.isEmpty, !query.isMap, query.grouping.allSatisfy({ $0.kind == .group && $0.sets.isEmpty }),
       query.items.allSatisfy({ $0.aliasRange == nil && $0.aliases.count < 2 && $0.aliasMacro == nil })
     else { return false }
-    let expressions =
-      query.items.map(\.expression) + query.conditions + query.grouping.flatMap(\.keys).map(\.expression)
-      + query.order.map(\.expression) + [query.having].compactMap { $0 }
+    let expressions = query.rowExpressions
     if query.source == nil {
       var calls = CallCollector()
       for item in query.items { calls.visit(item.expression) }
@@ -83,13 +74,13 @@ enum QueryClauses {
 
   private static func isOwn(_ query: SelectStatement) -> Bool {
     query.window != nil || !query.partition.isEmpty || !query.range.isEmpty || query.every != nil || query.fill != nil
-      || query.partitionLimit != nil || query.readsTags || hasOwnJoin(query.source)
-  }
-
-  private static func hasOwnJoin(_ source: TableSource?) -> Bool {
-    guard case .join(let kind, _, _, _, _) = source?.kind else { return false }
-    return ![.inner, .left, .leftSemi, .right, .full, .cross].contains(kind)
+      || query.partitionLimit != nil || query.readsTags
+      || ![nil, .inner, .left, .leftSemi, .right, .full, .cross].contains(query.joinKind)
   }
 
   static func isKnown(_ function: String) -> Bool { SeriesFunctionDeclaration.names.contains(function) }
+}
+
+extension SelectStatement {
+  fileprivate var joinKind: JoinKind? { if case .join(let kind, _, _, _, _) = source?.kind { kind } else { nil } }
 }

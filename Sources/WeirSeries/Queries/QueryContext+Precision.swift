@@ -55,12 +55,12 @@ private final class PrecisionSearch {
     guard !NestingLimit.isNearStackEnd else { return }
     for name in query.sourceNames {
       guard let home = name.parts.count == 2 ? name.parts[0].seriesText : used else { continue }
-      let view = try site.lock.withLock(on: .databases([home])) { () -> SeriesView? in
+      let view = site.lock.withLock(on: .databases([home])) { () -> SeriesView? in
         guard let database = site.database(home) else { return nil }
         let table = name.last.seriesText
         let family = database.superTable(table) ?? database.table(table)?.family
         let columns = family.map { $0.columns + $0.tags } ?? database.table(table)?.columns
-        if let columns, try query.mayShowTimes(of: columns) { finest = max(finest, database.precision) }
+        if let columns, query.mayShowTimes(of: columns) { finest = max(finest, database.precision) }
         return database.readView(table)
       }
       if let view, views.insert(ObjectIdentifier(view)).inserted { try visit(view.query, in: view.owner.database) }
@@ -71,28 +71,20 @@ private final class PrecisionSearch {
 
 extension SelectStatement {
   /// Whether times of a table with these columns may reach the query around. Only then does its precision matter there.
-  fileprivate func mayShowTimes(of columns: [SeriesColumn]) throws -> Bool {
+  fileprivate func mayShowTimes(of columns: [SeriesColumn]) -> Bool {
     guard case .table(let table)? = source?.kind, table.tableName != nil, setOperations.isEmpty else { return true }
-    let times = Set(
-      columns.filter { if case .time = $0.type.form { true } else { false } }.map { $0.name.lowercased() })
-    var showsTimes = false
-    let search = { (isItem: Bool) in
-      TreeRewriter(replace: { part in
-        switch part.kind {
-        // Pseudo-columns such as `_wstart` begin with an underscore.
-        case .name(let name) where isItem:
-          if name.text.hasPrefix("_") || times.contains(name.text.lowercased()) { showsTimes = true }
-        case .member(_, let member):
-          if times.contains(member.columnName?.lowercased() ?? "") { showsTimes = true }
-        case .star, .starOf, .select, .quotedColumn: if isItem { showsTimes = true }
-        default: break
-        }
-        return nil
-      })
+    let times = Set(columns.filter { $0.type.form == .time }.map { $0.name.lowercased() })
+    func showsTimes(_ part: Expression, isItem: Bool) -> Bool {
+      switch part.kind {
+      // Pseudo-columns such as `_wstart` begin with an underscore.
+      case .name(let name): isItem && (name.text.hasPrefix("_") || times.contains(name.text.lowercased()))
+      case .member(_, let member): times.contains(member.columnName?.lowercased() ?? "")
+      case .star, .starOf, .select, .quotedColumn: isItem
+      default: false
+      }
     }
-    for item in items { _ = try search(true).rewrite(item.expression) }
-    for condition in conditions { _ = try search(false).rewrite(condition) }
-    return showsTimes
+    return items.contains { $0.expression.contains { showsTimes($0, isItem: true) } }
+      || conditions.contains { $0.contains { showsTimes($0, isItem: false) } }
   }
 }
 

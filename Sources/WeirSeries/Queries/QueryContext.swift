@@ -81,15 +81,13 @@ struct QueryContext {
 
   /// The value of an expression without columns, as a timestamp; nil for null.
   func tick(_ expression: Expression) throws -> Int64? {
-    let bound = try constants.bind(expression)
-    if bound.type.form == .text, case .text(let text) = try bound.scalar(now: now) {
-      guard let tick = clock.ticks(ofMoment: text) else {
-        throw ScriptError(.value, "`\(text)` is no timestamp", at: expression.span)
-      }
-      return tick
+    switch try constants.bind(expression).scalar(now: now) {
+    case .integer(let tick): return tick
+    case .text(let text):
+      if let tick = clock.ticks(ofMoment: text) { return tick }
+      throw ScriptError(.value, "`\(text)` is no timestamp", at: expression.span)
+    default: return nil
     }
-    guard case .integer(let tick) = try bound.scalar(now: now) else { return nil }
-    return tick
   }
 
   /// A length of time in ticks, perhaps with a sign before it.
@@ -173,6 +171,5 @@ struct QueryOwner {
 final class NoColumns: ExpressionScope, Sendable {
   static let shared = NoColumns()
 
-  func whole(_ expression: Expression) -> VectorExpression? { nil }
   func column(_ name: Identifier, of table: String?) -> VectorExpression? { nil }
 }

@@ -34,20 +34,13 @@ struct QueryRun {
     guard first.columns.count == second.columns.count else {
       throw KernelError.shape("the queries of a union have the same number of columns")
     }
-    let context = try context.counting(in: first.precision)
+    let clock = try context.counting(in: first.precision).clock
     return try first.columns.indices.map { index in
-      let sides = [first, second].map { result in
-        let values = result.values[index]
-        return VectorExpression(result.columns[index].type) { _ in values }
-      }
+      let sides = [first, second].map { VectorExpression.column(index, $0.columns[index].type) }
       let isComparison = kind != .union && sides.allSatisfy(\.type.isNumeric)
       let type = isComparison ? SeriesFunctions.commonType(sides) : sides[0].type
-      func values(_ side: Int, count: Int) throws -> Vector {
-        try sides[side].converted(to: type, context.clock).values(RowBatch([], count: count, now: context.now))
-      }
-      let joined = try values(0, count: first.count).sharingHeader()
-      try joined.append(contentsOf: try values(1, count: second.count))
-      return joined
+      return try .concatenated(
+        zip(sides, [first, second]).map { try $0.converted(to: type, clock).values($1.batch(now: context.now)) })
     }
   }
 
@@ -65,7 +58,6 @@ struct QueryRun {
   }
 
   private func rows(_ statement: SelectStatement, of source: SeriesSource) throws -> SeriesResult {
-    var source = source
     var statement = try source.naming(source.expandingPicks(of: source.countingRows(of: statement)))
       .withSurroundedRange
     if source.columns.last?.name == SeriesJoin.driverColumn,
@@ -74,10 +66,16 @@ struct QueryRun {
       let driver = SelectItem(expression: Expression(.quotedColumn(SeriesJoin.driverColumn)))
       statement.grouping.insert(GroupingClause(kind: .group, keys: [driver], span: statement.span), at: 0)
     }
+    var result = try unorderedRows(statement, of: source)
+    try finish(&result, statement)
+    return result
+  }
+
+  /// The rows before `distinct`, `order by` and limits.
+  private func unorderedRows(_ statement: SelectStatement, of source: SeriesSource) throws -> SeriesResult {
     if case .external(let windows, let name) = statement.window {
       var result = try ExternalWindows(statement, windows, name: name, source, context, run: run).result()
       if statement.having != nil { try applyHaving(&result, at: statement.items.count) }
-      try finish(&result, statement)
       return result
     }
     if let window = statement.window, try hasRowFunctions(statement) {
@@ -85,34 +83,29 @@ struct QueryRun {
       if let having = statement.having {
         throw ScriptError(.value, "`having` tests windows, not the values of single rows", at: having.span)
       }
-      var result = try ExternalWindows(
+      return try ExternalWindows(
         statement, windows(of: statement), name: Identifier("", span: statement.span), includesEnd: !window.isInterval,
         source, context, run: run
       ).rowsResult()
-      try finish(&result, statement)
-      return result
     }
-    if let children = try source.children(for: statement, context) { source = children }
+    let source = try source.children(for: statement, context) ?? source
     if let having = statement.having, statement.window != nil, statement.fill != nil {
       let filled = try FilledHaving(having, statement, source, context)
+      var statement = statement
       statement.having = nil
       var result = try windows(QueryBinding(statement, source, context), beside: filled.operands)
       try filled.apply(to: &result, context)
-      try finish(&result, statement)
       return result
     }
     let binding = try QueryBinding(statement, source, context)
-    let isInterpolation = statement.items.contains { $0.expression.calledFunctions.contains("interp") }
-    var result: SeriesResult
-    if isInterpolation || !statement.range.isEmpty || statement.every != nil {
-      result = try InterpolationQuery(binding).run()
-    } else if statement.window != nil || !statement.grouping.isEmpty || binding.hasAggregates {
-      result = try windows(binding)
-      result.isSingle = statement.window == nil && binding.keys.isEmpty
-    } else {
-      result = try ProjectionQuery(binding).run(rowsMax: try rowsMax(of: statement))
+    if statement.calls("interp") || !statement.range.isEmpty || statement.every != nil {
+      return try InterpolationQuery(binding).run()
     }
-    try finish(&result, statement)
+    guard statement.window != nil || !statement.grouping.isEmpty || binding.hasAggregates else {
+      return try ProjectionQuery(binding).run(rowsMax: try rowsMax(of: statement))
+    }
+    var result = try windows(binding)
+    result.isSingle = statement.window == nil && binding.keys.isEmpty
     return result
   }
 
@@ -136,12 +129,10 @@ struct QueryRun {
 
   /// Whether a function among the items gives a value for each row, which depends on the rows before.
   private func hasRowFunctions(_ statement: SelectStatement) throws -> Bool {
-    try statement.items.contains { item in
-      let names = item.expression.calledFunctions
-      if !names.isDisjoint(with: SequenceFunction.names) { return true }
-      return try !item.expression.isOwn && !item.expression.hasAggregate
-        && context.caller?.functionAlongRows(item.expression) != nil
-    }
+    try statement.callsSequenceFunction
+      || statement.items.map(\.expression).contains {
+        try !$0.isOwn && !$0.hasAggregate && context.caller?.functionAlongRows($0) != nil
+      }
   }
 
   /// The query for the windows alone.
@@ -168,10 +159,7 @@ struct QueryRun {
     try query.fill?.apply(
       to: &values, query.items.map { ($0.expression.type, $0.isFilled) }, isEmpty: listed.windows.map { $0 < 0 },
       times: listed.starts, parts: listed.parts.map(\.rows), context.clock)
-    var result = SeriesResult(
-      columns: query.items.map { SeriesColumn(name: $0.name, type: $0.expression.type) }, values: values,
-      count: listed.windows.count, partitions: try partitions(of: listed, table, statement),
-      hiddenCount: query.items.count - statement.items.count)
+    var result = SeriesResult(query.items, of: statement, values, try partitions(of: listed, table, statement))
     try result.spreadBins(
       in: statement.items.indices.filter { statement.items[$0].expression.calledFunctions.contains("histogram") })
     if statement.having != nil { try applyHaving(&result, at: statement.items.count) }
@@ -183,27 +171,28 @@ struct QueryRun {
     var numbers = Array(listed.parts.indices)
     if !statement.partition.isEmpty, statement.partition.count < table.keys.count {
       let keys = try table.keys.prefix(statement.partition.count).map { try $0.gather(listed.parts.map(\.partition)) }
-      let ids = try RowGrouping.make(seriesKeys: keys).ids
-      numbers = numbers.map { Int(ids.pointer(Int32.self)[$0]) }
+      numbers = try RowGrouping.make(seriesKeys: keys).groups
     }
     return zip(numbers, listed.parts).flatMap { repeatElement($0, count: $1.rows.count) }
   }
 
   private func applyHaving(_ result: inout SeriesResult, at index: Int) throws {
     let condition = context.constants.condition(VectorExpression.column(index, result.columns[index].type).plain)
-    try result.keep(try condition.trueRows(in: RowBatch(result.values, count: result.count, now: context.now)))
-    result.values.remove(at: index)
-    result.columns.remove(at: index)
-    result.hiddenCount -= 1
+    try result.keep(try condition.trueRows(in: result.batch(now: context.now)))
+    result.removeHidden(index..<index + 1)
   }
 
   // MARK: Order and limits
 
   private func finish(_ result: inout SeriesResult, _ statement: SelectStatement) throws {
-    if statement.isDistinct { try distinct(&result) }
+    let threads = context.site.site.host.threads
+    if statement.isDistinct {
+      try result.keep(
+        RowGrouping.make(seriesKeys: result.values.dropLast(result.hiddenCount), threads: threads).firstRows)
+    }
     if !statement.order.isEmpty {
       let keys = try OrderClause(statement, context).keys(result)
-      let (count, threads) = (try rowsMax(of: statement) ?? .max, context.site.site.host.threads)
+      let count = try rowsMax(of: statement) ?? .max
       try result.keep(
         count < result.count
           ? SortKernel.firstRows(count, keys: keys, threads: threads) : SortKernel.order(keys: keys, threads: threads))
@@ -219,17 +208,14 @@ struct QueryRun {
     }
     if let top = statement.top { try result.keep(Array(try range(top.limit, result.count))) }
     guard let limit = statement.limit else { return }
-    if statement.partition.isEmpty {
-      try result.keep(Array(try range(limit, result.count)))
-    } else {
-      var seen: [Int: Int] = [:]
-      let range = try self.range(limit, .max)
-      try result.keep(
-        (0..<result.count).filter { row in
-          seen[result.partitions[row], default: 0] += 1
-          return range.contains((seen[result.partitions[row]] ?? 1) - 1)
-        })
-    }
+    if statement.partition.isEmpty { return try result.keep(Array(try range(limit, result.count))) }
+    var seen = [Int](repeating: 0, count: (result.partitions.max() ?? 0) + 1)
+    let range = try self.range(limit, .max)
+    try result.keep(
+      (0..<result.count).filter { row in
+        defer { seen[result.partitions[row]] += 1 }
+        return range.contains(seen[result.partitions[row]])
+      })
   }
 
   /// The number of rows in the order of the query after which it shows none; nil without such a limit.
@@ -244,11 +230,6 @@ struct QueryRun {
     let offset = min(try context.count(limit.offset, "an offset") ?? 0, count)
     let length = try limit.count.map { try context.count($0, "a limit") ?? 0 } ?? .max
     return offset..<offset + min(length, count - offset)
-  }
-
-  private func distinct(_ result: inout SeriesResult) throws {
-    let columns = result.values.dropLast(result.hiddenCount)
-    try result.keep(try RowGrouping.make(seriesKeys: columns, threads: context.site.site.host.threads).firstRows)
   }
 }
 

@@ -27,21 +27,7 @@ final class QuerySources {
   deinit { directory.unpin(pinned) }
 
   private func add(_ query: SelectStatement, _ context: QueryContext) {
-    if let source = query.source { add(source, context) }
-    if case .external(let windows, _) = query.window { add(windows, context) }
-    for operation in query.setOperations { add(operation.query, context) }
-  }
-
-  private func add(_ source: TableSource, _ context: QueryContext) {
-    switch source.kind {
-    case .join(_, let left, let right, _, _), .product(let left, let right):
-      add(left, context)
-      add(right, context)
-    case .table(let expression):
-      if case .select(let query) = expression.kind { return add(query, context) }
-      guard let name = expression.tableName, context.ordinaryTable(name) == nil,
-        entries[Self.key(name, context)] == nil
-      else { return }
+    for name in query.sourceNames where context.ordinaryTable(name) == nil && entries[Self.key(name, context)] == nil {
       let entry = Result { try Self.find(name, context) }
       entries[Self.key(name, context)] = entry
       switch entry {

@@ -5,21 +5,19 @@ import WeirTables
 final class RowScope: ExpressionScope {
   let source: SeriesSource
   /// The columns that were named, and those by which rows are ordered.
-  private(set) var used: Set<Int> = []
+  private(set) var used: Set<Int>
   private(set) var named: Set<Int> = []
-  /// The bounds that the conditions put on the time; nil while the conditions are bound.
-  var bounds: ClosedRange<Int64>?
+  /// The bounds that the conditions put on the time; nil outside of a query.
+  private let bounds: ClosedRange<Int64>?
   /// `_wstart` and its kin have no meaning here, though a column may be called so.
   let hasWindow: Bool
 
-  init(_ source: SeriesSource, hasWindow: Bool) {
+  init(_ source: SeriesSource, hasWindow: Bool, bounds: ClosedRange<Int64>? = nil) {
     self.source = source
     self.hasWindow = hasWindow
-    if let time = source.timeColumn { used.insert(time) }
-    if source.hasSecondKey { used.insert(1) }
+    self.bounds = bounds
+    used = Set(source.orderingColumns)
   }
-
-  func whole(_ expression: Expression) throws -> VectorExpression? { nil }
 
   var columnNames: [String] { source.columns.map(\.name) }
 
@@ -48,14 +46,14 @@ final class RowScope: ExpressionScope {
       found = source.places(of: spaced.name, in: table)
     }
     // Columns of ordinary tables may have capital letters.
-    if found.isEmpty, !name.isQuoted { found = source.places(ofAnyCase: wanted, in: table) }
+    if found.isEmpty, !name.isQuoted { found = source.places(of: wanted, in: table, ignoresCase: true) }
     if found.isEmpty, let table, source.isOfSession {
       // A join function calls a column that both tables have `b_v`.
-      found = source.places(ofAnyCase: "\(table)_\(wanted)".lowercased(), in: nil)
-      if found.isEmpty { found = source.places(ofAnyCase: wanted.lowercased(), in: nil) }
+      found = source.places(of: "\(table)_\(wanted)".lowercased(), in: nil, ignoresCase: true)
+      if found.isEmpty { found = source.places(of: wanted.lowercased(), in: nil, ignoresCase: true) }
     }
     if let index = found.first {
-      guard found.count == 1 || table != nil || !source.isAmbiguous(found) else {
+      guard table != nil || found.allSatisfy({ source.columns[$0].table == source.columns[index].table }) else {
         throw KernelError(.name, "several tables have a column `\(wanted)`: write its table before it")
       }
       return use(index)
@@ -72,23 +70,14 @@ final class RowScope: ExpressionScope {
 
 extension SeriesSource {
   /// The columns of a name.
-  fileprivate func places(of name: String, in table: String?) -> [Int] {
+  /// - Parameter ignoresCase: lets a name in small letters stand for any.
+  fileprivate func places(of name: String, in table: String?, ignoresCase: Bool = false) -> [Int] {
     columns.indices.filter { index in
-      columns[index].name == name
-        && (table == nil || columns[index].table == table?.lowercased() || columns[index].table == table)
+      let (own, home) = (columns[index].name, columns[index].table)
+      guard ignoresCase else { return own == name && (table == nil || home == table?.lowercased() || home == table) }
+      return own.lowercased() == name && (table == nil || home?.lowercased() == table?.lowercased())
     }
   }
-
-  /// The same where case does not count.
-  fileprivate func places(ofAnyCase name: String, in table: String?) -> [Int] {
-    columns.indices.filter { index in
-      columns[index].name.lowercased() == name
-        && (table == nil || columns[index].table?.lowercased() == table?.lowercased())
-    }
-  }
-
-  /// The columns that both sides of a join are joined by are equal: either will do.
-  fileprivate func isAmbiguous(_ found: [Int]) -> Bool { Set(found.map { columns[$0].table }).count > 1 }
 }
 
 /// The names that a window has values for.

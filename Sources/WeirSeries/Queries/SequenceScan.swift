@@ -124,11 +124,9 @@ struct SequenceScan {
 
   /// `fill_forward`
   func filledForward(_ source: Vector) throws -> Vector {
-    let rows = try scan(source, to: StoredType(.long), from: Int64(-1)) { last, row -> Int64? in
-      if !source.isNull(at: row) { last = Int64(row) }
-      return last
-    }
-    return try source.gather(rows.words.map { Int($0) })
+    shown.pointer(Int8.self).update(repeating: 1, count: shown.count)
+    return try source.gather(
+      GapFiller(count: source.count, series: ranges, isMissing: source.isNull).rows(from: .previous))
   }
 }
 

@@ -13,7 +13,7 @@ struct SeriesJoin {
 
   /// A value of each left row and one of each right row that a condition compares, in one type.
   private struct Comparison {
-    let operation: BinaryOperator
+    let operation: BinaryOperation
     let left: VectorExpression
     let right: VectorExpression
     let isOfTimes: Bool
@@ -92,9 +92,7 @@ struct SeriesJoin {
 
   /// Nil for a condition that does not compare one side with the other.
   private func comparison(_ condition: Expression) -> Comparison? {
-    guard case .binary(let operation, let first, let second) = condition.kind,
-      [.less, .lessOrEqual, .greater, .greaterOrEqual, .equal].contains(operation)
-    else { return nil }
+    guard let (operation, first, second) = condition.ordering else { return nil }
     // An operand that does not bind to one side alone names something else.
     func value(_ expression: Expression, of side: RowScope) -> VectorExpression? {
       (try? context.binder(side).bind(expression)).flatMap { $0.isConstant ? nil : $0 }
@@ -106,20 +104,17 @@ struct SeriesJoin {
     return comparison(operation.mirrored, one, other)
   }
 
-  private func comparison(_ operation: BinaryOperator, _ one: VectorExpression, _ other: VectorExpression) -> Comparison
-  {
-    let type = SeriesFunctions.commonType([one, other])
-    return Comparison(
-      operation: operation, left: one.converted(to: type, context.clock),
-      right: other.converted(to: type, context.clock),
-      isOfTimes: one.type.form == .time && other.type.form == .time)
+  private func comparison(_ kind: BinaryOperation, _ one: VectorExpression, _ other: VectorExpression) -> Comparison {
+    let sides = SeriesFunctions.unified([one, other], context.clock)
+    let isOfTimes = one.type.form == .time && other.type.form == .time
+    return Comparison(operation: kind, left: sides[0], right: sides[1], isOfTimes: isOfTimes)
   }
 
   private mutating func bindNearness(_ conditions: [Expression], _ reach: JoinReach) throws {
     guard let leftTime = left.source.timeColumn, let rightTime = right.source.timeColumn else {
       throw KernelError.value("both tables of this join have a column of timestamps")
     }
-    let isWindow = kind == .leftWindow || kind == .rightWindow
+    let isWindow = kind.isByWindow
     var written: Comparison?
     for condition in conditions {
       switch comparison(condition) {
@@ -189,13 +184,12 @@ struct SeriesJoin {
     query.conditions = conditions.flatMap(\.conjuncts).filter { condition in
       let scope = RowScope(source(), hasWindow: true)
       // The query itself reports a condition that does not bind.
-      return condition.isOwn && !condition.calledFunctions.contains("rand")
+      return condition.isRepeatable
         && (try? context.binder(scope).bind(condition)) != nil && scope.named.allSatisfy(place.contains)
     }
     let binding = try QueryBinding(query, side.source, context)
     let own = used.filter(place.contains).map { $0 - place.lowerBound }
-    let rows = try binding.filteredRows(binding.used.union(side.used).union(own))
-    return RowBatch(rows.columns, count: rows.count, now: context.now)
+    return try binding.filteredRows(binding.used.union(side.used).union(own)).batch(now: context.now)
   }
 
   private func keys(_ first: [Vector], _ second: [Vector], _ counts: (Int, Int)) throws -> JoinKeys {
@@ -257,14 +251,8 @@ struct SeriesJoin {
 
 extension JoinKind {
   var isByNearness: Bool { [.leftAsof, .rightAsof, .leftWindow, .rightWindow].contains(self) }
+  /// Whether the join gives a group of rows for each row of one table.
+  var isByWindow: Bool { self == .leftWindow || self == .rightWindow }
   /// Whether the right table decides which rows the join has.
   fileprivate var keepsRight: Bool { [.right, .rightSemi, .rightAnti, .rightAsof, .rightWindow].contains(self) }
-}
-
-extension Expression {
-  /// The conditions that `and` joins.
-  var conjuncts: [Expression] {
-    if case .binary(.and, let left, let right) = kind { return left.conjuncts + right.conjuncts }
-    return [self]
-  }
 }

@@ -1,3 +1,4 @@
+import WeirSyntax
 import WeirTables
 
 /// The rows that a query gives, in the form in which values are computed with.
@@ -13,6 +14,8 @@ struct SeriesResult {
   var isSingle = false
   /// The precision of its times, which `QueryRun` sets.
   var precision = TimePrecision.milliseconds
+
+  func batch(now: Int64) -> RowBatch { RowBatch(values, count: count, now: now) }
 
   mutating func keep(_ rows: [Int]) throws {
     values = try values.map { try $0.gather(rows) }
@@ -36,15 +39,17 @@ struct SeriesResult {
   ) throws {
     for index in columns.indices where isWanted(columns[index].type) {
       let column = body(.column(index, columns[index].type))
-      values[index] = try column.values(RowBatch(values, count: count, now: 0))
+      values[index] = try column.values(batch(now: 0))
       columns[index].type = column.type
     }
   }
 
-  mutating func dropHidden() {
-    columns.removeLast(hiddenCount)
-    values.removeLast(hiddenCount)
-    hiddenCount = 0
+  mutating func dropHidden() { removeHidden(columns.count - hiddenCount..<columns.count) }
+
+  mutating func removeHidden(_ indices: Range<Int>) {
+    columns.removeSubrange(indices)
+    values.removeSubrange(indices)
+    hiddenCount -= indices.count
   }
 
   /// The same rows with columns that tables can have, in the precision of a clock.
@@ -57,22 +62,21 @@ struct SeriesResult {
 
   /// The rows as a table of the session. Names that occur twice get a number.
   func table(_ clock: SeriesClock) throws -> Table {
-    var seen: Set<String> = []
-    let names = columns.map { column in
-      var name = column.name
-      var number = 1
-      while !seen.insert(name).inserted {
-        name = "\(column.name)_\(number)"
-        number += 1
-      }
-      return name
-    }
     var result = self
     try result.dropKinds()
     let stored = try zip(result.columns, result.values).map { try clock.shown($1, $0.type) }
-    var snapshot = try TableSnapshot(names: names, columns: stored)
+    var snapshot = try TableSnapshot(names: ColumnNames.unique(columns.map(\.name), separator: "_"), columns: stored)
     snapshot.isTimeSeries = true
     try DeclaredColumns.record(self, clock.precision, shownAs: snapshot)
     return Table(snapshot)
+  }
+}
+
+extension SeriesResult {
+  /// - Parameter items: those of the statement, then the hidden ones.
+  init(_ items: [WindowItem], of statement: SelectStatement, _ values: [Vector], _ partitions: [Int]) {
+    self.init(
+      columns: items.map { SeriesColumn(name: $0.name, type: $0.expression.type) }, values: values,
+      count: partitions.count, partitions: partitions, hiddenCount: items.count - statement.items.count)
   }
 }

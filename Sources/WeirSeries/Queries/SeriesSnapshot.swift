@@ -59,14 +59,7 @@ struct SeriesSnapshot {
 
 extension SeriesSource {
   /// Nil for rows that another query has made.
-  var store: RowStore? {
-    switch kind {
-    case .table(let table): table.store
-    case .family(let family): family.store
-    case .rows: nil
-    }
-  }
-
+  var store: RowStore? { if case .table(let table) = kind { table.store } else { superTable?.store } }
   var database: SeriesDatabase? { if case .table(let table) = kind { table.database } else { superTable?.database } }
 
   var superTable: SuperTable? {

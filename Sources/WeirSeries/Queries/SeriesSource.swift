@@ -33,13 +33,10 @@ struct SeriesSource {
   /// The first column of the type TIMESTAMP; nil without one.
   var timeColumn: Int? { columns.firstIndex { $0.type.form == .time } }
   /// Whether the second column belongs to the key.
-  var hasSecondKey: Bool {
-    switch kind {
-    case .table(let table): table.hasSecondKey
-    case .family(let family): family.hasSecondKey
-    case .rows: false
-    }
-  }
+  var hasSecondKey: Bool { store?.hasSecondKey ?? false }
+
+  /// Whether some columns are all tags or `tbname`.
+  func areTags(_ columns: Set<Int>) -> Bool { columns.allSatisfy { $0 >= valueCount } }
 
   /// The columns by which rows are ordered: the time, and the second column of the key.
   var orderingColumns: [Int] { hasSecondKey ? [0, 1] : timeColumn.map { [$0] } ?? [] }
@@ -49,31 +46,22 @@ struct SeriesSource {
   private(set) var valueCount = 0
 
   /// The columns of a table, then its tags, then `tbname`.
-  init(_ table: SeriesTable, name: String?) {
+  /// - Parameters:
+  ///   - columns: for the source of a stream, those that the table had when the stream was made.
+  ///   - tags: likewise.
+  init(_ table: SeriesTable, _ columns: [SeriesColumn]? = nil, _ tags: [SeriesColumn]? = nil, name: String?) {
     kind = .table(table)
     precision = table.database.precision
-    columns = SeriesSource.columns(table.columns, table.tagColumns, name ?? table.name, listsTags: false)
-    valueCount = table.columns.count
+    self.columns = Self.columns(
+      columns ?? table.columns, tags ?? table.tagColumns, name ?? table.name, listsTags: false)
+    valueCount = (columns ?? table.columns).count
   }
 
-  init(_ family: SuperTable, name: String?) {
+  init(_ family: SuperTable, _ columns: [SeriesColumn]? = nil, _ tags: [SeriesColumn]? = nil, name: String?) {
     kind = .family(family)
     precision = family.database.precision
-    columns = SeriesSource.columns(family.columns, family.tags, name ?? family.name, listsTags: true)
-    valueCount = family.columns.count
-  }
-
-  /// The source of a stream, with the columns and tags that it had when the stream was made.
-  init(_ table: SeriesTable, _ columns: [SeriesColumn], _ tags: [SeriesColumn], name: String?) {
-    self.init(table, name: name)
-    self.columns = SeriesSource.columns(columns, tags, name ?? table.name, listsTags: false)
-    valueCount = columns.count
-  }
-
-  init(_ family: SuperTable, _ columns: [SeriesColumn], _ tags: [SeriesColumn], name: String?) {
-    self.init(family, name: name)
-    self.columns = SeriesSource.columns(columns, tags, name ?? family.name, listsTags: true)
-    valueCount = columns.count
+    self.columns = Self.columns(columns ?? family.columns, tags ?? family.tags, name ?? family.name, listsTags: true)
+    valueCount = (columns ?? family.columns).count
   }
 
   /// - Parameter values: a vector for each column, in the form in which values are computed with.
@@ -142,6 +130,8 @@ struct SeriesSource {
     /// For each row the ordinal of its child table.
     var tables: [Word]
     var count: Int { tables.count }
+
+    func batch(now: Int64) -> RowBatch { RowBatch(columns, count: count, now: now) }
 
     mutating func keep(_ places: [Int]) throws {
       columns = try columns.map { $0.count == tables.count ? try $0.gather(places) : $0 }

@@ -9,7 +9,7 @@ extension QueryBinding {
   func addingSilentPartitions(to found: WindowTable, of query: WindowedQuery) throws -> WindowTable {
     guard statement.window == nil, !context.owner.isFormat2, let snapshot = source.snapshot,
       found.partitionCount < snapshot.tables.count, !keyColumns.isEmpty,
-      keyColumns.allSatisfy({ $0 >= source.valueCount }), query.program.aggregates.contains(where: \.function.isCount)
+      source.areTags(keyColumns), query.program.aggregates.contains(where: \.function.isCount)
     else { return found }
     let children = try snapshot.childRows(try tablesByTags(snapshot), now: context.now)
     guard children.count > found.partitionCount else { return found }
@@ -50,10 +50,9 @@ extension QueryBinding {
     }
     var tables = snapshot.tables
     for condition in statement.conditions.flatMap(parts) {
-      let scope = RowScope(source, hasWindow: false)
-      scope.bounds = bounds.range
+      let scope = RowScope(source, hasWindow: false, bounds: bounds.range)
       let bound = binder.condition(try context.binder(scope).bind(condition))
-      guard scope.named.allSatisfy({ $0 >= source.valueCount }) else { continue }
+      guard source.areTags(scope.named) else { continue }
       tables = try bound.trueRows(in: try snapshot.childRows(tables, now: context.now)).map { tables[$0] }
     }
     return tables

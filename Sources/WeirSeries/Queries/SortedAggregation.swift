@@ -85,7 +85,7 @@ struct SortedAggregation {
     var (times, values) = (sorted.values.times, sorted.values.inputs[input])
     let skipsRepeats = function.readsOneRowAtATime && sorted.values.seconds != nil
     var counted: [Int]?
-    if skipsRepeats || values.hasMissing {
+    if skipsRepeats || values.hasNull {
       let kept = sorted.partitions.flatMap { partition in
         partition.filter { row in
           let repeats = skipsRepeats && row > partition.lowerBound && sorted.table(at: row) == sorted.table(at: row - 1)

@@ -22,7 +22,7 @@ struct SortedRows {
     let query = states.query
     var rows = rows
     try query.keepRowsOfWindows(&rows, now: now)
-    let (batch, times) = (RowBatch(rows.columns, count: rows.count, now: now), try query.times(of: rows))
+    let (batch, times) = (rows.batch(now: now), try query.times(of: rows))
     let keys = try known.map { [try $0.numbers(of: rows)] } ?? query.keys.map { try $0.expression.values(batch) }
     let order =
       try keepsTablesApart
@@ -63,7 +63,7 @@ extension WindowedQuery {
       if range.missing > 0 { try rows.keep((0..<rows.count).filter { !column.isNull(at: $0) }) }
     }
     guard case .state(let rule) = program.rule, !rule.countsNullRows else { return }
-    let states = try encoder.inputs[rule.input].values(RowBatch(rows.columns, count: rows.count, now: now))
+    let states = try encoder.inputs[rule.input].values(rows.batch(now: now))
     try rows.keep((0..<rows.count).filter { !states.isNull(at: $0) })
   }
 

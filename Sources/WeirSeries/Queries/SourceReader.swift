@@ -161,7 +161,16 @@ extension FixedVector {
   }
 }
 
+extension [Vector] {
+  /// The columns of several tables, one below the other.
+  /// - Precondition: there is at least one table.
+  static func stacked(_ tables: [[Vector]]) throws -> [Vector] {
+    try tables[0].indices.map { index in try Vector.concatenated(tables.map { $0[index] }) }
+  }
+}
+
 extension Vector {
+  func integer(at row: Int) -> Int64 { pointer(Int64.self)[row] }
   /// The elements of a LONG vector.
   var words: [Word] { Array(UnsafeBufferPointer(start: pointer(Word.self), count: count)) }
 }

@@ -5,13 +5,6 @@ import WeirTables
 struct TableScan: RowSource, @unchecked Sendable {
   // Unchecked: nothing that it reads changes.
 
-  /// The first key of `order by`, where it is a column of the source.
-  struct ColumnOrder {
-    let column: Int
-    let isDescending: Bool
-    let nullsFirst: Bool
-  }
-
   private(set) var store: StoreScan
   private let snapshot: SeriesSnapshot
 
@@ -39,9 +32,9 @@ struct TableScan: RowSource, @unchecked Sendable {
       : StoreScan(snapshot.store, tables: wanted, times: times, threads)
   }
 
-  /// Leaves out the blocks of segments that have none of the first rows in the order of a column.
-  mutating func keepFirstRows(_ count: Int, by order: ColumnOrder) {
-    guard case .stored(let place, _) = snapshot.columns[order.column] else { return }
+  /// Leaves out the blocks of segments that have none of the first rows in the order of a column of the source.
+  mutating func keepFirstRows(_ count: Int, by order: OrderClause.Key) {
+    guard case .stored(let place, _) = snapshot.columns[order.place] else { return }
     store.keepFirstRows(count, by: place, isDescending: order.isDescending, nullsFirst: order.nullsFirst)
   }
 

@@ -11,32 +11,28 @@ struct TimeBounds {
 
   /// What the conditions of a statement say of the time column of its source.
   init(_ conditions: [Expression], _ source: SeriesSource, _ context: QueryContext) throws {
-    guard let time = source.timeColumn else { return }
-    let columns = Set(source.columns.map(\.name))
-    for condition in conditions {
-      try narrow(by: condition) { expression in
-        if case .member(let table, let member) = expression.kind, source.store != nil {
-          return table.seriesName?.seriesText == source.columns[time].table
-            && member.identifier(at: expression.span)?.seriesText == source.columns[time].name
-        }
-        guard let name = expression.seriesName?.seriesText else { return false }
-        return name == source.columns[time].name || name == "_rowts" || name == "_c0"
-      } value: {
-        try TimeBounds.constant($0, besides: columns, context)
-      }
+    guard source.timeColumn != nil else { return }
+    for condition in conditions { try narrow(by: condition, source, context) }
+  }
+
+  private static func isTime(_ expression: Expression, of source: SeriesSource) -> Bool {
+    guard let time = source.timeColumn.map({ source.columns[$0] }), let name = expression.tableName else {
+      return false
     }
+    guard let table = name.qualifiers.first else { return [time.name, "_rowts", "_c0"].contains(name.last.seriesText) }
+    return source.store != nil && table.seriesText == time.table && name.last.seriesText == time.name
   }
 
   /// The tick that an expression stands for; nil for one that reads columns, and for fractions.
   private static func constant(
-    _ expression: Expression, besides columns: Set<String>, _ context: QueryContext
+    _ expression: Expression, _ source: SeriesSource, _ context: QueryContext
   ) throws -> Int64? {
     var collector = NameCollector()
     collector.visit(expression)
     let placeholders = context.moment?.values ?? [:]
     let readsRows = collector.names.contains { name in
       let name = name.lowercased()
-      return columns.contains(name) || (name.hasPrefix("_") && placeholders[name] == nil)
+      return source.columns.contains { $0.name == name } || (name.hasPrefix("_") && placeholders[name] == nil)
     }
     guard !readsRows, let bound = try? context.constants.bind(expression), !bound.type.form.isFractional else {
       return nil
@@ -49,19 +45,17 @@ struct TimeBounds {
   /// Whether a condition holds exactly for the rows in its bounds, so that a scan of that range need not test it.
   static func areExact(for condition: Expression, _ source: SeriesSource, _ context: QueryContext) throws -> Bool {
     let limits: [Expression]
-    switch condition.kind {
-    case .binary(let operation, let left, let right)
-    where [.less, .lessOrEqual, .greater, .greaterOrEqual, .equal].contains(operation):
+    if let (_, left, right) = condition.ordering {
       limits = [left.seriesName?.seriesText == source.columns[0].name ? right : left]
-    case .between(_, let first, let last): limits = [first, last]
-    default: return false
+    } else {
+      guard case .between(_, let first, let last) = condition.kind else { return false }
+      limits = [first, last]
     }
-    guard condition.isOwn, !condition.calledFunctions.contains("rand") else { return false }
+    guard condition.isRepeatable else { return false }
     let bounds = try TimeBounds([condition], source, context)
     guard limits.count == 1 ? bounds.hasLow || bounds.hasHigh : bounds.hasLow && bounds.hasHigh else { return false }
     return try limits.allSatisfy { limit in
-      guard try constant(limit, besides: Set(source.columns.map(\.name)), context) != nil else { return false }
-      return try context.constants.bind(limit).type.sessionElement == nil
+      try constant(limit, source, context) != nil && context.constants.bind(limit).type.sessionElement == nil
     }
   }
 
@@ -71,27 +65,22 @@ struct TimeBounds {
   var hasHigh: Bool { high != .max }
 
   /// Takes in a condition, as far as it compares the time with a constant.
-  /// - Parameter isTime: whether an expression is the time column.
-  mutating func narrow(
-    by condition: Expression, isTime: (Expression) -> Bool, value: (Expression) throws -> Int64?
-  ) rethrows {
+  private mutating func narrow(by condition: Expression, _ source: SeriesSource, _ context: QueryContext) throws {
+    func isTime(_ expression: Expression) -> Bool { Self.isTime(expression, of: source) }
+    func value(_ expression: Expression) throws -> Int64? { try Self.constant(expression, source, context) }
     switch condition.kind {
-    case .binary(.and, let left, let right):
-      try narrow(by: left, isTime: isTime, value: value)
-      try narrow(by: right, isTime: isTime, value: value)
+    case .binary(.and, let left, let right): for part in [left, right] { try narrow(by: part, source, context) }
     case .binary(.or, let left, let right):
       // From the lowest bound to the highest.
-      var (first, second) = (TimeBounds(), TimeBounds())
-      try first.narrow(by: left, isTime: isTime, value: value)
-      try second.narrow(by: right, isTime: isTime, value: value)
+      let (first, second) = (try TimeBounds([left], source, context), try TimeBounds([right], source, context))
       (low, high) = (max(low, min(first.low, second.low)), min(high, max(first.high, second.high)))
     case .tuple(let members) where members.count == 1:
-      if let condition = members[0] { try narrow(by: condition, isTime: isTime, value: value) }
+      if let condition = members[0] { try narrow(by: condition, source, context) }
     case .binary(let operation, let left, let right):
       if isTime(left), let tick = try value(right) {
-        narrow(operation, tick)
+        narrow(operation.kernel, tick)
       } else if isTime(right), let tick = try value(left) {
-        narrow(operation.mirrored, tick)
+        narrow(operation.kernel.mirrored, tick)
       }
     case .between(let operand, let first, let last) where isTime(operand):
       if let tick = try value(first) { narrow(.greaterOrEqual, tick) }
@@ -108,29 +97,18 @@ struct TimeBounds {
     }
   }
 
-  private mutating func narrow(_ operation: BinaryOperator, _ tick: Int64) {
-    switch operation {
-    case .equal:
-      low = max(low, tick)
-      high = min(high, tick)
-    case .greater: low = max(low, tick == .max ? tick : tick + 1)
-    case .greaterOrEqual: low = max(low, tick)
-    case .less: high = min(high, tick == .min ? tick : tick - 1)
-    case .lessOrEqual: high = min(high, tick)
-    default: return
-    }
+  /// - Precondition: the tick is no end of the range of `Int64`.
+  private mutating func narrow(_ operation: BinaryOperation, _ tick: Int64) {
+    guard operation.isComparison else { return }
+    if !operation.holds(-1) { low = max(low, operation.holds(0) ? tick : tick + 1) }
+    if !operation.holds(1) { high = min(high, operation.holds(0) ? tick : tick - 1) }
   }
 }
 
-extension BinaryOperator {
-  /// The same comparison with its sides changed.
-  var mirrored: BinaryOperator {
-    switch self {
-    case .less: .greater
-    case .lessOrEqual: .greaterOrEqual
-    case .greater: .less
-    case .greaterOrEqual: .lessOrEqual
-    default: self
-    }
+extension Expression {
+  /// The parts of a comparison other than `!=`.
+  var ordering: (operation: BinaryOperation, left: Expression, right: Expression)? {
+    guard case .binary(let operation, let left, let right) = kind, operation != .notEqual else { return nil }
+    return operation.kernel.isComparison ? (operation.kernel, left, right) : nil
   }
 }

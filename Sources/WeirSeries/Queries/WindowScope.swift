@@ -64,8 +64,6 @@ final class WindowScope: ExpressionScope {
   private var picking: Int?
   /// The aggregate that was named last.
   private var lastAggregate = 0
-  /// The aggregates that were named, in small letters.
-  private(set) var functionNames: Set<String> = []
 
   /// - Parameter rows: binds expressions to the rows of the source.
   init(_ rows: ExpressionBinder, keys: [Key], hasWindow: Bool) {
@@ -73,24 +71,21 @@ final class WindowScope: ExpressionScope {
   }
 
   /// The input that an expression over rows is.
-  func input(_ expression: Expression) throws -> Int {
-    let text = expression.canonicalText
-    if let known = inputs.firstIndex(where: { $0.text == text }) { return known }
-    inputs.append(Input(text: text, expression: try rows.bind(expression)))
-    return inputs.count - 1
-  }
-
-  /// The input that a bound expression is.
-  func input(_ expression: VectorExpression, of text: String) -> Int {
-    inputs.append(Input(text: text, expression: expression))
-    return inputs.count - 1
-  }
+  func input(_ expression: Expression) throws -> Int { try input(rows.bind(expression), of: expression.canonicalText) }
 
   /// The same for a condition.
   func condition(_ expression: Expression) throws -> Int {
-    let text = expression.canonicalText + " "
-    if let known = inputs.firstIndex(where: { $0.text == text }) { return known }
-    inputs.append(Input(text: text, expression: rows.condition(try rows.bind(expression))))
+    try input(rows.condition(rows.bind(expression)), of: expression.canonicalText + " ")
+  }
+
+  /// The input with a text, which is bound and added if there is none.
+  private func input(_ expression: @autoclosure () throws -> VectorExpression, of text: String) rethrows -> Int {
+    try inputs.firstIndex { $0.text == text } ?? add(expression(), of: text)
+  }
+
+  /// Adds an input, and gives its index.
+  func add(_ expression: VectorExpression, of text: String) -> Int {
+    inputs.append(Input(text: text, expression: expression))
     return inputs.count - 1
   }
 
@@ -101,14 +96,10 @@ final class WindowScope: ExpressionScope {
     }
     if picking == nil, let key = stateKeys.firstIndex(of: text) { return try state(key, expression) }
     if expression.isScript { return expression.isQuery ? nil : try scriptAggregate(expression) }
-    guard case .call(let function, let arguments) = expression.kind,
-      let name = function.seriesName?.text.lowercased()
-    else { return nil }
+    guard let (name, arguments) = expression.call else { return nil }
     let members = arguments.operands
     if name == "_group_key" {
-      guard members.count == 1, let key = keys.firstIndex(where: { $0.text == members[0].canonicalText }) else {
-        throw KernelError.value("`_group_key` takes an expression of `partition by`")
-      }
+      let key = try keys.index(ofGroupKey: members)
       return value(.partition(key), keys[key].expression.type)
     }
     if name == "cols" { return try columns(members) }
@@ -151,7 +142,7 @@ final class WindowScope: ExpressionScope {
       }
       return nil
     }
-    let inputs = variable.enumerated().map { input($1, of: "\(text) \($0)") }
+    let inputs = variable.enumerated().map { add($1, of: "\(text) \($0)") }
     calls.append(WindowedQuery.Call(text: text, call: call, inputs: inputs))
     return value(.script(calls.count - 1), call.shape.type)
   }
@@ -165,8 +156,7 @@ final class WindowScope: ExpressionScope {
 
   /// `cols(max(a), b)`: an expression over the row that a function picks.
   private func columns(_ arguments: [Expression]) throws -> VectorExpression {
-    guard arguments.count == 2, case .call(let function, let members) = arguments[0].kind,
-      let name = function.seriesName?.text.lowercased(), AggregateFunction.names.contains(name)
+    guard arguments.count == 2, let (name, members) = arguments[0].call, AggregateFunction.names.contains(name)
     else { throw KernelError.arguments("`cols` takes a function that picks a row, such as `max(a)`, and expressions") }
     _ = try aggregate(name, members.operands)
     let index = lastAggregate
@@ -185,7 +175,6 @@ final class WindowScope: ExpressionScope {
   private func joinedTexts(_ arguments: [Expression]) -> [Expression] {
     guard let last = arguments.last, arguments.count > 2, last.isConstantText else { return arguments }
     let texts = Array(arguments.dropLast())
-    guard texts.count > 1 else { return arguments }
     let function = Expression(.name(Name("concat")), span: last.span)
     let call = Expression(.call(function, texts.map { Argument(value: $0) }), span: texts[0].span)
     return [call, last]
@@ -199,18 +188,18 @@ final class WindowScope: ExpressionScope {
       guard bound.isConstant else { throw KernelError.value("the parameters of `\(name)` are constants") }
       return try bound.scalar(now: 0)
     }
-    guard let first = arguments.first else { throw KernelError.arguments("`\(name)` needs a column") }
-    let isStar = first.isStar
-    guard !isStar || name == "count" else { throw KernelError.arguments("`\(name)` needs a column") }
-    functionNames.insert(name)
+    guard let first = arguments.first, !first.isStar || name == "count" else {
+      throw KernelError.arguments("`\(name)` needs a column")
+    }
     // A rate is one per second.
     if name == "irate", parameters.isEmpty { parameters = [.integer(rows.clock.precision.ticksPerSecond)] }
-    let isCountOfAll = isStar || (name == "count" && first.isConstantValue)
+    let isCountOfAll = first.isStar || (name == "count" && first.isConstantValue)
     guard let function = try AggregateFunction(name, parameters: parameters, isStar: isCountOfAll) else {
       throw KernelError(.name, "there is no aggregate `\(name)`")
     }
     // All rows are counted by any input.
-    let input = isCountOfAll ? try anyInput() : try self.input(first)
+    if isCountOfAll, inputs.isEmpty { inputs = [Input(text: "1", expression: .constant(.integer(1), .bigint))] }
+    let input = isCountOfAll ? 0 : try self.input(first)
     let type = inputs[input].expression.type
     guard type.isNumeric || !function.needsNumbers || (name == "spread" && type.form == .time) else {
       throw KernelError.type("`\(name)` needs numbers, got \(type.name)")
@@ -218,19 +207,11 @@ final class WindowScope: ExpressionScope {
     guard name != "elapsed" || type.form == .time else {
       throw KernelError.type("`elapsed` takes the column of timestamps, got \(type.name)")
     }
-    let index =
-      aggregates.firstIndex { $0.function == function && $0.input == input }
-      ?? {
-        aggregates.append(PartitionProgram.Aggregate(function: function, input: input))
-        return aggregates.count - 1
-      }()
-    lastAggregate = index
-    return value(.aggregate(index), function.resultType(of: type))
-  }
-
-  private func anyInput() throws -> Int {
-    if inputs.isEmpty { inputs.append(Input(text: "1", expression: .constant(.integer(1), .bigint))) }
-    return 0
+    lastAggregate = aggregates.firstIndex { $0.function == function && $0.input == input } ?? aggregates.count
+    if lastAggregate == aggregates.count {
+      aggregates.append(PartitionProgram.Aggregate(function: function, input: input))
+    }
+    return value(.aggregate(lastAggregate), function.resultType(of: type))
   }
 
   var columnNames: [String] { rows.scope.columnNames }
@@ -288,6 +269,16 @@ final class WindowScope: ExpressionScope {
   var hasAggregates: Bool { !aggregates.isEmpty || !calls.isEmpty }
 }
 
+extension [WindowScope.Key] {
+  /// The key that the arguments of `_group_key` name.
+  func index(ofGroupKey arguments: [Expression]) throws -> Int {
+    guard arguments.count == 1, let key = firstIndex(where: { $0.text == arguments[0].canonicalText }) else {
+      throw KernelError.value("`_group_key` takes an expression of `partition by`")
+    }
+    return key
+  }
+}
+
 extension AggregateFunction {
   var needsNumbers: Bool {
     switch self {
@@ -315,18 +306,6 @@ extension Expression {
     default: TreePrinter().text(self)
     }
   }
-
-  /// `distinct a`: `a`; nil for any other expression.
-  fileprivate var distinctOperand: Expression? {
-    switch kind {
-    case .prefix(let function, let operand) where function.seriesName?.text.lowercased() == "distinct": operand
-    case .call(let function, let arguments) where function.seriesName?.text.lowercased() == "distinct":
-      arguments.count == 1 ? arguments[0].value : nil
-    default: nil
-    }
-  }
-
-  var isStar: Bool { if case .star = kind { true } else { false } }
 
   /// A text in quotes.
   fileprivate var isConstantText: Bool {

@@ -18,17 +18,13 @@ struct WindowTable {
   /// - Precondition: there is at least one table, and no two have the same partition.
   static func joined(_ tables: [WindowTable]) throws -> WindowTable {
     guard tables.count > 1 else { return tables[0] }
-    func joined(_ columns: (WindowTable) -> [Vector]) throws -> [Vector] {
-      let all = tables.map(columns)
-      return try all[0].indices.map { index in try Vector.concatenated(all.map { $0[index] }) }
-    }
     var offsets = [0]
     for table in tables {
       offsets += table.offsets.dropFirst().map { [first = offsets[offsets.count - 1]] in first + $0 }
     }
     return WindowTable(
-      keys: try joined(\.keys), firstRows: try joined(\.firstRows), offsets: offsets, starts: tables.flatMap(\.starts),
-      ends: tables.flatMap(\.ends),
+      keys: try .stacked(tables.map(\.keys)), firstRows: try .stacked(tables.map(\.firstRows)), offsets: offsets,
+      starts: tables.flatMap(\.starts), ends: tables.flatMap(\.ends),
       values: try tables[0].values.indices.map { index in
         try tables[0].values[index].map { _ in try Vector.concatenated(tables.compactMap { $0.values[index] }) }
       })

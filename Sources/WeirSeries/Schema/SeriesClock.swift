@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirHost
 import WeirTables
 
@@ -8,68 +9,67 @@ struct SeriesClock: Sendable {
 
   /// `2022-09-26 15:15:01.5`, `2022-9-6`, with `T`, `Z` or `+08:00`. Digits finer than the tick are cut off.
   /// - Returns: nil for any other text.
-  func ticks(ofText text: String) -> Int64? {
-    var text = text
-    while text.last == " " { text.removeLast() }
-    let offset = SeriesClock.removeOffset(&text)
-    guard let day = SeriesClock.parse(String(text.prefix { $0 != " " && $0 != "T" }), as: .date),
-      let seconds = SeriesClock.timeOfDay(text)
+  func ticks(ofText text: TextBytes) -> Int64? {
+    let (text, offset) = SeriesClock.withoutOffset(TextEdit.trimmed(text, left: false, right: true, onlySpaces: true))
+    let split = text.firstIndex(where: { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "T") })
+    guard let day = TemporalParser.parse(text.bytes(0..<(split ?? text.count)), as: .date),
+      let nanoseconds = split.map({ SeriesClock.timeOfDay(text.bytes($0 + 1..<text.count)) }) ?? 0
     else { return nil }
-    let local = day * 86_400 + seconds.whole
-    let utc = offset.map { local - $0 } ?? zone.utcSeconds(ofLocal: local)
-    let (ticks, isOver) = utc.multipliedReportingOverflow(by: precision.ticksPerSecond)
-    return isOver ? nil : ticks &+ seconds.nanoseconds / precision.nanosecondsPerTick
+    return ticks(ofLocal: day * 86_400 + nanoseconds / 1_000_000_000, nanoseconds % 1_000_000_000, offset: offset)
   }
+
+  func ticks(ofText text: String) -> Int64? { text.withBytes { ticks(ofText: $0) } }
 
   /// The same, or a number of ticks.
-  func ticks(ofMoment text: String) -> Int64? { ticks(ofText: text) ?? Int64(text) }
-
-  private static func parse(_ text: String, as type: ElementType) -> Int64? {
-    var text = text
-    return text.withUTF8 { TemporalParser.parse($0, as: type) }
+  func ticks(ofMoment text: TextBytes) -> Int64? {
+    let isNumber = text.dropFirst().allSatisfy { $0 &- 48 <= 9 } && text.first ?? 0 > 32
+    return ticks(ofText: text) ?? (isNumber ? ScalarParser.leadingInteger(text) : nil)
   }
 
-  /// The time of the day behind a date: whole seconds, and the nanoseconds that are left.
-  private static func timeOfDay(_ text: String) -> (whole: Int64, nanoseconds: Int64)? {
-    guard let split = text.firstIndex(where: { $0 == " " || $0 == "T" }) else { return (0, 0) }
-    guard let clock = parse(nanoseconds(text[text.index(after: split)...]), as: .nanotime) else { return nil }
-    return (clock / 1_000_000_000, clock % 1_000_000_000)
+  func ticks(ofMoment text: String) -> Int64? { text.withBytes { ticks(ofMoment: $0) } }
+
+  /// The ticks of a wall clock's seconds since 1970; nil where they overflow.
+  /// - Parameter offset: seconds that the clock is ahead of UTC; nil for a clock of the zone.
+  func ticks(ofLocal seconds: Int64, _ nanoseconds: Int64, offset: Int64?) -> Int64? {
+    let utc = offset.map { seconds - $0 } ?? zone.utcSeconds(ofLocal: seconds)
+    let (ticks, isOver) = utc.multipliedReportingOverflow(by: precision.ticksPerSecond)
+    return isOver ? nil : ticks &+ nanoseconds / precision.nanosecondsPerTick
   }
 
-  /// A time without the digits that are finer than nanoseconds.
-  private static func nanoseconds(_ time: Substring) -> String {
-    guard let point = time.lastIndex(of: ".") else { return String(time) }
-    let digits = time[time.index(after: point)...]
-    guard digits.count > 9, digits.allSatisfy({ $0.isASCII && $0.isNumber }) else { return String(time) }
-    return String(time[...point]) + digits.prefix(9)
-  }
-
-  /// Takes `Z` or `+hh:mm` from the end.
-  /// - Returns: seconds ahead of UTC; nil where the text names no zone.
-  private static func removeOffset(_ text: inout String) -> Int64? {
-    if text.last == "Z" || text.last == "z" {
-      text.removeLast()
-      return 0
+  /// Nanoseconds since midnight. Finer digits are cut off.
+  private static func timeOfDay(_ time: TextBytes) -> Int64? {
+    var end = time.count
+    if let point = time.lastIndex(where: { $0 &- 48 > 9 }), time[point] == UInt8(ascii: ".") {
+      end = min(end, point + 10)
     }
-    guard let sign = text.lastIndex(where: { $0 == "+" || $0 == "-" }), text[..<sign].contains(":"),
-      let offset = offsetSeconds(text[sign...])
-    else { return nil }
-    text = String(text[..<sign])
-    return offset
+    return TemporalParser.parse(time.bytes(0..<end), as: .nanotime)
+  }
+
+  /// Takes `Z` or `+hh:mm` from the end, as seconds ahead of UTC.
+  private static func withoutOffset(_ text: TextBytes) -> (TextBytes, offset: Int64?) {
+    if (text.last ?? 0) | 32 == UInt8(ascii: "z") { return (text.bytes(0..<text.count - 1), 0) }
+    guard let sign = text.lastIndex(where: { $0 == UInt8(ascii: "+") || $0 == UInt8(ascii: "-") }),
+      text[..<sign].contains(UInt8(ascii: ":")), let offset = offsetSeconds(text.bytes(sign..<text.count))
+    else { return (text, nil) }
+    return (text.bytes(0..<sign), offset)
   }
 
   /// `Z`, `+08`, `+0800` or `-03:30` as seconds ahead of UTC; nil for any other text.
-  static func offsetSeconds(_ text: some StringProtocol) -> Int64? {
-    if text == "Z" || text == "z" { return 0 }
-    guard let sign = text.first, sign == "+" || sign == "-" else { return nil }
-    let digits = String(text.dropFirst().filter { $0 != ":" })
-    guard digits.count == 4 || digits.count == 2, digits.allSatisfy({ $0.isASCII && $0.isNumber }),
-      let number = Int64(digits)
-    else { return nil }
-    let (hours, minutes) = digits.count == 4 ? (number / 100, number % 100) : (number, 0)
-    guard hours < 24, minutes < 60 else { return nil }
-    return (hours * 3600 + minutes * 60) * (sign == "-" ? -1 : 1)
+  static func offsetSeconds(_ text: TextBytes) -> Int64? {
+    if text.count == 1, text[0] | 32 == UInt8(ascii: "z") { return 0 }
+    guard let sign = text.first, sign == UInt8(ascii: "+") || sign == UInt8(ascii: "-") else { return nil }
+    var (number, count) = (Int64(0), 0)
+    for byte in text.dropFirst() where byte != UInt8(ascii: ":") {
+      guard byte &- 48 <= 9, count < 4 else { return nil }
+      number = number * 10 + Int64(byte - 48)
+      count += 1
+    }
+    let (hours, minutes) = count == 4 ? (number / 100, number % 100) : (number, 0)
+    guard count == 4 || count == 2, hours < 24, minutes < 60 else { return nil }
+    return (hours * 3600 + minutes * 60) * (sign == UInt8(ascii: "-") ? -1 : 1)
   }
+
+  static func offsetSeconds(_ text: String) -> Int64? { text.withBytes { offsetSeconds($0) } }
 
   /// Ticks to add to a moment to get what the clocks of the zone show.
   func offset(atTick tick: Int64) -> Int64 {

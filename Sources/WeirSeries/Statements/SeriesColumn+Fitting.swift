@@ -27,12 +27,12 @@ extension SeriesColumn {
       return try type.normalized(.text(letters))
     case .boolean:
       guard let text else { return value.converted(to: .boolean, clock) }
-      guard let truth = ["true": 1, "false": 0][text.lowercased()] ?? TextNumber.exact(text) else {
+      guard let truth = ["true": 1, "false": 0][text.lowercased()] ?? text.withBytes(TextNumber.exact) else {
         throw mismatch(text)
       }
       return .integer(truth == 0 ? 0 : 1)
     case .real:
-      guard let number = text.map(TextNumber.exact) ?? value.number else { throw mismatch(text) }
+      guard let number = text.map({ $0.withBytes(TextNumber.exact) }) ?? value.number else { throw mismatch(text) }
       guard number.isFinite, type.kind != .float || Float(number).isFinite else { throw outOfRange }
       return .real(number)
     case .decimal(let scale):
@@ -40,7 +40,7 @@ extension SeriesColumn {
       guard let number = DecimalValue(text, scale: scale) else { throw mismatch(text) }
       return try type.normalized(.decimal(number))
     case .integer:
-      guard let number = text.map(TextNumber.exact) ?? value.number else { throw mismatch(text) }
+      guard let number = text.map({ $0.withBytes(TextNumber.exact) }) ?? value.number else { throw mismatch(text) }
       let exact = if case .integer(let exact) = value { exact } else { text.flatMap { Int64(written: $0) } }
       guard let whole = exact ?? Int64(exactly: number.rounded(.toNearestOrAwayFromZero)), type.holds(whole) else {
         throw outOfRange

@@ -85,10 +85,11 @@ final class SuperTable {
   }
 
   /// The ordinal of the child with a name; nil where there is none.
-  func ordinal(of name: String) throws -> Int? {
+  /// - Parameter last: the ordinal of the name before, whose successor is tried first.
+  func ordinal(of name: String, behind last: Int32 = -1) throws -> Int? {
     if index == nil { try findIndex() }
     var name = name
-    let ordinal = name.withUTF8 { index?.ordinal(of: $0) ?? -1 }
+    let ordinal = name.isEmpty ? -1 : name.withUTF8 { index?.ordinal(of: $0, behind: last) ?? -1 }
     return ordinal < 0 ? nil : Int(ordinal)
   }
 

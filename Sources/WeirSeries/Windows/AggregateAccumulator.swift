@@ -222,7 +222,7 @@ extension ValueForm {
     switch self {
     case .boolean, .integer, .time: Double(word)
     case .real: Double(bitPattern: UInt64(bitPattern: word))
-    case .text: TextNumber.leading(pool.text(word))
+    case .text: pool.text(word).withBytes(TextNumber.leading)
     case .decimal(let scale): DecimalScale.double(ValueForm.units(word, pool), scale: scale)
     }
   }

@@ -98,6 +98,8 @@ package struct WebSocketReader {
     guard (opcode == .continuation) == (message != nil) else { throw Self.violation("fragments are out of order") }
     if message == nil { message = WebSocketMessage(isText: opcode == .text, budget: makeBudget()) }
     do { try message?.budget.check(length) } catch { throw WebSocketFailure(code: 1009, message: error.message) }
+    // A header may lie, so it reserves only so much.
+    if opcode != .continuation { message?.bytes.reserveCapacity(min(length, 1 << 20)) }
     return frame
   }
 

@@ -100,7 +100,7 @@ extension Indexing {
   static func writeMatrix(_ matrix: MatrixObject, _ index: borrowing Cell, _ value: borrowing Cell) throws {
     guard let mask = index.matrix else { return try writeMatrix(matrix, .missing, index, value) }
     try checkMask(matrix, mask)
-    try matrix.values.replace(.list(ResolvedIndex.trueRows(mask.values)), with: value)
+    try matrix.values.replace(.list(mask.values.trueRows), with: value)
   }
 
   /// `m[row, column] = value`: values fill the window column by column, in the order of the indexes.

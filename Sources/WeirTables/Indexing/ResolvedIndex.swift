@@ -140,24 +140,29 @@ extension ResolvedIndex {
     guard index.count == extent else {
       throw KernelError.shape("a mask of \(index.count) elements cannot select among \(extent)")
     }
-    return trueRows(index)
-  }
-
-  /// - Precondition: `mask` is a vector of BOOL.
-  static func trueRows(_ mask: Vector) -> [Int] {
-    let source = mask.pointer(Int8.self)
-    var rows: [Int] = []
-    var row = 0
-    while row < mask.count {
-      if source[row] > 0 { rows.append(row) }
-      row &+= 1
-    }
-    return rows
+    return index.trueRows
   }
 
   static func notAnIndex(_ index: borrowing Cell) -> KernelError {
     .type(
       "a \(index.isScalar ? "\(index.elementType.name)" : "\(index.form) of \(index.elementType.name)") cannot be an index here"
     )
+  }
+}
+
+extension Vector {
+  /// The rows of a BOOL vector that are true.
+  package var trueRows: [Int] {
+    let flags = UnsafeBufferPointer(start: pointer(Int8.self), count: count)
+    let total = flags.reduce(0) { $0 &+ ($1 > 0 ? 1 : 0) }
+    defer { withExtendedLifetime(self) {} }
+    return .build(total) { rows in
+      var (row, found) = (0, 0)
+      while found < total {
+        rows[found] = row
+        found &+= flags[row] > 0 ? 1 : 0
+        row &+= 1
+      }
+    }
   }
 }

@@ -93,7 +93,7 @@ package enum BinaryOperation: UInt8, Sendable, CaseIterable {
   }
 
   /// The comparison that gives the same answer with its operands exchanged.
-  var mirrored: BinaryOperation {
+  package var mirrored: BinaryOperation {
     switch self {
     case .less: .greater
     case .lessOrEqual: .greaterOrEqual
@@ -105,7 +105,7 @@ package enum BinaryOperation: UInt8, Sendable, CaseIterable {
 
   /// The result of a comparison, when the left operand is less than (-1), equal to (0) or greater than (1) the right
   /// one.
-  func holds(_ order: Int) -> Bool {
+  package func holds(_ order: Int) -> Bool {
     switch self {
     case .less: order < 0
     case .lessOrEqual: order <= 0

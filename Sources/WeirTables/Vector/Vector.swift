@@ -163,12 +163,28 @@ extension Vector {
 
   /// Whether an element is null.
   package final var hasNull: Bool {
-    if storage == .int64 { return UnsafeBufferPointer(start: pointer(Int64.self), count: count).contains(.null) }
+    switch storage {
+    case .int64: return contains { (value: Int64) in value.isNull }
+    case .double: return contains { (value: Double) in value.isMissing }
+    case .string: return contains { (reference: UInt64) in reference == 0 }
+    default: break
+    }
     var index = 0
     while index < count {
       if isNull(at: index) { return true }
       index += 1
     }
     return false
+  }
+
+  /// Whether a condition holds for an element. A block is tested without branches, in vector registers.
+  @inline(__always)
+  private func contains<Element: BitwiseCopyable>(_ holds: (Element) -> Bool) -> Bool {
+    let elements = raw.assumingMemoryBound(to: Element.self)
+    return stride(from: 0, to: count, by: 256).contains { start in
+      var found = 0
+      for row in start..<min(start &+ 256, count) { found |= holds(elements[row]) ? 1 : 0 }
+      return found != 0
+    }
   }
 }

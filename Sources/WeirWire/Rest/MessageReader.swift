@@ -10,17 +10,21 @@ struct MessageReader {
   var remainingCount: Int { bytes.count - offset }
 
   /// - Throws: `.value` when fewer than `count` bytes are left.
+  @inline(__always)
   mutating func run(_ count: Int) throws -> UnsafeRawBufferPointer {
-    guard count >= 0, count <= remainingCount else {
-      throw KernelError.value("the block is shorter than it says: \(count) bytes are expected at byte \(offset)")
-    }
-    defer { offset += count }
-    return UnsafeRawBufferPointer(rebasing: bytes[offset..<offset + count])
+    guard count >= 0, count <= remainingCount else { throw Self.tooShort(count, at: offset) }
+    defer { offset &+= count }
+    return UnsafeRawBufferPointer(start: bytes.baseAddress?.advanced(by: offset), count: count)
   }
 
-  mutating func uint8() throws -> UInt8 { try run(1)[0] }
-  mutating func uint16() throws -> Int { Int(try run(2).loadUnaligned(as: UInt16.self).littleEndian) }
-  mutating func uint32() throws -> Int { Int(try run(4).loadUnaligned(as: UInt32.self).littleEndian) }
+  @inline(never)
+  private static func tooShort(_ count: Int, at offset: Int) -> KernelError {
+    .value("the block is shorter than it says: \(count) bytes are expected at byte \(offset)")
+  }
+
+  @inline(__always) mutating func uint8() throws -> UInt8 { try run(1)[0] }
+  @inline(__always) mutating func uint16() throws -> Int { Int(try run(2).loadUnaligned(as: UInt16.self).littleEndian) }
+  @inline(__always) mutating func uint32() throws -> Int { Int(try run(4).loadUnaligned(as: UInt32.self).littleEndian) }
 
   /// A reader of the same bytes, at another offset.
   func starting(at offset: Int) throws -> MessageReader {

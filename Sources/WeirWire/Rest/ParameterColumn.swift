@@ -6,30 +6,50 @@ import WeirTables
 ///
 /// The first value that is not null decides the type. Binary values are strings with the escapes of `ForeignBytes`.
 final class ParameterColumn {
-  private var numbers: FixedVector?
+  @exclusivity(unchecked) private var numbers: FixedVector?
+  /// The elements at the end of `numbers` that have no value yet. A message may bring its values one by one.
+  @exclusivity(unchecked) private var room = UnsafeMutableBufferPointer<Int64>(start: nil, count: 0)
+  /// The type of `numbers`.
+  @exclusivity(unchecked) private var type = ElementType.void
   private var strings: StringVector?
   /// The number of nulls before the first value.
   private var leadingNullCount = 0
 
-  func finish() throws -> Vector { try numbers ?? strings ?? Vector.nulls(.long, count: leadingNullCount) }
+  func finish() throws -> Vector {
+    if let numbers { return numbers.slice(0, numbers.count - room.count) }
+    return try strings ?? Vector.nulls(.long, count: leadingNullCount)
+  }
 
   private static let mixedTypes = KernelError.type("the values of a parameter have different types")
 
-  private func numbers(_ type: ElementType) throws -> FixedVector {
-    if let numbers, numbers.type == type { return numbers }
-    guard numbers == nil, strings == nil else { throw Self.mixedTypes }
-    let new = try FixedVector(type, count: 0)
-    numbers = new
-    try appendNulls(leadingNullCount)
-    return new
+  /// Appends LONG or DOUBLE elements, and gives the address where the caller writes them.
+  @inline(__always)
+  private func extend(_ count: Int, _ type: ElementType) throws -> UnsafeMutableRawPointer {
+    if type != self.type || count >= room.count { try makeRoom(count, type) }
+    let start = room.baseAddress.unsafelyUnwrapped
+    room = UnsafeMutableBufferPointer(start: start + count, count: room.count - count)
+    return UnsafeMutableRawPointer(start)
+  }
+
+  private func makeRoom(_ count: Int, _ type: ElementType) throws {
+    guard strings == nil, numbers == nil || type == self.type else { throw Self.mixedTypes }
+    if numbers == nil {
+      numbers = try FixedVector(type, count: 0)
+      self.type = type
+      try appendNulls(leadingNullCount)
+    }
+    guard let numbers else { return }
+    let extra = max(count, min(numbers.count, 1 << 12)) + 1
+    let start = try numbers.extend(extra).assumingMemoryBound(to: Int64.self) - room.count
+    room = UnsafeMutableBufferPointer(start: start, count: room.count + extra)
   }
 
   func appendNulls(_ count: Int) throws {
     if let strings {
       for _ in 0..<count { try strings.appendText("") }
-    } else if let numbers {
-      let bits = numbers.type == .double ? Int64(bitPattern: Double.null.bitPattern) : .null
-      try numbers.extend(count).initializeMemory(as: Int64.self, repeating: bits, count: count)
+    } else if numbers != nil {
+      let bits = type == .double ? Int64(bitPattern: Double.null.bitPattern) : .null
+      try extend(count, type).initializeMemory(as: Int64.self, repeating: bits, count: count)
     } else {
       leadingNullCount += count
     }
@@ -54,10 +74,11 @@ final class ParameterColumn {
   /// Appends numbers of a fixed width. NaN becomes null.
   /// - Precondition: `data` has `count` values of the type, which is no string or decimal.
   /// - Throws: `.range` for a number that no column holds.
+  @inline(__always)
   func append(_ type: RestType, _ data: UnsafeRawBufferPointer, count: Int, isNull: (Int) -> Bool) throws {
     precondition(data.count >= count * (type.width ?? .max), "a value is missing")
     guard type != .float, type != .double else {
-      let target = try numbers(.double).extend(count).assumingMemoryBound(to: Double.self)
+      let target = try extend(count, .double).assumingMemoryBound(to: Double.self)
       for row in 0..<count {
         let number =
           type == .float
@@ -68,7 +89,7 @@ final class ParameterColumn {
       }
       return
     }
-    let target = try numbers(.long).extend(count).assumingMemoryBound(to: Int64.self)
+    let target = try extend(count, .long).assumingMemoryBound(to: Int64.self)
     func fill<Number: FixedWidthInteger & BitwiseCopyable>(_: Number.Type) throws {
       for row in 0..<count {
         guard !isNull(row) else {
@@ -102,14 +123,14 @@ final class ParameterColumn {
     for value in values {
       switch value {
       case .null: try appendNulls(1)
-      case .bool(let truth): try numbers(.long).append(.long(truth ? 1 : 0))
+      case .bool(let truth): try extend(1, .long).storeBytes(of: truth ? 1 : 0, as: Int64.self)
       case .string(let text): try append(text)
       case .number(let digits) where areWhole:
         guard let number = Int64(digits), !number.isNull else { throw Self.outOfRange(String(digits.prefix(40))) }
-        try numbers(.long).append(.long(number))
+        try extend(1, .long).storeBytes(of: number, as: Int64.self)
       case .number(let digits):
         guard let number = Double(digits), number.isFinite else { throw KernelError.range("a parameter is infinite") }
-        try numbers(.double).append(.double(number))
+        try extend(1, .double).storeBytes(of: number, as: Double.self)
       case .object(let members): try append(try Self.text(ofTag: members))
       case .array: throw KernelError.type("a parameter cannot be a list")
       }
