@@ -3,10 +3,12 @@
 import datetime as dt
 import gzip
 import random
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+import pandas as pd
 import pyarrow as pa
+import pyarrow.compute as pc
 import pyarrow.csv
 import pyarrow.dataset
 import pyarrow.parquet as pq
@@ -60,6 +62,107 @@ def test_skipping_files_changes_no_answer(s: weir.Session) -> None:
         assert "1 of 6 partitions" in s.run(f'explain select sum(qty) from "*.parquet" where {condition}')
     joined = "select count(*) from {0} a join {0} b on a.date = b.date where a.qty in (select qty from {0})"
     assert s.run(joined.format('"*.parquet"')).fetchall() == s.run(joined.format("t")).fetchall()
+
+
+WORDS = ["a", "b'); --", "é", "a b", "\\", "''", "z" * 70, "", None]
+NUMBERS = [-2.5, -0.0, 0.0, 0.1, 3.0, 1e300, float("inf"), float("nan"), None]
+
+
+def mixed(chance: random.Random, first: int, count: int) -> pa.Table:
+    """Rows whose values lie all over each file, so that only DuckDB's filter can leave them out."""
+
+    def some(values: Sequence[object]) -> list[object]:
+        return chance.choices([*values, None], k=count)
+
+    steps = [dt.timedelta(days=day, microseconds=at) for day in range(-3, 4) for at in (-1, 0, 1, 40_000_000_000)]
+    times = [dt.datetime(1970, 1, 1) + step for step in steps]
+    return pa.table(
+        {
+            "id": range(first, first + count),
+            "date": pa.array(some([time.date() for time in times]), pa.date32()),
+            "time": pa.array(some(times), pa.timestamp("us")),
+            "milli": pa.array(some([time.replace(microsecond=0) for time in times]), pa.timestamp("ms", "UTC")),
+            "zoned": pa.array(some(times), pa.timestamp("ns", "Asia/Tokyo")),
+            "word": pa.array(some(WORDS), pa.string()),
+            "sym": pa.array(some(WORDS[:4]), pa.string()).dictionary_encode(),
+            "small": pa.array(some(range(-5, 6)), pa.int8()),
+            "big": pa.array(some([-7, 0, 3, 2**53 + 1, 2**62]), pa.int64()),
+            "x": pa.array(some(NUMBERS), pa.float64()),
+            "pair": pa.array([{"n": n} for n in some(range(6))], pa.struct([("n", pa.uint32())])),
+        }
+    )
+
+
+def random_condition(chance: random.Random) -> str:
+    times = [
+        "1970.01.01",
+        "1969.12.31",
+        "1970.01.02T00:00:00",
+        "1969.12.30T23:59:59.999",
+        "1970.01.01T09:00:00.000001000",
+    ]
+    numbers = ["-3", "0", "3", "0.1", "2.5", "300", "9007199254740992.0", "9007199254740993", "0.1f"]
+    kinds = [
+        (["date", "time", "milli", "zoned"], times),
+        (["word", "sym"], [f"words[{index}]" for index in range(len(WORDS))]),
+        (["small", "big", "x", "pair_n"], numbers),
+    ]
+    columns, values = chance.choice(kinds)
+    column, (first, second) = chance.choice(columns), chance.choices(values, k=2)
+    forms = [f"{sign} {first}" for sign in ("=", "=", "<", "<=", ">", ">=")]
+    return f"{column} " + chance.choice([*forms, f"between {first} and {second}", f"in [{first}, {second}]"])
+
+
+def outcome(s: weir.Session, query: str) -> str:
+    try:
+        return str(s.run(f"toStdJson({query})"))
+    except weir.Error as error:
+        return error.message
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_filters_in_the_reader_change_no_answer(s: weir.Session, seed: int) -> None:
+    chance = random.Random(seed)
+    tables = [mixed(chance, 100 * file, 100) for file in range(7)]
+    # Another order of columns, and a column with the name of DuckDB's own, end a batch of files.
+    pq.write_table(tables[5].select(tables[5].column_names[::-1]), "5.parquet")
+    pq.write_table(tables[6].append_column("file_index", tables[6]["small"]), "6.parquet")
+    for file in range(5):
+        pq.write_table(tables[file], f"{file}.parquet", row_group_size=40)
+    s["t"] = pa.concat_tables(tables).flatten().rename_columns({"pair.n": "pair_n"})
+    s["words"] = pa.array(WORDS)
+    queries = [
+        "select id, word, x from {0} where {1}",
+        "select count(*) as n, sum(id) as total from {0} where {1} group by small",
+        "select a.id, a.word, b.k from {0} a join table(-1 2 5 as k) b on a.small = b.k where {1}",
+        "select id from (select * from {0}) where {1}",
+    ]
+    for _ in range(40):
+        query, condition = (
+            chance.choice(queries),
+            ", ".join(random_condition(chance) for _ in range(chance.randint(1, 2))),
+        )
+        got, wanted = (outcome(s, query.format(source, condition)) for source in ('"*.parquet"', "t"))
+        assert got == wanted, query.format("t", condition)
+
+
+def test_the_reader_leaves_out_rows_of_long_files(s: weir.Session) -> None:
+    numbers = pa.array(range(600_000))
+    pq.write_table(pa.table({"n": numbers, "k": pc.bit_wise_and(numbers, 1023)}), "a.parquet", row_group_size=300_000)
+    for condition, kept in [("k = 5", range(5, 600_000, 1024)), ("k > 0", [n for n in range(600_000) if n % 1024])]:
+        assert s.run(f'select count(*), sum(n) from "a.parquet" where {condition}').fetchall() == [
+            (len(kept), sum(kept))
+        ]
+
+
+def test_a_filter_keeps_the_index_of_pandas_and_reports_damage(s: weir.Session) -> None:
+    pd.DataFrame({"v": [7, 8, 9, 8]}, index=pd.RangeIndex(10, 14, name="at")).to_parquet("a.parquet")
+    assert s.run('exec at from "a.parquet" where v = 8').to_list() == [11, 13]
+    for file in range(6):
+        pq.write_table(pa.table({"k": [1, 2], "v": [5, -(2**63) if file == 4 else 6]}), f"b{file}.parquet")
+    assert s.run('exec sum(v) from "b*.parquet" where k = 1') == 30
+    with pytest.raises(weir.Error, match="b4.parquet"):
+        s.run('exec sum(v) from "b*.parquet" where k = 2')
 
 
 @pytest.mark.parametrize("format", ["parquet", "csv"])

@@ -139,4 +139,5 @@ private final class TextParts: FileParts {
     try files.read(columns, of: files.parts[part]).columns
   }
   func valueRanges(of column: Int) -> (low: Vector, high: Vector)? { nil }
+  func giveNotices(of column: Int) {}
 }

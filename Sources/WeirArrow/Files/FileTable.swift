@@ -12,6 +12,8 @@ protocol FileParts: Sendable {
   func read(_ columns: [Int], of part: Int) throws -> [Vector]
   /// See `PartitionView`.
   func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)?
+  /// Tells the user how the values of a column are changed, when a query uses it.
+  func giveNotices(of column: Int)
 }
 
 /// Files as a source of the engine: their columns, then the keys of their folders.
@@ -37,27 +39,51 @@ final class FileTable: SegmentedTable, PartitionView {
     var aheadCells = 0
   }
 
+  /// The facts that one query has told about its reads.
+  private struct QueryNeeds: @unchecked Sendable {
+    // Unchecked: the vectors of the bounds do not change.
+    var bounds: [ColumnBound] = []
+    /// The columns of the files that it names.
+    var columns: [Int] = []
+    var filtered: FilteredParts?
+  }
+
   let shape: TableSnapshot
   private let files: any FileParts
   private let paths: [String]
   /// A value for each part.
   private let keys: [Vector]
   private let threads: any Threads
-  private let state = Mutex(State())
+  private let state: Mutex<State>
+  private let query: QueryNeeds
 
   /// 64 MB of doubles.
   private static let aheadCellsMax = 1 << 23
+  /// The columns of a part with so many rows are worth a read for each thread.
+  private static let splitRowsMin = 1 << 16
 
   init(_ files: any FileParts, threads: any Threads) throws {
     self.files = files
     self.threads = threads
     paths = files.paths
+    state = Mutex(State())
+    query = QueryNeeds()
     // A column of the files hides a key of its name.
     let own = try FolderKeys.columns(of: paths).filter { files.shape.columnIndex($0.name) == nil }
     keys = own.map(\.values)
     shape = try TableSnapshot(
       names: files.shape.names + own.map(\.name),
       columns: files.shape.columns + keys.map { try $0.emptyLike(capacity: 0) })
+  }
+
+  private init(_ table: FileTable, for query: QueryNeeds) {
+    shape = table.shape
+    files = table.files
+    paths = table.paths
+    keys = table.keys
+    threads = table.threads
+    state = Mutex(State(rowCounts: table.state.withLock { $0.rowCounts }))
+    self.query = query
   }
 
   var count: Int { paths.count }
@@ -73,12 +99,32 @@ final class FileTable: SegmentedTable, PartitionView {
     try key(column).map { ($0, $0) } ?? files.valueRanges(of: column)
   }
 
+  var takesBounds: Bool { files is any FilteringFileParts }
+
+  func narrowed(to bounds: [ColumnBound]) -> any PartitionView {
+    FileTable(self, for: QueryNeeds(bounds: bounds.filter { key($0.column) == nil }))
+  }
+
+  func expecting(_ parts: [Int], columns: () -> [Int]) throws -> any PartitionView {
+    var needs = query
+    needs.columns = Set(columns() + query.bounds.map(\.column)).filter { key($0) == nil }.sorted()
+    if let files = files as? any FilteringFileParts, !needs.bounds.isEmpty {
+      needs.filtered = try FilteredParts(files, parts, bounds: needs.bounds, columns: needs.columns, threads)
+    }
+    return FileTable(self, for: needs)
+  }
+
   func open(_ part: Int) throws -> any PartitionRows {
-    let rowCount = try countRows(of: part)
-    state.withLock { if $0.asked[part] == nil, $0.ahead[part] == nil, rowCount > 0 { $0.unread.insert(part) } }
+    let filteredCount = query.filtered?.rowCount(of: part)
+    let rowCount = try filteredCount ?? countRows(of: part)
+    if filteredCount == nil, rowCount > 0 {
+      state.withLock { if $0.asked[part] == nil, $0.ahead[part] == nil { $0.unread.insert(part) } }
+    }
     return ComputedRows(rowCount: rowCount) { [self] column in
       if let key = key(column) { return try key.gather(Array(repeating: part, count: rowCount)) }
-      return rowCount == 0 ? shape.columns[column].sharingHeader() : try read(column, of: part)
+      guard rowCount > 0 else { return shape.columns[column].sharingHeader() }
+      files.giveNotices(of: column)
+      return try query.filtered?.column(column, of: part) ?? read(column, of: part)
     }
   }
 
@@ -97,7 +143,7 @@ final class FileTable: SegmentedTable, PartitionView {
   // MARK: Reading ahead
 
   private func read(_ column: Int, of part: Int) throws -> Vector {
-    let reads = state.withLock { plan(column, of: part, &$0) }
+    let reads = try split(state.withLock { plan(column, of: part, &$0) })
     if reads.count > 1 || reads.first?.columns.count ?? 0 > 1 {
       threads.perform(count: reads.count) { index in
         // A failure counts only if the query asks for that column, which is then read again below.
@@ -128,8 +174,9 @@ final class FileTable: SegmentedTable, PartitionView {
     guard state.ahead[part]?[column] == nil else { return [] }
     var read = Read(part: part, columns: [column])
     if earlier.isEmpty {
-      // A query reads the same columns of each part.
-      read.columns += Set(pattern).subtracting([column]).sorted()
+      // A query reads the same columns of each part, which are often all that it names.
+      let fits = (state.rowCounts[part] ?? 0) * query.columns.count <= FileTable.aheadCellsMax - state.aheadCells
+      read.columns += Set(pattern.isEmpty && fits ? query.columns : pattern).subtracting([column]).sorted()
     } else {
       // `select *` reads the columns in order.
       let run = zip(earlier.reversed(), stride(from: column - 1, through: 0, by: -1)).prefix { $0 == $1 }.count
@@ -142,6 +189,17 @@ final class FileTable: SegmentedTable, PartitionView {
       guard room >= 0 else { return nil }
       state.unread.remove(other)
       return Read(part: other, columns: read.columns)
+    }
+  }
+
+  /// Deals the columns of a single long read to the threads, if the files store each column by itself.
+  private func split(_ reads: [Read]) throws -> [Read] {
+    guard reads.count == 1, let read = reads.first, files is any FilteringFileParts,
+      try countRows(of: read.part) >= FileTable.splitRowsMin
+    else { return reads }
+    let count = min(threads.parallelism, read.columns.count)
+    return (0..<count).map { first in
+      Read(part: read.part, columns: stride(from: first, to: read.columns.count, by: count).map { read.columns[$0] })
     }
   }
 

@@ -4,8 +4,8 @@ import WeirTables
 
 /// Parquet files as parts: each is one or more row groups. Columns are matched by name, and one that a file lacks is
 /// null there.
-final class ParquetParts: FileParts, @unchecked Sendable {
-  // Unchecked: nothing changes after `init`, and only the thread of the query gives notices.
+final class ParquetParts: FilteringFileParts, @unchecked Sendable {
+  // Unchecked: nothing changes after `init`.
   private struct File {
     let footer: ParquetFooter
     var columns: [String: ParquetColumn]
@@ -38,13 +38,17 @@ final class ParquetParts: FileParts, @unchecked Sendable {
     let connection = try DuckDBConnection.serial(on: site.host)
     var fieldsBySchema: [[UInt8]: [ArrowField]] = [:]
     var (names, seen, spellings) = ([String](), Set<String>(), [String: String]())
-    for path in paths {
+    for (path, result) in zip(paths, try footers(of: paths)) {
       try Interruption.check()
       do {
-        let reader = try ParquetReader(path, on: disk, connection)
-        let footer = try ParquetFooter(reader.file, path: path)
-        let fields = try fieldsBySchema[footer.schemaBytes] ?? reader.fields(footer)
+        let footer = try result.get()
+        let fields =
+          try fieldsBySchema[footer.schemaBytes] ?? ParquetReader(path, on: disk, connection).fields(footer)
         fieldsBySchema[footer.schemaBytes] = fields
+        if let last = files.last, last.footer.hasColumns(of: footer) {
+          add(path, File(footer: footer, columns: last.columns))
+          continue
+        }
         let columns = ParquetColumn.all(of: footer, fields).filter { column in
           // An unnamed index of integers only numbers the rows.
           !ArrowReader.isPandasIndex(column.name) || column.field.format != "l"
@@ -59,6 +63,16 @@ final class ParquetParts: FileParts, @unchecked Sendable {
     if files.isEmpty { _ = try parts[0].file.get() }
     guard !names.isEmpty else { throw KernelError.value("'\(paths[0])' has no column to read") }
     shape = try TableSnapshot(names: names, columns: names.map { try unify($0, zone: session.timeSeriesZone?.name) })
+  }
+
+  private func footers(of paths: [String]) throws -> [Result<ParquetFooter, any Error>] {
+    var footers: [Result<ParquetFooter, any Error>] = []
+    try site.host.threads.mapInWaves(paths.count) { index in
+      Result { try ParquetFooter(ParquetReader.open(paths[index], on: disk), path: paths[index]) }
+    } take: {
+      footers += $0
+    }
+    return footers
   }
 
   /// The names of a file in the case that they first had, as a query ignores case. Names of one file stay different.
@@ -147,28 +161,103 @@ final class ParquetParts: FileParts, @unchecked Sendable {
   }
 
   func read(_ indices: [Int], of index: Int) throws -> [Vector] {
-    let (part, names) = (parts[index], indices.map { shape.names[$0] })
+    let part = parts[index]
     let file = files[try part.file.get()]
-    if let failure = names.lazy.compactMap({ self.failures[$0] }).first { throw failure }
-    site.notifyOnce(names.flatMap { notices[$0] ?? [] }.sorted())
-    let stored = names.compactMap { file.columns[$0] }
-    var vectors: ArraySlice<Vector> = []
+    let stored = try storedColumns(indices, of: file)
+    var vectors: [Vector] = []
     if !stored.isEmpty {
-      let reader = try ParquetReader(part.path, on: disk, DuckDBConnection.serial(on: site.host))
-      guard try reader.file.size() == file.footer.fileSize else { throw KernelError(.io, "'\(part.path)' has changed") }
-      do {
-        vectors = try reader.read(stored, rows: part.rows, isWhole: part.rows.count == file.footer.rowCount)[...]
-      } catch let error as KernelError where error.kind == .range || error.kind == .type {
-        throw KernelError(error.kind, "'\(part.path)': \(error.text)", hint: error.hint)
-      }
+      let reader = try reader(of: part, DuckDBConnection.serial(on: site.host))
+      vectors = try Self.naming(part.path) { try reader.read(stored, rows: part.rows, isWhole: isWhole(part)) }
     }
-    return try zip(indices, names).map { index, name in
-      guard file.columns[name] == nil else { return vectors.removeFirst() }
-      let empty = shape.columns[index]
-      let nulls = try Vector.nulls(empty.type, count: part.rows.count, scale: empty.scale)
-      return empty is ArrayVector ? ArrayVector(offsets: Array(0...part.rows.count), values: nulls) : nulls
+    return try completed(vectors, indices, of: file, rowCount: part.rows.count)
+  }
+
+  private func isWhole(_ part: Part) -> Bool { file(of: part)?.footer.rowCount == part.rows.count }
+
+  private func file(of part: Part) -> File? {
+    if case .success(let index) = part.file { files[index] } else { nil }
+  }
+
+  /// The columns that a file has of these.
+  private func storedColumns(_ indices: [Int], of file: File) throws -> [ParquetColumn] {
+    let names = indices.map { shape.names[$0] }
+    if let failure = names.lazy.compactMap({ self.failures[$0] }).first { throw failure }
+    return names.compactMap { file.columns[$0] }
+  }
+
+  func giveNotices(of column: Int) { site.notifyOnce(notices[shape.names[column]]?.sorted() ?? []) }
+
+  private func reader(of part: Part, _ connection: DuckDBConnection) throws -> ParquetReader {
+    let reader = try ParquetReader(part.path, on: disk, connection)
+    guard try reader.file.size() == file(of: part)?.footer.fileSize else {
+      throw KernelError(.io, "'\(part.path)' has changed")
+    }
+    return reader
+  }
+
+  private static func naming<Value>(_ path: String, _ body: () throws -> Value) throws -> Value {
+    do { return try body() } catch let error as KernelError where error.kind == .range || error.kind == .type {
+      throw KernelError(error.kind, "'\(path)': \(error.text)", hint: error.hint)
     }
   }
+
+  /// Adds nulls for the columns that a file lacks.
+  private func completed(_ stored: [Vector], _ indices: [Int], of file: File, rowCount: Int) throws -> [Vector] {
+    var vectors = stored[...]
+    return try indices.map { index in
+      guard file.columns[shape.names[index]] == nil else { return vectors.removeFirst() }
+      let empty = shape.columns[index]
+      let nulls = try Vector.nulls(empty.type, count: rowCount, scale: empty.scale)
+      return empty is ArrayVector ? ArrayVector(offsets: Array(0...rowCount), values: nulls) : nulls
+    }
+  }
+
+  // MARK: Filters
+
+  func conditions(for bounds: [ColumnBound], in indices: [Int]) throws -> [[String]] {
+    var result = [[String]](repeating: [], count: indices.count)
+    for bound in bounds where failures[shape.names[bound.column]] == nil {
+      let ranges = try valueRanges(of: bound.column)
+      var conditionsByForm: [String: String?] = [:]
+      for (position, index) in indices.enumerated() {
+        // A range index numbers the rows that DuckDB gives.
+        guard let file = file(of: parts[index]), file.columns.values.allSatisfy(\.isStored),
+          let column = file.columns[shape.names[bound.column]],
+          ranges.map({ bound.covers($0.low.slice(index, 1), $0.high.slice(index, 1)) }) != true
+        else { continue }
+        let form = column.expression + column.typeKey
+        let condition = conditionsByForm[form] ?? column.condition(for: bound.values)
+        conditionsByForm[form] = .some(condition)
+        if let condition { result[position].append(condition) }
+      }
+    }
+    return result
+  }
+
+  func canReadTogether(_ first: Int, _ second: Int) -> Bool {
+    guard let left = file(of: parts[first]), let right = file(of: parts[second]) else { return false }
+    return isWhole(parts[first]) && isWhole(parts[second]) && left.footer.schemaBytes == right.footer.schemaBytes
+      && !left.footer.nodes.contains { $0.name.lowercased() == ParquetReader.fileIndexName }
+      && (left.footer.hasColumns(of: right.footer) || left.columns.allSatisfy { $1.isRead(as: right.columns[$0]) })
+  }
+
+  func read(
+    _ indices: [Int], of batch: [Int], where conditions: [String], rowsMax: Int
+  ) throws -> (rowCounts: [Int], columns: [Vector])? {
+    let first = parts[batch[0]]
+    let file = files[try first.file.get()]
+    let stored = try storedColumns(indices, of: file)
+    let connection = try DuckDBConnection.serial(on: site.host)
+    let readers = try batch.map { try reader(of: parts[$0], connection) }
+    let rows = isWhole(first) ? nil : first.rows
+    let found = try Self.naming(first.path) {
+      try readers[0].read(stored, and: Array(readers.dropFirst()), rows: rows, where: conditions, rowsMax: rowsMax)
+    }
+    guard let (rowCounts, vectors) = found else { return nil }
+    return (rowCounts, try completed(vectors, indices, of: file, rowCount: rowCounts.reduce(0, +)))
+  }
+
+  // MARK: Statistics
 
   func valueRanges(of index: Int) throws -> (low: Vector, high: Vector)? {
     let (name, empty) = (shape.names[index], shape.columns[index])
@@ -197,7 +286,38 @@ final class ParquetParts: FileParts, @unchecked Sendable {
   }
 }
 
+extension ParquetFooter {
+  /// Whether `ParquetColumn.all` is the same for both files.
+  fileprivate func hasColumns(of other: ParquetFooter) -> Bool {
+    schemaBytes == other.schemaBytes && metadata == other.metadata
+      && (metadata[PandasMetadata.key] == nil || rowCount == other.rowCount)
+  }
+}
+
+extension ColumnBound {
+  /// Whether the bound is known to hold for all values of a range. Each end has one element, null if it is unknown.
+  fileprivate func covers(_ least: Vector, _ greatest: Vector) -> Bool {
+    func ascend(_ left: Vector?, _ right: Vector?) -> Bool {
+      guard let left, let right else { return true }
+      guard left.count == 1, right.count == 1, !left.isNull(at: 0), !right.isNull(at: 0) else { return false }
+      // The query reports a comparison that fails.
+      do { return try OperatorKernel.apply(.lessOrEqual, left.cell(at: 0), right.cell(at: 0)).isTrue } catch {
+        return false
+      }
+    }
+    switch values {
+    case .between(let low, let high): return ascend(low, least) && ascend(greatest, high)
+    // The query has left out the parts whose only value is not in the list.
+    case .among: return ascend(greatest, least)
+    }
+  }
+}
+
 extension ParquetColumn {
+  fileprivate func isRead(as other: ParquetColumn?) -> Bool {
+    expression == other?.expression && typeKey == other?.typeKey
+  }
+
   /// A text that is equal for columns which are read as the same type.
   fileprivate var typeKey: String {
     let own = type.map { "\($0.type.name) \($0.scale)" }

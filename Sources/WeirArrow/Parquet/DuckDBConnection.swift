@@ -93,10 +93,14 @@ final class DuckDBConnection {
   }
 
   /// The columns of a query.
-  /// - Parameter adjust: may change how the Arrow data of each column is read.
+  /// - Parameters:
+  ///   - isStreaming: false lets DuckDB collect all rows first, which joins the small batches that a filter leaves.
+  ///   - adjust: may change how the Arrow data of each column is read.
   /// - Throws: `DuckDBFailure`; the errors of `ArrowReader`; `.interrupted`.
-  func query(_ sql: String, adjust: (Int, inout ArrowField) -> Void = { _, _ in }) throws -> [Vector] {
-    try withResult(sql, isStreaming: true) { result in
+  func query(
+    _ sql: String, isStreaming: Bool = true, adjust: (Int, inout ArrowField) -> Void = { _, _ in }
+  ) throws -> [Vector] {
+    try withResult(sql, isStreaming: isStreaming) { result in
       try withOptions(result) { options in
         var field = try field(result, options)
         for index in field.children.indices { adjust(index, &field.children[index]) }

@@ -3,7 +3,7 @@ import WeirTables
 // The ranges of values that a file's footer states.
 extension ParquetColumn {
   /// No zone is further from UTC.
-  private static let zoneMillisecondsMax: Int64 = 24 * 3600 * 1000
+  static let zoneMillisecondsMax: Int64 = 24 * 3600 * 1000
 
   /// Whether the statistics show a timestamp in microseconds that NANOTIMESTAMP does not hold.
   func hasFarTimestamps(in footer: ParquetFooter) -> Bool {

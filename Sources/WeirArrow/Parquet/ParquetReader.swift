@@ -12,6 +12,8 @@ struct ParquetReader {
 
   /// The name under which DuckDB numbers the rows of a file.
   static let rowNumberName = "file_row_number"
+  /// The name under which DuckDB numbers several files.
+  static let fileIndexName = "file_index"
   /// Words in DuckDB's errors about valid files.
   private static let limitWords = ["only supported", "not supported", "Not implemented", "Int96", "MAP_KEY_VALUE"]
 
@@ -49,21 +51,59 @@ struct ParquetReader {
   /// - Throws: `.io` for a damaged file; `.type` and `.range` with the name of a column.
   func read(_ chosen: [ParquetColumn], rows: Range<Int>, isWhole: Bool) throws -> [Vector] {
     let items = chosen.map(\.expression).joined(separator: ", ")
-    let number = ParquetReader.rowNumberName
-    let tail =
-      isWhole ? ")" : ", \(number) = true) where \(number) between \(rows.lowerBound) and \(rows.upperBound - 1)"
-    let vectors = try explaining {
-      try connection.query("select \(items) from read_parquet(\(source)\(tail)") { index, field in
-        field = chosen[index].field
-        // The reader would drop a column that has the name of a pandas index.
-        if ArrowReader.isPandasIndex(field.name) { field.name = "index" }
-      }
-    }
+    let tail = isWhole ? ")" : ", \(Self.rowNumberName) = true) where \(Self.condition(rows: rows))"
+    let vectors = try query("select \(items) from read_parquet(\(source)\(tail)", chosen, isStreaming: true)
     // Some versions of DuckDB end a stream at an error without reporting it.
     guard vectors[0].count == rows.count else {
       throw KernelError.damagedParquet(path, "\(vectors[0].count) of \(rows.count) rows are there")
     }
-    return try zip(vectors, chosen).map { vector, column in
+    return try Self.converted(vectors, chosen)
+  }
+
+  /// Reads the rows for which all conditions hold, of this file and then of others with the same schema.
+  /// - Parameter rows: the rows to look at, if this is the only file; nil for all.
+  /// - Returns: the number of rows of each file, and the columns; nil for more than `rowsMax` rows.
+  func read(
+    _ chosen: [ParquetColumn], and others: [ParquetReader], rows: Range<Int>?, where conditions: [String], rowsMax: Int
+  ) throws -> (rowCounts: [Int], columns: [Vector])? {
+    let items = chosen.map(\.expression) + [(others.isEmpty ? "0" : Self.fileIndexName) + "::bigint"]
+    let sources = ([self] + others).map(\.source).joined(separator: ", ")
+    let option = rows == nil ? "" : ", \(Self.rowNumberName) = true"
+    let tests = (conditions + (rows.map { [Self.condition(rows: $0)] } ?? [])).joined(separator: " and ")
+    let sql = "select \(items.joined(separator: ", ")) from read_parquet([\(sources)]\(option)) where \(tests)"
+    var vectors = try withExtendedLifetime(others) {
+      try query(sql + " limit \(rowsMax + 1)", chosen, isStreaming: false)
+    }
+    let files = vectors.removeLast()
+    guard files.count <= rowsMax else { return nil }
+    var rowCounts = [Int](repeating: 0, count: others.count + 1)
+    var last = 0
+    for row in 0..<files.count {
+      let file = files.pointer(Int.self)[row]
+      guard (last..<rowCounts.count).contains(file) else { throw KernelError(.io, "DuckDB mixes the rows of files") }
+      rowCounts[file] += 1
+      last = file
+    }
+    return (rowCounts, try Self.converted(vectors, chosen))
+  }
+
+  private static func condition(rows: Range<Int>) -> String {
+    "\(rowNumberName) between \(rows.lowerBound) and \(rows.upperBound - 1)"
+  }
+
+  /// - Parameter chosen: the first columns of the result.
+  private func query(_ sql: String, _ chosen: [ParquetColumn], isStreaming: Bool) throws -> [Vector] {
+    try explaining {
+      try connection.query(sql, isStreaming: isStreaming) { index, field in
+        if index < chosen.count { field = chosen[index].field }
+        // The reader would drop a column that has the name of a pandas index.
+        if ArrowReader.isPandasIndex(field.name) { field.name = "index" }
+      }
+    }
+  }
+
+  private static func converted(_ vectors: [Vector], _ columns: [ParquetColumn]) throws -> [Vector] {
+    try zip(vectors, columns).map { vector, column in
       try KernelError.inColumn(column.name) { try column.converted(vector) }
     }
   }

@@ -16,18 +16,22 @@ struct SegmentSource {
     _ view: any PartitionView, name: String?, _ query: QueryExecution, also implied: [PartitionPruning.Test] = []
   ) throws {
     let tests = try PartitionPruning.tests(view, query) + implied
-    self.view = try PartitionPruning.narrowed(view, tests)
-    self.name = name
     chosen = try PartitionPruning.partitions(view, tests, query.session)
+    self.view = try PartitionPruning.narrowed(view, tests).expecting(chosen) {
+      // The query itself reports an item that is wrong.
+      let reads = (try? query.items()).flatMap { ColumnReads(query.statement, items: $0) }
+      return reads?.named(among: view.shape.names) ?? []
+    }
+    self.name = name
     query.session.access?.partitionsScanned = chosen.count
     query.session.access?.partitionsTotal = view.count
   }
 
   /// One of several tables of a query.
   init(_ view: any PartitionView, name: String?, _ tests: [PartitionPruning.Test], _ session: SessionContext) throws {
-    self.view = try PartitionPruning.narrowed(view, tests)
-    self.name = name
     chosen = try PartitionPruning.partitions(view, tests, session)
+    self.view = try PartitionPruning.narrowed(view, tests).expecting(chosen) { [] }
+    self.name = name
     session.access?.partitionsScanned += chosen.count
     session.access?.partitionsTotal += view.count
   }

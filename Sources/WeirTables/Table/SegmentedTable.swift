@@ -57,10 +57,13 @@ package protocol PartitionView: RowSource {
   /// A label for each level, with slashes between them.
   func path(of partition: Int) -> String
 
-  /// Whether `narrowed(to:)` can leave rows out, because the rows are ordered by a key.
+  /// Whether `narrowed(to:)` can leave rows out.
   var takesBounds: Bool { get }
   /// A view of the same partitions, with at least the rows that lie within all bounds. The query still tests each row.
   func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView
+  /// The view for a query that opens these partitions. A source that reads ahead asks `columns` for those that the
+  /// query names; the query may read others too.
+  func expecting(_ partitions: [Int], columns: () -> [Int]) throws -> any PartitionView
   /// For each partition a value at or below all of a column's, and one at or above them; null for an unknown one. Nil
   /// for a source without such statistics.
   func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)?
@@ -128,6 +131,7 @@ extension PartitionView {
   package var takesBounds: Bool { false }
   package func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)? { nil }
   package func narrowed(to bounds: [ColumnBound]) throws -> any PartitionView { self }
+  package func expecting(_ partitions: [Int], columns: () -> [Int]) throws -> any PartitionView { self }
 }
 
 extension KernelError {

@@ -42,14 +42,20 @@ struct ColumnReads {
     for item in items where item.column == nil { collector.visit(item.value.expression) }
     guard !collector.hasFunctionBody else { return nil }
     words = Set((collector.names + collector.members.map(\.column)).map { $0.lowercased() })
-    // `count(*)` and `over` count the rows of the first column.
-    columns = Set([0] + items.compactMap(\.column))
+    columns = Set(items.compactMap(\.column))
+  }
+
+  /// The columns of a single table that the query names.
+  func named(among names: [String]) -> [Int] {
+    names.indices.filter { columns.contains($0) || words.contains(names[$0].lowercased()) }
   }
 
   /// - Parameter name: the name in its table. A join may put the table's name and `_` before it.
   func contains(_ column: Int, _ name: String) -> Bool {
     let name = name.lowercased()
-    return columns.contains(column) || words.contains(name) || words.contains { $0.hasSuffix("_" + name) }
+    // `count(*)` and `over` count the rows of the first column.
+    return column == 0 || columns.contains(column) || words.contains(name)
+      || words.contains { $0.hasSuffix("_" + name) }
   }
 }
 
