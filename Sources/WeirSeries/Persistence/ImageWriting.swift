@@ -6,19 +6,16 @@ final class ImageWriting: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the monitor.
   private let host: Host
   private let monitor = Monitor()
-  private var isRunning = false
+  /// The next image may start before the thread of a finished one has ended.
+  private var threadCount = 0
 
   init(_ host: Host) { self.host = host }
 
   private static let stackBytes = 1 << 20
 
-  /// - Precondition: the work that was started last has ended.
   /// - Throws: `.io` when no thread can be started.
   func start(_ work: @escaping @Sendable () -> Void) throws {
-    monitor.withLock {
-      assert(!isRunning, "an image is still being written")
-      isRunning = true
-    }
+    monitor.withLock { threadCount += 1 }
     do {
       _ = try host.threads.start(name: "weir image", stackBytes: ImageWriting.stackBytes) { [self] in
         work()
@@ -32,14 +29,14 @@ final class ImageWriting: @unchecked Sendable {
 
   private func end() {
     monitor.withLock {
-      isRunning = false
+      threadCount -= 1
       monitor.wakeAll()
     }
   }
 
   /// Returns when no image is being written.
   func wait() {
-    monitor.withLock { while isRunning { monitor.wait(milliseconds: 1000) } }
+    monitor.withLock { while threadCount > 0 { monitor.wait(milliseconds: 1000) } }
   }
 }
 
