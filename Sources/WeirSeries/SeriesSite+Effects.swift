@@ -136,6 +136,8 @@ extension SeriesSite {
     case .setOptions(let path, let options): try setOptions(of: try existing(path), to: options)
     case .insert(let rows):
       let part = try part(rows)
+      // Journals of earlier releases may have such a record. Its rows never reached a table.
+      if isRepeating, part.namesChildBeyondStore { return }
       let now = now
       changes.append(try lock.released { try part.write(now: now) })
       noteExpiredRows(part)

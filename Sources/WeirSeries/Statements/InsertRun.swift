@@ -14,8 +14,23 @@ struct InsertRun {
   func run() throws {
     var parts: [InsertPart] = []
     for target in statement.targets { parts += try self.parts(target) }
+    try Self.requireOneFamilyForEachNewChild(parts)
     try site.store(parts, further: try newOptions())
     owner.session.matchedRowCount = parts.reduce(0) { $0 + $1.rows.count }
+  }
+
+  /// - Throws: `.name` when the statement makes a child table under two super tables.
+  private static func requireOneFamilyForEachNewChild(_ parts: [InsertPart]) throws {
+    var families: [ObjectIdentifier: [String: SuperTable]] = [:]
+    for part in parts {
+      guard let family = part.family else { continue }
+      for child in part.newChildren {
+        let earlier = families[ObjectIdentifier(part.database), default: [:]].updateValue(family, forKey: child.name)
+        guard earlier == nil || earlier === family else {
+          throw KernelError(.name, "`\(child.name)` is no child of \(family.name)")
+        }
+      }
+    }
   }
 
   /// `ttl` and `comment` of the child tables that the statement makes.

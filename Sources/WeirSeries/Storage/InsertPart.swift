@@ -59,6 +59,11 @@ struct InsertPart {
   var columns: [SeriesColumn] { target.columns }
   var store: RowStore { target.store }
 
+  /// Whether a new child exists under another super table, with an ordinal that this store lacks.
+  var namesChildBeyondStore: Bool {
+    newChildren.contains { child in database.table(child.name).map { $0.ordinal >= store.lines.count } ?? false }
+  }
+
   /// - Throws: `.value` where the second column belongs to the key, and a row has no value there.
   func requireKeys() throws {
     guard store.hasSecondKey, rows.columns[1].hasNull else { return }
