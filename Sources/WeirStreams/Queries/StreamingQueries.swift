@@ -47,7 +47,7 @@ final class StreamingQueries: SiteService {
   var queries: [StreamingQuery] { state.withLock { $0.queries } }
 
   /// - Parameter id: gets the time as an ending when another query has it; nil for one that is made up.
-  /// - Throws: `.name` when the query reads no declared table, and what a first run of the query throws.
+  /// - Throws: `.name` when the query reads no declared table, `.type` for a change, and the errors of a first run.
   func register(_ text: String, id: String?, in session: SessionContext) throws -> StreamingQuery {
     let code = try session.parseMetacode(text, of: "registerStreamingSQL")
     let words = Set(text.split { !$0.isLetter && !$0.isNumber && $0 != "_" }.map(String.init))
@@ -55,6 +55,7 @@ final class StreamingQueries: SiteService {
     guard !sources.isEmpty else {
       throw KernelError(.name, "The query reads no table that was declared by declareStreamingSQLTable.")
     }
+    if case .statement = code { throw KernelError.type("a streaming SQL query cannot change a table") }
     _ = try session.evaluate(CodeObject(code))
     return state.withLock { state in
       let isTaken = id.map { id in state.queries.contains { $0.id == id } } ?? true
