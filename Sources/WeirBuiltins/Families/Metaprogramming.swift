@@ -228,8 +228,7 @@ private enum CodeVariables {
 extension CodeAssembly {
   /// The function at argument `index`, as the callee of a call.
   func callee(_ call: borrowing Call, _ index: Int) throws -> Expression {
-    guard let function = call[index].function else { throw call.expected(index, "a function") }
-    return self.function(function)
+    function(try call.function(index))
   }
 
   /// The elements of a tuple or vector, of the tuple that metacode is, or the one value that anything else is.

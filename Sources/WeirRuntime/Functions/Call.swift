@@ -190,7 +190,7 @@ extension Call {
 
   package func function(_ index: Int) throws -> Function {
     try require(index)
-    guard let function = arguments[index].function else {
+    guard let function = session.function(meantBy: arguments[index]) else {
       let isTurned = index == 0 && self[1].function != nil && parameterName(0) == "func"
       throw expected(index, "a function", hint: isTurned ? "the function comes first: `\(name)(func, X)`" : nil)
     }

@@ -144,6 +144,12 @@ package final class SessionContext: TableReader {
       ?? functionView(named: name) ?? catalog.unbuilt.function(name)
   }
 
+  /// A value where only a function can stand: a shared object then means the built-in that its name hides.
+  func function(meantBy value: borrowing Cell) -> Function? {
+    if let function = value.function { return function }
+    return shared.name(of: value).flatMap { catalog.function($0) }
+  }
+
   /// The names of functions that can be called without a module's name.
   package var functionNames: [String] {
     modules.imported.flatMap { $0.functions.keys } + functions.keys + catalog.names

@@ -379,7 +379,7 @@ final class TemplateNode: Node {
 
   override func eval(_ frame: Frame) throws -> Cell {
     let value = try function.eval(frame)
-    guard let function = value.function else {
+    guard let function = frame.session.function(meantBy: value) else {
       throw ScriptError(
         .type, "`:\(template.kind.rawValue)` needs a function before it, got \(ValueDescription.short(value))", at: span
       )
