@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// The rows of two values side by side: both have equally many rows, or one is a vector that is repeated.
@@ -43,8 +44,44 @@ package struct PairedRows {
     return (x, y)
   }
 
-  /// Calls `body` for each row and gives a DOUBLE vector; null where the sides differ in length.
-  package func map(_ body: (Vector, Vector) throws -> Double) throws -> Vector {
-    try Numbers.vector((0..<rowCount).mapRows { index in try row(index).map { try body($0.0, $0.1) } ?? .null })
+  /// An aggregate of two columns for each row; null where the sides differ in length.
+  /// - Precondition: the aggregate has a kernel for ranges of doubles.
+  package func aggregate(_ aggregate: Aggregate, _ threads: any Threads) throws -> Vector {
+    let ends = try ends()
+    let ranges = RowRanges(starts: rowCount > 0 ? [0] + ends.dropLast() : [], ends: ends, threads: threads)
+    guard let result = try aggregate.byRange([try side(left, ends), try side(right, ends)], ranges) else {
+      preconditionFailure("the aggregate has no kernel for ranges")
+    }
+    return result
+  }
+
+  /// The end of each row among the values of all rows. A row whose sides differ in length is empty.
+  private func ends() throws -> [Int] {
+    let besideCount = beside?.count ?? 0
+    var end = 0
+    return try (0..<rowCount).mapRows { row in
+      let width = left?.width(row) ?? besideCount
+      if width == right?.width(row) ?? besideCount { end += width }
+      return end
+    }
+  }
+
+  /// The values of one side as DOUBLE, row after row.
+  private func side(_ rows: RowValues?, _ ends: [Int]) throws -> Vector {
+    let result = try FixedVector(.double, count: ends.last ?? 0)
+    guard result.count > 0, let values = rows?.values ?? beside else { return result }
+    let numbers = try Numbers.doubles(values)
+    let (source, target) = (numbers.pointer(Double.self), result.pointer(Double.self))
+    let whole = stride(from: 0, to: values.count, by: 1)
+    var next = 0
+    try Interruption.inChunks(rowCount) { first, end in
+      for row in first..<end where ends[row] > next {
+        for position in rows?.positions(row) ?? whole {
+          target[next] = source[position]
+          next &+= 1
+        }
+      }
+    }
+    return withExtendedLifetime(numbers) { result }
   }
 }

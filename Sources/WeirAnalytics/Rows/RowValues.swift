@@ -73,10 +73,13 @@ package struct RowValues {
   }
 
   /// The positions of a row's values in `values`.
-  package func places(_ row: Int) -> [Int] {
+  package func places(_ row: Int) -> [Int] { Array(positions(row)) }
+
+  @inline(__always)
+  func positions(_ row: Int) -> StrideTo<Int> {
     switch layout {
-    case .columns(let count): (0..<count).map { $0 * rowCount + row }
-    case .lists(let offsets): Array(offsets[row]..<offsets[row + 1])
+    case .columns(let count): stride(from: row, to: row &+ count &* rowCount, by: rowCount)
+    case .lists(let offsets): stride(from: offsets[row], to: offsets[row + 1], by: 1)
     }
   }
 
@@ -102,7 +105,15 @@ package struct RowValues {
         for place in offsets[row]..<offsets[row + 1] { target[place] = Int32(truncatingIfNeeded: row) }
       }
     }
-    return RowGrouping(ids: ids, groupCount: rowCount, firstRows: (0..<rowCount).map { places($0).first ?? -1 })
+    return RowGrouping(ids: ids, groupCount: rowCount, firstRows: firstPositions)
+  }
+
+  /// The position of each row's first value; -1 for an empty row.
+  private var firstPositions: [Int] {
+    switch layout {
+    case .columns(let count): count > 0 ? Array(0..<rowCount) : Array(repeating: -1, count: rowCount)
+    case .lists(let offsets): (0..<rowCount).map { offsets[$0] < offsets[$0 + 1] ? offsets[$0] : -1 }
+    }
   }
 
   /// The aggregate of each row.
@@ -115,6 +126,47 @@ package struct RowValues {
       return try Vector.empty(result.elementType, capacity: 0, scale: result.scale)
     }
     return try mapToScalars { try aggregate.whole([$0], SerialThreads()) }
+  }
+
+  /// The index of the largest or smallest value in each row, as `ExtremePlace` finds it; -1 for a row without a value.
+  package func extremePlaces(isLargest: Bool, isLast: Bool) throws -> Vector {
+    guard rowCount > 0, values.type.isNumeric || values.type.isTemporal, values.storage.isFixedWidth else {
+      return try mapToScalars { .int(try ExtremePlace.find($0, isLargest: isLargest, isLast: isLast) ?? -1) }
+    }
+    let keys = try OrderKey.column(of: values)
+    let result = try FixedVector(.int, count: rowCount)
+    let (source, target) = (keys.pointer(Int64.self), result.pointer(Int32.self))
+    try Interruption.inChunks(rowCount) { start, end in
+      for row in start..<end {
+        var (best, found, index): (Int64, Int32, Int32) = (.null, -1, 0)
+        for position in positions(row) {
+          // Null is the least rank in both directions.
+          let rank = isLargest ? source[position] : 0 &- source[position]
+          if rank > best || isLast && rank == best && !rank.isNull { (best, found) = (rank, index) }
+          index &+= 1
+        }
+        target[row] = found
+      }
+    }
+    return withExtendedLifetime(keys) { result }
+  }
+
+  /// A BOOL for each row, from the number of its true values and of all that are not null; null for a row without any.
+  package func truths(_ isTrue: (_ trues: Int, _ count: Int) -> Bool) throws -> Vector {
+    guard rowCount > 0 else { return try values.emptyLike(capacity: 0) }
+    let (numbers, result) = (try Numbers.doubles(values), try FixedVector(.bool, count: rowCount))
+    let (source, target) = (numbers.pointer(Double.self), result.pointer(Int8.self))
+    try Interruption.inChunks(rowCount) { start, end in
+      for row in start..<end {
+        var (trues, count) = (0, 0)
+        for position in positions(row) where !source[position].isMissing {
+          trues &+= source[position] != 0 ? 1 : 0
+          count &+= 1
+        }
+        target[row] = count == 0 ? .null : isTrue(trues, count) ? 1 : 0
+      }
+    }
+    return withExtendedLifetime(numbers) { result }
   }
 
   /// Calls `body` for each row and gives a vector of its scalar results.

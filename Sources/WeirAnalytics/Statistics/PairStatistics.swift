@@ -47,8 +47,6 @@ package struct ValuePairs {
     return norms == 0 ? .null : sum(*) / norms
   }
 
-  package var innerProduct: Double { count == 0 ? .null : sum(*) }
-
   /// Pearson's correlation; null when a column is constant.
   package var correlation: Double {
     var moments = PairMoments()

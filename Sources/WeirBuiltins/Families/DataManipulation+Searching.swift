@@ -156,23 +156,27 @@ enum Searching {
       throw KernelError.shape("conditionalFilter: `X` and `condition` differ in length")
     }
     let result = try FixedVector(.bool, count: values.count)
-    for row in 0..<values.count {
-      try Interruption.check(atRow: row)
-      let filter = try filters.value(conditions.cell(at: conditions.count == 1 ? 0 : row)) ?? .missing
-      result.pointer(Int8.self)[row] = try passes(values.slice(row, 1), filter) ? 1 : 0
+    let target = result.pointer(Int8.self)
+    target.update(repeating: 0, count: values.count)
+    let keys = conditions.count == values.count ? conditions : try conditions.repeatedRuns([0, values.count])
+    let (rows, offsets) = try RowGrouping.make(keys: [keys], threads: call.session.host.threads).sortedRows()
+    for group in 0..<offsets.count - 1 {
+      try Interruption.check(atRow: group)
+      guard let filter = try filters.value(keys.cell(at: rows[offsets[group]])) else { continue }
+      let members = Array(rows[offsets[group]..<offsets[group + 1]])
+      for (row, passes) in zip(members, try passes(try values.gather(members), filter)) where passes { target[row] = 1 }
     }
     return try SeriesForms.likeArgument(call, result)
   }
 
-  private static func passes(_ value: Vector, _ filter: borrowing Cell) throws -> Bool {
-    if filter.isMissing { return false }
+  private static func passes(_ values: Vector, _ filter: borrowing Cell) throws -> [Bool] {
     if let pair = filter.pair {
-      let low = try VectorSearch.lastPlaces(notAbove: value, in: pair.elements.slice(0, 1))
-      let high = try VectorSearch.firstPlaces(notBelow: value, in: pair.elements.slice(1, 1))
-      return low.cell(at: 0).rawInteger == 0 && high.cell(at: 0).rawInteger == 0
+      let low = try VectorSearch.lastPlaces(notAbove: values, in: pair.elements.slice(0, 1))
+      let high = try VectorSearch.firstPlaces(notBelow: values, in: pair.elements.slice(1, 1))
+      return (0..<values.count).map { low.pointer(Int32.self)[$0] == 0 && high.pointer(Int32.self)[$0] == 0 }
     }
-    let allowed = try filter.vector ?? Vector.repeating(filter, count: 1)
-    return try VectorSearch.firstPlaces(of: value, in: allowed).cell(at: 0).rawInteger >= 0
+    let places = try VectorSearch.firstPlaces(of: values, in: try filter.vector ?? Vector.repeating(filter, count: 1))
+    return (0..<values.count).map { places.pointer(Int32.self)[$0] >= 0 }
   }
 
   static func groups(_ call: borrowing Call) throws -> Cell {

@@ -23,15 +23,17 @@ extension StandardCatalog {
     rowPair(
       "rowBeta(Y, X)", "The slope of the regression of each row of `Y` on that of `X`.",
       Example("rowBeta(matrix([2],[6]), matrix([1],[3]))", gives: "[2]"), .slope),
-    rowDistance(
-      "rowEuclidean", "The Euclidean distance of each row.", Example("rowEuclidean(1 5, 4 5)", gives: "[3,0]")
-    ) { $0.euclideanDistance },
-    rowDistance("rowTanimoto", "The Tanimoto distance of each row.", Example("rowTanimoto(1 5, 1 5)", gives: "[0,0]")) {
-      $0.tanimotoDistance
-    },
-    rowDistance("rowDot", "The inner product of each row.", Example("rowDot(1 5, 4 5)", gives: "[4,25]")) {
-      $0.innerProduct
-    },
+    rowPair(
+      "rowEuclidean(X, Y)", "The Euclidean distance of each row.", Example("rowEuclidean(1 5, 4 5)", gives: "[3,0]"),
+      .euclideanDistance
+    ).takingRowByRow(0...1),
+    rowPair(
+      "rowTanimoto(X, Y)", "The Tanimoto distance of each row.", Example("rowTanimoto(1 5, 1 5)", gives: "[0,0]"),
+      .tanimotoDistance
+    ).takingRowByRow(0...1),
+    rowPair(
+      "rowDot(X, Y)", "The inner product of each row.", Example("rowDot(1 5, 4 5)", gives: "[4,25]"), .weightedSum
+    ).takingRowByRow(0...1),
     Builtin(
       "rowCumwsum(X, Y)", summary: "The running sum of the products of each row.",
       example: Example("rowCumwsum([1 2, 3 4], [1 1, 2 2])", gives: "([1,2],[7,10])")
@@ -43,18 +45,8 @@ extension StandardCatalog {
     _ signature: String, _ summary: String, _ example: Example, _ aggregate: Aggregate
   ) -> Builtin {
     Builtin(signature, summary: summary, example: example) { call in
-      let threads = call.session.host.threads
-      return .vector(try RowArguments.pairs(call).map { x, y in try aggregate.whole([x, y], threads).asDouble() })
+      .vector(try RowArguments.pairs(call).aggregate(aggregate, call.session.host.threads))
     }
-  }
-
-  @inline(never)
-  private static func rowDistance(
-    _ name: String, _ summary: String, _ example: Example, _ value: @escaping @Sendable (ValuePairs) -> Double
-  ) -> Builtin {
-    Builtin("\(name)(X, Y)", summary: summary, example: example) { call in
-      .vector(try RowArguments.pairs(call).map { value(try ValuePairs($0, $1)) })
-    }.takingRowByRow(0...1)
   }
 
   private static func runningProducts(_ call: borrowing Call) throws -> Cell {

@@ -78,10 +78,7 @@ extension StandardCatalog {
     _ name: String, _ summary: String, _ example: Example, isLargest: Bool, isLast: Bool
   ) -> Builtin {
     Builtin("\(name)(args...)", summary: summary, example: example, rowwiseFrom: 2) { call in
-      .vector(
-        try RowArguments.rows(call).mapToScalars {
-          .int(try ExtremePlace.find($0, isLargest: isLargest, isLast: isLast) ?? -1)
-        })
+      .vector(try RowArguments.rows(call).extremePlaces(isLargest: isLargest, isLast: isLast))
     }
   }
 
@@ -90,11 +87,7 @@ extension StandardCatalog {
     _ name: String, _ summary: String, _ example: Example, _ isTrue: @escaping @Sendable (Int, Int) -> Bool
   ) -> Builtin {
     Builtin("\(name)(args...)", summary: summary, example: example, rowwiseFrom: 2) { call in
-      .vector(
-        try RowArguments.rows(call).mapToScalars { row in
-          let values = try Numbers.present(row)
-          return values.isEmpty ? .null(.bool) : .bool(isTrue(values.count { $0 != 0 }, values.count))
-        })
+      .vector(try RowArguments.rows(call).truths(isTrue))
     }
   }
 }

@@ -154,11 +154,20 @@ extension HigherOrder {
     let result = try session.call(function, slab.cells, count: 2)
     if result.isScalar { return isNull(x, 0, 1) || isNull(y, 0, 1) ? .null(.bool) : result }
     guard let values = (result.matrix?.values ?? result.vector)?.sharingHeader() else { return result }
-    for row in 0..<values.count where isNull(x, row, values.count) || isNull(y, row, values.count) {
-      try values.set(row, .null(.bool))
-    }
+    try setNulls(of: x, in: values)
+    try setNulls(of: y, in: values)
     if let matrix = result.matrix { return .matrix(try matrix.withValues(values)) }
     return .vector(values)
+  }
+
+  private static func setNulls(of operand: borrowing Cell, in result: Vector) throws {
+    guard let values = operand.matrix?.values ?? operand.vector else {
+      guard isNull(operand, 0, 1) else { return }
+      for row in 0..<result.count { try result.set(row, .null(.bool)) }
+      return
+    }
+    guard values.count == result.count else { return }
+    for row in 0..<result.count where values.isNull(at: row) { try result.set(row, .null(.bool)) }
   }
 
   /// Whether an operand is null at a row of the result. A pair is a range for all rows, which a null end leaves open.

@@ -84,7 +84,38 @@ struct WeightedSum: AggregateState {
   }
 }
 
+/// The sums from which the distances of two columns follow.
+struct PairDistances: AggregateState {
+  var products = 0.0
+  var squares = 0.0
+  var squaredDifferences = 0.0
+  var count = 0
+
+  @inline(__always)
+  mutating func add(_ value: (x: Double, y: Double)) {
+    products += value.x * value.y
+    squares += value.x * value.x + value.y * value.y
+    squaredDifferences += (value.x - value.y) * (value.x - value.y)
+    count &+= 1
+  }
+
+  @inline(__always)
+  mutating func merge(_ later: PairDistances) {
+    products += later.products
+    squares += later.squares
+    squaredDifferences += later.squaredDifferences
+    count += later.count
+  }
+}
+
 extension Aggregate {
+  package static let euclideanDistance = ofPairs(PairDistances.self) {
+    $0.count == 0 ? .null : $0.squaredDifferences.squareRoot()
+  }
+  /// 1 less the ratio of intersection to union.
+  package static let tanimotoDistance = ofPairs(PairDistances.self) {
+    $0.squares == $0.products ? .null : 1 - $0.products / ($0.squares - $0.products)
+  }
   package static let covariance = ofPairs(PairMoments.self) { $0.covariance }
   package static let populationCovariance = ofPairs(PairMoments.self) { $0.populationCovariance }
   package static let correlation = ofPairs(PairMoments.self) { $0.correlation }
