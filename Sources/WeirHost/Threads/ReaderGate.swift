@@ -14,7 +14,7 @@ package struct ReaderGate: ~Copyable, @unchecked Sendable {
 
   /// A power of two, some times the threads that read at once.
   @usableFromInline static let laneCountLog = 4
-  private static let laneCount = 1 << laneCountLog
+  @inlinable static var laneCount: Int { 1 << laneCountLog }
   /// Each lane alone in its line of the cache.
   @usableFromInline static let laneStride = 64
 
@@ -58,6 +58,7 @@ package struct ReaderGate: ~Copyable, @unchecked Sendable {
   }
 
   /// Runs `body` with the lock held for writing.
+  @inlinable @inline(__always)
   package func write<Result>(_ body: () throws -> Result) rethrows -> Result {
     pthread_mutex_lock(lock)
     let lanes = lanes.load(ordering: .relaxed)

@@ -25,7 +25,7 @@ package final class EngineLock: @unchecked Sendable {
   /// - Throws: `.interrupted`, and `.value` where waiting would close a cycle of tasks.
   package func hold(_ body: () throws -> Void) throws {
     guard !lock.isHeldByThisTask else { return try body() }
-    let full = try lock.hold(waits: true) { try waits.collecting(body) }
+    guard let full = try lock.hold(waits: true, { try waits.collecting(body) }) else { return }
     for subscription in full.subscriptions { subscription.catchUp() }
     for wait in full.others { wait() }
   }

@@ -25,13 +25,13 @@ struct GroupNumbers {
     columns.withUnsafeBufferPointer { $0[0].known(key) }
   }
 
-  /// The number of a row's group; nil for a new one.
+  /// The number of a row's group; nil for a new one. Changes nothing: `mutating` spares copies of the columns.
   /// - Parameter places: the indices of the key columns, whose values are scalars of their types.
-  func known(_ row: UnsafePointer<Cell>, at places: [Int]) -> Int? {
+  mutating func known(_ row: UnsafePointer<Cell>, at places: [Int]) -> Int? {
     guard !places.isEmpty else { return 0 }
-    guard var number = known(row[places[0]]) else { return nil }
+    guard var number = columns[0].knownInPlace(row[places[0]]) else { return nil }
     for index in pairs.indices {
-      guard let other = columns[index + 1].known(row[places[index + 1]]),
+      guard let other = columns[index + 1].knownInPlace(row[places[index + 1]]),
         let pair = pairs[index].known(Int64(number) << 32 | Int64(other))
       else { return nil }
       number = pair

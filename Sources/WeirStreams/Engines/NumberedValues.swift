@@ -26,6 +26,10 @@ struct NumberedValues {
     isInteger ? integers.known(Int64(bitPattern: value.raw.bits)) : index.find(value, in: values)
   }
 
+  /// As `known`, for a caller that would else copy all references of this value.
+  @inline(never)
+  mutating func knownInPlace(_ value: borrowing Cell) -> Int? { known(value) }
+
   /// Writes the number of each value.
   mutating func write(_ column: Vector, into numbers: UnsafeMutablePointer<Int32>) throws {
     switch storage {

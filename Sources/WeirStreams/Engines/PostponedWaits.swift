@@ -22,15 +22,18 @@ final class PostponedWaits {
     if let waits = current.value { waits.others.append(wait) } else { wait() }
   }
 
-  /// - Returns: what has to be waited for behind `body`; nothing inside of another engine, which returns it.
-  func collecting(_ body: () throws -> Void) rethrows -> Collected {
+  /// - Returns: the waits after `body`; nil for none, and inside of another engine, which returns them.
+  @inline(__always)
+  func collecting(_ body: () throws -> Void) rethrows -> Collected? {
     guard PostponedWaits.current.value == nil else {
       try body()
-      return ([], [])
+      return nil
     }
     if !subscriptions.isEmpty { (subscriptions, known) = ([], []) }
     if !others.isEmpty { others = [] }
-    try PostponedWaits.current.withValue(self, body)
-    return (subscriptions, others)
+    PostponedWaits.current.value = self
+    defer { PostponedWaits.current.value = nil }
+    try body()
+    return subscriptions.isEmpty && others.isEmpty ? nil : (subscriptions, others)
   }
 }

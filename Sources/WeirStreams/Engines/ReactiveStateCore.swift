@@ -11,6 +11,8 @@ final class ReactiveStateCore: SavedCore {
   private let keyColumns: [Int]
   private let hasFilter: Bool
   private let parts: [KeyedStates]
+  /// Nil when there are several.
+  private let onlyPart: KeyedStates?
   /// In nanoseconds; nil where no group is ever purged.
   @exclusivity(unchecked) private var purgeInterval: Int64?
   private var lastPurge: Int64
@@ -33,6 +35,7 @@ final class ReactiveStateCore: SavedCore {
     parts = try definitions.enumerated().map { index, definition in
       try KeyedStates(definition, over: shape, filter: index == definitions.count - 1 ? filter : nil, in: session)
     }
+    onlyPart = parts.count == 1 ? parts[0] : nil
     metricCount = parts.reduce(0) { $0 + $1.samples.count }
     resultColumns = keyColumns.map { shape.columns[$0] } + parts.flatMap(\.samples)
     lastPurge = session.host.clock.monotonicNanoseconds()
@@ -72,8 +75,8 @@ final class ReactiveStateCore: SavedCore {
   }
 
   func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome {
-    guard parts.count == 1, purgeInterval == nil, let program = parts[0].scalars, try program.load(values),
-      let slot = parts[0].slot(of: program.values)
+    guard let part = onlyPart, purgeInterval == nil, let program = part.scalars, try program.load(values),
+      let slot = part.slot(of: program.values)
     else { return .refused }
     let (cells, count) = (resultRow.base, keyColumns.count + metricCount)
     for index in keyColumns.indices { cells[index] = program.values[keyColumns[index]].copy() }

@@ -39,7 +39,7 @@ struct StateGroups {
   }
 
   /// The slot of a row's group; nil for a group without one.
-  func slot(of row: UnsafePointer<Cell>, at places: [Int]) -> Int? {
+  mutating func slot(of row: UnsafePointer<Cell>, at places: [Int]) -> Int? {
     guard let number = names.known(row, at: places), number < slots.count else { return nil }
     return slots[number]
   }

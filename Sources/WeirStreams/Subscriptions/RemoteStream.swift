@@ -95,6 +95,6 @@ extension Table {
   /// - Returns: whether their queues have room for more.
   package func receive(_ columns: [Vector], for origin: RowOrigin?) throws -> Bool {
     let waits = try PostponedWaits().collecting { _ = try origin.acting { try append(columns) } }
-    return waits.subscriptions.allSatisfy(\.hasRoom)
+    return waits?.subscriptions.allSatisfy(\.hasRoom) ?? true
   }
 }

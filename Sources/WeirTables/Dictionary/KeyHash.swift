@@ -61,7 +61,10 @@ package enum KeyHash {
     case .int32: Int64(keys.pointer(Int32.self)[row]) == key.rawInteger
     case .int64: keys.pointer(Int64.self)[row] == key.rawInteger
     case .double: keys.pointer(Double.self)[row] == key.rawDouble
-    case .string where key.heapKind == .string, .symbol where key.heapKind == .string:
+    case .symbol where key.heapKind == .string:
+      unsafeDowncast(keys, to: SymbolVector.self).symbol(at: row)
+        .hasSameBytes(as: key.unsafeObject(as: StringObject.self).value)
+    case .string where key.heapKind == .string:
       equals(keys, row, text: key.unsafeObject(as: StringObject.self).value)
     default: equals(keys.cell(at: row), key)
     }

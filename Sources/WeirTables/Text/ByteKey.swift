@@ -13,8 +13,15 @@ package struct ByteKey: Hashable, Comparable, Sendable {
 
 extension String {
   package func hasSameBytes(as other: String) -> Bool {
+    if isCopy(of: other) { return true }
     var (left, right) = (self, other)
     return left.withUTF8 { first in right.withUTF8 { ByteOrder.equal(first, $0) } }
+  }
+
+  /// Whether both have the same two words: the same storage, or the same bytes of a short string.
+  @inline(__always)
+  func isCopy(of other: String) -> Bool {
+    unsafeBitCast(self, to: (UInt64, UInt64).self) == unsafeBitCast(other, to: (UInt64, UInt64).self)
   }
 
   package func bytesPrecede(_ other: String) -> Bool {

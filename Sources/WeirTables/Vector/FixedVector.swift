@@ -43,7 +43,10 @@ package final class FixedVector: Vector, @unchecked Sendable {
   }
 
   /// Capacity in elements behind this header's start.
-  private var capacity: Int { (buffer.byteCapacity - (raw - buffer.base)) / storage.width }
+  private var capacity: Int { elementCount(bytes: buffer.byteCapacity - (raw - buffer.base)) }
+
+  /// Widths are powers of two, and a division would be much of the time of appending one element.
+  private func elementCount(bytes: Int) -> Int { bytes &>> storage.width.trailingZeroBitCount }
 
   /// Whether no other vector shares the buffer, so that elements may be overwritten.
   package var isBufferUnique: Bool { isKnownUniquelyReferenced(&buffer) }
@@ -118,7 +121,7 @@ package final class FixedVector: Vector, @unchecked Sendable {
   /// Appends `extra` uninitialised elements, and gives the address where the caller writes them.
   package func extend(_ extra: Int) throws -> UnsafeMutableRawPointer {
     try reserve(extra)
-    let start = (raw - buffer.base) / storage.width
+    let start = elementCount(bytes: raw - buffer.base)
     if isKnownUniquelyReferenced(&buffer) {
       buffer.used = start + count + extra
     } else if !buffer.claim(start + count..<start + count + extra) {

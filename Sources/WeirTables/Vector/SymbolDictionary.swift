@@ -80,17 +80,10 @@ package final class SymbolDictionary: @unchecked Sendable {
 
   /// The slot that holds the code of `text`, or the free slot for it.
   private func slot(of text: String, in slots: [Int32]) -> Int {
-    var text = text
-    return text.withUTF8 { bytes in
-      let mask = slots.count - 1
-      var slot = Int(truncatingIfNeeded: KeyHash.hash(bytes)) & mask
-      while slots[slot] != 0 {
-        var known = self.text(of: slots[slot])
-        if known.withUTF8({ ByteOrder.equal($0, bytes) }) { break }
-        slot = (slot + 1) & mask
-      }
-      return slot
-    }
+    let mask = slots.count - 1
+    var slot = Int(truncatingIfNeeded: KeyHash.hash(text)) & mask
+    while slots[slot] != 0, !self.text(of: slots[slot]).hasSameBytes(as: text) { slot = (slot + 1) & mask }
+    return slot
   }
 
   /// The codes of the strings of another dictionary, by their codes there. Adds strings that are new.
