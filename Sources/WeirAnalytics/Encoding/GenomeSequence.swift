@@ -24,7 +24,7 @@ package enum GenomeSequence {
     let position = (63 - code.leadingZeroBitCount) / 8 * 8
     let count = Int(code >> position)
     guard count <= basesMax, shift(count) == position else { return 0 }
-    let letters = letters
+    let letters = SIMD4(UInt8(ascii: "A"), UInt8(ascii: "T"), UInt8(ascii: "C"), UInt8(ascii: "G"))
     for index in 0..<count { bases[index] = letters[Int(code &>> Int64((count &- 1 &- index) &* 2) & 3)] }
     return count
   }

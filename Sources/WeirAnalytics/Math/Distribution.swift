@@ -76,7 +76,11 @@ extension Distribution {
   }
 
   /// The quantile function: the inverse of `cumulative`; NaN outside of 0 to 1.
-  package func inverse(_ p: Double) -> Double {
+  package func inverse(_ p: Double) -> Double { inverse(p, cumulative) }
+
+  /// - Parameter cumulative: gives the values of the method of that name.
+  @inline(__always)
+  func inverse(_ p: Double, _ cumulative: (Double) -> Double) -> Double {
     guard p >= 0, p <= 1 else { return .nan }
     switch self {
     case .normal(let mean, let deviation): return mean + deviation * SpecialFunctions.inverseNormal(p)
@@ -91,9 +95,9 @@ extension Distribution {
     case .beta: return SpecialFunctions.solve(p, from: 0, to: 1, cumulative)
     case .gamma, .chiSquare, .f:
       return p == 1 ? .infinity : SpecialFunctions.solve(p, from: 0, to: .infinity, cumulative)
-    case .binomial(let trials, _): return leastInteger(p, upTo: trials)
-    case .zipf(let count, _): return leastInteger(p, upTo: count)
-    case .poisson: return p == 1 ? .infinity : leastInteger(p, upTo: .greatestFiniteMagnitude)
+    case .binomial(let trials, _): return leastInteger(p, upTo: trials, cumulative)
+    case .zipf(let count, _): return leastInteger(p, upTo: count, cumulative)
+    case .poisson: return p == 1 ? .infinity : leastInteger(p, upTo: .greatestFiniteMagnitude, cumulative)
     }
   }
 
@@ -101,16 +105,17 @@ extension Distribution {
   static func reachable(_ p: Double) -> Double { p - 1e-14 }
 
   /// The least integer whose cumulative probability reaches `p`, by doubling and halving.
-  private func leastInteger(_ p: Double, upTo most: Double) -> Double {
+  @inline(__always)
+  private func leastInteger(_ p: Double, upTo most: Double, _ cumulative: (Double) -> Double) -> Double {
     let target = Distribution.reachable(p)
     if cumulative(0) >= target { return 0 }
     var (low, high) = (0.0, 1.0)
-    while high < most, cumulative(high) < target, !StopFlag.isRaised { (low, high) = (high, high * 2) }
+    while high < most, cumulative(high) < target, high < 1024 || !StopFlag.isRaised { (low, high) = (high, high * 2) }
     high = min(high, most)
     while high - low > 1 {
       let middle = ((low + high) / 2).rounded(.down)
       // Beyond 2^53 there are numbers without one between them.
-      guard middle > low, middle < high, !StopFlag.isRaised else { break }
+      guard middle > low, middle < high, high < 1024 || !StopFlag.isRaised else { break }
       if cumulative(middle) < target { low = middle } else { high = middle }
     }
     return high

@@ -160,16 +160,13 @@ package enum SpecialFunctions {
 
   /// The quantile function of the standard normal distribution.
   ///
-  /// - Source: Peter Acklam's rational approximation, refined by two steps of Halley's method.
+  /// - Source: Peter Acklam's rational approximation, refined by one step of Halley's method.
   package static func inverseNormal(_ p: Double) -> Double {
     guard p > 0, p < 1 else { return p == 0 ? -.infinity : p == 1 ? .infinity : .nan }
-    var x = normalEstimate(p)
-    for _ in 0..<2 {
-      let error = 0.5 * erfc(-x / 2.0.squareRoot()) - p
-      let step = error * (2 * Double.pi).squareRoot() * exp(x * x / 2)
-      x -= step / (1 + x * step / 2)
-    }
-    return x
+    let x = normalEstimate(p)
+    let error = 0.5 * erfc(-x / 2.0.squareRoot()) - p
+    let step = error * (2 * Double.pi).squareRoot() * exp(x * x / 2)
+    return x - step / (1 + x * step / 2)
   }
 
   private static func normalEstimate(_ p: Double) -> Double {

@@ -107,7 +107,8 @@ extension StandardCatalog {
   }
 
   private static func function(
-    _ prefix: String, _ family: Family, _ what: String, _ body: @escaping @Sendable (Distribution, Double) -> Double
+    _ prefix: String, _ family: Family, _ what: String,
+    _ body: @escaping @Sendable (TabulatedDistribution, Double) -> Double
   ) -> Builtin {
     let name = prefix + family.name
     let example = answers[name].map { Example("\(name)(\($0.arguments))", gives: $0.answer) }
@@ -115,7 +116,8 @@ extension StandardCatalog {
       "\(name)(\(family.parameters.joined(separator: ", ")), X)", summary: "\(what) of \(family.description) at `X`.",
       example: example
     ) { call in
-      let distribution = try distribution(family, call)
+      let rows = call[family.parameters.count].vector?.count ?? 0
+      let distribution = TabulatedDistribution(try distribution(family, call), forRows: rows)
       // An element may take a millisecond and more.
       return try mappingNumbersInPieces(call, family.parameters.count) {
         StopFlag.isRaised ? .null : body(distribution, $0)
@@ -137,7 +139,7 @@ extension StandardCatalog {
     }
 
   static let densities: [Builtin] = families.filter { ["Normal", "ChiSquare", "F"].contains($0.name) }.map {
-    function("pdf", $0, "The density") { $0.density($1) }
+    function("pdf", $0, "The density") { $0.distribution.density($1) }
   }
 
   static let samplers: [Builtin] = families.filter { $0.name != "Zipf" }.map { family in

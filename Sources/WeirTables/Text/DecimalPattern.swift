@@ -132,15 +132,27 @@ package struct DecimalPattern: Sendable {
     let zero = UInt8(ascii: "0")
     let hidesZero = form.integerDigits == 0 && !(form.hasIntegerPlaces && form.fractionMax == 0)
     let count = hidesZero && integer.count == 1 && integer[0] == zero ? 0 : max(integer.count, form.integerDigits)
-    for rest in stride(from: count, to: 0, by: -1) {
-      if form.groupSize > 0, rest < count, rest % form.groupSize == 0 { bytes.append(UInt8(ascii: ",")) }
-      bytes.append(rest > integer.count ? zero : integer[integer.count - rest])
-    }
     var end = fraction.count
     while end > form.fractionMin, fraction[end - 1] == zero { end -= 1 }
-    guard end > 0 else { return }
-    bytes.append(UInt8(ascii: "."))
-    bytes += fraction.bytes(0..<end)
+    // The text is written backwards, and appended at once.
+    withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 2 * count + end + 1) { text in
+      var (start, groupRest) = (text.count, form.groupSize > 0 ? form.groupSize : .max)
+      func prepend(_ byte: UInt8) {
+        start &-= 1
+        text[start] = byte
+      }
+      for index in (0..<end).reversed() { prepend(fraction[index]) }
+      if end > 0 { prepend(UInt8(ascii: ".")) }
+      for digit in 0..<count {
+        if groupRest == 0 {
+          prepend(UInt8(ascii: ","))
+          groupRest = form.groupSize
+        }
+        prepend(digit < integer.count ? integer[integer.count &- 1 &- digit] : zero)
+        groupRest &-= 1
+      }
+      bytes += TextBytes(rebasing: text[start...])
+    }
   }
 
   private func writeScientific(_ value: Double, _ form: Form, to bytes: inout [UInt8]) {
