@@ -155,10 +155,10 @@ extension StandardCatalog {
       example: Example("decodeShortGenomeSeq(465691)", gives: "TCGATCG"), axis: .elementwise
     ) { call in
       try mapping(call) { codes in
-        guard codes.isNumericLike || codes.type.isTemporal || (0..<codes.count).allSatisfy(codes.isNull) else {
-          throw KernelError.type("an integer is expected, got a \(codes.type.name)")
-        }
-        return try inPieces(try codes.longs(), call) { longs in
+        let integers =
+          try codes.type.isIntegerLike && codes.storage.isFixedWidth
+          ? codes.longs() : FixedVector.ofIntegers(.long, count: codes.count) { try codes.cell(at: $0).asInt64() }
+        return try inPieces(integers, call) { longs in
           let values = longs.pointer(Int64.self)
           return try StringVector.written(count: longs.count, bytesMax: GenomeSequence.basesMax) {
             GenomeSequence.decode(values[$0], to: $1)
