@@ -15,9 +15,7 @@ extension SeriesSite {
   /// Passes the gate for a table, or for a super table and each child: its rows are those of its children.
   func require(_ access: TableAccess, toAllOf found: Found, for principal: Principal? = nil) throws {
     try require(access, to: found.secured, for: principal)
-    if access == .read, AccessGate.isActive, case .table(let table) = found {
-      for source in StreamMirror.sources(of: table, at: site) { try require(.read, to: source, for: principal) }
-    }
+    if access == .read { try requireMirroredSources(of: found, for: principal) }
     // An insert asks only for the children that get rows.
     guard access != .describe, access != .insert, case .family(let family) = found,
       let isNamed = namedChildren(of: family, for: principal)
@@ -25,6 +23,12 @@ extension SeriesSite {
     for case let child? in family.members where isNamed(child.name) {
       try require(access, to: Found.table(child).secured, for: principal)
     }
+  }
+
+  /// Passes the gate for reading the sources of a `StreamMirror`. Other tables have none.
+  private func requireMirroredSources(of found: Found?, for principal: Principal? = nil) throws {
+    guard AccessGate.isActive, case .table(let table) = found else { return }
+    for source in StreamMirror.sources(of: table, at: site) { try require(.read, to: source, for: principal) }
   }
 
   /// Passes the gate for the target of rows, and for each child that gets some.
@@ -55,7 +59,12 @@ extension SeriesSite {
       guard let (access, object) = requirement(of: effect), !created.contains(object.database ?? "") else { continue }
       try require(access, to: object)
       if case .alter(let path, _) = effect, let table = found(path) { try require(access, toAllOf: table) }
-      if case .createDatabase(let name, _, _) = effect { created.insert(name) }
+      switch effect {
+      // Columns and comment tie a mirror to its source, so a change of them could open it.
+      case .alter(let path, _), .setOptions(let path, _): try requireMirroredSources(of: found(path))
+      case .createDatabase(let name, _, _): created.insert(name)
+      default: break
+      }
     }
     // The owner is recorded first, so that no crash leaves a new database with the owner of an earlier one.
     for name in created { try AccessGate.noteCreation(of: .series(name)) }
