@@ -429,6 +429,8 @@ def test_rights_hold_on_replicated_mvcc_tables(cluster: Cluster) -> None:
     ann.ask(call("login", string("ann"), string("secret123")))
     ann.run("def onLeader(script) { return runScriptOnNode(getHaMvccLeader(5), script) }")
     ann.run("onLeader('t = haMvccTable(1:0, table(1:0, [`id], [INT]), `prices, 5); insert into t values (1); 0')")
+    # The end of a share under the table's own name leaves the table under its rights.
+    ann.run("onLeader('share loadHaMvccTable(`prices) as prices; 0'); onLeader('undef(`prices, SHARED); 0')")
     cluster.controller.run("grant(`ann, TABLE_READ, `prices)")
     for script in [
         "insert into t values (2)",

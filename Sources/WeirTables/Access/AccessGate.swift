@@ -57,13 +57,15 @@ extension Table {
     for object in securedNames.withLock({ $0 }) { try AccessGate.require(access, to: object) }
   }
 
-  /// Makes the rights to `object` apply to this table.
+  /// Makes the rights to `object` apply to this table. A shared name is kept once for each call.
   package func secure(as object: SecuredObject) {
-    securedNames.withLock { if !$0.contains(object) { $0.append(object) } }
+    securedNames.withLock { if object.kind == .shared || !$0.contains(object) { $0.append(object) } }
   }
 
-  /// Ends the rights that apply through a shared name.
+  /// Ends the rights that apply through a shared name. A replicated table keeps the name that it was created with.
   package func release(sharedName name: String) {
-    securedNames.withLock { $0.removeAll { $0.kind == .shared && $0.table == name } }
+    securedNames.withLock { names in
+      if let index = names.lastIndex(where: { $0.kind == .shared && $0.table == name }) { names.remove(at: index) }
+    }
   }
 }
