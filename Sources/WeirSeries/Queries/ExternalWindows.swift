@@ -16,22 +16,12 @@ struct ExternalWindows {
   private let isFilled: Bool
 
   private var rows: SeriesSource.Rows
-  private var pairs: [Pair] = []
+  /// The rows of all windows, one window after the other; -1 for none.
+  private var members: [Int] = []
+  /// The windows of all partitions: their rows in `windows`, and their ends in `members`. An empty one has one member.
+  private var found: [(partition: Int, window: Int, end: Int, isEmpty: Bool)] = []
   private let windows: SeriesResult
 
-  /// A row in a window.
-  private struct Pair {
-    /// -1 for none.
-    let row: Int
-    /// The row of `windows`.
-    let window: Int
-    /// Tells the windows of all partitions apart.
-    let number: Int64
-    let isEmpty: Bool
-  }
-
-  /// The partition of each window, by its number.
-  private var partitions: [Int] = []
   /// Whether rows at the end of a window belong to it.
   private let includesEnd: Bool
 
@@ -72,7 +62,7 @@ struct ExternalWindows {
   private mutating func pair(keyCount: Int, time: Int) throws {
     let all = rows.columns[time]
     if all.hasNull { try rows.keep((0..<rows.count).filter { !all.isNull(at: $0) }) }
-    let batch = RowBatch(rows.columns, count: rows.count, now: context.now)
+    let batch = rows.batch(now: context.now)
     let keys = try binding.keys.map { try $0.expression.values(batch) }
     let times = rows.columns[time]
     let order = try PartitionOrder(keys: keys, times: times, count: rows.count)
@@ -86,30 +76,19 @@ struct ExternalWindows {
         left: keys.prefix(keyCount).map { try $0.gather(order.firstRows) },
         right: windows.values.suffix(keyCount).map { try $0.gather(sorted) }, leftCount: ranges.count,
         rightCount: sorted.count, threads: SerialThreads()), keep: .matched)
-    var next = 0
-    for (partition, range) in ranges.enumerated() {
-      let members = order.rows.map { Array($0[range]) } ?? Array(range)
-      while next < matches.right.count, matches.left?[next] ?? next == partition {
-        let window = sorted[matches.right[next]]
-        next += 1
-        try Interruption.check()
-        let first = members.partitionPoint(where: { ticks[$0] < starts[window] })
-        let end = ends[window] &+ (includesEnd ? 1 : 0)
-        let last = max(first, members.partitionPoint(where: { ticks[$0] < end }))
-        let number = Int64(partitions.count)
-        if first < last {
-          pairs += members[first..<last].map { Pair(row: $0, window: window, number: number, isEmpty: false) }
-        } else if isFilled {
-          // Any row knows the partition.
-          pairs.append(Pair(row: members.first ?? -1, window: window, number: number, isEmpty: true))
-        } else {
-          continue
-        }
-        partitions.append(partition)
-      }
+    for (index, match) in matches.right.enumerated() {
+      try Interruption.check()
+      let (partition, window) = (matches.left?[index] ?? index, sorted[match])
+      let (range, end) = (ranges[partition], ends[window] &+ (includesEnd ? 1 : 0))
+      let first = range.partitionPoint(where: { ticks[order.rows?[$0] ?? $0] < starts[window] })
+      let last = max(first, range.partitionPoint(where: { ticks[order.rows?[$0] ?? $0] < end }))
+      guard first < last || isFilled else { continue }
+      // Any row knows the partition.
+      members += range.isEmpty ? [-1] : (first < last ? first..<last : range.prefix(1)).map { order.rows?[$0] ?? $0 }
+      found.append((partition, window, members.count, first == last))
     }
     let isForced = original.fill?.mode == .forcedNull || original.fill?.mode == .forcedValue
-    if !isForced, pairs.allSatisfy(\.isEmpty) { (pairs, partitions) = ([], []) }
+    if !isForced, found.allSatisfy(\.isEmpty) { (members, found) = ([], []) }
   }
 
   // MARK: The query over joined rows
@@ -118,28 +97,24 @@ struct ExternalWindows {
 
   /// The query with a partition for each window.
   private func joined() throws -> QueryBinding {
-    let members = pairs.map(\.window)
-    var columns = binding.source.columns
-    var values = try rows.columns.map { try $0.gather(pairs.map(\.row)) }
-    for (column, all) in zip(windows.columns, windows.values).dropFirst(2) where !column.name.isEmpty {
-      columns.append(SeriesSource.Column(name: column.name, table: name, type: column.type, isListed: false))
-      values.append(try all.gather(members))
+    var (columns, values) = (binding.source.columns, try rows.columns.map { try $0.gather(members) })
+    func add(_ name: String, of table: String? = nil, _ type: DataType, _ ofWindows: Vector) throws {
+      columns.append(SeriesSource.Column(name: name, table: table, type: type, isListed: false))
+      values.append(try ofWindows.repeatedRuns([0] + found.map(\.end)))
     }
-    let (starts, ends) = (try windows.values[0].gather(members), try windows.values[1].gather(members))
-    let durations = try OperatorKernel.apply(.subtract, .vector(ends), .vector(starts)).elements
-    let numbers = try FixedVector(words: pairs.map(\.number)) as Vector
-    for (word, type, vector) in [
-      ("_wstart", DataType.timestamp, starts), ("_wend", .timestamp, ends), ("_wduration", .bigint, durations),
-      (ExternalWindows.numberColumn, .bigint, numbers),
-    ] {
-      columns.append(SeriesSource.Column(name: word, table: nil, type: type, isListed: false))
-      values.append(vector)
+    let own = try windows.values.map { try $0.gather(found.map(\.window)) }
+    for (column, vector) in zip(windows.columns, own).dropFirst(2) where !column.name.isEmpty {
+      try add(column.name, of: name, column.type, vector)
     }
+    try add("_wstart", .timestamp, own[0])
+    try add("_wend", .timestamp, own[1])
+    try add("_wduration", .bigint, OperatorKernel.apply(.subtract, .vector(own[1]), .vector(own[0])).elements)
+    try add(Self.numberColumn, .bigint, FixedVector(words: found.indices.map { Word($0) }))
     var statement = original
     (statement.window, statement.fill, statement.conditions) = (nil, nil, [])
     statement.partition.insert(SelectItem(expression: Expression(.quotedColumn(Self.numberColumn))), at: 0)
     return try QueryBinding(
-      statement, SeriesSource(columns, values, count: pairs.count, binding.source.precision), context)
+      statement, SeriesSource(columns, values, count: members.count, binding.source.precision), context)
   }
 
   /// - Returns: a row for each window, the partitions one after the other.
@@ -150,7 +125,7 @@ struct ExternalWindows {
     let listed = try WindowList(query, table, TimeBounds(), order: [table.keys[0]])
     let numbers = listed.spread { Int(table.keys[0].integer(at: $0)) }
     var values = try listed.columns(now: context.now)
-    let shown = numbers.map { partitions[$0] }
+    let shown = numbers.map { found[$0].partition }
     if isFilled { try fill(&values, query.items, numbers, shown) }
     var result = SeriesResult(query.items, of: original, values, shown)
     result.precision = windows.precision
@@ -160,7 +135,7 @@ struct ExternalWindows {
   /// The rows of the windows one by one, for functions that look at the rows before within a window.
   func rowsResult() throws -> SeriesResult {
     var result = try ProjectionQuery(joined()).run()
-    result.partitions = result.partitions.map { partitions[$0] }
+    result.partitions = result.partitions.map { found[$0].partition }
     result.precision = windows.precision
     return result
   }
@@ -178,10 +153,9 @@ struct ExternalWindows {
     let filled = expressions.map { !isKnownWithoutRows($0) }
     let count = filled.prefix(original.items.count).count { $0 }
     let fill = try binding.gapFill(for: count)
-    let empty = Set(pairs.filter(\.isEmpty).map { Int($0.number) })
     let borders = partitions.indices.filter { $0 == 0 || partitions[$0] != partitions[$0 - 1] } + [partitions.count]
     try fill.apply(
-      to: &values, zip(items, filled).map { ($0.expression.type, $1) }, isEmpty: numbers.map(empty.contains),
+      to: &values, zip(items, filled).map { ($0.expression.type, $1) }, isEmpty: numbers.map { found[$0].isEmpty },
       times: numbers.map { Int64($0) }, parts: zip(borders, borders.dropFirst()).map { $0..<$1 }, context.clock)
   }
 
