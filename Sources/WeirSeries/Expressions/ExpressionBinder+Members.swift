@@ -32,11 +32,7 @@ extension ExpressionBinder {
   private func readsRows(_ expression: Expression) -> Bool {
     expression.contains { part in
       if case .star = part.kind { return true }
-      if case .member(let table, let member) = part.kind, let table = table.seriesName,
-        let name = member.identifier(at: part.span)
-      {
-        return isColumn(name, of: table.text)
-      }
+      if let name = part.tableName, let table = name.qualifiers.first { return isColumn(name.last, of: table.text) }
       guard let name = part.seriesName else { return false }
       let word = name.text.lowercased()
       let isWord = placeholders[word] != nil || WindowWord(word) != nil || ["now", "today"].contains(word)

@@ -67,8 +67,5 @@ extension DataType {
   }
 
   /// Whether the type holds the whole text.
-  func holds(_ text: String) -> Bool {
-    if kind == .json { return true }
-    return text.utf8.count <= length || (kind == .nchar && text.unicodeScalars.count <= length)
-  }
+  func holds(_ text: String) -> Bool { kind == .json || text.withBytes { cut($0).count == $0.count } }
 }

@@ -29,9 +29,8 @@ struct QueryContext {
   var storedIntegers: [SourceSpan] = []
 
   init(_ site: SeriesSite, _ session: SessionContext, _ variables: CapturedVariables, _ precision: TimePrecision) {
-    self.init(
-      site, QueryOwner(session), variables, SeriesClock(precision: precision, zone: site.zone(of: session)),
-      now: site.now)
+    let owner = QueryOwner(session, database: session.timeSeriesDatabase)
+    self.init(site, owner, variables, SeriesClock(precision: precision, zone: site.zone(of: session)), now: site.now)
     caller = ScriptCaller(session)
   }
 
@@ -155,10 +154,6 @@ struct QueryOwner {
   private let sources: SourceLibrary
   /// The statement comes from a journal of format 2, and keeps the meaning that it had there.
   var isFormat2 = false
-
-  init(_ session: SessionContext) {
-    self.init(session, database: session.timeSeriesDatabase)
-  }
 
   init(_ session: SessionContext, database: String?) {
     (self.database, principal, sources) = (database, session.principal.copy(), session.sources)

@@ -114,9 +114,7 @@ struct QueryRun {
     if statement.items.contains(where: { $0.expression.hasAggregate }) {
       let time = SeriesSource.Column(name: "", table: nil, type: .timestamp, isListed: false)
       let row = SeriesSource([time], [try Vector.repeating(.null, .time, count: 1)], count: 1, context.clock.precision)
-      var result = try windows(QueryBinding(statement, row, context))
-      try finish(&result, statement)
-      return result
+      return try rows(statement, of: row)
     }
     let items = try statement.items.map { try context.constants.bind($0.expression) }
     let row = RowBatch([], count: 1, now: context.now)

@@ -17,7 +17,6 @@ struct SequenceCall {
     }
     self.function = function
     let input = try binder.bind(arguments[0])
-    self.input = input
     guard function.accepts(input.type) else {
       throw KernelError.type("`\(name)` needs numbers, got \(input.type.name)")
     }
@@ -38,7 +37,8 @@ struct SequenceCall {
       }
       return value
     }
-    if function == .statecount || function == .stateduration { try SequenceCall.checkComparison(parameters) }
+    let isOfState = function == .statecount || function == .stateduration
+    self.input = isOfState ? try Self.state(of: input.converted(to: .double, binder.clock), parameters) : input
     switch function {
     case .statecount, .stateduration: type = .bigint
     case .mavg, .derivative: type = .double
@@ -53,11 +53,12 @@ struct SequenceCall {
     "LT": .less, "LE": .lessOrEqual, "GT": .greater, "GE": .greaterOrEqual, "NE": .notEqual, "EQ": .equal,
   ]
 
-  private static func checkComparison(_ parameters: [Scalar]) throws {
-    guard let word = parameters[0].letters?.uppercased(), comparisons[word] != nil else {
+  private static func state(of input: VectorExpression, _ parameters: [Scalar]) throws -> VectorExpression {
+    guard let comparison = comparisons[parameters[0].letters?.uppercased() ?? ""] else {
       throw KernelError.value("a comparison is 'LT', 'LE', 'GT', 'GE', 'NE' or 'EQ'")
     }
-    guard parameters[1].number != nil else { throw KernelError.type("a state is compared with a number") }
+    guard let limit = parameters[1].number else { throw KernelError.type("a state is compared with a number") }
+    return .condition(comparison, input, .constant(.real(limit), .double))
   }
 
   /// Computes the values of all calls.
@@ -95,12 +96,8 @@ struct SequenceCall {
     case .csum: return try scan.sums(source)
     case .mavg: return try scan.averages(source.doubles(), length: count(0, or: 1))
     case .derivative: return try scan.derivatives(source, unit: parameters[0].tick, dropsNegative: count(1, or: 0) == 1)
-    case .statecount, .stateduration:
-      let comparison = Self.comparisons[parameters[0].letters?.uppercased() ?? ""] ?? .equal
-      let limit = VectorExpression.constant(.real(parameters[1].number ?? 0), .double)
-      let flags = try VectorExpression.condition(comparison, .column(0, .double), limit)
-        .flags(RowBatch([source.doubles()], count: source.count, now: 0))
-      return try scan.streaks(flags, unit: function == .statecount ? nil : Int64(count(2, or: 1)))
+    case .statecount: return try scan.streaks(source, unit: nil)
+    case .stateduration: return try scan.streaks(source, unit: Int64(count(2, or: 1)))
     case .lag, .lead:
       let missing = try Vector.of([parameters.count > 1 ? parameters[1] : .null], type.form)
       return try scan.shifted(source, by: count(0, or: 1) * (function == .lag ? -1 : 1), else: missing)

@@ -101,7 +101,7 @@ struct SequenceScan {
 
   /// For how many rows a condition has held, or with a unit for how long; -1 where it does not hold.
   func streaks(_ condition: Vector, unit: Int64?) throws -> Vector {
-    let (flags, ticks) = (condition.pointer(Int8.self), times.pointer(Int64.self))
+    let (flags, ticks) = (condition.pointer(Int64.self), times.pointer(Int64.self))
     return try scan(condition, to: StoredType(.long), from: (count: Int64(0), start: Int64(0))) {
       streak, row -> Int64? in
       if flags[row].isNull { return Int64.null }

@@ -62,8 +62,6 @@ final class WindowScope: ExpressionScope {
   var readsRows = false
   /// Inside `cols(f(x), …)` the aggregate whose row plain columns are taken from.
   private var picking: Int?
-  /// The aggregate that was named last.
-  private var lastAggregate = 0
 
   /// - Parameter rows: binds expressions to the rows of the source.
   init(_ rows: ExpressionBinder, keys: [Key], hasWindow: Bool) {
@@ -105,13 +103,13 @@ final class WindowScope: ExpressionScope {
     if name == "cols" { return try columns(members) }
     guard AggregateFunction.names.contains(name) else { return nil }
     if let operand = members.first?.distinctOperand {
-      return name == "count" ? try aggregate("hyperloglog", [operand]) : try scriptAggregate(expression)
+      return name == "count" ? try aggregate("hyperloglog", [operand]).value : try scriptAggregate(expression)
     }
     // `max(cumsum(v))` looks at the rows of each window by themselves.
     if let first = members.first, !first.isOwn, try rows.caller?.functionAlongRows(first) != nil {
       return try scriptAggregate(expression)
     }
-    return try aggregate(name, members)
+    return try aggregate(name, members).value
   }
 
   /// The state of the window, also where the row that plain columns are taken from has none.
@@ -158,8 +156,7 @@ final class WindowScope: ExpressionScope {
   private func columns(_ arguments: [Expression]) throws -> VectorExpression {
     guard arguments.count == 2, let (name, members) = arguments[0].call, AggregateFunction.names.contains(name)
     else { throw KernelError.arguments("`cols` takes a function that picks a row, such as `max(a)`, and expressions") }
-    _ = try aggregate(name, members.operands)
-    let index = lastAggregate
+    let index = try aggregate(name, members.operands).index
     guard aggregates[index].function.picksRow else {
       throw ScriptError(.value, "`\(name)` picks no row for `cols`", at: arguments[0].span)
     }
@@ -180,7 +177,7 @@ final class WindowScope: ExpressionScope {
     return [call, last]
   }
 
-  private func aggregate(_ name: String, _ written: [Expression]) throws -> VectorExpression {
+  private func aggregate(_ name: String, _ written: [Expression]) throws -> (index: Int, value: VectorExpression) {
     let arguments = name == "group_concat" ? joinedTexts(written) : written
     var parameters = try arguments.dropFirst().map { argument -> Scalar in
       if name == "elapsed" { return .integer(try TickSpan.unit(argument, rows.clock.precision)) }
@@ -207,11 +204,9 @@ final class WindowScope: ExpressionScope {
     guard name != "elapsed" || type.form == .time else {
       throw KernelError.type("`elapsed` takes the column of timestamps, got \(type.name)")
     }
-    lastAggregate = aggregates.firstIndex { $0.function == function && $0.input == input } ?? aggregates.count
-    if lastAggregate == aggregates.count {
-      aggregates.append(PartitionProgram.Aggregate(function: function, input: input))
-    }
-    return value(.aggregate(lastAggregate), function.resultType(of: type))
+    let index = aggregates.firstIndex { $0.function == function && $0.input == input } ?? aggregates.count
+    if index == aggregates.count { aggregates.append(PartitionProgram.Aggregate(function: function, input: input)) }
+    return (index, value(.aggregate(index), function.resultType(of: type)))
   }
 
   var columnNames: [String] { rows.scope.columnNames }
