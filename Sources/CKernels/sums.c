@@ -5,7 +5,16 @@
 typedef uint64_t integer_sum __attribute__((may_alias));
 typedef double double_sum __attribute__((may_alias));
 
+/// Whether the first rows have few changes of the group, as sorted rows have.
+static inline bool begins_with_runs(const int32_t *groups, size_t count) {
+  if (count < 64) return false;
+  int changes = 0;
+  for (size_t row = 1; row < 64; row++) changes += groups[row] != groups[row - 1];
+  return changes <= 3;
+}
+
 // The loops read the columns themselves, so that waiting for memory overlaps with the additions.
+// A run of one group is added in a register, in the same order: each addition would else wait for the last store.
 #define WEIR_SUM(name, element, sum, is_present) \
   static inline void add_##name(weir_summand column, size_t row, size_t group, int64_t *target) { \
     element value = ((const element *)column.values)[row]; \
@@ -14,16 +23,40 @@ typedef double double_sum __attribute__((may_alias));
     else \
       column.missing[group]++; \
   } \
+  static inline void add_run_##name(weir_summand column, size_t row, size_t end, size_t group, int64_t *target) { \
+    sum total = *(sum *)target; \
+    for (; row < end; row++) { \
+      element value = ((const element *)column.values)[row]; \
+      if (__builtin_expect(is_present, 1)) \
+        total += (sum)value; \
+      else \
+        column.missing[group]++; \
+    } \
+    *(sum *)target = total; \
+  } \
   static void sum_##name(const int32_t *groups, weir_summand x, weir_summand y, size_t count, int64_t *sums, \
                          size_t stride) { \
+    size_t first = 0; \
+    while (begins_with_runs(groups + first, count - first)) { \
+      for (size_t limit = count - first > 1024 ? first + 1024 : count; first < limit;) { \
+        size_t group = (uint32_t)groups[first], end = first + 1; \
+        while (end < limit && groups[end] == groups[first]) end++; \
+        add_run_##name(x, first, end, group, sums + group * stride); \
+        if (y.values) \
+          add_run_##name(y, first, end, group, sums + group * stride + 1); \
+        else \
+          sums[group * stride + 1] += end - first; \
+        first = end; \
+      } \
+    } \
     if (y.values) { \
-      _Pragma("clang loop unroll_count(4)") for (size_t row = 0; row < count; row++) { \
+      _Pragma("clang loop unroll_count(4)") for (size_t row = first; row < count; row++) { \
         size_t group = (uint32_t)groups[row]; \
         add_##name(x, row, group, sums + group * stride); \
         add_##name(y, row, group, sums + group * stride + 1); \
       } \
     } else { \
-      _Pragma("clang loop unroll_count(4)") for (size_t row = 0; row < count; row++) { \
+      _Pragma("clang loop unroll_count(4)") for (size_t row = first; row < count; row++) { \
         size_t group = (uint32_t)groups[row]; \
         add_##name(x, row, group, sums + group * stride); \
         sums[group * stride + 1]++; \
