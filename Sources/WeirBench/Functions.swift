@@ -73,7 +73,8 @@ private struct FunctionSweep {
       // An error says that the argument is not such a vector.
       let test = "form(\(arguments[other])) == VECTOR and size(\(arguments[other])) == size(\(first))"
       let repeating = "if (!(\(test))) throw \"no column\"; beside\(other) = take(\(arguments[other]), rowCount)"
-      if (try? script.evaluate(repeating)) != nil { arguments[other] = "beside\(other)" }
+      do { try script.evaluate(repeating) } catch { continue }
+      arguments[other] = "beside\(other)"
     }
     let type = model.cell.elementType
     let kinds =
