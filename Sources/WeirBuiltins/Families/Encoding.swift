@@ -122,20 +122,27 @@ extension StandardCatalog {
       let isReversed = try call.bool(1, default: false)
       return try mapping(call) { numbers in
         guard numbers.storage.isFixedWidth else { throw call.expected(0, "numbers") }
-        let width = numbers.storage.width
-        let bytes = numbers.raw.assumingMemoryBound(to: UInt8.self)
-        func letter(_ digit: UInt8) -> UInt8 { digit &+ 48 &+ 39 &* ((9 &- digit) &>> 7) }
-        return try StringVector.written(count: numbers.count, bytesMax: 2 * width) { row, text in
-          for index in 0..<width {
-            let byte = bytes[row * width + (isReversed ? index : width - 1 - index)]
-            text[2 * index] = letter(byte >> 4)
-            text[2 * index + 1] = letter(byte & 15)
-          }
-          return 2 * width
-        }
+        return try inPieces(numbers, call) { try hexadecimalTexts($0, isReversed: isReversed) }
       }
     }
   ]
+
+  private static func hexadecimalTexts(_ numbers: Vector, isReversed: Bool) throws -> Vector {
+    let width = numbers.storage.width
+    let first = numbers.raw.assumingMemoryBound(to: UInt8.self) + (isReversed ? 0 : width - 1)
+    defer { withExtendedLifetime(numbers) {} }
+    return try StringVector.written(count: numbers.count, bytesMax: 2 * width) { row, text in
+      let (source, step, target) = (first + row &* width, isReversed ? 1 : -1, UnsafeMutableRawBufferPointer(text))
+      for index in 0..<width {
+        let byte = UInt16(source[index &* step])
+        // Both digits at once; one above 9 carries into bit 4 when 6 is added.
+        let digits = byte &>> 4 | (byte & 15) &<< 8
+        let letters = digits &+ 0x3030 &+ 39 &* ((digits &+ 0x0606) &>> 4 & 0x0101)
+        target.storeBytes(of: letters.littleEndian, toByteOffset: 2 &* index, as: UInt16.self)
+      }
+      return 2 * width
+    }
+  }
 
   private static let genomes: [Builtin] = [
     Builtin(

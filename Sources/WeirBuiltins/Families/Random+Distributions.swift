@@ -111,6 +111,8 @@ extension StandardCatalog {
     _ body: @escaping @Sendable (TabulatedDistribution, Double) -> Double
   ) -> Builtin {
     let name = prefix + family.name
+    // Without a closed form, an element may take a millisecond and more.
+    let isSlow = !["Normal", "Uniform", "Exp", "Weibull", "Logistic"].contains(family.name)
     let example = answers[name].map { Example("\(name)(\($0.arguments))", gives: $0.answer) }
     return Builtin(
       "\(name)(\(family.parameters.joined(separator: ", ")), X)", summary: "\(what) of \(family.description) at `X`.",
@@ -118,9 +120,8 @@ extension StandardCatalog {
     ) { call in
       let rows = call[family.parameters.count].vector?.count ?? 0
       let distribution = TabulatedDistribution(try distribution(family, call), forRows: rows)
-      // An element may take a millisecond and more.
       return try mappingNumbersInPieces(call, family.parameters.count) {
-        StopFlag.isRaised ? .null : body(distribution, $0)
+        isSlow && StopFlag.isRaised ? .null : body(distribution, $0)
       }
     }.takingRowByRow(family.parameters.count)
   }
