@@ -18,7 +18,6 @@ final class SearchShard: Sendable {
   func apply(_ record: TextBytes) throws {
     let current = try contents.withLock { contents in
       let message = SearchMessage(contents.schema)
-      defer { contents.flush() }
       var offset = SearchBatch.headerBytes
       while offset < record.count {
         let start = offset
@@ -38,6 +37,9 @@ final class SearchShard: Sendable {
     let compacted = try current.compacted()
     contents.withLock { $0 = compacted }
   }
+
+  /// Completes the indexes after calls of `apply`, so that the next search does not have to.
+  func flush() { contents.withLock { $0.flush() } }
 
   /// Whether the rows have all that a table with another schema could read from the same messages.
   var isComplete: Bool { !hasDroppedValues.load(ordering: .relaxed) }

@@ -33,6 +33,8 @@ struct SearchTermTable {
 
   /// A slot is free when its word is 0.
   private var slots = [Slot](repeating: Slot(), count: 16)
+  /// Serves only for prefetches, where a stale address does no harm. Asking the array would cost two atomic operations.
+  private var slotsAddress = 0
   private var longBytes: [UInt8] = []
   private var longOffsets = [0]
   private(set) var count = 0
@@ -44,7 +46,8 @@ struct SearchTermTable {
 
   @inline(__always)
   func prefetch(_ probe: Probe) {
-    slots.withUnsafeBufferPointer { weir_prefetch($0.baseAddress?.advanced(by: Int(probe.hash) & ($0.count - 1))) }
+    let offset = (Int(probe.hash) & (slots.count - 1)) * MemoryLayout<Slot>.stride
+    weir_prefetch(UnsafeRawPointer(bitPattern: slotsAddress &+ offset))
   }
 
   /// The number of a term; `count` before the call when it is new.
@@ -95,5 +98,6 @@ struct SearchTermTable {
       larger[index] = slot
     }
     slots = larger
+    slotsAddress = slots.withUnsafeBufferPointer { Int(bitPattern: $0.baseAddress) }
   }
 }

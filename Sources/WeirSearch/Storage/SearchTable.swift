@@ -106,6 +106,7 @@ final class SearchTable: Sendable {
   private func apply(_ batch: SearchBatch) throws {
     func apply(_ shard: Int) throws {
       for record in batch.records[shard] { try record.withUnsafeBufferPointer { try shards[shard].apply($0) } }
+      shards[shard].flush()
     }
     guard batch.count < 1000 else { return try host.threads.forEachParallel(shards.count, apply) }
     for shard in shards.indices { try apply(shard) }
@@ -114,6 +115,7 @@ final class SearchTable: Sendable {
   private func replay(_ source: SearchTopic, skipping skipped: [Int]) throws {
     try host.threads.forEachParallel(shards.count) { shard in
       try source.replay(shard, skipping: skipped[shard]) { try shards[shard].apply($0) }
+      shards[shard].flush()
     }
   }
 
