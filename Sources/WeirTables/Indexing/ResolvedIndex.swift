@@ -153,16 +153,16 @@ extension ResolvedIndex {
 extension Vector {
   /// The rows of a BOOL vector that are true.
   package var trueRows: [Int] {
-    let flags = UnsafeBufferPointer(start: pointer(Int8.self), count: count)
-    let total = flags.reduce(0) { $0 &+ ($1 > 0 ? 1 : 0) }
+    let (flags, rowCount) = (pointer(Int8.self), count)
     defer { withExtendedLifetime(self) {} }
-    return .build(total) { rows in
-      var (row, found) = (0, 0)
-      while found < total {
+    // Room that no row takes is never touched.
+    return [Int](unsafeUninitializedCapacity: rowCount) { rows, total in
+      var found = 0
+      for row in 0..<rowCount {
         rows[found] = row
         found &+= flags[row] > 0 ? 1 : 0
-        row &+= 1
       }
+      total = found
     }
   }
 }

@@ -110,13 +110,19 @@ enum LiteralOperators {
       let answers = SIMD4<Int8>([-1, 0, 1, 1].map { operation.holds($0) ? 1 : 0 })
       let unequal = answers[2]
       try Interruption.inChunks(count) { start, end in
-        for row in start..<end {
+        var row = start
+        while row < end {
+          if isEquality, steps == (1, 0) {
+            row = skip(references.0, row..<end, toLengthOf: references.1[0], target, filling: unequal)
+            if row == end { break }
+          }
           let one = StringReference(bits: references.0[row &* steps.0])
           let other = StringReference(bits: references.1[row &* steps.1])
           // Strings of different lengths are unequal without a look at their bytes.
           target[row] =
             isEquality && one.length != other.length
             ? unequal : answers[order(arenas.0.bytes(one), arenas.1.bytes(other)).signum() &+ 1]
+          row &+= 1
         }
       }
       return withExtendedLifetime((first, second)) { result }
@@ -131,6 +137,20 @@ enum LiteralOperators {
       row &+= 1
     }
     return result
+  }
+
+  /// The first row whose string is as long as another one, or the end. The rows before it get an answer.
+  @inline(__always)
+  private static func skip(
+    _ references: UnsafePointer<UInt64>, _ rows: Range<Int>, toLengthOf other: UInt64,
+    _ target: UnsafeMutablePointer<Int8>, filling answer: Int8
+  ) -> Int {
+    var row = rows.lowerBound
+    while row < rows.upperBound, StringReference(bits: references[row] ^ other).length != 0 {
+      target[row] = answer
+      row &+= 1
+    }
+    return row
   }
 
   private static func choose(

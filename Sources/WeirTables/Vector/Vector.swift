@@ -1,3 +1,4 @@
+import CKernels
 import WeirHost
 
 /// A vector of elements of one type: the base class of a family that is closed within this module.
@@ -164,9 +165,14 @@ extension Vector {
   /// Whether an element is null.
   package final var hasNull: Bool {
     switch storage {
-    case .int64: return contains { (value: Int64) in value.isNull }
-    case .double: return contains { (value: Double) in value.isMissing }
-    case .string: return contains { (reference: UInt64) in reference == 0 }
+    case .int64: return hasBlock { weir_range_of_integers(pointer(Int64.self) + $0, $1).missing > 0 }
+    case .double: return hasBlock { weir_range_of_doubles(pointer(Double.self) + $0, $1).missing > 0 }
+    case .string:
+      return hasBlock { start, count in
+        // A reference of a far offset is a negative integer.
+        let references = UnsafeBufferPointer(start: raw.assumingMemoryBound(to: Int64.self) + start, count: count)
+        return weir_range_of_integers(references.baseAddress, count).least <= 0 && references.contains(0)
+      }
     default: break
     }
     var index = 0
@@ -177,14 +183,9 @@ extension Vector {
     return false
   }
 
-  /// Whether a condition holds for an element. A block is tested without branches, in vector registers.
+  /// Whether a condition holds for a block of rows.
   @inline(__always)
-  private func contains<Element: BitwiseCopyable>(_ holds: (Element) -> Bool) -> Bool {
-    let elements = raw.assumingMemoryBound(to: Element.self)
-    return stride(from: 0, to: count, by: 256).contains { start in
-      var found = 0
-      for row in start..<min(start &+ 256, count) { found |= holds(elements[row]) ? 1 : 0 }
-      return found != 0
-    }
+  private func hasBlock(_ holds: (_ start: Int, _ count: Int) -> Bool) -> Bool {
+    stride(from: 0, to: count, by: 2048).contains { holds($0, min(2048, count - $0)) }
   }
 }
