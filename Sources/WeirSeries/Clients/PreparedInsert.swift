@@ -81,7 +81,7 @@ package struct PreparedInsert {
   /// The database, if there is one, and the table of a bound name. Both are in small letters unless they are quoted.
   private static func split(_ name: String) -> (database: String?, table: String) {
     let isPlain = { (byte: UInt8) in byte != 0x60 && byte != 0x2E && !(0x41...0x5A).contains(byte) }
-    if name.utf8.allSatisfy(isPlain) { return (nil, name) }
+    if name.withBytes({ $0.allSatisfy(isPlain) }) { return (nil, name) }
     var (parts, isQuoted) = ([""], false)
     for character in name {
       if character == "`" {
@@ -181,7 +181,10 @@ package struct PreparedInsert {
   package func run(_ batches: [BoundRows], in session: SessionContext) throws -> Int {
     let site = SeriesSite.of(session)
     let names = batches.map { $0.tableNames.map(Self.split) }
-    var databases = Set(names.joined().compactMap(\.database))
+    var databases = Set<String>()
+    for batch in names {
+      for case (let database?, _) in batch { databases.insert(database) }
+    }
     for name in [table, target.subtable?.superTable] {
       if let database = name?.qualifiers.first?.seriesText ?? session.timeSeriesDatabase { databases.insert(database) }
     }

@@ -88,19 +88,26 @@ package struct ParameterBlock {
     // The lengths of the tables follow from those of their columns.
     _ = try reader.run(4 * tableCount)
     let columns = (0..<count).map { _ in ParameterColumn() }
-    let rowCounts = try (0..<tableCount).map { table in
-      try Interruption.check(atRow: table)
-      let rowCount = try append(&reader, to: columns[0])
-      for index in 1..<count where try append(&reader, to: columns[index]) != rowCount {
-        throw KernelError.shape("the parameters have different numbers of values")
+    // A message may have a table for each row, so that counting references would cost as much as reading.
+    let targets = columns.map(Unmanaged.passUnretained)
+    let rowCounts = try [Int].build(tableCount) { rowCounts in
+      for table in 0..<tableCount {
+        try Interruption.check(atRow: table)
+        for index in 0..<count {
+          let rowCount = try targets[index]._withUnsafeGuaranteedRef { try append(&reader, to: $0) }
+          guard index == 0 || rowCount == rowCounts[table] else {
+            throw KernelError.shape("the parameters have different numbers of values")
+          }
+          rowCounts[table] = rowCount
+        }
       }
-      return rowCount
     }
     return (try columns.map { try $0.finish() }, rowCounts)
   }
 
   /// Reads the values of one column of one table.
   /// - Returns: their number.
+  @inline(__always)
   private static func append(_ outer: inout MessageReader, to column: ParameterColumn) throws -> Int {
     var reader = MessageReader(try outer.run(try outer.uint32() - 4))
     let (code, count) = (try reader.uint32(), try reader.uint32())
@@ -223,6 +230,7 @@ package struct ParameterBlock {
 }
 
 extension RestType {
+  @inline(__always)
   fileprivate init(code: Int) throws {
     guard let type = UInt8(exactly: code).flatMap(RestType.init(rawValue:)) else {
       throw KernelError.type("there is no type \(code)")
