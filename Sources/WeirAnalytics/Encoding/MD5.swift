@@ -4,11 +4,12 @@ import WeirTables
 
 /// The message digest MD5 (RFC 1321).
 package struct MD5 {
-  private var state: [UInt32] = [0x6745_2301, 0xEFCD_AB89, 0x98BA_DCFE, 0x1032_5476]
-  private var pending: [UInt8] = []
+  private var state: SIMD4<UInt32> = [0x6745_2301, 0xEFCD_AB89, 0x98BA_DCFE, 0x1032_5476]
+  /// The block that is being filled, with zeros after its bytes.
+  private var words = SIMD16<UInt32>.zero
   private var byteCount = 0
 
-  private static let shifts: [UInt32] = [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21]
+  private static let shifts: SIMD16<UInt32> = [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21]
 
   /// The whole parts of 2^32 times the sine of 1, 2, ...
   private static let sines: [UInt32] = (1...64).map { UInt32(abs(sin(Double($0))) * 4_294_967_296) }
@@ -18,9 +19,15 @@ package struct MD5 {
   /// Adds bytes. After an interruption the digest is incomplete; the evaluator then throws before a script can see it.
   package mutating func update(_ bytes: some Sequence<UInt8>) {
     for byte in bytes {
-      pending.append(byte)
-      byteCount += 1
-      if pending.count == 64 { addBlock() }
+      add(byte)
+      if byteCount & 0xFFFF == 0, StopFlag.isRaised { return }
+    }
+  }
+
+  /// The same for bytes in memory, without the cost of a generic call.
+  package mutating func update(_ bytes: TextBytes) {
+    for byte in bytes {
+      add(byte)
       if byteCount & 0xFFFF == 0, StopFlag.isRaised { return }
     }
   }
@@ -28,27 +35,36 @@ package struct MD5 {
   /// The digest; its first byte is the most significant.
   package mutating func finish() -> Wide {
     let bits = UInt64(byteCount) &* 8
-    update([0x80])
-    while pending.count != 56 { update([0]) }
-    update((0..<8).map { UInt8(truncatingIfNeeded: bits >> UInt64($0 * 8)) })
-    let words = state.map { UInt64($0.byteSwapped) }
-    return Wide(low: words[2] << 32 | words[3], high: words[0] << 32 | words[1])
+    add(0x80)
+    if byteCount & 63 > 56 { addBlock() }
+    words[14] = UInt32(truncatingIfNeeded: bits)
+    words[15] = UInt32(bits >> 32)
+    addBlock()
+    func word(_ index: Int) -> UInt64 { UInt64(state[index].byteSwapped) }
+    return Wide(low: word(2) << 32 | word(3), high: word(0) << 32 | word(1))
+  }
+
+  @inline(__always)
+  private mutating func add(_ byte: UInt8) {
+    words[byteCount >> 2 & 15] |= UInt32(byte) &<< UInt32(truncatingIfNeeded: (byteCount & 3) * 8)
+    byteCount += 1
+    if byteCount & 63 == 0 { addBlock() }
   }
 
   private mutating func addBlock() {
-    var words = [UInt32](repeating: 0, count: 16)
-    for index in 0..<64 { words[index / 4] |= UInt32(pending[index]) << UInt32(index % 4 * 8) }
     var (a, b, c, d) = (state[0], state[1], state[2], state[3])
+    let sines = MD5.sines
     for round in 0..<64 {
       let (mixed, word) = MD5.mix(round, b, c, d)
-      let sum = a &+ mixed &+ MD5.sines[round] &+ words[word]
+      let sum = a &+ mixed &+ sines[round] &+ words[word]
       let shift = MD5.shifts[round / 16 * 4 + round % 4]
-      (a, d, c, b) = (d, c, b, b &+ (sum << shift | sum >> (32 - shift)))
+      (a, d, c, b) = (d, c, b, b &+ (sum &<< shift | sum &>> (32 &- shift)))
     }
-    state = [state[0] &+ a, state[1] &+ b, state[2] &+ c, state[3] &+ d]
-    pending.removeAll(keepingCapacity: true)
+    state &+= SIMD4(a, b, c, d)
+    words = .zero
   }
 
+  @inline(__always)
   private static func mix(_ round: Int, _ b: UInt32, _ c: UInt32, _ d: UInt32) -> (UInt32, Int) {
     switch round / 16 {
     case 0: (b & c | ~b & d, round)
