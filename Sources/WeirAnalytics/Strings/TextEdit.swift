@@ -119,18 +119,26 @@ package enum TextEdit {
 package enum TextSearch {
   /// - Returns: the first position at or after `start`, in bytes.
   package static func find(_ wanted: [UInt8], in text: TextBytes, from start: Int = 0) -> Int? {
-    guard !wanted.isEmpty else { return start <= text.count ? start : nil }
+    wanted.withUnsafeBufferPointer { find($0, in: text, from: start) }
+  }
+
+  package static func find(_ wanted: TextBytes, in text: TextBytes, from start: Int = 0) -> Int? {
+    guard let part = wanted.baseAddress, !wanted.isEmpty else { return start <= text.count ? start : nil }
     guard start <= text.count - wanted.count, let base = text.baseAddress else { return nil }
     // The library's search prepares tables, which takes longer than to read a short string.
     guard text.count - start > 32 else {
       let first = wanted[0]
       return (start...text.count - wanted.count).first { text[$0] == first && holds(wanted, text, at: $0) }
     }
-    guard let found = weir_find_bytes(base + start, text.count - start, wanted, wanted.count) else { return nil }
+    guard let found = weir_find_bytes(base + start, text.count - start, part, wanted.count) else { return nil }
     return found - base
   }
 
   package static func holds(_ wanted: [UInt8], _ text: TextBytes, at position: Int) -> Bool {
+    wanted.withUnsafeBufferPointer { holds($0, text, at: position) }
+  }
+
+  package static func holds(_ wanted: TextBytes, _ text: TextBytes, at position: Int) -> Bool {
     guard position >= 0, position + wanted.count <= text.count else { return false }
     for index in wanted.indices where text[position + index] != wanted[index] { return false }
     return true

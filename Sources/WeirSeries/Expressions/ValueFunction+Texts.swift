@@ -17,7 +17,7 @@ extension ValueFunction {
       row.text(0).elementsEqual(row.text(1)) ? 0 : row.text(0).lexicographicallyPrecedes(row.text(1)) ? -1 : 1
     },
     "position": number(2...2) { row in
-      row.text(1).offset(of: row.text(0)).map { row.text(1).bytes(0..<$0).letterCount + 1 } ?? 0
+      TextSearch.find(row.text(0), in: row.text(1)).map { row.text(1).bytes(0..<$0).letterCount + 1 } ?? 0
     },
     "concat": bytes(2...8, [.text]) { row, result in
       for index in 0..<row.count { result += row.text(index) }
@@ -39,7 +39,7 @@ extension ValueFunction {
     "replace": bytes(3...3, [.text]) { row, result in
       let (text, old) = (row.text(0), row.text(1))
       var start = 0
-      while !old.isEmpty, let found = text.offset(of: old, from: start) {
+      while !old.isEmpty, let found = TextSearch.find(old, in: text, from: start) {
         try BufferPool.checkRoom(bytes: 2 * result.count)
         result += text.bytes(start..<found)
         result += row.text(2)
@@ -82,7 +82,7 @@ extension ValueFunction {
     let step = row[2] > 0 ? 1 : -1
     var (offset, rest) = (step > 0 ? 0 : text.count - delimiter.count, row[2].magnitude)
     while text.indices.contains(offset) {
-      let isFound = text.has(delimiter, at: offset)
+      let isFound = TextSearch.holds(delimiter, text, at: offset)
       if isFound { rest -= 1 }
       if rest == 0 { return result += text.bytes(step > 0 ? 0..<offset : offset + delimiter.count..<text.count) }
       offset += isFound ? step * delimiter.count : step
@@ -117,8 +117,10 @@ extension ValueFunction {
       return .texts([all[0], all[1], ends], sides == "both" ? .text : all[0].type) { row, result in
         var text = row.text(0)
         let (removed, length) = (row.text(1), row.text(1).count)
-        while row[2] & 1 != 0, length > 0, text.has(removed, at: 0) { text = text.bytes(length..<text.count) }
-        while row[2] & 2 != 0, length > 0, text.has(removed, at: text.count - length) {
+        while row[2] & 1 != 0, length > 0, TextSearch.holds(removed, text, at: 0) {
+          text = text.bytes(length..<text.count)
+        }
+        while row[2] & 2 != 0, length > 0, TextSearch.holds(removed, text, at: text.count - length) {
           text = text.bytes(0..<text.count - length)
         }
         result += text
@@ -141,7 +143,7 @@ extension ValueFunction {
           }
           var (start, position) = (0, Int64(1))
           while start <= list.count {
-            let member = list.bytes(start..<(list.offset(of: separator, from: start) ?? list.count))
+            let member = list.bytes(start..<(TextSearch.find(separator, in: list, from: start) ?? list.count))
             if try test?(member) ?? member.elementsEqual(row.text(0)) { return position }
             start += member.count + separator.count
             position += 1

@@ -48,14 +48,15 @@ struct RowOperands {
     _ operands: [VectorExpression], _ batch: RowBatch, to type: ElementType, _ body: (RowOperands) throws -> Element
   ) throws -> Vector {
     try with(operands, batch) { first in
-      let result = try FixedVector(type, count: batch.count)
+      let count = first.columns.contains { $0.step == 1 } ? batch.count : 1
+      let result = try FixedVector(type, count: count)
       let target = result.raw.assumingMemoryBound(to: Element.self)
-      for row in 0..<batch.count {
+      for row in 0..<count {
         // A row with long strings takes up to a millisecond.
         if row & 63 == 0 { try Interruption.check() }
         target[row] = first.at(row).hasNull ? .null : try body(first.at(row))
       }
-      return result
+      return count == batch.count ? result : try result.repeatedRuns([0, batch.count])
     }
   }
 }

@@ -64,11 +64,4 @@ extension TextBytes {
     }
     return offset
   }
-
-  func has(_ part: TextBytes, at offset: Int) -> Bool {
-    offset >= 0 && offset + part.count <= count && part.indices.allSatisfy { self[offset + $0] == part[$0] }
-  }
-
-  /// The first offset of a part from `start` on.
-  func offset(of part: TextBytes, from start: Int = 0) -> Int? { (start...count).first { has(part, at: $0) } }
 }

@@ -32,7 +32,7 @@ struct GapFill {
     for (position, index) in items.indices.filter({ items[$0].isFilled }).enumerated() {
       let form = items[index].type.form
       let column = try Vector.concatenated([columns[index], .of([value(position, as: form, clock)], form)]).gather(rows)
-      columns[index] = mode == .linear ? try interpolated(column, filler, times, form) : column
+      columns[index] = mode == .linear ? try interpolated(column, filler, times, form, clock) : column
     }
   }
 
@@ -49,32 +49,26 @@ struct GapFill {
   }
 
   private func interpolated(
-    _ column: Vector, _ filler: GapFiller, _ times: [Int64], _ form: ValueForm
+    _ column: Vector, _ filler: GapFiller, _ times: [Int64], _ form: ValueForm, _ clock: SeriesClock
   ) throws -> Vector {
     var (rows, values): ([Int], [Scalar]) = ([], [])
     filler.forEachEnclosed { row, before, after in
       rows.append(row)
-      values.append(
-        GapFill.between(
-          (times[before], Scalar(column, at: before)), (times[after], Scalar(column, at: after)), at: times[row], form))
+      let ends = ((times[before], Scalar(column, at: before)), (times[after], Scalar(column, at: after)))
+      values.append(GapFill.between(ends.0, ends.1, at: times[row], form, clock))
     }
     return try column.replacing(rows, with: try Vector.of(values, form))
   }
 
   /// The value on the line between two points; whole numbers are cut towards zero.
   static func between(
-    _ left: (time: Int64, value: Scalar), _ right: (time: Int64, value: Scalar), at time: Int64, _ form: ValueForm
+    _ left: (time: Int64, value: Scalar), _ right: (time: Int64, value: Scalar), at time: Int64, _ form: ValueForm,
+    _ clock: SeriesClock
   ) -> Scalar {
     guard form == .integer || form.isFractional, let first = left.value.number, let last = right.value.number else {
       return .null
     }
     let share = Double(time - left.time) / Double(right.time - left.time)
-    let value = first + (last - first) * share
-    switch form {
-    case .integer: return .integer(TextNumber.whole(value))
-    case .decimal(let scale):
-      return DecimalValue(NumberText.shortest(value), scale: scale).map { .decimal($0) } ?? .null
-    default: return .real(value)
-    }
+    return Scalar.real(first + (last - first) * share).converted(to: form, clock)
   }
 }

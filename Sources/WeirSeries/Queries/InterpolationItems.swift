@@ -76,7 +76,7 @@ struct InterpolationItems {
       let ends = [before, after].map {
         ($0.time, form.scalar(rows.word(input, of: $0) ?? form.nullWord, encoder.pool))
       }
-      return Value(word: form.word(GapFill.between(ends[0], ends[1], at: time, form), encoder.pool))
+      return Value(word: form.word(GapFill.between(ends[0], ends[1], at: time, form, clock), encoder.pool))
     case .none: return nil
     }
   }
