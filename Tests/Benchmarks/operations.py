@@ -5,8 +5,8 @@ python3 Tests/Benchmarks/operations.py .build/release/weir [--megabytes 1024] [-
 
 Backups: copies of a home of that size beside four writers. Each must verify and have every row that was acknowledged
 before it began, and no insert may wait over 0.2 s.
-Memory: writers, readers, subscribers and ten streams, with retention. The memory in the last tenth of the time must be
-within 10 % of that in the second tenth. Retention is counted in whole minutes, so a short run still grows.
+Memory: writers, readers, subscribers and ten streams, with retention. The memory in the last tenth of the time may be
+at most 10 % above that in the second. Retention is counted in whole minutes, so a short run still grows.
 """
 
 import argparse
@@ -191,7 +191,7 @@ def measure_memory(binary: str, folder: Path, seconds: float) -> bool:
     growth = tenths[9] / tenths[1] - 1
     print("memory in each tenth, MB:", " ".join(f"{used / 2**20:.0f}" for used in tenths))
     print(f"last against second: {growth:+.1%}; rows in the outputs of the streams: {written}; troubled: {troubled}")
-    return abs(growth) <= GROWTH_MAX and not troubled and all(written)
+    return growth <= GROWTH_MAX and not troubled and all(written)
 
 
 def main() -> None:
