@@ -14,7 +14,7 @@ import WeirWire
 package enum LanguageCatalog {
   package static let declarations = StandardCatalog.declarations + topicsOfOtherModules.flatMap(\.functions)
 
-  /// The same functions under the headings of the reference.
+  /// The declared functions under the headings of the reference.
   package static var topics: [FunctionTopic] { StandardCatalog.topics + topicsOfOtherModules }
 
   private static var topicsOfOtherModules: [FunctionTopic] {

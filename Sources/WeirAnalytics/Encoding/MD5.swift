@@ -24,7 +24,7 @@ package struct MD5 {
     }
   }
 
-  /// The same for bytes in memory, without the cost of a generic call.
+  /// Adds bytes in memory, without the cost of a generic call.
   package mutating func update(_ bytes: TextBytes) {
     for byte in bytes {
       add(byte)

@@ -51,7 +51,7 @@ package final class SharedObjects: @unchecked Sendable {
     try AccessGate.require(access, to: secured(name))
   }
 
-  /// What the gate knows of the objects whose names, in small letters, are `name`; also while nothing is shared so.
+  /// The secured objects whose names, in small letters, are `name`; one for `name` itself while none is shared.
   package func secured(inAnyCase name: String) -> [SecuredObject] {
     let names = gate.read { cells.keys.filter { $0.lowercased() == name } }
     return (names.isEmpty ? [name] : names.sorted()).map(secured)

@@ -71,7 +71,7 @@ final class WindowScope: ExpressionScope {
   /// The input that an expression over rows is.
   func input(_ expression: Expression) throws -> Int { try input(rows.bind(expression), of: expression.canonicalText) }
 
-  /// The same for a condition.
+  /// The input that a condition over rows is.
   func condition(_ expression: Expression) throws -> Int {
     try input(rows.condition(rows.bind(expression)), of: expression.canonicalText + " ")
   }

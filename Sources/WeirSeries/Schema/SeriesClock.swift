@@ -20,7 +20,7 @@ struct SeriesClock: Sendable {
 
   func ticks(ofText text: String) -> Int64? { text.withBytes { ticks(ofText: $0) } }
 
-  /// The same, or a number of ticks.
+  /// The ticks of a text that is a timestamp or a number of ticks.
   func ticks(ofMoment text: TextBytes) -> Int64? {
     let isNumber = text.dropFirst().allSatisfy { $0 &- 48 <= 9 } && text.first ?? 0 > 32
     return ticks(ofText: text) ?? (isNumber ? ScalarParser.leadingInteger(text) : nil)
