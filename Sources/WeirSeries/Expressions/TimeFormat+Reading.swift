@@ -23,7 +23,7 @@ extension TimeFormat {
     }
 
     mutating func take(_ part: Part, _ names: [[UInt8]]) -> Bool {
-      skip(rest.firstIndex(where: { $0 != 32 && $0 &- 9 > 4 }) ?? rest.count)
+      skipBlanks()
       switch part {
       // A letter of the format that the string does not have is left out.
       case .byte(let byte): take(byte)
@@ -43,6 +43,17 @@ extension TimeFormat {
     }
 
     private mutating func skip(_ count: Int) { rest = rest.bytes(count..<rest.count) }
+
+    /// Skips white space, also that beyond ASCII.
+    private mutating func skipBlanks() {
+      while true {
+        skip(rest.firstIndex(where: { $0 != 32 && $0 &- 9 > 4 }) ?? rest.count)
+        guard rest.first ?? 0 >= 0xC2, let next = String(decoding: rest.prefix(3), as: UTF8.self).unicodeScalars.first,
+          next.properties.isWhitespace
+        else { return }
+        skip(UTF8.width(next))
+      }
+    }
 
     @discardableResult
     private mutating func take(_ byte: UInt8) -> Bool {
