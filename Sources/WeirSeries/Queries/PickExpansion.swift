@@ -22,6 +22,8 @@ extension SeriesSource {
       let picked = arguments.operands.flatMap { argument -> [Expression] in
         argument.isStar ? columns[..<valueCount].filter(\.isListed).map { $0.expression(at: item.span) } : [argument]
       }
+      // Without a table, the call stays and reports that it needs a column.
+      guard !picked.isEmpty else { return [item] }
       return picked.map { argument in
         SelectItem(
           expression: Expression(.call(function, [Argument(value: argument)]), span: item.span),
