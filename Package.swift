@@ -4,6 +4,10 @@ import PackageDescription
 /// In debug builds, types check what they promise after each change: the functions `checkInvariants`.
 let internalChecks: [SwiftSetting] = [.define("WEIR_INTERNAL_CHECKS", .when(configuration: .debug))]
 
+/// Loading Swift's shared libraries would take a third of a short run. Relocating the executable and searching its
+/// exported symbols would take another third. The price: only libraries, heap and stacks get random addresses.
+let quickStart = ["-static-stdlib", "-Xclang-linker", "-no-pie", "-Xlinker", "--no-export-dynamic"]
+
 // ARCHITECTURE.md shows the modules and which of them may import which.
 let package = Package(
   name: "Weir",
@@ -105,8 +109,7 @@ let package = Package(
       ]),
     .executableTarget(
       name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"],
-      // Loading Swift's shared libraries would take a third of a short run.
-      linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(platforms: [.linux], configuration: .release))]),
+      linkerSettings: [.unsafeFlags(quickStart, .when(platforms: [.linux], configuration: .release))]),
     .executableTarget(
       name: "WeirBench",
       dependencies: ["Weir", "WeirSeries", "WeirRaft", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
