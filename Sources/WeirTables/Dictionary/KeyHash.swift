@@ -23,6 +23,7 @@ package enum KeyHash {
     return mix(hash)
   }
 
+  @inline(__always)
   static func hash(_ text: String) -> UInt64 {
     var text = text
     return text.withUTF8 { hash($0) }

@@ -3,13 +3,14 @@ import Synchronization
 /// The distinct strings of SYMBOL columns, each with a code; code 0 is null.
 ///
 /// Append-only: a code keeps its meaning while a vector refers to the dictionary. The strings lie in chunks that never
-/// move, each twice as large as the previous one, so decoding takes no lock while others add strings.
+/// move, each twice as large as the previous one, so decoding takes no lock while others add strings. Nor
+/// does the search for a string that is there.
 package final class SymbolDictionary: @unchecked Sendable {
   // Unchecked: strings are written once, under the lock, before anybody gets their code.
   private let chunks: UnsafeMutablePointer<UnsafeMutablePointer<String>?>
-  /// A hash table of the codes above 0, keyed by the bytes of their strings: linear probing, at most half full, 0 for a
-  /// free slot.
-  private let slots = Mutex([Int32](repeating: 0, count: 8))
+  private let index = SymbolIndex()
+  /// Held while a string is added.
+  private let adding = Mutex(())
   private let filled = Atomic(1)
   private let lastTranslation = Mutex(Translation())
 
@@ -63,27 +64,30 @@ package final class SymbolDictionary: @unchecked Sendable {
   /// The code of `text`, which is added when it is missing.
   package func code(adding text: String) -> Int32 {
     guard !text.isEmpty else { return 0 }
-    return slots.withLock { slots in
-      let slot = slot(of: text, in: slots)
-      if slots[slot] != 0 { return slots[slot] }
+    let hash = KeyHash.hash(text)
+    return find(text, hash: hash) ?? add(text, hash: hash)
+  }
+
+  @inline(never)
+  private func add(_ text: String, hash: UInt64) -> Int32 {
+    adding.withLock { _ in
+      // Another thread may have added it.
+      if let code = find(text, hash: hash) { return code }
       let code = count
       place(code).initialize(to: text)
-      slots[slot] = Int32(code)
       filled.store(code + 1, ordering: .releasing)
-      if code * 2 > slots.count {
-        slots = Array(repeating: 0, count: slots.count * 4)
-        for known in 1...Int32(code) { slots[self.slot(of: self.text(of: known), in: slots)] = known }
-      }
+      index.insert(Int32(code), hash: hash) { KeyHash.hash(self.text(of: $0)) }
       return Int32(code)
     }
   }
 
-  /// The slot that holds the code of `text`, or the free slot for it.
-  private func slot(of text: String, in slots: [Int32]) -> Int {
-    let mask = slots.count - 1
-    var slot = Int(truncatingIfNeeded: KeyHash.hash(text)) & mask
-    while slots[slot] != 0, !self.text(of: slots[slot]).hasSameBytes(as: text) { slot = (slot + 1) & mask }
-    return slot
+  @inline(__always)
+  private func find(_ text: String, hash: UInt64) -> Int32? {
+    index.find(hash: hash) { code in
+      let (chunk, offset) = SymbolDictionary.location(Int(code))
+      let known = chunks[chunk].unsafelyUnwrapped + offset
+      return known.pointee.isCopy(of: text) || known.pointee.hasSameBytes(as: text)
+    }
   }
 
   /// The codes of the strings of another dictionary, by their codes there. Adds strings that are new.
@@ -106,8 +110,10 @@ package final class SymbolDictionary: @unchecked Sendable {
   }
 
   /// The code of `text`; nil when it is missing.
-  package func code(of text: String) -> Int32? {
-    let code = slots.withLock { $0[slot(of: text, in: $0)] }
-    return code != 0 || text.isEmpty ? code : nil
+  package func code(of text: String) -> Int32? { text.isEmpty ? 0 : find(text, hash: KeyHash.hash(text)) }
+
+  /// The code of a string scalar; nil when it is missing, and for other values.
+  package func code(of value: borrowing Cell) -> Int32? {
+    value.heapKind == .string ? value.raw.withObject(as: StringObject.self) { code(of: $0.value) } : nil
   }
 }

@@ -76,9 +76,13 @@ package final class SymbolVector: Vector, @unchecked Sendable {
   }
 
   package override func append(_ value: borrowing Cell) throws {
-    let code = dictionary.code(adding: try value.literalForStorage(.symbol))
-    try codes.extend(1).storeBytes(of: code, as: Int32.self)
-    adopt()
+    let text = try value.literalForStorage(.symbol)
+    let code = Unmanaged.passUnretained(dictionary)._withUnsafeGuaranteedRef { $0.code(adding: text) }
+    try Unmanaged.passUnretained(codes)._withUnsafeGuaranteedRef { codes in
+      _ = try codes.append(scalar: RawCell(tag: codes.scalarTag, bits: UInt64(truncatingIfNeeded: code)))
+      count = codes.count
+      raw = codes.raw
+    }
   }
 
   package override func append(contentsOf other: Vector) throws {
