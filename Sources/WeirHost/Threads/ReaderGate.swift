@@ -3,7 +3,9 @@ import Synchronization
 
 /// A reader–writer lock for short critical sections. A task that holds it must not wait for anything else.
 ///
-/// After `widen` it is a big-reader lock: each reader locks only the mutex of its thread, a writer locks all of them.
+/// After `allowWidening`, the first reader that has to wait makes it a big-reader lock: each reader then locks only the
+/// mutex of its thread, and a writer locks all of them.
+@usableFromInline
 package struct ReaderGate: ~Copyable, @unchecked Sendable {
   // Unchecked: the locks guard themselves and never move; the lanes are set once and live as long as the gate.
   @usableFromInline typealias Lane = UnsafeMutablePointer<pthread_mutex_t>
@@ -11,6 +13,7 @@ package struct ReaderGate: ~Copyable, @unchecked Sendable {
   /// Taken by every writer, and by readers while there are no lanes.
   @usableFromInline let lock: Lane
   @usableFromInline let lanes = Atomic<UnsafeMutableRawPointer?>(nil)
+  private let mayWiden = Atomic(false)
 
   /// A power of two, some times the threads that read at once.
   @usableFromInline static let laneCountLog = 4
@@ -37,11 +40,25 @@ package struct ReaderGate: ~Copyable, @unchecked Sendable {
     (lanes + index &* laneStride).assumingMemoryBound(to: pthread_mutex_t.self)
   }
 
-  /// Gives each thread a mutex of its own, up to `laneCount`. For data that several threads read.
-  package func widen() {
+  /// Gives each thread a mutex of its own once threads meet, up to `laneCount`. For data that several threads may read.
+  package func allowWidening() { mayWiden.store(true, ordering: .relaxed) }
+
+  /// - Returns: the mutex that the reader holds.
+  @usableFromInline
+  func lockForReading() -> Lane {
+    if let lanes = lanes.load(ordering: .acquiring) {
+      let mine = ReaderGate.lane(lanes, ReaderGate.laneOfThisThread)
+      pthread_mutex_lock(mine)
+      return mine
+    }
+    if pthread_mutex_trylock(lock) == 0 { return lock }
     pthread_mutex_lock(lock)
-    defer { pthread_mutex_unlock(lock) }
-    guard lanes.load(ordering: .relaxed) == nil else { return }
+    if mayWiden.load(ordering: .relaxed), lanes.load(ordering: .relaxed) == nil { widen() }
+    return lock
+  }
+
+  /// - Precondition: `lock` is held.
+  private func widen() {
     let fresh = UnsafeMutableRawPointer.allocate(
       byteCount: ReaderGate.laneCount * ReaderGate.laneStride, alignment: ReaderGate.laneStride)
     for lane in 0..<ReaderGate.laneCount { pthread_mutex_init(ReaderGate.lane(fresh, lane), nil) }
@@ -51,8 +68,7 @@ package struct ReaderGate: ~Copyable, @unchecked Sendable {
   /// Runs `body` with the lock held for reading. `body` must be short, and must not use this lock.
   @inlinable @inline(__always)
   package func read<Result: ~Copyable>(_ body: () throws -> Result) rethrows -> Result {
-    let mine = lanes.load(ordering: .acquiring).map { ReaderGate.lane($0, ReaderGate.laneOfThisThread) } ?? lock
-    pthread_mutex_lock(mine)
+    let mine = lockForReading()
     defer { pthread_mutex_unlock(mine) }
     return try body()
   }
@@ -60,14 +76,24 @@ package struct ReaderGate: ~Copyable, @unchecked Sendable {
   /// Runs `body` with the lock held for writing.
   @inlinable @inline(__always)
   package func write<Result>(_ body: () throws -> Result) rethrows -> Result {
-    pthread_mutex_lock(lock)
-    let lanes = lanes.load(ordering: .relaxed)
-    if let lanes { for lane in 0..<ReaderGate.laneCount { pthread_mutex_lock(ReaderGate.lane(lanes, lane)) } }
-    defer {
-      if let lanes { for lane in 0..<ReaderGate.laneCount { pthread_mutex_unlock(ReaderGate.lane(lanes, lane)) } }
-      pthread_mutex_unlock(lock)
-    }
+    lockForWriting()
+    defer { unlockAfterWriting() }
     return try body()
+  }
+
+  @usableFromInline
+  func lockForWriting() {
+    pthread_mutex_lock(lock)
+    guard let lanes = lanes.load(ordering: .relaxed) else { return }
+    for lane in 0..<ReaderGate.laneCount { pthread_mutex_lock(ReaderGate.lane(lanes, lane)) }
+  }
+
+  @usableFromInline
+  func unlockAfterWriting() {
+    if let lanes = lanes.load(ordering: .relaxed) {
+      for lane in 0..<ReaderGate.laneCount { pthread_mutex_unlock(ReaderGate.lane(lanes, lane)) }
+    }
+    pthread_mutex_unlock(lock)
   }
 
   /// Threads lie megabytes apart: the upper bits of a product spread them over the lanes.

@@ -30,7 +30,7 @@ package final class SharedObjects: @unchecked Sendable {
     }
   }
 
-  package init() { gate.widen() }
+  package init() { gate.allowWidening() }
 
   /// As many tables as can be shared.
   private static let countMax = 65_535

@@ -63,7 +63,7 @@ package final class PartitionedTable: HeapObject, Sendable {
   package var isShared: Bool {
     get { sharing.load(ordering: .relaxed) }
     set {
-      if newValue { column.widen() }
+      if newValue { column.allowWidening() }
       sharing.store(newValue, ordering: .relaxed)
       for part in parts { part.isShared = newValue }
     }

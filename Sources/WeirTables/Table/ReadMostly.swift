@@ -18,7 +18,7 @@ struct ReadMostly<Value>: ~Copyable, @unchecked Sendable {
   }
 
   /// For a value that several threads will read.
-  func widen() { gate.widen() }
+  func allowWidening() { gate.allowWidening() }
 
   var current: Value { gate.read { value.pointee } }
   func write(_ change: (inout Value) -> Void) { gate.write { change(&value.pointee) } }

@@ -448,7 +448,7 @@ final class RowIndexes: @unchecked Sendable {
   /// The index over the first `count` key columns.
   func prefix(_ count: Int) -> RowIndex? { prefixes.current[count] }
   func remember(_ index: RowIndex, prefix count: Int) {
-    prefixes.widen()
+    prefixes.allowWidening()
     prefixes.write { prefixes in if prefixes[count] == nil { prefixes[count] = index } }
   }
   private var all: [Int: RowIndex] { prefixes.current }

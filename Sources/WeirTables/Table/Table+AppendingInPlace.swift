@@ -56,13 +56,24 @@ extension Table {
 private enum RowWriter {
   /// - Returns: nil, with nothing done, also for a row that the index has no room for: a larger one must not have the
   ///   rows of gaps, which are closed on the general way.
+  @inline(__always)
   static func write(_ values: UnsafePointer<Cell>, _ count: Int, to snapshot: inout TableSnapshot) throws -> Int? {
     guard snapshot.takesCompleteRows(of: count) else { return nil }
-    for (place, column) in snapshot.columns.enumerated() where !fits(values[place], column) { return nil }
-    guard let key = snapshot.key else {
-      try append(values, to: &snapshot)
-      return 1
+    let isFitting = snapshot.columns.withUnsafeBufferPointer { columns in
+      columns.indices.allSatisfy { place in
+        Unmanaged.passUnretained(columns[place])._withUnsafeGuaranteedRef { fits(values[place], $0) }
+      }
     }
+    guard isFitting else { return nil }
+    if let key = snapshot.key { return try write(values, by: key, to: &snapshot) }
+    try append(values, to: &snapshot)
+    return 1
+  }
+
+  @inline(never)
+  private static func write(
+    _ values: UnsafePointer<Cell>, by key: TableKey, to snapshot: inout TableSnapshot
+  ) throws -> Int? {
     guard let indexes = snapshot.index else { return nil }
     if indexes.unique.holdsIntegers, let place = snapshot.columnIndex(key.columns[0]) {
       guard case .integer(let number)? = PointKey(values[place], of: snapshot.columns[place].type) else { return nil }
@@ -143,9 +154,10 @@ private enum RowWriter {
   }
 
   /// Whether a column can store a value directly, or after a conversion between integers and numbers without loss.
+  @inline(__always)
   private static func fits(_ value: borrowing Cell, _ column: Vector) -> Bool {
     if value.raw.tag == column.scalarTag { return column.storage.isFixedWidth }
-    if column.type == .symbol || column.type == .string { return value.stringValue != nil }
+    if column.type == .symbol || column.type == .string { return value.heapKind == .string }
     guard !value.isHeap, value.isScalar, !value.isVoid, value.elementType.category == .integral else { return false }
     let width = value.elementType.storage.width
     return column.type.category == .integral && width <= column.storage.width || column.type == .double && width < 8
@@ -164,6 +176,7 @@ private enum RowWriter {
   }
 
   /// - Throws: `.memory`, `.range`; the snapshot is then unchanged.
+  @inline(__always)
   private static func append(_ values: UnsafePointer<Cell>, to snapshot: inout TableSnapshot) throws {
     try grow(&snapshot, by: 1) { try $0.append(values[$1]) }
   }

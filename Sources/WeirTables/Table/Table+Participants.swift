@@ -78,7 +78,7 @@ extension Table {
       for observer in participants.tell(rows, { lock.release() }) { observer.catchUp() }
       return
     }
-    guard newsCount > 0 else { return lock.release() }
+    guard newsCount > 0 else { return usingLock { $0.release() } }
     Table.endChanges([self])
   }
 

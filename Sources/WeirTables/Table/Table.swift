@@ -231,6 +231,12 @@ package final class Table: HeapObject, Sendable {
   /// Held while a writer changes the table.
   package var lock: TableLock { writerLock.value { TableLock() } }
 
+  /// Calls `body` with `lock`, without counting a reference.
+  @inline(__always)
+  func usingLock(_ body: (TableLock) throws -> Void) rethrows {
+    try (writerLock.unretained ?? .passUnretained(lock))._withUnsafeGuaranteedRef(body)
+  }
+
   private static let lastStamp = Atomic<UInt64>(0)
   private static func newStamp() -> UInt64 { lastStamp.wrappingAdd(1, ordering: .relaxed).newValue }
 
@@ -300,14 +306,14 @@ package final class Table: HeapObject, Sendable {
     get { sharing.load(ordering: .relaxed) }
     set {
       // Few threads read a stream table at once, and each append locks all lanes.
-      if newValue, !kind.isStream { gate.widen() }
+      if newValue, !kind.isStream { gate.allowWidening() }
       sharing.store(newValue, ordering: .relaxed)
     }
   }
 
   /// Makes writers wait for each other, as for a shared table, because another session has the table, too.
   package func allowConcurrentUse() {
-    if !kind.isStream { gate.widen() }
+    if !kind.isStream { gate.allowWidening() }
     hasSeveralUsers.store(true, ordering: .relaxed)
   }
 
@@ -372,6 +378,7 @@ package final class Table: HeapObject, Sendable {
   }
 
   /// Runs `body` as the only writer, in a transaction as a part of it.
+  @inline(__always)
   func holdForChange<Result>(_ body: () throws -> Result) throws -> Result {
     try takeForChange()
     defer { endChange() }
@@ -379,7 +386,7 @@ package final class Table: HeapObject, Sendable {
   }
 
   private func takeForChange() throws {
-    try lock.take(waits: waitsForWriters)
+    try usingLock { try $0.take(waits: waitsForWriters) }
     TableTransaction.ofThisTask?.join(self)
   }
 
@@ -413,6 +420,7 @@ package final class Table: HeapObject, Sendable {
   /// Appends or overwrites rows in place, and notes those that the observers of a stream table will read.
   /// - Parameter append: gives the number of rows, or nil when it did nothing.
   /// - Precondition: the lock is held, and `append` leaves a whole snapshot also when it throws.
+  @inline(__always)
   func growInPlace(_ append: (inout TableSnapshot) throws -> Int?) throws -> Int? {
     try write { present in
       let end = present.firstOffset + present.rowCount
@@ -512,6 +520,7 @@ package final class Table: HeapObject, Sendable {
     stamp = Table.newStamp()
   }
 
+  @inline(__always)
   private func write<Result>(_ change: (inout TableSnapshot) throws -> Result) rethrows -> Result {
     try gate.write {
       stamp = Table.newStamp()
