@@ -8,12 +8,15 @@ final class InsertAction: Action {
   /// The groups of values as written, or a query.
   let values: [[Node?]]
   let query: Node?
+  /// The only group, where it has a value for each column; empty for the other forms.
+  private let row: [Node?]
 
   init(table: Node, columns: [String], values: [[Node?]], query: Node?, span: SourceSpan) {
     self.table = table
     self.columns = columns
     self.values = values
     self.query = query
+    row = query == nil && columns.isEmpty && values.count == 1 && values[0].count > 1 ? values[0] : []
     super.init(span: span)
   }
 
@@ -24,19 +27,17 @@ final class InsertAction: Action {
     }
     do {
       // Rows that replace others of their key are not new.
-      let inserted: Int
-      if let query {
-        inserted = try insert(try QuerySource.snapshot(try query.eval(frame), at: query.span).columns, table)
-      } else if values.count > 1 {
-        inserted = try insert(try rowGroups(frame), table)
-      } else if columns.isEmpty, values[0].count > 1 {
-        inserted = try insertRow(frame, table)
-      } else {
-        inserted = try table.appendValues(try completed(try group(frame), table))
-      }
-      frame.session.matchedRowCount = inserted
+      let inserted = row.isEmpty ? try insertOtherForm(frame, table) : try insertRow(frame, table)
+      frame.state.pointee.session._withUnsafeGuaranteedRef { $0.matchedRowCount = inserted }
     } catch { throw placed(error) }
     return .normal
+  }
+
+  @inline(never)
+  private func insertOtherForm(_ frame: Frame, _ table: any RowTarget) throws -> Int {
+    if let query { return try insert(try QuerySource.snapshot(try query.eval(frame), at: query.span).columns, table) }
+    if values.count > 1 { return try insert(try rowGroups(frame), table) }
+    return try table.appendValues(try completed(try group(frame), table))
   }
 
   /// - Returns: how many rows came in.
@@ -49,22 +50,29 @@ final class InsertAction: Action {
   }
 
   /// Inserts one group with a value for each column. The values lie on the stack: loops insert rows one by one.
+  @inline(__always)
   private func insertRow(_ frame: Frame, _ table: any RowTarget) throws -> Int {
-    let group = values[0]
-    return try withUnsafeTemporaryAllocation(of: RawCell.self, capacity: group.count) { memory in
-      let cells = UnsafeMutableRawPointer(memory.baseAddress.unsafelyUnwrapped).bindMemory(
-        to: Cell.self, capacity: group.count)
-      var count = 0
-      defer { cells.deinitialize(count: count) }
-      for node in group {
-        (cells + count).initialize(to: try node?.eval(frame) ?? .void)
-        count += 1
-      }
-      if let added = try table.appendRow(cells, count: count) { return added }
-      let all = AnyVector(capacity: count)
-      for index in 0..<count { all.push(cells[index].copy()) }
-      return try table.appendColumns(of: all)
+    let cells = try frame.state.pointee.push(row.count)
+    var count = 0
+    defer {
+      for index in 0..<count { _ = (cells + index).move() }
+      frame.state.pointee.pop(to: cells)
     }
+    while count < row.count {
+      let node = row.withUnsafeBufferPointer { $0[count].map(Unmanaged.passUnretained) }
+      let value = try node?._withUnsafeGuaranteedRef { try $0.eval(frame).intoRaw() }
+      (cells + count).initialize(to: Cell(owning: value ?? Cell.void.intoRaw()))
+      count += 1
+    }
+    return try table.appendRow(cells, count: count) ?? insert(cells, count: count, table)
+  }
+
+  /// Inserts values that are vectors, or need a conversion.
+  @inline(never)
+  private func insert(_ cells: UnsafePointer<Cell>, count: Int, _ table: any RowTarget) throws -> Int {
+    let all = AnyVector(capacity: count)
+    for index in 0..<count { all.push(cells[index].copy()) }
+    return try table.appendColumns(of: all)
   }
 
   /// Several groups in parentheses are rows.

@@ -66,7 +66,7 @@ package final class SessionContext: TableReader {
   /// The profile of the running queries; nil when none was requested.
   @exclusivity(unchecked) var profile: QueryProfile?
   /// The number of rows that the last statement added, removed or matched.
-  package var matchedRowCount = 0
+  @exclusivity(unchecked) package var matchedRowCount = 0
   /// What calls and loops look at.
   let state: UnsafeMutablePointer<ExecutionState>
   /// The shared objects of the site.

@@ -9,6 +9,19 @@ extension RawCell {
       return vector.scalar(at: Int(position))
     }
   }
+
+  /// An element of the vector of strings or symbols that the words refer to; nil for other values, and when there is no
+  /// such element.
+  package func literal(at position: Int64) -> Cell? {
+    guard kindByte == HeapKind.vector.byte else { return nil }
+    let element: RawCell? = withObject(as: Vector.self) { vector in
+      guard vector.storage == .string || vector.storage == .symbol, UInt64(bitPattern: position) < UInt64(vector.count)
+      else { return nil }
+      return vector.cell(at: Int(position)).intoRaw()
+    }
+    guard let element else { return nil }
+    return Cell(owning: element)
+  }
 }
 
 extension Vector {

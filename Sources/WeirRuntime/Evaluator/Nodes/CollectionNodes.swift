@@ -184,6 +184,10 @@ final class ElementNode: Node {
       position.release()
       return Cell(owning: element)
     }
+    if position.raw.isInteger, let text = container.raw.literal(at: position.raw.integer) {
+      container.release()
+      return text
+    }
     return try read(container.cell(), position.cell(), frame)
   }
 
