@@ -27,7 +27,7 @@ extension RunningFunction {
   @inline(__always)
   static func column<State: WholeState & ~Copyable>(
     _ initial: @autoclosure @escaping () -> State, like columns: [Vector],
-    finish: @escaping (FixedVector) throws -> Vector = { $0 }
+    finish: ((FixedVector) throws -> Vector)? = nil
   ) throws -> RunningFunction where State.Row == Double, State.Output == Double {
     try states(
       of: initial(), common: (), like: columns, type: .double, convert: { try WindowDoubles.converted($0) },

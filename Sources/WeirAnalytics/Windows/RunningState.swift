@@ -202,7 +202,7 @@ extension RunningFunction {
     convert: @escaping ([Vector]) throws -> [Vector],
     rows: @escaping ([Vector]) -> Rows,
     check: ((GroupStates<State>, [Vector], BatchGroups) throws -> Void)? = nil,
-    finish: @escaping (FixedVector) throws -> Vector = { $0 }
+    finish: ((FixedVector) throws -> Vector)? = nil
   ) throws -> RunningFunction where Rows.Row == State.Row {
     _ = try convert(columns)
     let states = GroupStates(initial, common)
@@ -214,7 +214,7 @@ extension RunningFunction {
         withExtendedLifetime(converted) {
           states.step(rows(converted), groups, into: result.pointer(State.Output.self))
         }
-        return try finish(result)
+        return try finish?(result) ?? result
       },
       rowStep: check != nil
         ? nil
@@ -223,11 +223,19 @@ extension RunningFunction {
           let converted = try convert(columns)
           // Columns that need no conversion are read where they lie.
           let direct = converted.map(\.raw) == columns.map(\.raw) ? rows(converted) : nil
+          if let direct, finish == nil {
+            return { group in
+              result.pointer(State.Output.self).pointee = withExtendedLifetime(columns) {
+                states.step(direct.row(0), of: group)
+              }
+              return result.cell(at: 0)
+            }
+          }
           return { group in
             let own = direct == nil ? try convert(columns) : nil
             let value = withExtendedLifetime(own) { states.step((direct ?? rows(own ?? columns)).row(0), of: group) }
             result.pointer(State.Output.self).pointee = value
-            return try finish(result).cell(at: 0)
+            return try (finish?(result) ?? result).cell(at: 0)
           }
         },
       check: { try check?(states, $0, $1) }, isPlain: check == nil && !columns.contains(where: \.type.isDecimal),

@@ -279,7 +279,7 @@ extension RunningFunction {
   ///   - type: of the elements that `result` gives.
   static func windows<Rows: ColumnRows, Result: WindowResult>(
     _ result: Result, over rows: Rows.Type, _ extent: RunningExtent, like columns: [Vector], type: ElementType,
-    finish: @escaping (FixedVector) throws -> Vector = { $0 }
+    finish: ((FixedVector) throws -> Vector)? = nil
   ) throws -> RunningFunction where Rows.Row == Result.Summary.Row {
     try timed(
       RunningWindow(), common: RunningResult(extent: extent, finish: result), over: rows, extent, like: columns,
@@ -290,7 +290,7 @@ extension RunningFunction {
   static func timed<State: TimedState & ~Copyable, Rows: ColumnRows>(
     _ initial: @autoclosure @escaping () -> State, common: State.Common, over rows: Rows.Type, _ extent: RunningExtent,
     like columns: [Vector], type: ElementType,
-    finish: @escaping (FixedVector) throws -> Vector = { $0 }
+    finish: ((FixedVector) throws -> Vector)? = nil
   ) throws -> RunningFunction where State.Row == TimedRow<Rows.Row> {
     // One call for windows of rows and of time: two would double the code of each function.
     let length: TimeLength? = if case .time(let length) = extent.kind { length } else { nil }

@@ -14,6 +14,8 @@ struct TaskContext {
   var locals: [AnyObject?] = []
   /// Task-local values that parallel loops pass to their helpers.
   var inheritedLocals: [AnyObject?] = []
+  /// See `TaskID.heldEngine`.
+  var heldEngine: UnsafeRawPointer?
 
   static var current: UnsafeMutablePointer<TaskContext> {
     if let known = pthread_getspecific(key) { return known.assumingMemoryBound(to: TaskContext.self) }
@@ -47,4 +49,11 @@ package struct TaskID: Hashable, Sendable {
   let address: UInt
 
   package static var current: TaskID { TaskID(address: UInt(bitPattern: TaskContext.current)) }
+
+  /// A task-local address for the outermost stream engine that the calling task holds. It is set for each row, so it
+  /// counts no references, unlike a `TaskLocal`.
+  package static var heldEngine: UnsafeMutablePointer<UnsafeRawPointer?> {
+    // The context lies on the heap, and never moves.
+    withUnsafeMutablePointer(to: &TaskContext.current.pointee.heldEngine) { $0 }
+  }
 }

@@ -5,13 +5,15 @@ import WeirTables
 /// The steps of a `RowProgram` on one row of scalars. It shares the states of that program, gives the same values, and
 /// makes no vector.
 ///
-///     if try program.load(values) { try program.run(group: 3, into: results) }
+///     if try program.load(values) { try program.run(group: 3) }
+///     let first = program.values[program.resultSlots[0]].copy()
 package final class ScalarProgram {
   private final class Step {
     let slot: Int
     /// Nil for a running function.
     let node: Node?
-    let function: RunningFunction.RowStep?
+    /// Not called where there is a node.
+    let function: RunningFunction.RowStep
     /// The slots that the function reads from `elements`.
     let arguments: [Int]
     let isStateful: Bool
@@ -20,7 +22,7 @@ package final class ScalarProgram {
     init(_ step: RowProgram.Step, node: Node? = nil, function: RunningFunction.RowStep? = nil, arguments: [Int] = []) {
       slot = step.slots.lowerBound
       self.node = node
-      self.function = function
+      self.function = function ?? { _ in preconditionFailure("a node is evaluated without a frame") }
       self.arguments = arguments
       isStateful = step.isStateful
       span = step.span
@@ -36,7 +38,8 @@ package final class ScalarProgram {
   private let elements: [Vector]
   /// For each column the tag of the values that it takes as they are.
   private let tags: [UInt64]
-  private let results: [Int]
+  /// The slots that have the values of the expressions after `run`.
+  package let resultSlots: [Int]
 
   /// - Parameter samples: a vector of the type of each slot.
   /// - Returns: nil where a step or a type has no form for scalars.
@@ -59,7 +62,7 @@ package final class ScalarProgram {
     self.steps = steps
     self.elements = elements
     hasNodes = steps.contains { $0.node != nil }
-    results = program.results
+    resultSlots = program.results
     slots = ArgumentList(capacity: samples.count)
     for element in elements { slots.push(element.cell(at: 0)) }
     tags = (0..<program.columnCount).map { [slots] in slots.base[$0].raw.tag }
@@ -77,9 +80,7 @@ package final class ScalarProgram {
     }
   }
 
-  package var resultCount: Int { results.count }
-
-  /// The value of a column in the loaded row, and after `run` that of any slot.
+  /// The value of a column in the loaded row, and after `run` that of any slot. The address never changes.
   package var values: UnsafePointer<Cell> { UnsafePointer(slots.base) }
 
   /// Takes a row, with a value for each column.
@@ -100,29 +101,49 @@ package final class ScalarProgram {
   }
 
   /// Computes the loaded row.
-  /// - Parameter target: `resultCount` cells, which get the values of the expressions.
   /// - Throws: as `RowProgram.run`.
-  package func run(group: Int, into target: UnsafeMutablePointer<Cell>) throws {
-    try program.requireStates()
-    if hasNodes { try program.session.withFrame { try runSteps(group, $0) } } else { try runSteps(group, nil) }
-    for index in results.indices { target[index] = slots.base[results[index]].copy() }
+  package func run(group: Int) throws {
+    guard hasNodes || program.failure != nil else { return try runSteps(group, nil) }
+    try runInFrame(group)
   }
 
+  @inline(never)
+  private func runInFrame(_ group: Int) throws {
+    try program.requireStates()
+    try program.session.withFrame { try runSteps(group, $0) }
+  }
+
+  @inline(__always)
   private func runSteps(_ group: Int, _ frame: Frame?) throws {
-    let cells = slots.base
-    for step in steps {
-      do {
-        if let function = step.function {
-          for slot in step.arguments { try elements[slot].set(0, cells[slot]) }
-          cells[step.slot] = try function(group)
-        } else if let node = step.node, let frame {
-          cells[step.slot] = try frame.evaluate(node, over: cells)
-        }
-      } catch {
-        let placed = ScriptError(error, at: step.span)
-        if step.isStateful { program.failure = placed.text }
-        throw placed
+    for index in steps.indices {
+      let step = steps.withUnsafeBufferPointer { Unmanaged.passUnretained($0[index]) }
+      try step._withUnsafeGuaranteedRef { step in
+        do { try run(step, group, frame) } catch { throw failure(error, of: step) }
       }
     }
+  }
+
+  @inline(__always)
+  private func run(_ step: Step, _ group: Int, _ frame: Frame?) throws {
+    let cells = slots.base
+    if let frame, let node = step.node {
+      cells[step.slot] = try frame.evaluate(node, over: cells)
+      return
+    }
+    for index in step.arguments.indices {
+      let slot = step.arguments[index]
+      try elements.withUnsafeBufferPointer { Unmanaged.passUnretained($0[slot]) }._withUnsafeGuaranteedRef { element in
+        guard cells[slot].raw.tag == element.scalarTag else { return try element.set(0, cells[slot]) }
+        element.write(cells[slot].raw, at: 0)
+      }
+    }
+    cells[step.slot] = try step.function(group)
+  }
+
+  @inline(never)
+  private func failure(_ error: any Error, of step: Step) -> ScriptError {
+    let placed = ScriptError(error, at: step.span)
+    if step.isStateful { program.failure = placed.text }
+    return placed
   }
 }

@@ -5,7 +5,10 @@ struct NumberedValues {
   private let storage: Storage
   private let isInteger: Bool
   private var integers = NumberedIntegers()
-  /// Of a column whose values are no integers: the values, and where they are.
+  /// Of a column of strings or symbols. Its codes follow the order of the values, except that null has code 0.
+  private let texts: SymbolDictionary?
+  private var numberOfNullText = Int.max
+  /// Of any other column: the values, and where they are.
   private var values: Vector
   private var index = KeyIndex()
   /// For symbols the number of each code of `dictionary`; -1 for one that has not come.
@@ -15,15 +18,27 @@ struct NumberedValues {
   /// - Parameter column: of the type that is to come.
   init(_ column: Vector) throws {
     (storage, isInteger) = (column.storage, column.storage.isInteger)
+    texts = column.storage == .string || column.storage == .symbol ? SymbolDictionary() : nil
     values = try column.emptyLike(capacity: 0)
   }
 
-  var count: Int { isInteger ? integers.count : values.count }
+  var count: Int {
+    if let texts { return numberOfNullText == .max ? texts.count - 1 : texts.count }
+    return isInteger ? integers.count : values.count
+  }
+
+  @inline(__always)
+  private func number(ofText code: Int32) -> Int {
+    code == 0 ? numberOfNullText : Int(code) <= numberOfNullText ? Int(code) - 1 : Int(code)
+  }
 
   /// The number of a scalar of the column's type; nil when it has not come yet.
   @inline(__always)
   func known(_ value: borrowing Cell) -> Int? {
-    isInteger ? integers.known(Int64(bitPattern: value.raw.bits)) : index.find(value, in: values)
+    if isInteger { return integers.known(Int64(bitPattern: value.raw.bits)) }
+    guard let texts else { return index.find(value, in: values) }
+    guard let code = texts.code(of: value), code > 0 || numberOfNullText != .max else { return nil }
+    return number(ofText: code)
   }
 
   /// As `known`, for a caller that would else copy all references of this value.
@@ -68,6 +83,11 @@ struct NumberedValues {
   }
 
   private mutating func number(of value: borrowing Cell) throws -> Int {
+    if let texts {
+      let text = value.stringValue ?? value.text
+      if text.isEmpty, numberOfNullText == .max { numberOfNullText = count }
+      return number(ofText: texts.code(adding: text))
+    }
     if let known = index.find(value, in: values) { return known }
     try values.append(value)
     _ = index.insert(values.count - 1, values)

@@ -11,13 +11,11 @@ final class ReactiveStateCore: SavedCore {
   private let keyColumns: [Int]
   private let hasFilter: Bool
   private let parts: [KeyedStates]
-  /// Nil when there are several.
-  private let onlyPart: KeyedStates?
+  /// Nil when there are several parts, or the only one computes single rows as batches.
+  private let scalarRows: ScalarRows?
   /// In nanoseconds; nil where no group is ever purged.
   @exclusivity(unchecked) private var purgeInterval: Int64?
   private var lastPurge: Int64
-  /// The results of a single row: keys, metrics, and the value of the filter.
-  private let resultRow: ArgumentList
 
   /// - Parameters:
   ///   - shape: the columns of the rows that are to come, without rows.
@@ -35,12 +33,10 @@ final class ReactiveStateCore: SavedCore {
     parts = try definitions.enumerated().map { index, definition in
       try KeyedStates(definition, over: shape, filter: index == definitions.count - 1 ? filter : nil, in: session)
     }
-    onlyPart = parts.count == 1 ? parts[0] : nil
+    scalarRows = parts.count == 1 ? ScalarRows(parts[0], hasFilter: hasFilter) : nil
     metricCount = parts.reduce(0) { $0 + $1.samples.count }
     resultColumns = keyColumns.map { shape.columns[$0] } + parts.flatMap(\.samples)
     lastPurge = session.host.clock.monotonicNanoseconds()
-    resultRow = ArgumentList(capacity: resultColumns.count + 1)
-    for _ in 0...resultColumns.count { resultRow.push(.void) }
   }
 
   /// Lets go of groups whose last results fulfil the purge filter of their definition.
@@ -75,18 +71,8 @@ final class ReactiveStateCore: SavedCore {
   }
 
   func takeRow(_ values: UnsafePointer<Cell>) throws -> RowOutcome {
-    guard let part = onlyPart, purgeInterval == nil, let program = part.scalars, try program.load(values),
-      let slot = part.slot(of: program.values)
-    else { return .refused }
-    let (cells, count) = (resultRow.base, keyColumns.count + metricCount)
-    for index in keyColumns.indices { cells[index] = program.values[keyColumns[index]].copy() }
-    try program.run(group: slot, into: cells + keyColumns.count)
-    if hasFilter, !cells[count].isTrue {
-      // A batch refuses a value that is no condition.
-      if cells[count].elementType != .bool { _ = try RowConditions.rows(try Vector.repeating(cells[count], count: 1)) }
-      return .noResult
-    }
-    return .result(cells, count: count)
+    guard purgeInterval == nil, let scalarRows else { return .refused }
+    return try scalarRows.take(values)
   }
 
   private func purge(at clock: any Clock) throws {

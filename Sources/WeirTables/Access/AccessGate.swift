@@ -11,11 +11,12 @@ import WeirHost
 ///     }
 ///
 /// The user is the `Principal` of the calling task.
+@usableFromInline
 package enum AccessGate {
   private static let active = Atomic(false)
 
   /// False until some site of the process has accounts. Until then every check passes after one load.
-  package static var isActive: Bool { active.load(ordering: .acquiring) }
+  @usableFromInline package static var isActive: Bool { active.load(ordering: .acquiring) }
 
   package static func activate() { active.store(true, ordering: .releasing) }
 

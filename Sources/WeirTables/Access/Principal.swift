@@ -30,6 +30,7 @@ package protocol AccessPolicy: AnyObject, Sendable {
 }
 
 /// An identity with the accounts that judge it. A session shares its principal with the tasks that work for it.
+@usableFromInline
 package final class Principal: Sendable {
   package let policy: any AccessPolicy
   private let state: Mutex<Identity>
@@ -53,12 +54,13 @@ package final class Principal: Sendable {
   package func copy() -> Principal { Principal(identity, judgedBy: policy) }
 
   /// Runs `body` with this as the principal of the task.
+  @usableFromInline
   package func takingOverTask<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
     try Self.ofTask.withValue(self, body)
   }
 
   /// Runs code that borrows the task of another user, such as an engine. It costs nothing while there are no accounts.
-  @inline(__always)
+  @inlinable @inline(__always)
   package func acting<Value: ~Copyable>(_ body: () throws -> Value) rethrows -> Value {
     guard AccessGate.isActive else { return try body() }
     return try takingOverTask(body)
