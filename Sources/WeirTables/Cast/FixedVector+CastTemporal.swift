@@ -35,12 +35,12 @@ extension FixedVector {
     guard self.type != .month, type != .month else { return convertMonths(source, target, to: type) }
     let own = self.type.nanosecondsPerUnit
     let other = type.nanosecondsPerUnit
-    let cycle = self.type.hasDate && type.isTimeOfDay ? TemporalConversion.nanosecondsPerDay / own : 0
+    let dropsDate = self.type.hasDate && type.isTimeOfDay
+    let (day, unit) = (FloorDivisor(TemporalConversion.nanosecondsPerDay / own), FloorDivisor(max(other / own, 1)))
     let multiplier = max(own / other, 1)
-    let divisor = max(other / own, 1)
     TemporalLoop.each(source, count, target) { value in
-      let within = cycle == 0 ? value : TemporalConversion.floorModulo(value, cycle)
-      if divisor > 1 { return Target(exactly: TemporalConversion.floorDivide(within, divisor)) ?? .null }
+      let within = dropsDate ? day.remainder(value) : value
+      if other > own { return Target(exactly: unit.quotient(within)) ?? .null }
       let (scaled, overflow) = within.multipliedReportingOverflow(by: multiplier)
       return overflow ? .null : Target(exactly: scaled) ?? .null
     }
@@ -51,11 +51,11 @@ extension FixedVector {
     _ source: UnsafeMutablePointer<Source>, _ target: UnsafeMutablePointer<Target>, to type: ElementType
   ) {
     if type == .month {
-      let units = TemporalConversion.nanosecondsPerDay / self.type.nanosecondsPerUnit
+      let units = FloorDivisor(TemporalConversion.nanosecondsPerDay / self.type.nanosecondsPerUnit)
       var lastDay = Int64.min
       var lastMonth = Target.null
       TemporalLoop.each(source, count, target) { value in
-        let day = TemporalConversion.floorDivide(value, units)
+        let day = units.quotient(value)
         if day != lastDay {
           lastDay = day
           lastMonth = Target(truncatingIfNeeded: TemporalConversion.month(ofDay: day))

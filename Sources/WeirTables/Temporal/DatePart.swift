@@ -86,13 +86,13 @@ extension Vector {
         part.value(ofDay: $0)
       }
     } else {
-      let units = TemporalConversion.nanosecondsPerDay / type.nanosecondsPerUnit
+      let day = FloorDivisor(TemporalConversion.nanosecondsPerDay / type.nanosecondsPerUnit)
       if storage == .int32 {
-        TemporalLoop.days(pointer(Int32.self), count, target, dayOf: { TemporalConversion.floorDivide($0, units) }) {
+        TemporalLoop.days(pointer(Int32.self), count, target, dayOf: { day.quotient($0) }) {
           part.value(ofDay: $0)
         }
       } else {
-        TemporalLoop.days(pointer(Int64.self), count, target, dayOf: { TemporalConversion.floorDivide($0, units) }) {
+        TemporalLoop.days(pointer(Int64.self), count, target, dayOf: { day.quotient($0) }) {
           part.value(ofDay: $0)
         }
       }
@@ -112,13 +112,9 @@ extension Vector {
     let target = result.pointer(Int32.self)
     let (nanoseconds, cycle) = part.unit
     // A part finer than the type counts in units of the type.
-    let divisor = max(nanoseconds / own, 1)
     let factor = max(own / nanoseconds, 1)
-    let body = { (value: Int64) in
-      Int32(
-        truncatingIfNeeded: TemporalConversion.floorModulo(
-          TemporalConversion.floorDivide(value, divisor), max(cycle / factor, 1)) &* factor % cycle)
-    }
+    let (unit, turn) = (FloorDivisor(max(nanoseconds / own, 1)), FloorDivisor(max(cycle / factor, 1)))
+    let body = { (value: Int64) in Int32(truncatingIfNeeded: turn.remainder(unit.quotient(value)) &* factor) }
     if storage == .int32 {
       TemporalLoop.each(pointer(Int32.self), count, target, body)
     } else {
