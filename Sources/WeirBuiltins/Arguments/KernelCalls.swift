@@ -62,7 +62,8 @@ func inPieces(_ vector: Vector, _ call: borrowing Call, _ kernel: (Vector) throw
       results[piece] = try kernel(vector.slice(rows.lowerBound, rows.count))
     }
   }
-  return try Vector.concatenated(pieces)
+  guard let strings = pieces as? [StringVector], count > 1 else { return try Vector.concatenated(pieces) }
+  return try StringVector.concatenated(strings, on: threads)
 }
 
 /// Applies a costly function to the numbers of an argument, on several threads; see `ElementMath.map`.

@@ -127,18 +127,45 @@ package final class StringVector: Vector, @unchecked Sendable {
     become(longer)
   }
 
+  /// The strings of all parts, copied on several threads. Those of the first part stay where they are, if no other
+  /// vector has its arena.
+  /// - Precondition: there is a part.
+  package static func concatenated(_ parts: [StringVector], on threads: any Threads) throws -> Vector {
+    guard isKnownUniquelyReferenced(&parts[0].arena) else { return try Vector.concatenated(parts) }
+    let (first, arena) = (parts[0], parts[0].arena)
+    let references = try FixedVector(.long, count: parts.reduce(0) { $0 + $1.count })
+    var target = references.pointer(UInt64.self)
+    target.update(from: first.pointer(UInt64.self), count: first.count)
+    target += first.count
+    for part in parts.dropFirst() {
+      try threads.forEachParallel(threads.parallelism) { [target] piece in
+        let rows = RowPieces.range(piece, of: threads.parallelism, rows: part.count)
+        try part.copy(rows, into: arena, references: target + rows.lowerBound)
+      }
+      target += part.count
+    }
+    return StringVector(first.type, references: references, arena: arena)
+  }
+
   /// Appends the strings of another arena. After an error the vector is not to be used.
   private func copy(_ strings: StringVector) throws {
-    let (source, other) = (strings.pointer(UInt64.self), strings.arena)
     let target = try references.extend(strings.count).assumingMemoryBound(to: UInt64.self)
     adopt()
-    try arena.add(count: strings.count, references: target) {
+    try strings.copy(0..<strings.count, into: arena, references: target)
+  }
+
+  /// Adds some strings to another arena, and writes their references there.
+  private func copy(
+    _ rows: Range<Int>, into other: StringArena, references target: UnsafeMutablePointer<UInt64>
+  ) throws {
+    let (source, own) = (pointer(UInt64.self) + rows.lowerBound, arena)
+    try other.add(count: rows.count, references: target) {
       StringReference(bits: source[$0]).length
     } write: {
-      other.bytes(StringReference(bits: source[$0])).copy(to: $1)
+      own.bytes(StringReference(bits: source[$0])).copy(to: $1)
     }
     let emptyText = StringReference.emptyText.bits
-    for row in 0..<strings.count where target[row] == 0 && source[row] != 0 { target[row] = emptyText }
+    for row in 0..<rows.count where target[row] == 0 && source[row] != 0 { target[row] = emptyText }
   }
 
   /// Writes as many strings to checked positions, all of them or none.
