@@ -59,15 +59,27 @@ struct CharacterSet {
     let encoder = target.name == "UTF-8" ? nil : CharacterConverter(from: "UTF-8", to: target.name)
     let convertedLead = decoder.flatMap(CharacterSet.convertedLead)
     let ownEncoder = convertedLead == nil ? nil : CharacterConverter(from: "UTF-8", to: name)
+    let keepsPrintable =
+      texts.count > 16 && [decoder, encoder].allSatisfy { $0.map(CharacterSet.keepsPrintable) ?? true }
+    var text: [UInt8] = []
     return try TextRows.strings(texts, keepsType: texts.type == .symbol) { bytes, result in
-      let text: [UInt8]
-      if let decoder, let convertedLead, let ownEncoder, CharacterSet.isConverted(bytes, lead: convertedLead) {
+      if keepsPrintable, bytes.allSatisfy(CharacterSet.printable.contains) { return result += bytes }
+      guard let decoder else { return try CharacterSet.append(bytes, encoder, target, to: &result) }
+      if let convertedLead, let ownEncoder, CharacterSet.isConverted(bytes, lead: convertedLead) {
         text = CharacterSet.recovered(Array(bytes), ownEncoder, decoder)
       } else {
-        text = decoder.map { CodePageText.utf8(of: bytes, $0) } ?? Array(bytes)
+        text.removeAll(keepingCapacity: true)
+        CodePageText.appendUTF8(of: bytes, decoder, to: &text)
       }
-      result += try encoder.map { try CharacterSet.encoded(text, $0, target) } ?? text
+      try text.withUnsafeBufferPointer { try CharacterSet.append($0, encoder, target, to: &result) }
     }
+  }
+
+  /// The bytes of ASCII that no character set uses to change its state.
+  private static var printable: Range<UInt8> { 32..<127 }
+
+  private static func keepsPrintable(_ converter: CharacterConverter) -> Bool {
+    whole(Array(printable), converter) == Array(printable)
   }
 
   /// Whether a text that is said to be in this set is UTF-8 already, because `loadText` has converted its file: it is
@@ -102,14 +114,15 @@ struct CharacterSet {
     return bytes.withUnsafeBufferPointer { converter.convert($0, into: &result) } == bytes.count ? result : nil
   }
 
-  private static func encoded(_ text: [UInt8], _ encoder: CharacterConverter, _ target: CharacterSet) throws -> [UInt8]
-  {
-    var result: [UInt8] = []
-    let count = text.withUnsafeBufferPointer { encoder.convert($0, into: &result) }
+  /// - Parameter encoder: nil for UTF-8.
+  private static func append(
+    _ text: TextBytes, _ encoder: CharacterConverter?, _ target: CharacterSet, to result: inout [UInt8]
+  ) throws {
+    guard let encoder else { return result += text }
+    let count = encoder.convert(text, into: &result)
     guard count == text.count else {
       let character = String(decoding: text[count...], as: UTF8.self).prefix(1)
       throw KernelError.value("'\(character)' cannot be written in \(target.name)")
     }
-    return result
   }
 }

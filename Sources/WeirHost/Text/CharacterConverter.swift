@@ -17,8 +17,6 @@ package final class CharacterConverter {
   /// Converts `text` and appends the result to `result`; stops at the first invalid character.
   /// - Returns: the number of converted bytes of `text`.
   package func convert(_ text: UnsafeBufferPointer<UInt8>, into result: inout [UInt8]) -> Int {
-    // Back to the state that a text begins in.
-    iconv(descriptor, nil, nil, nil, nil)
     var rest = UnsafeMutablePointer(mutating: text.baseAddress).map {
       UnsafeMutableRawPointer($0).assumingMemoryBound(to: CChar.self)
     }
@@ -27,7 +25,7 @@ package final class CharacterConverter {
       let isDone = appendOutput(&result) { target, room in iconv(descriptor, &rest, &restCount, target, room) }
       if isDone || errno != E2BIG { break }
     }
-    // Some sets end a text with a sequence of their own.
+    // Some sets end a text with a sequence of their own. This also resets the state for the next text.
     _ = appendOutput(&result) { target, room in iconv(descriptor, nil, nil, target, room) }
     return text.count - restCount
   }
@@ -44,7 +42,7 @@ package final class CharacterConverter {
       var room = chunk.count
       let status = step(&target, &room)
       let code = errno
-      for byte in chunk[..<(chunk.count - room)] { result.append(UInt8(bitPattern: byte)) }
+      result += UnsafeRawBufferPointer(start: chunk.baseAddress, count: chunk.count - room)
       errno = code
       return status != -1
     }

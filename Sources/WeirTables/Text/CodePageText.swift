@@ -37,6 +37,14 @@ package enum CodePageText {
   package static func utf8(of bytes: TextBytes, _ converter: CharacterConverter, hasEuroByte: Bool = false) -> [UInt8] {
     var result: [UInt8] = []
     result.reserveCapacity(bytes.count + bytes.count / 2)
+    appendUTF8(of: bytes, converter, hasEuroByte: hasEuroByte, to: &result)
+    return result
+  }
+
+  /// As `utf8(of:_:hasEuroByte:)`, after the bytes that `result` has.
+  package static func appendUTF8(
+    of bytes: TextBytes, _ converter: CharacterConverter, hasEuroByte: Bool = false, to result: inout [UInt8]
+  ) {
     var position = 0
     while position < bytes.count {
       position += converter.convert(TextBytes(rebasing: bytes[position...]), into: &result)
@@ -44,7 +52,6 @@ package enum CodePageText {
       if hasEuroByte, bytes[position] == 0x80 { result += "€".utf8 } else { result.append(bytes[position]) }
       position += 1
     }
-    return result
   }
 
   /// The characters 0x80 to 0x9F of Windows-1252; all others are those of Unicode. A static executable has no other
