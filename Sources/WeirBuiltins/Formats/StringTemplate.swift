@@ -19,11 +19,31 @@ struct StringTemplate {
   }
 
   private let characters: [Character]
+  /// Each placeholder, with the literal bytes before it.
+  private var parts: [(literal: [UInt8], placeholder: Placeholder)] = []
+  /// The literal bytes after the last placeholder.
+  private var ending: [UInt8] = []
 
-  init(_ text: String) { characters = Array(text) }
+  /// - Throws: `.value` for an incomplete placeholder.
+  init(_ text: String) throws {
+    characters = Array(text)
+    var index = 0
+    while let character = current(index) {
+      index += 1
+      if character != "%" || current(index) == "%" {
+        ending += character.utf8
+        if character == "%" { index += 1 }
+      } else {
+        parts.append((ending, try read(&index)))
+        ending = []
+      }
+    }
+  }
 
   /// Whether a placeholder takes a tuple, `%A` or `%*f`, so that a vector is one value and not one for each text.
-  private var takesLists: Bool { characters.contains("*") || characters.contains("A") }
+  private var takesLists: Bool {
+    parts.contains { $0.placeholder.type == "A" || $0.placeholder.takesWidth || $0.placeholder.takesPrecision }
+  }
 
   /// The text with the arguments behind the first one of `call` in place of its placeholders; one text for each element
   /// when an argument is a vector.
@@ -38,48 +58,34 @@ struct StringTemplate {
       }
       count = vector.count
     }
-    guard let count else { return .string(try filled(call, row: nil)) }
-    let texts = try StringVector(count: 0)
-    for row in 0..<count {
-      try Interruption.check(atRow: row)
-      try texts.appendText(try filled(call, row: row))
+    if let count {
+      return .vector(try StringVector.written(count: count) { try fill(call, row: $0, into: &$1) })
     }
-    return .vector(texts)
+    var bytes: [UInt8] = []
+    try fill(call, row: nil, into: &bytes)
+    return .string(String(decoding: bytes, as: UTF8.self))
   }
 
-  private func filled(_ call: borrowing Call, row: Int?) throws -> String {
-    var result = ""
-    var index = 0
+  private func fill(_ call: borrowing Call, row: Int?, into result: inout [UInt8]) throws {
     var next = 1
-    while index < characters.count {
-      let character = characters[index]
-      index += 1
-      guard character == "%" else {
-        result.append(character)
-        continue
-      }
-      if index < characters.count, characters[index] == "%" {
-        result.append("%")
-        index += 1
-        continue
-      }
-      let placeholder = try read(&index)
+    for (literal, placeholder) in parts {
+      result += literal
       if let key = placeholder.key {
-        result += try text(of: try call.dictionary(1).value(.string(key)) ?? .void, placeholder)
+        result += try text(of: try call.dictionary(1).value(.string(key)) ?? .void, placeholder).utf8
         continue
       }
       guard call.has(next) else { throw KernelError.arguments("there are more placeholders than arguments") }
       if let row, let vector = call[next].vector {
-        result += try argumentText(vector.cell(at: row), placeholder)
+        result += try argumentText(vector.cell(at: row), placeholder).utf8
       } else {
-        result += try argumentText(call[next], placeholder)
+        result += try argumentText(call[next], placeholder).utf8
       }
       next += 1
     }
     guard next >= call.count || next == 1 && call[1].dictionary != nil else {
       throw KernelError.arguments("there are more arguments than placeholders")
     }
-    return result
+    result += ending
   }
 
   private func read(_ index: inout Int) throws -> Placeholder {
@@ -178,7 +184,8 @@ struct StringTemplate {
 
   /// Zeros go behind a sign.
   private func pad(_ text: String, _ placeholder: Placeholder) -> String {
-    let missing = max(0, (placeholder.width ?? 0) - text.count)
+    guard let width = placeholder.width else { return text }
+    let missing = max(0, width - text.count)
     if placeholder.isLeft { return text + String(repeating: placeholder.hasZeros ? "0" : " ", count: missing) }
     guard placeholder.hasZeros else { return String(repeating: " ", count: missing) + text }
     let sign = text.prefix { $0 == "-" || $0 == "+" }
