@@ -31,6 +31,21 @@ import WeirTables
     }
   }
 
+  /// Long columns are shared among threads, and narrow ranges of values are tabulated.
+  @Test func longColumnsGiveWhatShortOnesGive() throws {
+    var compared = 0
+    for example in Self.examples {
+      guard let columns = example.declaredColumns else { continue }
+      var trial = try RowTrial(example, columns: columns, seed: Scale.seed)
+      switch try trial.outcome(ofCopies: 900) {
+      case .same: compared += 1
+      case .different(let fault): Issue.record("\(example.function.name), WEIR_TEST_SEED=\(Scale.seed): \(fault)")
+      case .refused: break
+      }
+    }
+    #expect(compared > 200)
+  }
+
   @Test func everyFunctionThatGoesRowByRowIsDeclared() throws {
     let undeclared = Self.examples.filter { $0.declaredColumns == nil && !Self.others.contains($0.function.name) }
     let missing = undeclared.compactMap { example -> String? in
@@ -131,10 +146,30 @@ private struct RowTrial {
     return .same
   }
 
-  private func value(_ rows: Range<Int>) throws -> Vector? {
+  /// Compares the result for the columns with some rows of that for many copies of them.
+  mutating func outcome(ofCopies copies: Int) throws -> Outcome {
+    let count = RowTrial.rowCount
+    guard arguments.contains(where: \.isColumn), let short = try? value(0..<count), short.count == count
+    else { return .refused }
+    let positions = (0..<count * copies).map { $0 % count }
+    guard let long = try value({ try $0.gather(positions) }), long.count == positions.count, long.type == short.type
+    else { return .different("the long result has another length or type") }
+    let middle = positions.count / 2
+    for row in [0..<count, middle - count..<middle + count, positions.count - count..<positions.count].joined() {
+      let value = ConsoleDisplay.text(long.cell(at: row))
+      let expected = ConsoleDisplay.text(short.cell(at: row % count))
+      if value != expected { return .different("\(value) instead of \(expected) in row \(row)") }
+    }
+    return .same
+  }
+
+  private func value(_ rows: Range<Int>) throws -> Vector? { try value { $0.slice(rows.lowerBound, rows.count) } }
+
+  /// - Parameter rows: chooses the rows of a column.
+  private func value(_ rows: (Vector) throws -> Vector) throws -> Vector? {
     let list = ArgumentList(capacity: arguments.count)
     for (value, isColumn) in arguments {
-      let column = isColumn ? value.cell.vector?.slice(rows.lowerBound, rows.count) : nil
+      let column = isColumn ? try value.cell.vector.map(rows) : nil
       list.push(column.map { .vector($0) } ?? value.cell.copy())
     }
     return try session.callFromOutside(function, list.base, count: list.count).vector

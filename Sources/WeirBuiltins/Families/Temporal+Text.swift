@@ -34,6 +34,6 @@ extension StandardCatalog {
       throw KernelError.type("a temporal value is expected, got \(values.type.name)")
     }
     guard values.type != .void else { return try StringVector(count: values.count) }
-    return try inPieces(values, call, pattern.format(each:))
+    return try pattern.formatTabulated(values) ?? inPieces(values, call, pattern.format(each:))
   }
 }

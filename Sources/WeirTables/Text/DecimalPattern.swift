@@ -16,7 +16,12 @@ package struct DecimalPattern: Sendable {
     var isPercent = false
     /// Digits of the exponent at least; 0 without one.
     var exponentDigits = 0
+
+    /// A double has up to 309 digits before its point, each with a separator at most.
+    var bytesMax: Int { prefix.count + suffix.count + 2 * max(integerDigits, 309) + fractionMax + exponentDigits + 16 }
   }
+
+  private typealias Cursor = UnsafeMutablePointer<UInt8>
 
   private let positive: Form
   /// The format of negative numbers; nil for a minus sign.
@@ -74,88 +79,86 @@ package struct DecimalPattern: Sendable {
     let doubles = try values.doubles()
     let numbers = doubles.pointer(Double.self)
     defer { withExtendedLifetime(doubles) {} }
-    return try StringVector.written(count: values.count) { row, bytes in
+    let (positive, minus, negative) = (positive, negative == nil, negative ?? positive)
+    let (scale, negativeScale) = (DecimalPattern.scale(positive), DecimalPattern.scale(negative))
+    return try StringVector.written(count: values.count, bytesMax: max(positive.bytesMax, negative.bytesMax)) {
+      row, bytes in
       let value = numbers[row]
-      guard !value.isNull else { return }
-      guard value.isFinite else { return bytes += NumberText.shortest(value).utf8 }
-      guard value < 0 else { return write(value, positive, to: &bytes) }
-      if negative == nil { bytes.append(UInt8(ascii: "-")) }
-      write(-value, negative ?? positive, to: &bytes)
+      guard !value.isNull, let start = bytes.baseAddress else { return 0 }
+      var end = start
+      if !value.isFinite {
+        end.put(contentsOf: NumberText.shortest(value).utf8)
+      } else if value < 0 {
+        if minus { end.put(UInt8(ascii: "-")) }
+        write(-value, negative, scale: negativeScale, to: &end)
+      } else {
+        write(value, positive, scale: scale, to: &end)
+      }
+      return end - start
     }
   }
 
-  private func write(_ value: Double, _ form: Form, to bytes: inout [UInt8]) {
-    if !form.prefix.isEmpty { bytes += form.prefix }
+  /// The units of the form's last digit in 1; infinite where a double has no such digit.
+  private static func scale(_ form: Form) -> Double {
+    form.fractionMax <= 15 ? pow(10, Double(form.fractionMax)) : .infinity
+  }
+
+  @inline(__always)
+  private func write(_ value: Double, _ form: Form, scale: Double, to end: inout Cursor) {
+    end.put(contentsOf: form.prefix)
     if form.exponentDigits > 0 {
-      writeScientific(value, form, to: &bytes)
+      writeScientific(value, form, to: &end)
     } else {
-      writePlain(form.isPercent ? value * 100 : value, form, to: &bytes)
+      writePlain(form.isPercent ? value * 100 : value, form, scale: scale, to: &end)
     }
-    if form.isPercent { bytes.append(UInt8(ascii: "%")) }
-    if !form.suffix.isEmpty { bytes += form.suffix }
+    if form.isPercent { end.put(UInt8(ascii: "%")) }
+    end.put(contentsOf: form.suffix)
   }
 
-  private static let powersOfTen = (0...15).map { pow(10, Double($0)) }
-
-  private func writePlain(_ value: Double, _ form: Form, to bytes: inout [UInt8]) {
-    let places = form.fractionMax
-    var rounded = value
-    if places <= 15, value < 1e15, case let scale = DecimalPattern.powersOfTen[places], value * scale < 9e15 {
-      // A number that is exactly a half in decimal is rounded up, though its double lies a little below.
-      let units = (value * scale + (value * scale).ulp).rounded(.toNearestOrAwayFromZero)
-      guard units >= 1e15 else { return write(units: UInt64(units), form, to: &bytes) }
-      rounded = units / scale
-    }
-    var text = NumberText.fixed(rounded, digits: min(places, 100))
-    text.withUTF8 { text in
-      let point = text.firstIndex(of: UInt8(ascii: ".")) ?? text.count
-      write(text.bytes(0..<point), text.bytes(min(point + 1, text.count)..<text.count), form, to: &bytes)
-    }
-  }
-
-  /// - Parameter units: of the last digit of the form; below 1e15.
-  private func write(units: UInt64, _ form: Form, to bytes: inout [UInt8]) {
+  private func writePlain(_ value: Double, _ form: Form, scale: Double, to end: inout Cursor) {
+    guard value < 1e15, value * scale < 9e15 else { return writeLong(value, form, to: &end) }
+    // A number that is exactly a half in decimal is rounded up, though its double lies a little below.
+    let units = (value * scale + (value * scale).ulp).rounded(.toNearestOrAwayFromZero)
+    guard units < 1e15 else { return writeLong(units / scale, form, to: &end) }
     withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 16) { digits in
-      var (rest, start) = (units, 16)
+      var (rest, start) = (UInt64(units), 16)
       while rest > 0 || start >= 16 - form.fractionMax {
         start -= 1
         digits[start] = 48 &+ UInt8(truncatingIfNeeded: rest % 10)
         rest /= 10
       }
       let (text, point) = (TextBytes(digits), 16 - form.fractionMax)
-      write(text.bytes(start..<point), text.bytes(point..<16), form, to: &bytes)
+      write(text.bytes(start..<point), text.bytes(point..<16), form, to: &end)
+    }
+  }
+
+  /// Writes a number of more than 15 digits.
+  @inline(never)
+  private func writeLong(_ value: Double, _ form: Form, to end: inout Cursor) {
+    var text = NumberText.fixed(value, digits: min(form.fractionMax, 100))
+    text.withUTF8 { text in
+      let point = text.firstIndex(of: UInt8(ascii: ".")) ?? text.count
+      write(text.bytes(0..<point), text.bytes(min(point + 1, text.count)..<text.count), form, to: &end)
     }
   }
 
   /// Writes the digits before and after the point, with the zeros and separators of the form.
-  private func write(_ integer: TextBytes, _ fraction: TextBytes, _ form: Form, to bytes: inout [UInt8]) {
+  @inline(__always)
+  private func write(_ integer: TextBytes, _ fraction: TextBytes, _ form: Form, to end: inout Cursor) {
     let zero = UInt8(ascii: "0")
     let hidesZero = form.integerDigits == 0 && !(form.hasIntegerPlaces && form.fractionMax == 0)
     let count = hidesZero && integer.count == 1 && integer[0] == zero ? 0 : max(integer.count, form.integerDigits)
-    var end = fraction.count
-    while end > form.fractionMin, fraction[end - 1] == zero { end -= 1 }
-    // The text is written backwards, and appended at once.
-    withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 2 * count + end + 1) { text in
-      var (start, groupRest) = (text.count, form.groupSize > 0 ? form.groupSize : .max)
-      func prepend(_ byte: UInt8) {
-        start &-= 1
-        text[start] = byte
-      }
-      for index in (0..<end).reversed() { prepend(fraction[index]) }
-      if end > 0 { prepend(UInt8(ascii: ".")) }
-      for digit in 0..<count {
-        if groupRest == 0 {
-          prepend(UInt8(ascii: ","))
-          groupRest = form.groupSize
-        }
-        prepend(digit < integer.count ? integer[integer.count &- 1 &- digit] : zero)
-        groupRest &-= 1
-      }
-      bytes += TextBytes(rebasing: text[start...])
+    for digit in (0..<count).reversed() {
+      end.put(digit < integer.count ? integer[integer.count &- 1 &- digit] : zero)
+      if form.groupSize > 0, digit > 0, digit % form.groupSize == 0 { end.put(UInt8(ascii: ",")) }
     }
+    var shown = fraction.count
+    while shown > form.fractionMin, fraction[shown - 1] == zero { shown -= 1 }
+    if shown > 0 { end.put(UInt8(ascii: ".")) }
+    for index in 0..<shown { end.put(fraction[index]) }
   }
 
-  private func writeScientific(_ value: Double, _ form: Form, to bytes: inout [UInt8]) {
+  private func writeScientific(_ value: Double, _ form: Form, to end: inout Cursor) {
     var exponent = value == 0 ? 0 : Int(log10(value).rounded(.down))
     var mantissa = value / pow(10, Double(exponent))
     if exponent < -300 { mantissa = value * 1e300 / pow(10, Double(exponent + 300)) }
@@ -165,10 +168,8 @@ package struct DecimalPattern: Sendable {
       mantissa /= 10
       exponent += 1
     }
-    let digits = String(abs(exponent)).utf8
-    writePlain(mantissa, form, to: &bytes)
-    bytes += (exponent < 0 ? "E-" : "E").utf8
-    bytes += repeatElement(UInt8(ascii: "0"), count: max(0, form.exponentDigits - digits.count))
-    bytes += digits
+    writePlain(mantissa, form, scale: DecimalPattern.scale(form), to: &end)
+    end.put(contentsOf: (exponent < 0 ? "E-" : "E").utf8)
+    end.put(exponent.magnitude, width: form.exponentDigits)
   }
 }
