@@ -71,13 +71,27 @@ struct TimeFormat {
     words.split(separator: " ").map { String(($0 + String(repeating: " ", count: length)).prefix(length)) }
   }
 
-  /// Appends a timestamp as the clocks of a zone show it.
+  /// Whether all timestamps of one local day give the same string.
+  var showsOnlyDate: Bool {
+    parts.allSatisfy { part in
+      switch part {
+      case .byte: true
+      case .number(let field, _), .name(let field, _): field.rawValue <= Field.weekday.rawValue
+      }
+    }
+  }
+
+  /// No part is longer than a year with its sign.
+  var bytesMax: Int { parts.reduce(0) { if case .byte = $1 { $0 + 1 } else { $0 + NumberText.integerBytesMax } } }
+
+  /// Writes a timestamp as the clocks of a zone show it, in up to `bytesMax` bytes.
   /// - Parameter offset: ticks that the clocks are ahead of UTC.
-  func write(_ ticks: Int64, offset: Int64, _ precision: TimePrecision, to text: inout [UInt8]) {
+  func write(_ ticks: Int64, offset: Int64, _ precision: TimePrecision, to cursor: inout UnsafeMutablePointer<UInt8>) {
     let day = Int(TemporalConversion.floorDivide(ticks &+ offset, precision.ticksPerDay))
     let date = CivilDate(daysSinceEpoch: day)
     let time = Int((ticks &+ offset &- Int64(day) &* precision.ticksPerDay) * precision.nanosecondsPerTick)
     let second = time / 1_000_000_000
+    @inline(__always)
     func value(_ field: Field, digits: Int) -> Int {
       switch field {
       case .year: digits == 4 ? date.year : abs(date.year) % (digits == 3 ? 1000 : digits == 2 ? 100 : 10)
@@ -94,28 +108,24 @@ struct TimeFormat {
       case .zone: Int(abs(offset) / precision.ticksPerSecond / 60)
       }
     }
+    var end = cursor
     for part in parts {
       switch part {
-      case .byte(let byte): text.append(byte)
-      case .name(let field, let own): text += names[own.lowerBound + value(field, digits: 0) - 1]
+      case .byte(let byte): end.put(byte)
+      case .name(let field, let own): end.put(contentsOf: names[own.lowerBound + value(field, digits: 0) - 1])
       case .number(.zone, let digits):
-        text.append(UInt8(ascii: offset < 0 ? "-" : "+"))
-        text.append(value(.zone, digits: 0) / 60, digits: 2)
+        let minutes = value(.zone, digits: 0).magnitude
+        end.put(UInt8(ascii: offset < 0 ? "-" : "+"))
+        end.put(minutes / 60, width: 2)
         guard digits == 4 else { continue }
-        text.append(UInt8(ascii: ":"))
-        text.append(value(.zone, digits: 0) % 60, digits: 2)
-      case .number(let field, let digits): text.append(value(field, digits: digits), digits: digits)
+        end.put(UInt8(ascii: ":"))
+        end.put(minutes % 60, width: 2)
+      case .number(let field, let digits):
+        let number = value(field, digits: digits)
+        if number < 0 { end.put(UInt8(ascii: "-")) }
+        end.put(number.magnitude, width: digits)
       }
     }
-  }
-}
-
-extension [UInt8] {
-  /// Appends a number with zeros before it, so that it has as many digits.
-  fileprivate mutating func append(_ number: Int, digits: Int) {
-    if number < 0 { append(UInt8(ascii: "-")) }
-    if digits > 2 || number.magnitude > 99 { append(abs(number / 100), digits: digits - 2) }
-    if digits > 1 || number.magnitude > 9 { append(48 + UInt8(number.magnitude / 10 % 10)) }
-    append(48 + UInt8(number.magnitude % 10))
+    cursor = end
   }
 }

@@ -41,9 +41,10 @@ extension ValueFunction {
   /// A function of the day that the clocks of the zone show, in days since 1970.
   private static func ofDay(_ body: @escaping @Sendable (Int) -> Int) -> ValueFunction {
     ValueFunction(1...1, taking: [.timestamp]) { operands, clock in
-      .integers(operands, .bigint) { row in
-        let local = row[0] &+ clock.offset(atTick: row[0])
-        return Int64(body(Int(TemporalConversion.floorDivide(local, clock.precision.ticksPerDay))))
+      operands[0].byLocalDay(clock) { local in
+        .integers([local], .bigint) {
+          Int64(body(Int(TemporalConversion.floorDivide($0[0], clock.precision.ticksPerDay))))
+        }
       }
     }
   }
@@ -76,16 +77,23 @@ extension ValueFunction {
   ) throws -> VectorExpression {
     guard unit.months > 0 else { throw KernelError.value("`timetruncate` takes a unit of time such as 1h") }
     let zone = try option(usesZone, of: "timetruncate") ?? true ? clock.zone : .utc
-    let rule = try IntervalRule(
-      length: unit, offset: nil, step: nil, SeriesClock(precision: clock.precision, zone: zone))
-    return .integers([time.asTimestamp(clock)], .timestamp) { [limit = clock.precision.ticksMax] in
-      $0[0].magnitude <= limit ? rule.start(before: $0[0]) : .null
+    let zoned = SeriesClock(precision: clock.precision, zone: zone)
+    let rule = try IntervalRule(length: unit, offset: nil, step: nil, zoned)
+    return time.asTimestamp(clock).byLocalDay(zoned, upTo: clock.precision.ticksMax) { local in
+      .integers([local], .timestamp) { rule.start(beforeLocal: $0[0]) }
     }
   }
 
   private static func formatted(_ time: VectorExpression, _ pattern: String, _ clock: SeriesClock) -> VectorExpression {
-    let format = TimeFormat(pattern)
-    return .texts([time]) { format.write($0[0], offset: clock.offset(atTick: $0[0]), clock.precision, to: &$1) }
+    let (format, precision) = (TimeFormat(pattern), clock.precision)
+    guard format.showsOnlyDate else {
+      return .texts([time], bytesMax: format.bytesMax) {
+        format.write($0[0], offset: clock.offset(atTick: $0[0]), precision, to: &$1)
+      }
+    }
+    return time.byLocalDay(clock) { local in
+      .texts([local], bytesMax: format.bytesMax) { format.write($0[0], offset: 0, precision, to: &$1) }
+    }
   }
 
   /// `to_iso8601(time, '+08:00')`; without a zone in that of the session, as `2022-04-26T15:15:01.000+0800`.
@@ -93,25 +101,41 @@ extension ValueFunction {
     let precision = clock.precision
     let format = TimeFormat("yyyy-mm-dd\"T\"hh24:mi:ss.\(precision.rawValue)\(operands.count == 1 ? "tz" : "")")
     guard operands.count == 2 else {
-      return .texts(operands) { row, text in
-        format.write(row[0], offset: clock.offset(atTick: row[0]), precision, to: &text)
-        text.remove(at: text.count - ":00".utf8.count)
+      return .texts(operands, bytesMax: format.bytesMax) { row, end in
+        format.write(row[0], offset: clock.offset(atTick: row[0]), precision, to: &end)
+        // The zone has no colon.
+        (end - 3).update(from: end - 2, count: 2)
+        end -= 1
       }
     }
+    let zoneBytesMax = "+08:00:00".utf8.count
     let offset = VectorExpression.integers([operands[1]], .bigint) { row in
-      guard let seconds = SeriesClock.offsetSeconds(row.text(0)) else {
+      guard row.text(0).count <= zoneBytesMax, let seconds = SeriesClock.offsetSeconds(row.text(0)) else {
         throw KernelError.value("`\(row.text(0).string)` is no zone: write Z, +08 or +08:00")
       }
       return seconds * precision.ticksPerSecond
     }
-    return .texts(operands + [offset]) { row, text in
-      format.write(row[0], offset: row[2], precision, to: &text)
-      text += row.text(1)
+    return .texts(operands + [offset], bytesMax: format.bytesMax + zoneBytesMax) { row, end in
+      format.write(row[0], offset: row[2], precision, to: &end)
+      end.put(contentsOf: row.text(1))
     }
   }
 }
 
 extension VectorExpression {
+  /// A function that depends only on the local day of these timestamps. It is computed once for each day of a batch.
+  /// - Parameters:
+  ///   - limit: timestamps of a greater magnitude give null.
+  ///   - function: binds the function to timestamps in local time.
+  fileprivate func byLocalDay(
+    _ clock: SeriesClock, upTo limit: Int64 = .max, _ function: (VectorExpression) -> VectorExpression
+  ) -> VectorExpression {
+    let daily = function(.column(0, .timestamp))
+    let compute = { (times: Vector) in try daily.values(RowBatch([times], count: times.count, now: 0)) }
+    return Self.integers([self], .timestamp) { $0[0].magnitude <= limit ? $0[0] &+ clock.offset(atTick: $0[0]) : .null }
+      .mapped(to: daily.type) { try $0.tabulated(step: clock.precision.ticksPerDay, compute) ?? compute($0) }
+  }
+
   /// An argument as a timestamp. Strings must look like `2022-04-01`; others give null.
   func asTimestamp(_ clock: SeriesClock) -> VectorExpression {
     guard type.form == .text else { return converted(to: .timestamp, clock) }

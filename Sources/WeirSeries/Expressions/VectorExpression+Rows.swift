@@ -99,6 +99,24 @@ extension VectorExpression {
     }
   }
 
+  /// A function that writes a string of up to `bytesMax` bytes, and moves the cursor to its end.
+  @inline(__always)
+  static func texts(
+    _ operands: [Self], bytesMax: Int, _ body: @escaping (RowOperands, inout UnsafeMutablePointer<UInt8>) -> Void
+  ) -> VectorExpression {
+    VectorExpression(.text, of: operands) { batch in
+      try RowOperands.with(operands, batch) { first in
+        let result = try StringVector.written(count: batch.count, bytesMax: bytesMax) { row, bytes in
+          guard !first.at(row).hasNull, let start = bytes.baseAddress else { return 0 }
+          var end = start
+          body(first.at(row), &end)
+          return end - start
+        }
+        return result.keepingEmpty { !first.at($0).hasNull }
+      }
+    }
+  }
+
   /// A function of any values, null too. Where strings take part, it runs once for each distinct row of operands.
   static func scalars(
     _ operands: [VectorExpression], _ type: DataType, _ body: @escaping ([Scalar]) throws -> Scalar

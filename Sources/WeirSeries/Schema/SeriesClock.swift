@@ -10,6 +10,9 @@ struct SeriesClock: Sendable {
   /// `2022-09-26 15:15:01.5`, `2022-9-6`, with `T`, `Z` or `+08:00`. Digits finer than the tick are cut off.
   /// - Returns: nil for any other text.
   func ticks(ofText text: TextBytes) -> Int64? {
+    if let (seconds, nanoseconds) = SeriesClock.plainTime(text) {
+      return ticks(ofLocal: seconds, nanoseconds, offset: nil)
+    }
     let (text, offset) = SeriesClock.withoutOffset(TextEdit.trimmed(text, left: false, right: true, onlySpaces: true))
     let split = text.firstIndex(where: { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "T") })
     guard let day = TemporalParser.parse(text.bytes(0..<(split ?? text.count)), as: .date),
@@ -34,6 +37,36 @@ struct SeriesClock: Sendable {
     let utc = offset.map { seconds - $0 } ?? zone.utcSeconds(ofLocal: seconds)
     let (ticks, isOver) = utc.multipliedReportingOverflow(by: precision.ticksPerSecond)
     return isOver ? nil : ticks &+ nanoseconds / precision.nanosecondsPerTick
+  }
+
+  /// Reads `2022-09-26` and `2022-09-26 15:15:01.5` at their fixed offsets, as seconds since 1970 and nanoseconds.
+  /// - Returns: nil for any other string, which the general parser may still take.
+  private static func plainTime(_ text: TextBytes) -> (Int64, Int64)? {
+    guard text.count == 10 || (19...29).contains(text.count) else { return nil }
+    var isPlain = true
+    func field(_ offsets: Range<Int>, in values: ClosedRange<Int>, after separator: Unicode.Scalar? = nil) -> Int {
+      var number = 0
+      for offset in offsets {
+        if text[offset] &- 48 > 9 { isPlain = false }
+        number = number &* 10 &+ Int(text[offset] &- 48)
+      }
+      if let separator, text[offsets.lowerBound - 1] != separator.value { isPlain = false }
+      if !values.contains(number) { isPlain = false }
+      return number
+    }
+    let (year, month) = (field(0..<4, in: 1000...9999), field(5..<7, in: 1...12, after: "-"))
+    let day = field(8..<10, in: 1...CivilDate.daysInMonth(year, month), after: "-")
+    var (seconds, nanoseconds) = (0, 0)
+    if text.count > 10 {
+      seconds = 3600 * field(11..<13, in: 0...23, after: text[10] == UInt8(ascii: "T") ? "T" : " ")
+      seconds += 60 * field(14..<16, in: 0...59, after: ":") + field(17..<19, in: 0...59, after: ":")
+    }
+    if text.count > 19 {
+      nanoseconds = field(20..<text.count, in: 0...999_999_999, after: ".")
+      for _ in text.count..<29 { nanoseconds &*= 10 }
+    }
+    guard isPlain, text.count != 20 else { return nil }
+    return (Int64(CivilDate(year: year, month: month, day: day).daysSinceEpoch * 86_400 + seconds), Int64(nanoseconds))
   }
 
   /// Nanoseconds since midnight. Finer digits are cut off.

@@ -71,14 +71,14 @@ struct IntervalRule {
   @inline(__always)
   func start(before tick: Int64) -> Int64 {
     if !hasLocalTime, !length.isCalendar { return grid.start(before: tick) }
-    return localStart(before: tick)
+    return start(beforeLocal: tick &+ clock.offset(atTick: tick))
   }
 
   /// The starts of the windows in UTC or in local time, where the length is no number of months.
   private var grid: TimeGrid { TimeGrid(origin: offset, step: step.ticks) }
 
-  private func localStart(before tick: Int64) -> Int64 {
-    let local = tick &+ clock.offset(atTick: tick)
+  /// As `start(before:)` for a local time, where windows follow the zone or the calendar.
+  func start(beforeLocal local: Int64) -> Int64 {
     guard length.isCalendar else { return clock.tick(ofLocal: grid.start(before: local)) }
     let day = TemporalConversion.floorDivide(local &- offset, clock.precision.ticksPerDay)
     let month = TemporalConversion.month(ofDay: day) - IntervalRule.firstMonth - monthOffset
