@@ -7,8 +7,8 @@ extension ValueFunction {
     "acos": real { acos($0) }, "asin": real { asin($0) }, "atan": real { atan($0) }, "cos": real { cos($0) },
     "sin": real { sin($0) }, "tan": real { tan($0) }, "sqrt": real { $0.squareRoot() }, "exp": real { exp($0) },
     "ln": real { log($0) }, "degrees": real { $0 * 180 / .pi }, "radians": real { $0 * .pi / 180 },
-    "log": reals(1...2) { $0.count == 1 ? log($0.real(0)) : log($0.real(0)) / log($0.real(1)) },
-    "pow": reals(2...2) { pow($0.real(0), $0.real(1)) }, "mod": reals(2...2) { remainder($0.real(0), by: $0.real(1)) },
+    "log": logarithm, "pow": reals(2...2) { pow($0.real(0), $0.real(1)) },
+    "mod": reals(2...2) { remainder($0.real(0), by: $0.real(1)) },
     "pi": ValueFunction(0...0) { _, _ in .constant(.real(.pi), .double) },
     "abs": keepingType { try ElementMath.absolute(.vector($0)).elements },
     "sign": keepingType { try ElementMath.signum(.vector($0)).elements.cast(to: $0.type, scale: $0.scale) },
@@ -22,6 +22,14 @@ extension ValueFunction {
 
   private static func reals(_ counts: ClosedRange<Int>, _ body: @escaping @Sendable (RowOperands) -> Double) -> Self {
     ValueFunction(counts, taking: [.double]) { operands, _ in .reals(operands, .double, body) }
+  }
+
+  private static let logarithm = ValueFunction(1...2, taking: [.double]) { operands, _ in
+    guard operands.count == 2 else { return operands[0].mappedReals { log($0) } }
+    guard let base = operands[1].known?.number else {
+      return .reals(operands, .double) { log($0.real(0)) / log($0.real(1)) }
+    }
+    return .reals([operands[0]], .double) { [divisor = log(base)] in log($0.real(0)) / divisor }
   }
 
   /// The remainder with the sign of the dividend. Integers divide much faster than `fmod` does.
@@ -44,6 +52,10 @@ extension ValueFunction {
     ValueFunction(counts, taking: [nil, .bigint]) { operands, clock in
       let (value, digits) = (operands[0].asNumber(clock), operands.dropFirst().first ?? .constant(.integer(0), .bigint))
       if value.type.form == .real, operands.count == 1 { return value.mappedReals { $0.rounded(rule) } }
+      if value.type.form == .real, case .integer(let count)? = digits.known {
+        let scale = scale(count)
+        return .reals([value], value.type) { rounded($0.real(0), count, scale: scale, rule) }
+      }
       if value.type.form == .real { return .reals([value, digits], value.type) { rounded($0.real(0), $0[1], rule) } }
       if value.type.isDecimal {
         return .decimals(value, digits, value.type) { .decimal($0.rounded(to: Int(min(max($1.whole, -99), 99)), rule)) }
@@ -55,7 +67,17 @@ extension ValueFunction {
   }
 
   private static func rounded(_ number: Double, _ digits: Int64, _ rule: FloatingPointRoundingRule) -> Double {
-    let scale = abs(digits) < 23 ? NumberScan.powersOfTen[Int(abs(digits))] : pow(10, Double(abs(digits)))
+    rounded(number, digits, scale: scale(digits), rule)
+  }
+
+  private static func scale(_ digits: Int64) -> Double {
+    digits.magnitude < 23 ? NumberScan.powersOfTen[Int(digits.magnitude)] : pow(10, Double(digits.magnitude))
+  }
+
+  @inline(__always)
+  private static func rounded(
+    _ number: Double, _ digits: Int64, scale: Double, _ rule: FloatingPointRoundingRule
+  ) -> Double {
     let result = digits < 0 ? (number / scale).rounded(rule) * scale : (number * scale).rounded(rule) / scale
     return result.isFinite ? result : number
   }
