@@ -48,7 +48,11 @@ package struct PairedRows {
   /// - Precondition: the aggregate has a kernel for ranges of doubles.
   package func aggregate(_ aggregate: Aggregate, _ threads: any Threads) throws -> Vector {
     let ends = try ends()
-    let ranges = RowRanges(starts: rowCount > 0 ? [0] + ends.dropLast() : [], ends: ends, threads: threads)
+    let starts = [Int](unsafeUninitializedCapacity: rowCount) { starts, count in
+      for row in 0..<rowCount { starts.initializeElement(at: row, to: row == 0 ? 0 : ends[row &- 1]) }
+      count = rowCount
+    }
+    let ranges = RowRanges(starts: starts, ends: ends, threads: threads)
     guard let result = try aggregate.byRange([try side(left, ends), try side(right, ends)], ranges) else {
       preconditionFailure("the aggregate has no kernel for ranges")
     }
@@ -58,6 +62,9 @@ package struct PairedRows {
   /// The end of each row among the values of all rows. A row whose sides differ in length is empty.
   private func ends() throws -> [Int] {
     let besideCount = beside?.count ?? 0
+    if let width = left.map(\.commonWidth) ?? besideCount, width == right.map(\.commonWidth) ?? besideCount {
+      return try (0..<rowCount).mapRows { ($0 &+ 1) &* width }
+    }
     var end = 0
     return try (0..<rowCount).mapRows { row in
       let width = left?.width(row) ?? besideCount
@@ -68,10 +75,20 @@ package struct PairedRows {
 
   /// The values of one side as DOUBLE, row after row.
   private func side(_ rows: RowValues?, _ ends: [Int]) throws -> Vector {
-    let result = try FixedVector(.double, count: ends.last ?? 0)
-    guard result.count > 0, let values = rows?.values ?? beside else { return result }
+    let count = ends.last ?? 0
+    guard count > 0, let values = rows?.values ?? beside else { return try FixedVector(.double, count: 0) }
     let numbers = try Numbers.doubles(values)
+    if rows?.isStoredByRows == true, count == numbers.count { return numbers }
+    let result = try FixedVector(.double, count: count)
     let (source, target) = (numbers.pointer(Double.self), result.pointer(Double.self))
+    if let width = rows?.commonWidth, count == numbers.count {
+      try Interruption.inChunks(rowCount) { first, end in
+        for row in first..<end {
+          for column in 0..<width { target[row &* width &+ column] = source[column &* rowCount &+ row] }
+        }
+      }
+      return withExtendedLifetime(numbers) { result }
+    }
     let whole = stride(from: 0, to: values.count, by: 1)
     var next = 0
     try Interruption.inChunks(rowCount) { first, end in

@@ -72,6 +72,12 @@ package struct RowValues {
     }
   }
 
+  /// The number of values in each row of a table or matrix; nil for lists.
+  var commonWidth: Int? { if case .columns(let count) = layout { count } else { nil } }
+
+  /// Whether `values` has the values of each row next to each other, in the order of the rows.
+  var isStoredByRows: Bool { commonWidth ?? 1 == 1 }
+
   /// The positions of a row's values in `values`.
   package func places(_ row: Int) -> [Int] { Array(positions(row)) }
 
