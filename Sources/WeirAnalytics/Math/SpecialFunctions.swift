@@ -42,10 +42,18 @@ package enum SpecialFunctions {
 
   /// - Parameter excess: `x - a`, which the caller may know more exactly than `x`.
   private static func logGammaFactor(_ a: Double, _ x: Double, _ excess: Double) -> Double {
-    guard a >= 30 else { return a * log(x) - x - logGamma(a) }
+    guard a >= 30 else { return a * log(x) - x - logGammaOfSmall(a) }
     let stirlingError = polynomial(1 / (a * a), [-1.0 / 1680, 1.0 / 1260, -1.0 / 360, 1.0 / 12]) / a
     return log(a / (2 * Double.pi)) / 2 - stirlingError - deviance(a, x, excess)
   }
+
+  /// `logGamma` below 30. Degrees of freedom lead to multiples of a half, which are computed once.
+  private static func logGammaOfSmall(_ a: Double) -> Double {
+    guard a > 0, let halves = Int(exactly: 2 * a) else { return logGamma(a) }
+    return logGammaOfHalves[halves - 1]
+  }
+
+  private static let logGammaOfHalves = (1..<60).map { logGamma(Double($0) / 2) }
 
   /// `x - a - a log(x / a)`, without cancellation where `x` is near `a`.
   private static func deviance(_ a: Double, _ x: Double, _ excess: Double) -> Double {
