@@ -6,11 +6,16 @@ package enum Rounding {
   package enum Rule: String, Sendable {
     case floor, ceil, round
 
-    func callAsFunction(_ value: Double) -> Double {
-      switch self {
-      case .floor: value.rounded(.down)
-      case .ceil: value.rounded(.up)
-      case .round: value.rounded(.toNearestOrAwayFromZero)
+    /// Corrects the truncated value: without SSE4.1, `rounded` is a call into the C library.
+    /// - Precondition: the value is within the range of LONG.
+    @inline(__always)
+    fileprivate func integer(_ value: Double) -> Int64 {
+      let whole = Int64(value)
+      let rest = value - Double(whole)
+      return switch self {
+      case .floor: whole &- (rest < 0 ? 1 : 0)
+      case .ceil: whole &+ (rest > 0 ? 1 : 0)
+      case .round: whole &+ (rest >= 0.5 ? 1 : 0) &- (rest <= -0.5 ? 1 : 0)
       }
     }
   }
@@ -25,9 +30,8 @@ package enum Rounding {
       let target = result.pointer(Int64.self)
       var row = 0
       while row < source.count {
-        let rounded = rule(values[row])
-        // A NaN fails both comparisons, and the null is below the range.
-        target[row] = rounded > -9.2e18 && rounded < 9.2e18 ? Int64(rounded) : .null
+        // A NaN fails the comparison, and the null is beyond the range.
+        target[row] = abs(values[row]) < 9.2e18 ? rule.integer(values[row]) : .null
         row &+= 1
       }
       return result

@@ -157,6 +157,7 @@ private enum NullPropagation {
       return .vector(parts)
     }
     guard let values = result.vector ?? result.matrix?.values, values.storage != .array else { return result }
+    guard hasNull(left) || hasNull(right) else { return result }
     for row in 0..<values.count where isNull(left, row) || isNull(right, row) { try values.set(row, .void) }
     return result
   }
@@ -169,6 +170,10 @@ private enum NullPropagation {
       value.table.map { .vector($0.snapshot.columns[index]) } ?? value.tuple?.cell(at: index) ?? value.copy()
     }
     return try lowest(operation, part(of: left), part(of: right))
+  }
+
+  private static func hasNull(_ cell: borrowing Cell) -> Bool {
+    cell.isScalar ? cell.isNull : (cell.vector ?? cell.matrix?.values)?.hasNull ?? false
   }
 
   private static func isNull(_ cell: borrowing Cell, _ row: Int) -> Bool {

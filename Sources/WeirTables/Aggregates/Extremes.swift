@@ -189,6 +189,12 @@ package enum ExtremePlace {
   /// - Parameter isLast: takes the last row of equal ones, not the first.
   package static func find(_ vector: Vector, isLargest: Bool, isLast: Bool = false) throws -> Int? {
     if vector.storage == .any { return try find(Numbers.doubles(vector), isLargest: isLargest, isLast: isLast) }
+    switch vector.storage {
+    case .int32: return find(IntegerRows(values: vector.pointer(Int32.self)), vector.count, isLargest, isLast)
+    case .int64: return find(IntegerRows(values: vector.pointer(Int64.self)), vector.count, isLargest, isLast)
+    case .double: return find(DoubleRows(values: vector.pointer(Double.self)), vector.count, isLargest, isLast)
+    default: break
+    }
     let parts = try OrderedCodes.make(SortKey(vector))
     var best: Int?
     for row in 0..<vector.count where !vector.isNull(at: row) {
@@ -198,6 +204,20 @@ package enum ExtremePlace {
       }
       let order = compare(parts, row, present)
       if order == 0 ? isLast : (order > 0) == isLargest { best = row }
+    }
+    return best
+  }
+
+  private static func find<Rows: AggregateInput>(_ rows: Rows, _ count: Int, _ isLargest: Bool, _ isLast: Bool) -> Int?
+  where Rows.Value: Comparable {
+    guard var best = (0..<count).first(where: { !rows.isMissing($0) }) else { return nil }
+    var extreme = rows.value(best)
+    for row in best + 1..<count {
+      let value = rows.value(row)
+      guard isLargest ? value >= extreme : value <= extreme, isLast || value != extreme, !rows.isMissing(row) else {
+        continue
+      }
+      (best, extreme) = (row, value)
     }
     return best
   }

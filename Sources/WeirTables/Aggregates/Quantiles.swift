@@ -49,33 +49,47 @@ package enum Quantiles {
     return quantile(&values, 0.5)
   }
 
-  /// Gives the value of rank `rank`, and partitions `values` around it (Hoare's quickselect).
+  /// Gives the value of rank `rank`, and partitions `values` around it (quickselect).
   ///
   /// After an interruption the result is null; the evaluator then throws before a script can see it.
   private static func select(_ values: inout [Double], _ rank: Int) -> Double {
     values.withUnsafeMutableBufferPointer { values in
-      var low = 0
-      var high = values.count - 1
-      var exchanges = 0
-      while low < high, !StopFlag.isRaised {
-        let pivot = medianOfThree(values[low], values[low + (high - low) / 2], values[high])
-        var left = low
-        var right = high
-        while left <= right {
-          while values[left] < pivot { left &+= 1 }
-          while values[right] > pivot { right &-= 1 }
-          exchanges &+= 1
-          if exchanges & 0xFFFF == 0, StopFlag.isRaised { return .null }
-          if left <= right {
-            values.swapAt(left, right)
-            left &+= 1
-            right &-= 1
-          }
+      var part = values.indices
+      // Pivots come from scattered positions: partitioning leaves patterns at the ends. No result depends on them.
+      var random = SeededRandom(seed: 1)
+      func sample() -> Double { values[part.lowerBound + Int(random.next(below: UInt64(part.count)))] }
+      while part.count > 1 {
+        let pivot = part.count < 16 ? values[rank] : medianOfThree(sample(), sample(), sample())
+        guard var border = partition(values, part, where: { $0 < pivot }) else { return .null }
+        if border == part.lowerBound {
+          // The pivot is the least value. All that equal it are set aside at once.
+          guard let end = partition(values, part, where: { !($0 > pivot) }) else { return .null }
+          guard rank >= end else { break }
+          border = end
         }
-        if rank <= right { high = right } else if rank >= left { low = left } else { break }
+        part = rank < border ? part.lowerBound..<border : border..<part.upperBound
       }
       return values[rank]
     }
+  }
+
+  /// Moves the values that pass a test to the start of a part, without a branch on them (Lomuto's scheme).
+  /// - Returns: the index after those values; nil after an interruption.
+  @inline(__always)
+  private static func partition(
+    _ values: UnsafeMutableBufferPointer<Double>, _ part: Range<Int>, where passes: (Double) -> Bool
+  ) -> Int? {
+    var border = part.lowerBound
+    for start in stride(from: part.lowerBound, to: part.upperBound, by: 65_536) {
+      if part.count > 4096, StopFlag.isRaised { return nil }
+      for index in start..<min(start + 65_536, part.upperBound) {
+        let value = values[index]
+        values[index] = values[border]
+        values[border] = value
+        border &+= passes(value) ? 1 : 0
+      }
+    }
+    return border
   }
 
   private static func medianOfThree(_ a: Double, _ b: Double, _ c: Double) -> Double {

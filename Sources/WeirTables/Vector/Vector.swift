@@ -167,6 +167,10 @@ extension Vector {
     switch storage {
     case .int64: return hasBlock { weir_range_of_integers(pointer(Int64.self) + $0, $1).missing > 0 }
     case .double: return hasBlock { weir_range_of_doubles(pointer(Double.self) + $0, $1).missing > 0 }
+    case .int32: return hasBlock { weir_count_present_i32(pointer(Int32.self) + $0, $1) < $1 }
+    case .int8 where type != .void:
+      return hasBlock { UnsafeBufferPointer(start: pointer(Int8.self) + $0, count: $1).reduce(.max, min).isNull }
+    case .symbol: return UnsafeBufferPointer(start: pointer(Int32.self), count: count).contains(0)
     case .string:
       return hasBlock { start, count in
         // A reference of a far offset is a negative integer.
