@@ -230,8 +230,12 @@ extension QueryBinder {
     case .index(let container, let indexes):
       return isStable(container) && indexes.allSatisfy { $0.map(isStable) ?? false }
     default:
-      guard let call = PlainCall(expression), elementwiseFunction(call.name) != nil else { return false }
-      return call.arguments.allSatisfy(isStable)
+      guard let call = PlainCall(expression), let function = lowerer.function(named: call.name) as? BuiltinFunction
+      else { return false }
+      // Not `now`: each partition would get another value.
+      let isCheap =
+        function.declaration.goesRowByRow || function.declaration.merge?.pick != nil || function.name == "today"
+      return isCheap && call.arguments.allSatisfy(isStable)
     }
   }
 }

@@ -46,7 +46,7 @@ struct ColumnTests {
     self.init(conditions, frame)
   }
 
-  private static func areScalars(_ variables: [Node], _ frame: Frame) -> Bool {
+  static func areScalars(_ variables: [Node], _ frame: Frame) -> Bool {
     do { return try variables.allSatisfy { try $0.eval(frame).isScalar } } catch { return false }
   }
 }

@@ -170,13 +170,21 @@ extension QueryBinder {
     guard call.name == "count" || !call.arguments.contains(where: \.isStar) else { return nil }
     var scalars: [Node] = []
     for argument in call.arguments where !isRowwise(argument) {
-      // An argument that cannot be lowered is reported when the call is.
-      guard isRepeatable(argument), let dependence = try? RowDependence(argument, self), dependence.blocker == nil,
-        (try? bind(argument).columns.isEmpty) == false, let nodes = try? dependence.scalars.map({ try bind($0).node })
-      else { return nil }
+      guard let nodes = scalarsOfRowwise(argument) else { return nil }
       scalars += nodes
     }
     return scalars
+  }
+
+  /// Tells whether an expression of columns has a value for each row, which depends on that row alone.
+  /// - Parameter admits: whether a part without columns may be computed again for each piece of the rows.
+  /// - Returns: the operands that must be scalars for that; nil when it never holds.
+  func scalarsOfRowwise(_ expression: Expression, where admits: (Expression) -> Bool = { _ in true }) -> [Node]? {
+    // An expression that cannot be lowered is reported when the query computes it.
+    guard isRepeatable(expression), let dependence = try? RowDependence(expression, self), dependence.blocker == nil,
+      (dependence.scalars + dependence.wholes).allSatisfy(admits), (try? bind(expression).columns.isEmpty) == false
+    else { return nil }
+    return try? dependence.scalars.map { try bind($0).node }
   }
 
   /// Whether an expression tests the value of each row against a constant, as `name like "a%"` does.

@@ -43,7 +43,12 @@ struct MergePlan {
     guard clause == nil || clause?.kind == .group, clause?.sets.isEmpty ?? true else { return nil }
     let named = clause.map { query.keys(of: $0) } ?? []
     keys = named.map(\.value)
-    for key in keys where !query.binder.isRowwise(key.expression) { return nil }
+    for key in keys where !query.binder.isRowwise(key.expression) {
+      guard let operands = query.binder.scalarsOfRowwise(key.expression, where: query.binder.isStable) else {
+        return nil
+      }
+      scalars += operands
+    }
     if clause == nil, statement.having != nil { return nil }
     let items = try query.items()
     for item in items where try item.names.count > 1 || !admit(item.value.expression, query) { return nil }

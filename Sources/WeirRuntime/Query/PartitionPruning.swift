@@ -8,44 +8,42 @@ enum PartitionPruning {
   /// - Parameter query: over the columns of the view, without rows.
   /// - Returns: the partitions, ascending; all when the conditions say nothing.
   static func partitions(_ view: any PartitionView, _ query: QueryExecution) throws -> [Int] {
-    try partitions(view, try tests(view, query), query.session)
+    try partitions(view, try conjuncts(view, query).compactMap(\.test), query.session)
   }
 
-  /// The tests of single columns that hold for every row of the result.
-  static func tests(_ view: any PartitionView, _ query: QueryExecution) throws -> [Test] {
-    var tests = try query.plan.partitionChoices.map { choice in
-      guard let test = ColumnTests([choice], query.binder, query.frame)?.conjuncts.first?.test,
+  /// The conditions of a query that hold for every row of the result, with the tests of single columns among them.
+  static func conjuncts(_ view: any PartitionView, _ query: QueryExecution) throws -> [ColumnTests.Conjunct] {
+    let choices = try query.plan.partitionChoices.map { choice in
+      guard let conjunct = ColumnTests([choice], query.binder, query.frame)?.conjuncts.first, let test = conjunct.test,
         isLevel(test.target.column, view)
       else {
         throw PartitionCondition.misplaced(at: choice.span)
       }
-      return test
+      return conjunct
     }
     if let found = query.plan.columnConditions(query.binder).flatMap({ ColumnTests($0, query.frame) }) {
-      tests += found.conjuncts.compactMap(\.test)
-    } else {
-      // The parts of an `or` leave no partition out, but their comparisons must make sense.
-      for part in query.statement.conditions.flatMap(\.logicalParts) {
-        for conjunct in ColumnTests([part], query.binder, query.frame)?.conjuncts ?? [] {
-          try conjunct.test.map { try requireMoment($0, view) }
-        }
+      return choices + found.conjuncts
+    }
+    // The parts of an `or` leave no partition out, but their comparisons must make sense.
+    for part in query.statement.conditions.flatMap(\.logicalParts) {
+      for conjunct in ColumnTests([part], query.binder, query.frame)?.conjuncts ?? [] {
+        try conjunct.test.map { try requireMoment($0, view) }
       }
     }
-    return tests
+    return choices + conjunctsBesideOthers(query)
   }
 
-  /// Hands the tests to a source that can skip rows by them.
-  static func narrowed(_ view: any PartitionView, _ tests: [Test]) throws -> any PartitionView {
-    guard view.takesBounds else { return view }
-    let bounds = tests.compactMap { target, test -> ColumnBound? in
-      guard target.function == nil else { return nil }
-      switch test {
-      case .equal(let values), .isIn(let values): return ColumnBound(column: target.column, .among(values))
-      case .range(let low, let high, _): return ColumnBound(column: target.column, .between(low: low, high: high))
-      case .partition, .sample: return nil
+  /// The plain conditions beside those of other forms, such as `a or b`; none when one of those looks at other rows.
+  private static func conjunctsBesideOthers(_ query: QueryExecution) -> [ColumnTests.Conjunct] {
+    var conjuncts: [ColumnTests.Conjunct] = []
+    for part in query.plan.conditions.flatMap(\.expression.conjuncts) {
+      if let found = ColumnTests([part], query.binder, query.frame) {
+        conjuncts += found.conjuncts
+      } else if query.binder.scalarsOfRowwise(part).map({ ColumnTests.areScalars($0, query.frame) }) != true {
+        return []
       }
     }
-    return try view.narrowed(to: bounds)
+    return conjuncts
   }
 
   static func isLevel(_ column: Int, _ view: any PartitionView) -> Bool {

@@ -133,7 +133,11 @@ struct SegmentExecution {
   /// Whether the conditions say of each row what they would say of it among fewer others.
   private func isFilteredByRow() throws -> Bool {
     try plan.conditions.allSatisfy { condition in
-      try condition.isOfEachRow(shape) || ColumnTests([condition.expression], shape.binder, frame) != nil
+      if try condition.isOfEachRow(shape) || ColumnTests([condition.expression], shape.binder, frame) != nil {
+        return true
+      }
+      let scalars = shape.binder.scalarsOfRowwise(condition.expression, where: shape.binder.isStable)
+      return scalars.map { ColumnTests.areScalars($0, frame) } ?? false
     }
   }
 

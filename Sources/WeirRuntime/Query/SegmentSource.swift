@@ -15,9 +15,13 @@ struct SegmentSource {
   init(
     _ view: any PartitionView, name: String?, _ query: QueryExecution, also implied: [PartitionPruning.Test] = []
   ) throws {
-    let tests = try PartitionPruning.tests(view, query) + implied
+    let conjuncts = try PartitionPruning.conjuncts(view, query)
+    let tests = conjuncts.compactMap(\.test) + implied
     chosen = try PartitionPruning.partitions(view, tests, query.session)
-    self.view = try PartitionPruning.narrowed(view, tests).expecting(chosen) {
+    let narrowed = try view.narrowed(by: tests) {
+      try conjuncts.compactMap { try ColumnBound.ofPrefix($0.condition.expression, query.binder, view.shape) }
+    }
+    self.view = try narrowed.expecting(chosen) {
       // The query itself reports an item that is wrong.
       let reads = (try? query.items()).flatMap { ColumnReads(query.statement, items: $0) }
       return reads?.named(among: view.shape.names) ?? []
@@ -30,7 +34,7 @@ struct SegmentSource {
   /// One of several tables of a query.
   init(_ view: any PartitionView, name: String?, _ tests: [PartitionPruning.Test], _ session: SessionContext) throws {
     chosen = try PartitionPruning.partitions(view, tests, session)
-    self.view = try PartitionPruning.narrowed(view, tests).expecting(chosen) { [] }
+    self.view = try view.narrowed(by: tests).expecting(chosen) { [] }
     self.name = name
     session.access?.partitionsScanned += chosen.count
     session.access?.partitionsTotal += view.count

@@ -9,6 +9,8 @@ struct BlockFilter: @unchecked Sendable {
     /// Ascending.
     case within([ClosedRange<Int64>])
     case symbols([String])
+    /// Both ends are included.
+    case symbolRange(low: String, high: String)
   }
 
   /// Longer lists of symbols take longer to look up than blocks to read.
@@ -42,6 +44,9 @@ struct BlockFilter: @unchecked Sendable {
     case .among(let values) where column.type == .symbol:
       return values.rowType.isLiteral && values.count <= symbolsMax ? try values.literals().map { .symbols($0) } : nil
     case .among(let values): return try integers(values).map { .within($0.sorted().map { $0...$0 }) }
+    case .between(let low?, let high?) where column.type == .symbol:
+      guard low.rowType.isLiteral, high.rowType.isLiteral, !low.hasNull, !high.hasNull else { return nil }
+      return .symbolRange(low: low.text(at: 0), high: high.text(at: 0))
     case .between(let low, let high):
       // A limit that is null holds for rows in a way that a setting decides.
       let (least, greatest) = (try low.flatMap(integers)?.first, try high.flatMap(integers)?.first)
@@ -74,6 +79,13 @@ struct BlockFilter: @unchecked Sendable {
       case .symbols(let texts):
         guard let dictionary = try file.dictionary(of: packed) else { continue }
         wanted = texts.compactMap(dictionary.code(of:)).sorted().map { Int64($0)...Int64($0) }
+      case .symbolRange(let low, let high):
+        guard let dictionary = try file.dictionary(of: packed), dictionary.count <= segment.rowCount / 8 else {
+          continue
+        }
+        wanted = dictionary.strings.enumerated()
+          .filter { !$0.element.bytesPrecede(low) && !high.bytesPrecede($0.element) }
+          .map { Int64($0.offset)...Int64($0.offset) }
       }
       let statistics = packed.blocks
       blocks.removeAll { block in
