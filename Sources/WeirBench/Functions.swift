@@ -91,17 +91,22 @@ private struct FunctionSweep {
   mutating func time(_ function: SeriesFunctionDeclaration) {
     let name = "\(function.name) (time series)"
     let call = function.example.script.split(separator: "select ").last?.dropLast(" x;".count) ?? ""
-    guard let arguments = arguments(of: function.name, in: String(call)), let first = arguments.first else {
+    guard !function.signature.hasSuffix("()") else { return }
+    guard let arguments = arguments(of: function.name, in: String(call)), let written = arguments.first else {
       return untimed.append(name)
     }
-    let isTime = first.hasPrefix("'") && Int(first.dropFirst().prefix(4)) != nil && first.dropFirst(5).first == "-"
+    // The column takes the place of the last string in `position('i' in 'weir')`.
+    let start =
+      written.hasSuffix("'") ? written.dropLast().lastIndex(of: "'") ?? written.startIndex : written.startIndex
+    let (keywords, first) = (String(written[..<start]), written[start...])
+    let isTime = function.signature.contains("(time") && first.hasPrefix("'")
     let kinds =
       isTime ? ["TIMESTAMP"] : first.hasPrefix("'") ? ["VARCHAR"] : Double(first) != nil ? ["INT", "DOUBLE"] : []
     let example = ("example" + (first.contains("'") ? " VARCHAR" : ""), "e")
     time(name, in: series, kinds.map { ($0, "of_" + $0.lowercased()) } + [example]) { column in
       let source = column == "e" ? "(select \(first) e from t)" : "t"
-      return
-        "select count(\(function.name)(\(([column] + arguments.dropFirst()).joined(separator: ", ")))) from \(source);"
+      let all = ([keywords + column] + arguments.dropFirst()).joined(separator: ", ")
+      return "select count(\(function.name)(\(all))) from \(source);"
     }
   }
 
