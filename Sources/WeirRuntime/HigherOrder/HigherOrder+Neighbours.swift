@@ -154,7 +154,7 @@ extension Cell {
     if let left = matrix, let right = other.matrix {
       return left.rows == right.rows && Cell.vector(left.values).isSameValue(as: .vector(right.values))
     }
-    if isHeap, !isScalar { return bits == other.bits }
+    if isHeap, !isScalar { return tag == other.tag && bits == other.bits }
     guard isScalar, other.isScalar else { return false }
     if isNull || other.isNull { return isNull && other.isNull }
     if elementType.isIntegerLike, other.elementType.isIntegerLike { return rawInteger == other.rawInteger }

@@ -30,7 +30,8 @@ package enum ObjectEquality {
       return try tables(
         left.unsafeObject(as: Table.self).snapshot, right.unsafeObject(as: Table.self).snapshot, tolerance)
     case .function, .code, .instance, .resource:
-      guard left.heapKind == right.heapKind, left.bits != right.bits else { return left.bits == right.bits }
+      guard left.heapKind == right.heapKind else { return false }
+      if left.bits == right.bits { return true }
       return try (left.object as? any ContentComparable)?.hasSameContent(as: right.object) ?? false
     case nil, .string, .wide: return scalars(left, right, tolerance, ignoringType)
     }

@@ -65,7 +65,7 @@ final class ExtendAction: AssignAction {
       let operand = try sum.right.node.eval(frame)
       slab[index] = operand.isChain ? try operand.withoutChain(frame.session.host.threads) : operand
     }
-    if place.cell(frame).pointee.bits == text.bits {
+    if place.cell(frame).pointee.isHeap, place.cell(frame).pointee.bits == text.bits {
       text = .missing
       do {
         if try Cell.appendText(slab.cells, count: slab.count, to: place.cell(frame)) { return .normal }
