@@ -5,10 +5,10 @@ struct NumberedValues {
   private let storage: Storage
   private let isInteger: Bool
   private var integers = NumberedIntegers()
-  /// Of a column of strings or symbols. Its codes follow the order of the values, except that null has code 0.
+  /// The values of a column of strings or symbols. Their codes follow their order, except that null has code 0.
   private let texts: SymbolDictionary?
   private var numberOfNullText = Int.max
-  /// Of any other column: the values, and where they are.
+  /// The values of a column of neither integers nor strings, and their index.
   private var values: Vector
   private var index = KeyIndex()
   /// For symbols the number of each code of `dictionary`; -1 for one that has not come.
