@@ -99,6 +99,8 @@ struct ColumnComparison {
   struct Target {
     var column: Int
     var function: BuiltinFunction?
+    /// Whether a number is accepted for a time: one that the script computes, as in `day = int(d)`.
+    var acceptsNumbers = false
   }
 
   enum Form {
@@ -120,9 +122,21 @@ struct ColumnComparison {
   let form: Form
 
   init?(_ expression: Expression, _ binder: QueryBinder) {
-    guard let (target, form) = ColumnComparison.read(expression, binder) else { return nil }
+    guard case (var target, let form)? = ColumnComparison.read(expression, binder) else { return nil }
+    target.acceptsNumbers = ColumnComparison.operands(of: expression).contains {
+      binder.isStable($0) && !binder.isStable($0, calling: \.isElementwise)
+    }
     self.target = target
     self.form = form
+  }
+
+  private static func operands(of expression: Expression) -> [Expression] {
+    switch expression.kind {
+    case .binary(_, let left, let right): [left, right]
+    case .comparisons(let first, let links): [first] + links.map(\.operand)
+    case .between(let value, let low, let high): [value, low, high]
+    default: PlainCall(expression)?.arguments ?? []
+    }
   }
 
   private static func read(_ expression: Expression, _ binder: QueryBinder) -> (Target, Form)? {
@@ -220,22 +234,27 @@ extension QueryBinder {
 
   /// Whether an expression names no column, and gives the same value each time without changing anything.
   func isStable(_ expression: Expression) -> Bool {
+    // Not `now`: each partition would get another value.
+    isStable(expression) { $0.goesRowByRow || $0.merge?.pick != nil || $0.name == "today" }
+  }
+
+  /// Whether an expression names no column, and calls only the built-ins that `admits` accepts.
+  fileprivate func isStable(_ expression: Expression, calling admits: (Builtin) -> Bool) -> Bool {
+    func areStable(_ parts: [Expression?]) -> Bool {
+      parts.allSatisfy { part in part.map { isStable($0, calling: admits) } ?? false }
+    }
     switch expression.kind {
     case .constant, .constants: return true
     case .name(let name): return columns.index(of: name.text) == nil && !name.isFunction
-    case .unary(_, let operand): return isStable(operand)
-    case .binary(let operation, let left, let right): return operation.level != .or && isStable(left) && isStable(right)
-    case .pair(let low, let high): return [low, high].allSatisfy { $0.map(isStable) ?? false }
-    case .vector(let members), .tuple(let members): return members.allSatisfy { $0.map(isStable) ?? false }
-    case .index(let container, let indexes):
-      return isStable(container) && indexes.allSatisfy { $0.map(isStable) ?? false }
+    case .unary(_, let operand): return areStable([operand])
+    case .binary(let operation, let left, let right): return operation.level != .or && areStable([left, right])
+    case .pair(let low, let high): return areStable([low, high])
+    case .vector(let members), .tuple(let members): return areStable(members)
+    case .index(let container, let indexes): return areStable([container] + indexes)
     default:
       guard let call = PlainCall(expression), let function = lowerer.function(named: call.name) as? BuiltinFunction
       else { return false }
-      // Not `now`: each partition would get another value.
-      let isCheap =
-        function.declaration.goesRowByRow || function.declaration.merge?.pick != nil || function.name == "today"
-      return isCheap && call.arguments.allSatisfy(isStable)
+      return admits(function.declaration) && areStable(call.arguments)
     }
   }
 }

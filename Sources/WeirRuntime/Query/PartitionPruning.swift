@@ -52,7 +52,9 @@ enum PartitionPruning {
 
   /// - Throws: `.type` where a partitioning column of moments is compared with numbers, which would find no row.
   private static func requireMoment(_ test: Test, _ view: any PartitionView) throws {
-    guard test.target.function == nil, view.shape.columns[test.target.column].type.isTemporal else { return }
+    guard test.target.function == nil, !test.target.acceptsNumbers,
+      view.shape.columns[test.target.column].type.isTemporal
+    else { return }
     let name = view.shape.names[test.target.column]
     let values: [Vector?] =
       switch test.test {

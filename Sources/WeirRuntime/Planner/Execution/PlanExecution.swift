@@ -119,7 +119,8 @@ extension PartitionPruning {
         let column = inputs.first(where: { $0.cell == comparison.target.column })?.value.column,
         let values = comparison.test(frame)
       else { return nil }
-      let test: Test = (.init(column: column - firstColumn, function: comparison.target.function), values)
+      var test: Test = (comparison.target, values)
+      test.target.column = column - firstColumn
       // Only `where` itself has to be a test that the partitions understand.
       if predicate.role == .filter { return test }
       return try frame.tolerating { try partitions(view, [test], frame.session) }.map { _ in test }
