@@ -1,6 +1,6 @@
 extension SeriesSite {
   package func databases(withTable name: String) -> [String] {
-    // This only adds a hint to another error. Statements on the databases report why these cannot be opened.
+    // Statements on the databases report why these cannot be opened.
     let names = try? withLock(on: .none, reads: false) { listedDatabases.map(\.name) }
     return names?.filter { hasTable(name.lowercased(), in: $0) } ?? []
   }

@@ -87,6 +87,11 @@ extension SessionContext {
     names.isDatabaseInUse = timeSeriesDatabase != nil || prefersTimeSeries
     names.isDatabase = { session.timeSeries?.hasDatabase($0) == true }
     names.isVariable = { session.globals.isDefined($0) || session.shared.value($0) != nil }
+    names.isTable = { name, database in
+      guard let database else { return session.timeSeries?.hasTable(name, in: session) == true }
+      return session.timeSeries?.databases(withTable: name).contains(database) == true
+    }
+    names.isJoinFunction = { JoinMethod(rawValue: $0) != nil }
     return names
   }
 

@@ -51,6 +51,7 @@ struct Lexer {
     }
     sql?.endStatement()
     for index in sql?.timeSeriesMinuses ?? [] { tokens[index].flags.insert(.timeSeriesMinus) }
+    for index in sql?.subtractingMinuses(tokens, bytes) ?? [] { tokens[index].flags.insert(.subtractsConstant) }
     append(.endOfText, from: bytes.count)
   }
 

@@ -21,8 +21,8 @@ struct SQLTracker {
   private var names: TimeSeriesNames
   private var variables: Set<String> = []
   private var parameters = ParameterScopes()
-  /// Whether the first table of the current statement is a parameter, so that `abs -x` is a call.
-  private var isOnParameter = false
+  /// Whether the first table of the current statement is a parameter or a call, so that `abs -x` is a call.
+  private var isOnScriptTable = false
   private var databases: Set<String> = []
   private var bracketDepth = 0
   /// The bracket depth at which the current SQL statement began.
@@ -34,6 +34,10 @@ struct SQLTracker {
   private var minuses: [Int] = []
   /// The indices of the minus tokens of all time-series statements that have ended.
   private(set) var timeSeriesMinuses: [Int] = []
+  private var sources = StatementSources()
+  /// Whether the current statement has a minus behind a constant and a blank: `2 -1`.
+  private var hasMinusAfterConstant = false
+  private var subtractions = ConstantSubtractions()
 
   init(_ names: TimeSeriesNames) { self.names = names }
 
@@ -48,10 +52,14 @@ struct SQLTracker {
     }
     if kind != nil, let previous, ends(at: token, after: previous, text) { endStatement() }
     parameters.note(tokens, depth: bracketDepth, isInSQL: kind != nil, text)
+    if kind == .query, previous != nil { noteInQuery(tokens, nextByte: nextByte, text) }
     switch token.kind {
     case .leftParenthesis, .leftBracket, .leftBrace: bracketDepth += 1
     case .rightParenthesis, .rightBracket, .rightBrace: bracketDepth -= 1
-    case .subtract: if kind != nil { minuses.append(tokens.count - 1) }
+    case .subtract:
+      guard kind != nil, let previous else { return }
+      minuses.append(tokens.count - 1)
+      if token.hasBlankBefore, Self.constantKinds.contains(previous.kind) { hasMinusAfterConstant = true }
     case .assign:
       guard let previous, previous.kind == .identifier else { return }
       let before = tokens.dropLast(2).last
@@ -64,24 +72,58 @@ struct SQLTracker {
       if kind == nil { begin(at: token, after: previous) }
       guard let previous, previous.keyword != .none else { return }
       if kind != nil {
+        noteSource(token, after: previous.keyword, nextByte: nextByte, text)
         noteWord(token, text(token), after: previous.keyword, isQualifier: nextByte == UInt8(ascii: "."))
       } else if previous.keyword == .update, !token.hasNewlineBefore, token.kind != .doubleQuoted {
         beginUpdate(of: text(token), isQualifier: nextByte == UInt8(ascii: "."))
       } else if previous.keyword == .use, !token.hasNewlineBefore, isDatabase(text(token)) {
         names.isDatabaseInUse = true
+        subtractions.database = text(token).lowercased()
       }
     default: return
     }
   }
 
   mutating func endStatement() {
-    if isTimeSeries && !isOnParameter || joinsTimeSeries { timeSeriesMinuses += minuses }
+    if isTimeSeries && !isOnScriptTable || joinsTimeSeries {
+      timeSeriesMinuses += minuses
+      if hasMinusAfterConstant, kind != .definition { subtractions.add(minuses, sources) }
+    }
+    sources = StatementSources()
+    hasMinusAfterConstant = false
     minuses.removeAll(keepingCapacity: true)
     kind = nil
     isTimeSeries = false
     isUpdate = false
-    isOnParameter = false
+    isOnScriptTable = false
     joinsTimeSeries = false
+  }
+
+  /// The indices of the minus tokens before which a constant makes no vector. Call it at the end of the text.
+  func subtractingMinuses(_ tokens: [Token], _ bytes: UnsafeBufferPointer<UInt8>) -> [Int] {
+    subtractions.minuses(tokens, bytes, names, isDatabase: isDatabase)
+  }
+
+  /// Notes the sources of a query, also those behind a comma, and the child table of `insert into child using`.
+  private mutating func noteInQuery(_ tokens: [Token], nextByte: UInt8, _ text: (Token) -> String) {
+    let (token, previous, count) = (tokens[tokens.count - 1], tokens[tokens.count - 2], sources.names.count)
+    let isQualifier = nextByte == UInt8(ascii: ".")
+    sources.note(token, after: previous, depth: bracketDepth, isQualifier: isQualifier, text)
+    if previous.kind == .comma, sources.names.count > count, nextByte != UInt8(ascii: "(") {
+      noteLaterSource(text(token), isQualifier: isQualifier)
+    } else if token.keyword == .using, tokens.dropLast(2).last?.keyword == .into {
+      subtractions.noteCreated(text(previous))
+    }
+  }
+
+  /// Notes a new time-series table, and a first source that is a call. A join may still be one of time-series tables.
+  private mutating func noteSource(_ token: Token, after keyword: Keyword, nextByte: UInt8, _ text: (Token) -> String) {
+    if kind == .definition, isTimeSeries, [.table, .stable, .exists].contains(keyword) {
+      subtractions.noteCreated(text(token))
+    } else if kind == .query, keyword == .from, nextByte == UInt8(ascii: "("), !hasTable, bracketDepth == statementDepth
+    {
+      isOnScriptTable = !names.isJoinFunction(text(token))
+    }
   }
 
   private mutating func noteLaterSource(_ name: String, isQualifier: Bool) {
@@ -115,13 +157,14 @@ struct SQLTracker {
     kind = .query
     statementDepth = bracketDepth
     isUpdate = true
-    isOnParameter = !isQualifier && parameters.contains(name)
+    sources.add(name, isQualifier: isQualifier)
+    isOnScriptTable = !isQualifier && parameters.contains(name)
     (isTimeSeries, hasTable) = (true, true)
   }
 
   /// The first table of a statement decides its dialect.
   private mutating func noteWord(_ token: Token, _ name: String, after keyword: Keyword, isQualifier: Bool) {
-    if hasTable, !isTimeSeries || isOnParameter, keyword == .join || keyword == .from {
+    if hasTable, !isTimeSeries || isOnScriptTable, keyword == .join || keyword == .from {
       noteLaterSource(name, isQualifier: isQualifier)
     }
     guard kind != .storedDefinition, !hasTable, token.keyword != .if, token.keyword != .select else { return }
@@ -136,7 +179,7 @@ struct SQLTracker {
     } else if kind == .definition, keyword != .table {
       databases.insert(name.lowercased())
     } else if kind == .query {
-      isOnParameter = parameters.contains(name)
+      isOnScriptTable = isOnScriptTable || parameters.contains(name)
     }
   }
 
@@ -161,6 +204,8 @@ struct SQLTracker {
     token.kind == .comma || token.kind == .assign || BinaryOperator(token.kind) != nil
       || openWords.contains(token.keyword)
   }
+
+  private static let constantKinds: [TokenKind] = [.number, .duration, .temporal, .singleQuoted, .doubleQuoted]
 
   private static let openWords: Set<Keyword> = [
     .select, .exec, .distinct, .from, .where, .by, .having, .as, .into, .values, .on, .join, .and, .or, .not, .with,

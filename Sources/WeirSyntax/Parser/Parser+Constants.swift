@@ -24,11 +24,22 @@ extension Parser {
   /// grammar: constants
   mutating func parseConstants() throws(SyntaxError) -> Expression {
     let start = current.start
+    let before = index > 0 ? tokens[index - 1] : nil
     let first = try parseConstant()
-    guard continuesConstants() else { return Expression(.constant(first), span: span(from: start)) }
+    let single = Expression(.constant(first), span: span(from: start))
+    let isSubtracted = mode.isQuery && before?.flags.contains(.subtractsConstant) == true && current.kind == .subtract
+    guard continuesConstants(), !isSubtracted else { return single }
+    let second = index
     var all = [first]
-    while continuesConstants() { all.append(try parseConstant()) }
-    return Expression(.constants(all), span: span(from: start))
+    // In a time-series statement `2 -1` subtracts, while `2 -1 3`, `[2 -1]` and `in 2 -1` are vectors.
+    var subtracts = mode.isQuery && before?.keyword != .in && before?.kind != .leftBracket
+    while continuesConstants() {
+      subtracts = subtracts && current.flags.contains(.subtractsConstant)
+      all.append(try parseConstant())
+    }
+    guard subtracts else { return Expression(.constants(all), span: span(from: start)) }
+    index = second
+    return single
   }
 
   /// A constant goes on the row behind a blank; texts also without.

@@ -39,6 +39,10 @@ package struct TimeSeriesNames: Sendable {
   package var isDatabase: @Sendable (String) -> Bool = { _ in false }
   /// A variable or shared table hides a time-series table of its name.
   package var isVariable: @Sendable (String) -> Bool = { _ in false }
+  /// Whether a database has a table or view of a name. Nil stands for the database in use.
+  package var isTable: @Sendable (String, _ database: String?) -> Bool = { _, _ in false }
+  /// `lj` and the like.
+  package var isJoinFunction: @Sendable (String) -> Bool = { _ in false }
 
   package init() {}
 }
