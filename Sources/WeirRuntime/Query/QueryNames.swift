@@ -21,6 +21,8 @@ package struct NameCollector {
   private(set) var hasEmbeddedFunction = false
   /// The names that stand in the place of a function.
   private(set) var calledNames: Set<String> = []
+  /// The functions of calls such as `abs -x`, except those in queries.
+  private(set) var calledWithMinus: [Expression] = []
 
   package init() {}
 
@@ -50,6 +52,7 @@ package struct NameCollector {
       visit(callee: function)
       visitAll([left, right])
     case .prefix(let function, let operand):
+      if case .name(let name) = function.kind, name.isCalledWithMinus { calledWithMinus.append(function) }
       visit(callee: function)
       visit(operand)
     case .call(let target, let arguments), .partial(let target, let arguments):
@@ -84,7 +87,9 @@ package struct NameCollector {
     case .metacode(let content): visit(content)
     case .select(let query), .exists(let query), .quantified(_, let query):
       hasSubquery = true
+      let own = calledWithMinus
       visit(query)
+      calledWithMinus = own
     case .columnRange: hasColumnRange = true
     case .embedded: if expression.embeddedFunction != nil { hasEmbeddedFunction = true }
     case .constant, .constants, .macroColumn, .defaultValue, .operatorFunction, .star: return

@@ -69,7 +69,7 @@ final class QueryPlan {
   /// - Parameters:
   ///   - isPartitioned: the source is read by partition.
   ///   - meanings: of the words, for a plan that is kept.
-  /// - Throws: `.syntax` for clauses that exclude each other.
+  /// - Throws: `.syntax` for clauses that exclude each other, and for a column that is read as a function.
   init(
     _ statement: SelectStatement, for source: SourceRows, _ scope: Scope, isPartitioned: Bool = false,
     meanings: NameMeanings? = nil
@@ -89,6 +89,7 @@ final class QueryPlan {
     self.isPartitioned = isPartitioned
     self.meanings = meanings
     grouping = try QueryPlan.grouping(statement)
+    try columns.refuseMinuses(in: statement)
   }
 
   /// The same for a part of the clauses.

@@ -26,6 +26,7 @@ struct MetacodeNames {
       }
       return Expression(.call(callee, resolved), span: expression.span)
     case .prefix(let callee, let operand) where isFunction(callee):
+      try columns.refuseMinus(after: callee)
       return Expression(.prefix(function: callee, try resolved(operand, variables)), span: expression.span)
     case .infix(let left, let callee, let right) where isFunction(callee):
       return Expression(

@@ -24,7 +24,9 @@ extension RowProgramBuilder {
       if let value = try valueOfObject(target, method, arguments, names, at: expression.span) { return value }
       return try replacement(
         Expression(.name(method), span: expression.span), [Argument(value: target)] + arguments, expression, names)
-    case .prefix(let callee, let operand): return try replacement(callee, [Argument(value: operand)], expression, names)
+    case .prefix(let callee, let operand):
+      if names.locals == nil { try binder().columns.refuseMinus(after: callee) }
+      return try replacement(callee, [Argument(value: operand)], expression, names)
     case .infix(let left, let callee, let right):
       return try replacement(callee, [Argument(value: left), Argument(value: right)], expression, names)
     case .vector(let elements):

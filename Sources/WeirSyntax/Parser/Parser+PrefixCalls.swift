@@ -100,6 +100,11 @@ extension Parser {
     if case .name(let name) = function.kind, name.text == "lambda", isUnknown(name.text) {
       throw SyntaxError("there is no `lambda` here", at: function.span, hint: "write `x -> …`")
     }
+    var function = function
+    if isAt(.subtract), case .name(var name) = function.kind, !name.isFunction {
+      name.isCalledWithMinus = true
+      function = Expression(.name(name), span: function.span)
+    }
     let operand = try isPrint(function) ? parseExpression() : parseNested(.or)
     return Expression(.prefix(function: function, operand), span: function.span.through(operand.span))
   }

@@ -7,6 +7,8 @@ package struct Name: Sendable, Hashable {
   package var isRoot: Bool
   /// `&f`: the function, also when a variable or column has its name.
   package var isFunction: Bool
+  /// `f -x`: a call that may be meant as a subtraction.
+  package var isCalledWithMinus = false
 
   package init(_ text: String, modulePath: [String] = [], isRoot: Bool = false, isFunction: Bool = false) {
     self.text = text

@@ -38,6 +38,7 @@ struct MetricExpander {
           Expression(.name(method), span: part.span), [Argument(value: target)] + arguments, part, expand,
           inside: functions)
       case .prefix(let callee, let operand):
+        if locals == nil { try columns.refuseMinus(after: callee) }
         return try call(callee, [Argument(value: operand)], part, expand, inside: functions)
       case .infix(let left, let callee, let right):
         return try call(callee, [Argument(value: left), Argument(value: right)], part, expand, inside: functions)
