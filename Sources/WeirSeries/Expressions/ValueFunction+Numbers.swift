@@ -6,7 +6,8 @@ extension ValueFunction {
   static let numbers: [String: ValueFunction] = [
     "acos": real { acos($0) }, "asin": real { asin($0) }, "atan": real { atan($0) }, "cos": real { cos($0) },
     "sin": real { sin($0) }, "tan": real { tan($0) }, "sqrt": real { $0.squareRoot() }, "exp": real { exp($0) },
-    "ln": real { log($0) }, "degrees": real { $0 * 180 / .pi }, "radians": real { $0 * .pi / 180 },
+    "ln": ValueFunction(1...1, taking: [.double]) { operands, _ in naturalLogarithm(operands[0]) },
+    "degrees": real { $0 * 180 / .pi }, "radians": real { $0 * .pi / 180 },
     "log": logarithm, "pow": reals(2...2) { pow($0.real(0), $0.real(1)) },
     "mod": reals(2...2) { remainder($0.real(0), by: $0.real(1)) },
     "pi": ValueFunction(0...0) { _, _ in .constant(.real(.pi), .double) },
@@ -25,11 +26,17 @@ extension ValueFunction {
   }
 
   private static let logarithm = ValueFunction(1...2, taking: [.double]) { operands, _ in
-    guard operands.count == 2 else { return operands[0].mappedReals { log($0) } }
+    guard operands.count == 2 else { return naturalLogarithm(operands[0]) }
     guard let base = operands[1].known?.number else {
-      return .reals(operands, .double) { log($0.real(0)) / log($0.real(1)) }
+      return .reals(operands, .double) { weir_natural_log_of($0.real(0)) / weir_natural_log_of($0.real(1)) }
     }
-    return .reals([operands[0]], .double) { [divisor = log(base)] in log($0.real(0)) / divisor }
+    let divisor = weir_natural_log_of(base)
+    return .reals([operands[0]], .double) { weir_natural_log_of($0.real(0)) / divisor }
+  }
+
+  /// The kernel of the script's `log`, whose last digit can differ from that of the C library.
+  private static func naturalLogarithm(_ operand: VectorExpression) -> VectorExpression {
+    operand.mapped(to: operand.type) { try ElementMath.map(.vector($0), "log", by: .naturalLogarithm).elements }
   }
 
   /// The remainder with the sign of the dividend. Integers divide much faster than `fmod` does.
