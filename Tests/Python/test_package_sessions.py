@@ -341,6 +341,29 @@ def test_fork(tmp_path):
     assert run_python(program) == "True\nTrue\n2 [500000, 500000, 500000]\n0 2\n"
 
 
+@pytest.mark.parametrize("on_thread", [False, True])
+def test_a_forked_worker_delivers_its_rows_without_close(tmp_path, on_thread):
+    program = f"""
+        import multiprocessing, threading
+        def insert():
+            if {on_thread}:
+                threading.main_thread().join()
+            s.run("insert into feed values (1 2 3)")
+        def work():
+            global s
+            s = weir.connect({str(tmp_path)!r})
+            s.run('''share streamTable(1:0, [`id], [INT]) as feed
+                stored = database("dfs://d", VALUE, 1..3).createPartitionedTable(feed, `f, `id)
+                subscribeTable(tableName=`feed, handler=stored, msgAsTable=true, batchSize=1000, throttle=60)''')
+            threading.Thread(target=insert).start() if {on_thread} else insert()
+        worker = multiprocessing.get_context("fork").Process(target=work)
+        worker.start()
+        worker.join()
+        print(weir.connect({str(tmp_path)!r}).run('exec count(*) from loadTable("dfs://d", `f)'))
+    """
+    assert run_python(program) == "3\n"
+
+
 def test_the_interpreter_ends_while_everything_runs():
     program = f"""
         import threading

@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from ctypes import byref, c_char_p
 from typing import Any, cast
 
-from . import _callbacks, _homes, _native, _subscription
+from . import _callbacks, _homes, _native, _subscription, _workers
 from ._callbacks import Functions, SessionHandle
 from ._errors import Error, Interrupted, refusal
 from ._native import Handle, Task, c_string, check, lib, pointers
@@ -62,6 +62,7 @@ class Session:
         workspace.functions.add(self._functions)
         workspace.open_sessions.add(id(self))
         _open_sessions.add(self)
+        _workers.at_end(_close_all)
 
     def run(self, script: str, *arguments: object, timeout: float | None = None) -> Any:
         """Runs a script, and gives the value of its last statement, or None.
