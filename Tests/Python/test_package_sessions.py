@@ -364,6 +364,16 @@ def test_a_forked_worker_delivers_its_rows_without_close(tmp_path, on_thread):
     assert run_python(program) == "3\n"
 
 
+def test_hundreds_of_names_and_sessions_keep_their_values():
+    with weir.connect() as first:
+        for index in range(300):
+            first[f"part{index}"] = index
+            with first.session() as other:
+                other.upload({f"name{number}": number for number in range(index)} | {"own": index})
+                assert other.run("own") == first.run(f"part{index}") == index
+        assert first.run("part0 + part64 + part128") == 192
+
+
 def test_the_interpreter_ends_while_everything_runs():
     program = f"""
         import threading
