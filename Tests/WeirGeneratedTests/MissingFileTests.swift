@@ -13,9 +13,9 @@ import WeirHost
       let disk = try MemoryDisk.holding(files.filter { $0.key != path })
       let model = try Self.use(disk, kind, rows, additions, without: path)
       let left = try disk.files()
-      // Writes that flush or merge replace files. The comparison of the rows below covers those.
-      let mayMerge = (kind == .flushingSeries || kind == .dfs) && model != rows
-      for (other, old) in files where other != path && !mayMerge && Self.holdsRows(other) {
+      // Writes that flush, or merge their partition, replace files. The comparison of the rows below covers those.
+      let mayMerge = { (file: String) in model != rows && (kind == .flushingSeries || file.contains("/20_1000/")) }
+      for (other, old) in files where other != path && !mayMerge(other) && Self.holdsRows(other) {
         let used = old.prefix((old.lastIndex { $0 != 0 } ?? -1) + 1)
         let isReplaced = other.hasSuffix(".rows") && left.keys.contains { $0.hasSuffix(".rows") && files[$0] == nil }
         #expect(isReplaced || left[other]?.starts(with: used) == true, "without \(path), \(other) is lost")

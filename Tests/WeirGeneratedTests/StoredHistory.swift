@@ -35,7 +35,7 @@ struct StoredHistory {
       [insert(into: ["t", "old", "c0", "c1"]), Step(script: "flush database d"), insert(into: ["t", "old", "c0"])]
     case .wide: (0..<40).map { put([$0 % 20]) }
     case .search: (0..<8).map { put([$0 * 3]) }
-    case .dfs, .mvcc: [put([1, 5, 12, 18, 25]), put([7, 14])]
+    case .dfs, .olap, .mvcc: [put([1, 5, 12, 18, 25]), put([7, 14])]
     }
   }
 
@@ -54,6 +54,7 @@ struct StoredHistory {
       steps.append(Step(script: "setChangelogHours(t, 0)"))
     case .search: steps = [put([random.below(24)]), put([3]), delete([0, 3, 6, 9]), Step(script: "sleep(1500)")]
     case .dfs: steps = [put(keys()), put(keys()), delete([1, 12, random.below(30)]), update([5, 18])]
+    case .olap: steps = [put([2, 13, 23]), delete([1, 12, random.below(30)]), update([5, 18])]
     case .mvcc: steps = [put([2, 3]), delete([1, 12, random.below(30)]), update([5, 18])]
     }
     for index in steps.indices { steps.swapAt(index, index + random.below(steps.count - index)) }

@@ -2,8 +2,8 @@ import WeirHost
 
 /// A kind of stored table, with statements that change it and a model of what they do.
 enum StoredKind: CaseIterable, Sendable {
-  /// `flushingSeries` has a short journal that is synced by each statement.
-  case series, flushingSeries, wide, search, dfs, mvcc
+  /// `flushingSeries` has a short journal that is synced by each statement. `dfs` has the engine TSDB.
+  case series, flushingSeries, wide, search, dfs, olap, mvcc
 
   /// The model: a value for each "table key". Time-series tables also have an entry "table" with the value 0.
   typealias Rows = [String: Int]
@@ -25,7 +25,7 @@ enum StoredKind: CaseIterable, Sendable {
     case .series, .flushingSeries: "use d"
     case .wide: "t = loadWideTable(`inst, `t)"
     case .search: "hape('restart havenask', '/ha3_install/hape_conf/default')"
-    case .dfs: "t = loadTable('dfs://d', `t)"
+    case .dfs, .olap: "t = loadTable('dfs://d', `t)"
     case .mvcc: "t = loadMvccTable('/home/mvcc', `t)"
     }
   }
@@ -48,6 +48,11 @@ enum StoredKind: CaseIterable, Sendable {
         "db = database('dfs://d', RANGE, 0 10 20 1000, engine=`TSDB)",
         "t = db.createPartitionedTable(table(1:0, `k`v`s, [INT, INT, SYMBOL]), `t, `k, sortColumns=`k, "
           + "keepDuplicates=LAST)",
+      ]
+    case .olap:
+      return [
+        "db = database('dfs://d', RANGE, 0 10 20 1000)",
+        "t = db.createPartitionedTable(table(1:0, `k`v`s, [INT, INT, SYMBOL]), `t, `k)",
       ]
     case .mvcc: return ["t = mvccTable(1:0, `k`v`s, [INT, INT, SYMBOL], '/home/mvcc', `t)"]
     }
@@ -80,7 +85,7 @@ enum StoredKind: CaseIterable, Sendable {
     case .search:
       try life.run("answer = searchSql('select id, hits, createtime from t')")
       try add("t", "select id as k, hits as v, `v + string(createtime) as s from answer")
-    case .dfs, .mvcc: try add("t", "select k, v, s from t")
+    case .dfs, .olap, .mvcc: try add("t", "select k, v, s from t")
     }
     return rows
   }
