@@ -12,7 +12,8 @@ extension QueryColumns {
       hint: "write `\(name.text) - x` to subtract, or `\(name.text)(-x)` to call")
   }
 
-  /// Checks the clauses of a query. `having` and `order by` also see the aliases of its items.
+  /// Checks the clauses of a query with their subqueries, which see its columns. `having` and `order by` also see the
+  /// aliases of its items.
   func refuseMinuses(in query: SelectStatement) throws {
     let keys = query.grouping.flatMap { $0.keys.map(\.expression) + $0.sort.map(\.expression) }
     try refuseMinuses(in: query.items.map(\.expression) + query.conditions + keys, aliases: [])

@@ -21,7 +21,7 @@ package struct NameCollector {
   private(set) var hasEmbeddedFunction = false
   /// The names that stand in the place of a function.
   private(set) var calledNames: Set<String> = []
-  /// The functions of calls such as `abs -x`, except those in queries.
+  /// The functions of calls such as `abs -x`.
   private(set) var calledWithMinus: [Expression] = []
 
   package init() {}
@@ -87,9 +87,7 @@ package struct NameCollector {
     case .metacode(let content): visit(content)
     case .select(let query), .exists(let query), .quantified(_, let query):
       hasSubquery = true
-      let own = calledWithMinus
       visit(query)
-      calledWithMinus = own
     case .columnRange: hasColumnRange = true
     case .embedded: if expression.embeddedFunction != nil { hasEmbeddedFunction = true }
     case .constant, .constants, .macroColumn, .defaultValue, .operatorFunction, .star: return
