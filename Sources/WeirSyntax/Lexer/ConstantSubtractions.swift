@@ -34,14 +34,22 @@ struct ConstantSubtractions {
   /// The names and strings outside of time-series statements, in small letters. Any of them may become a variable.
   private static func wordsOfScript(_ tokens: [Token], _ bytes: UnsafeBufferPointer<UInt8>) -> Set<String> {
     var words: Set<String> = []
-    var previous = Keyword.none
-    for token in tokens {
-      defer { previous = token.keyword }
-      guard !token.flags.contains(.timeSeries), !beforeTables.contains(previous) else { continue }
+    for (index, token) in tokens.enumerated() {
+      guard !token.flags.contains(.timeSeries), !namesTable(tokens, at: index) else { continue }
       let text = bytes[Int(token.start)..<Int(token.end)].filter { !"`'\"".utf8.contains($0) }
       words.insert(String(decoding: text, as: UTF8.self).lowercased())
     }
     return words
+  }
+
+  /// Whether the words around a token show that it names a table or database which it does not bind.
+  private static func namesTable(_ tokens: [Token], at index: Int) -> Bool {
+    let previous = index > 0 ? tokens[index - 1].keyword : .none
+    if beforeTables.contains(previous) { return true }
+    if previous == .desc || previous == .show, !tokens[index].hasNewlineBefore { return true }
+    let rest = tokens[(index + 1)...]
+    let next = rest.dropFirst(rest.first?.kind == .dot ? 2 : 0).first
+    return (next?.keyword == .values || next?.keyword == .using) && next?.flags.contains(.timeSeries) == true
   }
 
   private static let beforeTables: Set<Keyword> = [.use, .database, .exists, .table, .from, .join, .describe]

@@ -28,6 +28,11 @@ struct SQLTracker {
   /// The bracket depth at which the current SQL statement began.
   private var statementDepth = 0
   private var hasTable = false
+  /// Whether an `insert` or `create` may go on. Otherwise `u using` belongs to a join, and `in values` to a call.
+  private var takesFurtherTables = false
+  /// Whether the current statement began at such a word. Its comments and quotes are those of a time-series statement,
+  /// but a minus has its meaning in a script, up to a subquery.
+  private var isScriptLike = false
   /// Whether a later source of the current statement is a table of a time-series database.
   private var joinsTimeSeries = false
   /// The indices of the minus tokens of the current statement.
@@ -51,6 +56,7 @@ struct SQLTracker {
       return String(decoding: bytes[Int(token.start) + quotes..<Int(token.end) - quotes], as: UTF8.self)
     }
     if kind != nil, let previous, ends(at: token, after: previous, text) { endStatement() }
+    noteListOfTables(token)
     parameters.note(tokens, depth: bracketDepth, isInSQL: kind != nil, text)
     if kind == .query, previous != nil { noteInQuery(tokens, nextByte: nextByte, text) }
     switch token.kind {
@@ -69,7 +75,10 @@ struct SQLTracker {
       }
       if kind == nil, before?.kind != .comma, before?.kind != .leftParenthesis { variables.insert(text(previous)) }
     case .identifier, .closedWord, .doubleQuoted:
-      if kind == nil { begin(at: token, after: previous) }
+      if kind == nil {
+        begin(at: token, after: previous)
+        if kind != nil, token.keyword == .values || token.keyword == .using { noteFurtherTable(tokens, text) }
+      }
       guard let previous, previous.keyword != .none else { return }
       if kind != nil {
         noteSource(token, after: previous.keyword, nextByte: nextByte, text)
@@ -85,9 +94,12 @@ struct SQLTracker {
   }
 
   mutating func endStatement() {
-    if isTimeSeries && !isOnScriptTable || joinsTimeSeries {
+    if !isScriptLike, isTimeSeries && !isOnScriptTable || joinsTimeSeries {
       timeSeriesMinuses += minuses
-      if hasMinusAfterConstant, kind != .definition { subtractions.add(minuses, sources) }
+      // A query without a source may have one on its next line. Streams and views know only time-series tables.
+      if hasMinusAfterConstant, kind == .storedDefinition || kind == .query && !sources.names.isEmpty {
+        subtractions.add(minuses, sources)
+      }
     }
     sources = StatementSources()
     hasMinusAfterConstant = false
@@ -96,6 +108,7 @@ struct SQLTracker {
     isTimeSeries = false
     isUpdate = false
     isOnScriptTable = false
+    isScriptLike = false
     joinsTimeSeries = false
   }
 
@@ -108,17 +121,39 @@ struct SQLTracker {
   private mutating func noteInQuery(_ tokens: [Token], nextByte: UInt8, _ text: (Token) -> String) {
     let (token, previous, count) = (tokens[tokens.count - 1], tokens[tokens.count - 2], sources.names.count)
     let isQualifier = nextByte == UInt8(ascii: ".")
+    if isScriptLike, token.keyword == .select || token.keyword == .exec {
+      (isScriptLike, minuses, sources.hasOther) = (false, [], true)
+    }
     sources.note(token, after: previous, depth: bracketDepth, isQualifier: isQualifier, text)
     if previous.kind == .comma, sources.names.count > count, nextByte != UInt8(ascii: "(") {
       noteLaterSource(text(token), isQualifier: isQualifier)
     } else if token.keyword == .using, tokens.dropLast(2).last?.keyword == .into {
       subtractions.noteCreated(text(previous))
+    } else if previous.keyword == .using, count == 0 {
+      sources.add(text(token), isQualifier: isQualifier)
+    }
+  }
+
+  /// Notes the name before `values` as a source, and the one before `using` as a new table.
+  private mutating func noteFurtherTable(_ tokens: [Token], _ text: (Token) -> String) {
+    guard !isScriptLike else { return }
+    let name = tokens[tokens.count - 2]
+    guard tokens.last?.keyword == .values else { return subtractions.noteCreated(text(name)) }
+    let database = tokens.dropLast(2).last?.kind == .dot ? tokens.dropLast(3).last : nil
+    sources.add(text(database ?? name), isQualifier: database != nil)
+  }
+
+  private mutating func noteListOfTables(_ token: Token) {
+    if token.keyword == .into || token.keyword == .create {
+      takesFurtherTables = true
+    } else if kind == nil, takesFurtherTables {
+      takesFurtherTables = !Self.kindsOfScript.contains(token.kind) && !Self.wordsOfScript.contains(token.keyword)
     }
   }
 
   /// Notes a new time-series table, and a first source that is a call. A join may still be one of time-series tables.
   private mutating func noteSource(_ token: Token, after keyword: Keyword, nextByte: UInt8, _ text: (Token) -> String) {
-    if kind == .definition, isTimeSeries, [.table, .stable, .exists].contains(keyword) {
+    if kind != .query, isTimeSeries, [.table, .stable, .view, .exists].contains(keyword) {
       subtractions.noteCreated(text(token))
     } else if kind == .query, keyword == .from, nextByte == UInt8(ascii: "("), !hasTable, bracketDepth == statementDepth
     {
@@ -142,6 +177,7 @@ struct SQLTracker {
     // A further table of an `insert`, on a line of its own.
     case (_, .values) where previous?.kind == .identifier && !token.hasNewlineBefore && names.isDatabaseInUse,
       (_, .using) where previous?.kind == .identifier && !token.hasNewlineBefore:
+      isScriptLike = !takesFurtherTables
       kind = .query
     default: return
     }
@@ -206,6 +242,10 @@ struct SQLTracker {
   }
 
   private static let constantKinds: [TokenKind] = [.number, .duration, .temporal, .singleQuoted, .doubleQuoted]
+
+  /// What cannot stand between the tables of an `insert` or `create`.
+  private static let kindsOfScript: [TokenKind] = [.semicolon, .assign, .leftBrace, .rightBrace]
+  private static let wordsOfScript: [Keyword] = [.update, .delete, .return, .assert, .in]
 
   private static let openWords: Set<Keyword> = [
     .select, .exec, .distinct, .from, .where, .by, .having, .as, .into, .values, .on, .join, .and, .or, .not, .with,
