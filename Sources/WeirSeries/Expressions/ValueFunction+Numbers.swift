@@ -28,20 +28,14 @@ extension ValueFunction {
   private static let logarithm = ValueFunction(1...2, taking: [.double]) { operands, _ in
     guard operands.count == 2 else { return naturalLogarithm(operands[0]) }
     guard let base = operands[1].known?.number else {
-      return .reals(operands, .double) { ln($0.real(0)) / ln($0.real(1)) }
+      return .reals(operands, .double) { log($0.real(0)) / log($0.real(1)) }
     }
-    let divisor = ln(base)
-    return .reals([operands[0]], .double) { ln($0.real(0)) / divisor }
+    return .reals([operands[0]], .double) { [divisor = log(base)] in log($0.real(0)) / divisor }
   }
 
   /// The kernel of the script's `log`, whose last digit can differ from that of the C library.
   private static func naturalLogarithm(_ operand: VectorExpression) -> VectorExpression {
     operand.mapped(to: operand.type) { try ElementMath.map(.vector($0), "log", by: .naturalLogarithm).elements }
-  }
-
-  /// The same for one number. Where the kernel gives null, which is a finite number, this gives NaN or an infinity.
-  private static func ln(_ value: Double) -> Double {
-    value > 0 && value.isFinite ? weir_natural_log_of(value) : log(value)
   }
 
   /// The remainder with the sign of the dividend. Integers divide much faster than `fmod` does.
