@@ -5,22 +5,24 @@ extension QueryColumns {
   /// - Throws: `.syntax` where the function of a call such as `size -1` is also a column.
   func refuseMinus(after callee: Expression, aliases: [String] = []) throws {
     guard case .name(let name) = callee.kind, name.isCalledWithMinus,
-      index(of: callee) != nil || aliases.contains(name.text)
+      index(of: callee) != nil || aliases.contains(where: { $0.lowercased() == name.text.lowercased() })
     else { return }
     throw ScriptError(
       .syntax, "`\(name.text)` is a column and a function, so the minus behind it has two meanings", at: callee.span,
       hint: "write `\(name.text) - x` to subtract, or `\(name.text)(-x)` to call")
   }
 
-  /// Checks the clauses of a query with their subqueries, which see its columns. `having` and `order by` also see the
-  /// aliases of its items.
+  /// Checks the clauses of a query with their subqueries, which see its columns. Items also see the aliases of the
+  /// keys; `having` and `order by` see those of the items too.
   func refuseMinuses(in query: SelectStatement) throws {
     let keys = query.grouping.flatMap { $0.keys.map(\.expression) + $0.sort.map(\.expression) }
-    try refuseMinuses(in: query.items.map(\.expression) + query.conditions + keys, aliases: [])
-    try refuseMinuses(in: query.order.map(\.expression) + [query.having], aliases: results)
+    let keyNames = query.grouping.filter { $0.kind == .group }.flatMap(\.keys).flatMap { $0.aliases.map(\.text) }
+    try refuseMinuses(in: query.conditions + keys)
+    try refuseMinuses(in: query.items.map(\.expression), aliases: keyNames)
+    try refuseMinuses(in: query.order.map(\.expression) + [query.having], aliases: results + keyNames)
   }
 
-  private func refuseMinuses(in expressions: [Expression?], aliases: [String]) throws {
+  func refuseMinuses(in expressions: [Expression?], aliases: [String] = []) throws {
     var words = NameCollector()
     for expression in expressions { words.visit(expression) }
     for callee in words.calledWithMinus { try refuseMinus(after: callee, aliases: aliases) }

@@ -108,7 +108,12 @@ package struct NameCollector {
   private mutating func visitArguments(_ arguments: [Argument]) { arguments.forEach { visit($0.value) } }
 
   private mutating func visit(_ definition: FunctionDefinition) {
-    if case .expression(let body) = definition.body { visit(body) } else { hasFunctionBody = true }
+    if case .expression(let body) = definition.body { return visit(body) }
+    hasFunctionBody = true
+    guard case .block(let statements) = definition.body else { return }
+    var inner = NameCollector()
+    inner.visitAll(statements)
+    calledWithMinus += inner.calledWithMinus
   }
 
   mutating func visit(_ query: SelectStatement) {

@@ -29,7 +29,9 @@ struct WindowJoinExecution {
     let arranged = query.rows.arranged(windows.rows)
     var result = join.left
     result.name = nil
-    for item in try query.expand(try items()) {
+    let items = try items()
+    try query.plan.columns.refuseMinuses(in: items.map(\.expression))
+    for item in try query.expand(items) {
       result.append(item.names[0], try values(item, query, arranged, windows))
     }
     return result
