@@ -30,8 +30,8 @@ struct SQLTracker {
   private var hasTable = false
   /// Whether an `insert` or `create` may go on. Otherwise `u using` belongs to a join, and `in values` to a call.
   private var takesFurtherTables = false
-  /// Whether the current statement began at such a word. Its comments and quotes are those of a time-series statement,
-  /// but a minus has its meaning in a script, up to a subquery.
+  /// Whether the current statement began at the `using` of a join or at a call of `values`. Comments and quotes then
+  /// follow the time-series rules. A minus follows the script's rules, up to the first subquery.
   private var isScriptLike = false
   /// Whether a later source of the current statement is a table of a time-series database.
   private var joinsTimeSeries = false
@@ -122,7 +122,9 @@ struct SQLTracker {
     let (token, previous, count) = (tokens[tokens.count - 1], tokens[tokens.count - 2], sources.names.count)
     let isQualifier = nextByte == UInt8(ascii: ".")
     if isScriptLike, token.keyword == .select || token.keyword == .exec {
-      (isScriptLike, minuses, sources.hasOther) = (false, [], true)
+      isScriptLike = false
+      minuses.removeAll()
+      sources.hasOther = true
     }
     sources.note(token, after: previous, depth: bracketDepth, isQualifier: isQualifier, text)
     if previous.kind == .comma, sources.names.count > count, nextByte != UInt8(ascii: "(") {
@@ -147,7 +149,7 @@ struct SQLTracker {
     if token.keyword == .into || token.keyword == .create {
       takesFurtherTables = true
     } else if kind == nil, takesFurtherTables {
-      takesFurtherTables = !Self.kindsOfScript.contains(token.kind) && !Self.wordsOfScript.contains(token.keyword)
+      takesFurtherTables = !Self.kindsAfterTables.contains(token.kind) && !Self.wordsAfterTables.contains(token.keyword)
     }
   }
 
@@ -243,9 +245,9 @@ struct SQLTracker {
 
   private static let constantKinds: [TokenKind] = [.number, .duration, .temporal, .singleQuoted, .doubleQuoted]
 
-  /// What cannot stand between the tables of an `insert` or `create`.
-  private static let kindsOfScript: [TokenKind] = [.semicolon, .assign, .leftBrace, .rightBrace]
-  private static let wordsOfScript: [Keyword] = [.update, .delete, .return, .assert, .in]
+  /// The tokens and keywords that end the list of tables of an `insert` or `create`.
+  private static let kindsAfterTables: [TokenKind] = [.semicolon, .assign, .leftBrace, .rightBrace]
+  private static let wordsAfterTables: [Keyword] = [.update, .delete, .return, .assert, .in]
 
   private static let openWords: Set<Keyword> = [
     .select, .exec, .distinct, .from, .where, .by, .having, .as, .into, .values, .on, .join, .and, .or, .not, .with,
