@@ -31,7 +31,7 @@ struct SQLTracker {
   /// Whether an `insert` or `create` may go on. Otherwise `u using` belongs to a join, and `in values` to a call.
   private var takesFurtherTables = false
   /// Whether the current statement began at the `using` of a join or at a call of `values`. Comments and quotes then
-  /// follow the time-series rules. A minus follows the script's rules, up to the first subquery.
+  /// follow the time-series rules. A minus follows the script's rules, unless a later source is a time-series table.
   private var isScriptLike = false
   /// Whether a later source of the current statement is a table of a time-series database.
   private var joinsTimeSeries = false
@@ -94,10 +94,10 @@ struct SQLTracker {
   }
 
   mutating func endStatement() {
-    if !isScriptLike, isTimeSeries && !isOnScriptTable || joinsTimeSeries {
+    if isTimeSeries && !isOnScriptTable && !isScriptLike || joinsTimeSeries {
       timeSeriesMinuses += minuses
       // A query without a source may have one on its next line. Streams and views know only time-series tables.
-      if hasMinusAfterConstant, kind == .storedDefinition || kind == .query && !sources.names.isEmpty {
+      if hasMinusAfterConstant, !isScriptLike, kind == .storedDefinition || kind == .query && !sources.names.isEmpty {
         subtractions.add(minuses, sources)
       }
     }
@@ -121,17 +121,14 @@ struct SQLTracker {
   private mutating func noteInQuery(_ tokens: [Token], nextByte: UInt8, _ text: (Token) -> String) {
     let (token, previous, count) = (tokens[tokens.count - 1], tokens[tokens.count - 2], sources.names.count)
     let isQualifier = nextByte == UInt8(ascii: ".")
-    if isScriptLike, token.keyword == .select || token.keyword == .exec {
-      isScriptLike = false
-      minuses.removeAll()
-      sources.hasOther = true
-    }
+    if isScriptLike, count == 0, token.keyword == .select || token.keyword == .exec { minuses.removeAll() }
     sources.note(token, after: previous, depth: bracketDepth, isQualifier: isQualifier, text)
-    if previous.kind == .comma, sources.names.count > count, nextByte != UInt8(ascii: "(") {
+    let isLaterSource = previous.kind == .comma || isScriptLike && previous.keyword == .from
+    if isLaterSource, sources.names.count > count, nextByte != UInt8(ascii: "(") {
       noteLaterSource(text(token), isQualifier: isQualifier)
     } else if token.keyword == .using, tokens.dropLast(2).last?.keyword == .into {
       subtractions.noteCreated(text(previous))
-    } else if previous.keyword == .using, count == 0 {
+    } else if previous.keyword == .using, count == 0, !isScriptLike {
       sources.add(text(token), isQualifier: isQualifier)
     }
   }

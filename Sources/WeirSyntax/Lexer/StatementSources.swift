@@ -2,7 +2,7 @@
 struct StatementSources {
   private(set) var names: [(name: String, isQualifier: Bool)] = []
   /// Whether a source is no name, such as a string or a call of `table`.
-  var hasOther = false
+  private(set) var hasOther = false
   /// Whether the next token, except for parentheses, begins a source.
   private var expectsSource = false
   /// The bracket depths at which a `from` clause is open, so that a comma is followed by a source.
