@@ -75,6 +75,52 @@ def test_runs_the_statement_or_the_selection(console: Console) -> None:
     expect(console.results).to_have_text("5")
 
 
+def place_cursor(console: Console, text: str) -> None:
+    """Fills the editor. One `|` marks the cursor, and two mark a selection."""
+    console.editor.fill(text.replace("|", ""))
+    start = text.index("|")
+    ends = [start, max(start, text.rindex("|") - 1)]
+    console.editor.evaluate("(area, ends) => area.setSelectionRange(...ends)", ends)
+
+
+def test_half_a_statement_never_runs(console: Console) -> None:
+    for text in [
+        "del|ete from w\n\nwhere id = 1\n\nselect )",
+        "del|ete from w\n\nwhere id = )",
+        "del|ete from w\nwher id = 1",
+        "del|ete from w where id > 0\n\nand id < )",
+        "upd|ate w set id = 0\n\nwhere id = 'open",
+        "a| = 1; delete from w\nwhere )",
+        "if (1 > )\n\ndel|ete from w",
+        "def f(x y) {\na = 1\n\ndel|ete from w\n\nb = 2\n}",
+        "if (false) {\na = 1\n\ndel|ete from w\n\nb = 2",
+        "delete from w\n\nselect )|",
+        "|delete from w| where id = 1",
+        "|a = 1\nupdate w set id = 0\n|\nwhere id = 1",
+    ]:
+        console.run("w = table(1 2 3 as id)")
+        place_cursor(console, text)
+        console.editor.press("Control+Enter")
+        expect(console.results.locator(".failure"), text).to_contain_text("nothing has run")
+        console.run("exec sum(id) from w")
+        expect(console.results, text).to_have_text("6")
+
+
+def test_a_whole_statement_runs_apart_from_an_error(console: Console) -> None:
+    for text in [
+        "del|ete from w\n\nwhere id = 1\n\na = 1\nselect )",
+        "select )\na = '😀'\ndelete from w\n\nwhere id| = 1",
+        "|delete from w where id = 1|;\nselect )",
+    ]:
+        console.run("w = table(1 2 3 as id); 0")
+        place_cursor(console, text)
+        console.editor.press("Control+Enter")
+        expect(console.results, text).to_contain_text("Done")
+        console.wait()
+        console.run("exec sum(id) from w")
+        expect(console.results, text).to_have_text("5")
+
+
 def test_prints_come_while_a_script_runs_and_escape_cancels_it(console: Console) -> None:
     console.start('kept = 5; print("begun"); do { sleep(10) } while (true)')
     expect(console.results).to_have_text("begun")

@@ -210,31 +210,30 @@ function statementsOf(text) {
   return connection.request("statements", { text }).catch(() => null);
 }
 
-/**
- * The lines `[first, last]` of the statement at a line or before it, within lines `start` to `end`; null after a
- * syntax error. Statements that share a line count as one.
- */
-async function statementAt(line, start, end) {
-  const statements = await statementsOf(editor.text.slice(editor.lineStart(start), editor.lineEnd(end)));
-  const groups = [];
-  for (const [first, , last] of statements ?? []) {
-    if (groups.at(-1)?.[1] >= start + first - 1) groups.at(-1)[1] = start + last - 1;
-    else groups.push([start + first - 1, start + last - 1]);
+/** Runs the selection, or the statement at the cursor. The server refuses a part that may be half a statement. */
+async function runSelection() {
+  if (state.running && !state.isRefreshing) return;
+  const [text, { from, to }] = [editor.text, editor.selection];
+  const parts = { before: text.slice(0, from), selected: text.slice(from, to), after: text.slice(to) };
+  let lines;
+  try {
+    lines = await connection.request("choose", parts);
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error;
+    return refuse(error.errors, text === editor.text);
   }
-  return statements && (groups.findLast(([first]) => first <= line) ?? groups[0] ?? [line, line]);
+  if (text !== editor.text) return;
+  if (from < to) runRange(from, to);
+  else if (lines) runRange(editor.lineStart(lines[0] - 1), editor.lineEnd(lines[1] - 1));
 }
 
-/** Runs the selection, or the statement at the cursor. A syntax error counts only between the nearest empty lines. */
-async function runSelection() {
-  const { from, to } = editor.selection;
-  if (from < to) return runRange(from, to);
-  if (state.running && !state.isRefreshing) return;
-  const [text, { line }] = [editor.text, editor.position(from)];
-  let [start, end] = [line, line];
-  while (start > 0 && editor.line(start - 1).trim()) start--;
-  while (editor.line(end + 1).trim()) end++;
-  const [first, last] = (await statementAt(line, 0, Infinity)) ?? (await statementAt(line, start, end)) ?? [start, end];
-  if (text === editor.text) runRange(editor.lineStart(first), editor.lineEnd(last));
+function refuse(errors, isInEditor) {
+  setRefresh(0);
+  showView("results");
+  byId("refresh").hidden = true;
+  results.begin(false);
+  showErrors(errors, isInEditor);
+  setProgress("Nothing has run");
 }
 
 const runAll = () => runRange(0, editor.text.length);

@@ -27,7 +27,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   // `@unchecked`: only the language lane uses `language` and `languageOutput`.
   private enum Action: String {
     /// The lane of the page's own session.
-    case hello, login, run, statements, page, csv, catalog
+    case hello, login, run, choose, statements, page, csv, catalog
     /// The lane of a second session of the same user.
     case watch
     case language
@@ -96,7 +96,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     case .cancel: work()
     case .watch: add(to: watchLane, work)
     case .language: add(to: languageLane, work)
-    case .hello, .login, .run, .statements, .page, .csv, .catalog: add(to: sessionLane, work)
+    case .hello, .login, .run, .choose, .statements, .page, .csv, .catalog: add(to: sessionLane, work)
     }
   }
 
@@ -118,6 +118,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     case .hello: return status
     case .login: return try logIn(request)
     case .run: return try run(request, id: id)
+    case .choose: return try choose(request)
     case .statements: return try statements(in: try text("text", of: request))
     case .page: return try remote.perform { try result(of: request).page(request, on: $0.host.threads) }
     case .csv: return try remote.perform { try result(of: request).records(request, on: $0.host.threads) }
@@ -192,6 +193,26 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
       "kind": .string(error.kind.rawValue), "message": .string(error.text), "hint": error.hint.map(EditorJSON.string),
       "range": range, "rendered": .string(DiagnosticRenderer.render(error, in: link.server.site.sources)),
     ]
+  }
+
+  /// Checks the part of the editor's text that Ctrl-Enter is to run.
+  /// - Returns: without a selection, the first and last line of the statement at the cursor, from 1; else null.
+  private func choose(_ request: JSONValue) throws -> EditorJSON {
+    let (before, selected) = (try text("before", of: request), try text("selected", of: request))
+    let whole = before + selected + (try text("after", of: request))
+    let start = UInt32(clamping: before.utf8.count)
+    return try remote.perform { session in
+      let source = session.addSource(whole, name: Self.scriptName)
+      let script = EditorScript(source, in: session)
+      do {
+        guard selected.isEmpty else {
+          try script.check(selection: start..<UInt32(clamping: before.utf8.count + selected.utf8.count))
+          return .null
+        }
+        guard let lines = try script.linesOfStatement(at: start) else { return .null }
+        return [.number(lines.lowerBound), .number(lines.upperBound)]
+      } catch { throw LocatedErrors(list: [describe(ScriptError(error, at: .none), in: source)]) }
+    }
   }
 
   /// The first line and column and the last line of each statement, from 1; null for a text with syntax errors.
