@@ -71,6 +71,9 @@ static const WeirManualPage pages[] = {
   {"backtests", (const unsigned char[]){
 #embed "../../docs/backtests.md" suffix(, 0)
   }},
+  {"quant", (const unsigned char[]){
+#embed "../../docs/quant.md" suffix(, 0)
+  }},
   {"limits", (const unsigned char[]){
 #embed "../../docs/limits.md" suffix(, 0)
   }},
