@@ -34,3 +34,18 @@ let (writer, reader) = (Session(in: workspace), Session(in: workspace))
 try writer.evaluate("share table(1 2 3 as id) as orders")
 let count = try reader.evaluate("exec count(*) from orders", timeLimit: .seconds(10))
 print("orders: \(count?.integer ?? 0)")
+
+// Dates and times are integers in the unit of their type.
+session["day"] = try Value(19_797, type: "DATE")
+session["times"] = try Value([1_710_495_000_000] as [Int64], type: "TIMESTAMP")
+let milliseconds = try session.evaluate("times - timestamp(day)")?.column(of: Int64.self)
+print("since midnight: \(milliseconds?[0] ?? 0)")
+
+// A function of the program as the handler of a stream.
+try session.register("onRows(rows)") { (arguments: [Value]) in
+  print("new rows: \(arguments[0].count)")
+  return .null
+}
+try session.evaluate("share streamTable(1:0, [`qty], [INT]) as ticks")
+try session.evaluate("subscribeTable(tableName=`ticks, handler=onRows, msgAsTable=true)")
+try session.evaluate("insert into ticks values (1 2); flushStreaming()")
