@@ -1,6 +1,7 @@
 import Glibc
 import Testing
 import Weir
+import WeirBuiltins
 import WeirHost
 import WeirRuntime
 
@@ -39,7 +40,7 @@ import WeirRuntime
     #expect(isCurrent, "\(link) of \(page.name) is stale (WEIR_REWRITE=1 updates it)")
   }
 
-  @Test(arguments: try Page.all()) func linksLeadSomewhere(page: Page) throws {
+  @Test(arguments: try Page.all() + [Page(name: "CHANGELOG.md")]) func linksLeadSomewhere(page: Page) throws {
     for link in try PagePart.parse(page.lines()).flatMap(\.links) where !link.hasPrefix("http") {
       let words = link.split(separator: "#", omittingEmptySubsequences: false).map(String.init)
       let path = words[0].isEmpty ? page.path : FilePath.join(FilePath.parent(of: page.path), words[0])
@@ -58,6 +59,26 @@ import WeirRuntime
     #expect(try Repository.disk.contents(of: pages[0].path).count <= 7_000)
     let links = try PagePart.parse(pages[0].lines()).flatMap(\.links)
     #expect(pages.dropFirst().map(\.name).filter { !links.contains($0) } == [])
+  }
+
+  /// The README's table of speed leaves out columns, and names the suites more briefly.
+  @Test func theReadmeHasTheFiguresOfThePageOnPerformance() throws {
+    func figures(in name: String) throws -> [[String]] {
+      let rows = try Page(name: name).lines().map { $0.split(separator: "|").map { $0.filter { $0 != " " } } }
+      return rows.filter { $0.count >= 4 && Double($0[2]) != nil }.map { row in
+        [String(row[1]), String(row[2]), String(row[3].prefix { $0 != "," })]
+      }
+    }
+    let quoted = try figures(in: "README.md")
+    #expect(quoted.count == 4)
+    #expect(try figures(in: "docs/performance.md").starts(with: quoted))
+  }
+
+  @Test func theChangelogAndTheExtensionHaveTheVersionOfTheCommand() throws {
+    let releases = try Page(name: "CHANGELOG.md").lines().filter { $0.hasPrefix("## ") }
+    #expect(releases.first == "## \(WeirVersion.text)")
+    let manifest = try Repository.text(of: Repository.root + "/grammar/vscode/package.json")
+    #expect(manifest.parts(between: "\"version\": \"", and: "\"") == [WeirVersion.text])
   }
 
   @Test func theManualIsShort() throws {
