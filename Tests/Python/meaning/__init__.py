@@ -1,0 +1,1 @@
+"""The parts of test_meaning.py: random statements, their spellings, and the places in which they run."""
