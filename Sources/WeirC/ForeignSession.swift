@@ -40,6 +40,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   private let zone = Mutex<String?>(nil)
   private let processID = SystemProcess.id
   private let cancellation: Cancellation
+  private let notices: NoticeChannel
   private let monitor = Monitor()
   private var session: Session?
   private var workspace: ForeignWorkspace?
@@ -57,6 +58,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     guard let shared = workspace.workspace else { throw ForeignSession.closed }
     let session = Session(in: shared, output: workspace.print)
     (self.session, self.workspace, cancellation) = (session, workspace, session.context.cancellation)
+    notices = session.context.notices
     drain = workspace.drain
     _ = try Host.system.threads.start(name: "weir session", stackBytes: sessionStackBytes) { self.serve() }
   }
@@ -84,7 +86,9 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   /// The rules for Arrow data that goes to this session.
   func arrowTimes() throws -> ArrowTimes {
     let site = try openWorkspace().workspace?.site
-    return ArrowTimes(zone: zone.withLock { $0 }) { site?.notifyOnce([$0]) }
+    return ArrowTimes(zone: zone.withLock { $0 }) { [notices] notice in
+      notices.actingByDefault { site?.notifyOnce([notice]) }
+    }
   }
 
   /// Queues a task. One that comes from a function of the running script is run at once.

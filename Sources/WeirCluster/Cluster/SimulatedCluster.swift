@@ -55,7 +55,7 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
       serverCount: configuration.nodes.count + spareCount, NetworkQuality(),
       lateMax: configuration.raft.electionTimeout, entropy.makeRandom(for: "network"))
     var settings = SiteSettings(home: "/weir")
-    (settings.databaseDisk, settings.notify) = (databases, session.site.settings.notify)
+    (settings.databaseDisk, settings.notify) = (databases, session.site.notices.report)
     if let service { settings = service.nodeSettings() }
     for (id, alias) in (configuration.nodes + Array(repeating: "", count: spareCount)).enumerated() {
       let node = ClusterNode(

@@ -43,7 +43,7 @@ final class ClusterService: @unchecked Sendable {
   func nodeSettings() -> SiteSettings {
     var settings = SiteSettings(home: "/weir")
     guard let controller else { return settings }
-    settings.notify = controller.settings.notify
+    settings.notify = controller.notices.report
     settings.connector = controller.settings.connector
     settings.remote = controller.settings.remote
     settings.commonLogins = controller.logins

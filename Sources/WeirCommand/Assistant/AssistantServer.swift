@@ -94,7 +94,7 @@ final class AssistantServer: Sendable {
     let revision = Self.revisions.first { $0 == parameters.member("protocolVersion")?.text } ?? Self.revisions[0]
     return [
       "protocolVersion": .string(revision), "capabilities": ["tools": [:]],
-      "serverInfo": ["name": "weir", "version": .string(version)], "instructions": .string(AssistantTools.instructions),
+      "serverInfo": ["name": "weir", "version": .string(version)], "instructions": .string(tools.instructions),
     ]
   }
 

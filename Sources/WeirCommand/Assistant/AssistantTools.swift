@@ -17,21 +17,34 @@ final class AssistantTools: @unchecked Sendable {
   private let session: SessionContext
   private let output = BoundedOutput()
   private let timeLimitSeconds: Double
+  /// The sentence that says which files scripts may use.
+  private let fileAdvice: String
 
   var cancellation: Cancellation { session.cancellation }
 
   /// The size of an answer, which has to fit into the context of a model.
   static let answerBytesMax = 16_000
 
-  static let instructions = """
-    Weir runs the scripts of DolphinDB and the SQL of TDengine. Variables, tables and streams last from one \
-    run_script to the next. Look up a function with search_manual before you guess its name or arguments.
-    """
+  /// The room of notices and of the prints of handlers in an answer.
+  private static let noticeBytesMax = 3000
 
-  init(at site: Site, moduleDirectories: [String], timeLimitSeconds: Double) {
+  var instructions: String {
+    """
+    Weir runs the scripts of DolphinDB and the SQL of TDengine. Variables, tables and streams last from one \
+    run_script to the next. Look up a function with search_manual before you guess its name or arguments. \(fileAdvice)
+    """
+  }
+
+  /// - Parameter fileDirectories: the absolute paths of `--allow-files`.
+  init(at site: Site, moduleDirectories: [String], fileDirectories: [String], timeLimitSeconds: Double) {
+    fileAdvice =
+      fileDirectories.isEmpty
+      ? "Scripts may use no files, because `weir mcp` was started without --allow-files."
+      : "Scripts may use the files below \(fileDirectories.joined(separator: " and ")); write their full paths."
     let peer = RemotePeer(address: "", port: 0, localAddress: "", localPort: 0)
     session = SessionFactory(catalog: LanguageCatalog.functions, moduleDirectories: moduleDirectories, serving: peer)
       .makeSession(at: site, output: output)
+    session.notices.keepPrints()
     self.timeLimitSeconds = timeLimitSeconds
   }
 
@@ -113,8 +126,16 @@ final class AssistantTools: @unchecked Sendable {
       seconds = min(seconds, given)
     }
     let failure = failure(within: seconds) { try session.run(script, name: "script") }
-    let parts = [output.take(), failure ?? ""].filter { !$0.isEmpty }
+    let advice = failure?.contains("--allow-files") == true ? fileAdvice : ""
+    let parts = [output.take(), takeNotices(), failure ?? "", advice].filter { !$0.isEmpty }
     return Answer(text: parts.isEmpty ? "(no output)" : parts.joined(separator: "\n"), isError: failure != nil)
+  }
+
+  /// The waiting notices, and then the prints of handlers.
+  private func takeNotices() -> String {
+    let messages = session.notices.take()
+    let ordered = messages.filter { !$0.isPrint } + messages.filter(\.isPrint)
+    return ordered.map(\.text).joined(separator: "\n").cut(toBytes: Self.noticeBytesMax)
   }
 
   private func check(_ script: String) -> Answer {
@@ -140,42 +161,16 @@ final class AssistantTools: @unchecked Sendable {
   }
 
   private func search(_ query: String) -> Answer {
-    // A search has no time limit, and reads the manual once for each word.
-    let query = query.cut(toBytes: 200).split(separator: " ").prefix(12).joined(separator: " ")
-    let search = FunctionSearch(query)
-    guard !search.isEmpty else { return Answer(text: "`query` needs a word", isError: true) }
-    let topics = (LanguageTopic.all + LanguageTopic.seriesFunctions).map {
-      FunctionEntry(
-        name: $0.name, signature: $0.form, summary: $0.summary,
-        example: $0.example.map { "\($0.script)\n\($0.result)" }, isBuiltIn: true, foreignNames: $0.otherNames)
-    }
-    let entries = topics + SessionInspection(session: session).functions().filter(\.isBuiltIn)
-    let page = ManualSection.at(query).flatMap(\.lines).filter { !$0.hasPrefix("<!--") }
-    let found = page.isEmpty ? Array(search.results(in: entries).prefix(12)) : entries.filter { $0.name == query }
-    var parts = found.enumerated().map { index, entry in
-      let example = index < 4 ? entry.example.map { "\nExample and its result:\n\($0)" } : nil
-      return "\(entry.signature)\n\(entry.summary)\(example ?? "")"
-    }
-    parts +=
-      page.isEmpty
-      ? search.sections(in: ManualSection.all).prefix(5).map { "Manual, address `\($0.section.address)`: \($0.line)" }
-      : [page.joined(separator: "\n")]
-    return Answer(text: parts.isEmpty ? "nothing found; try other words" : parts.joined(separator: "\n\n"))
+    FunctionSearch.text(for: query, in: session).map { Answer(text: $0) }
+      ?? Answer(text: "`query` needs a word", isError: true)
   }
 
   private func describeTables(containing part: String) -> Answer {
-    var lines: [String] = []
+    var text = ""
     let failure = failure(within: timeLimitSeconds) {
-      let catalog = session.asTask { ConsoleCatalog(session) }
-      lines = catalog.failures
-      for entry in catalog.groups.flatMap(\.entries) where part.isEmpty || entry.source.contains(part) {
-        let columns = entry.table.columns.map { "\($0.name) \($0.type)" }.joined(separator: ", ")
-        let size = entry.isDescribed ? ", \(entry.table.rowCount) rows: \(columns)" : "; see \(entry.query("*"))"
-        lines.append("\(entry.source) (\(entry.table.kind))\(size)")
-      }
+      text = session.asTask { ConsoleCatalog(session) }.text { part.isEmpty || $0.source.contains(part) }
     }
-    if let failure { return Answer(text: failure, isError: true) }
-    return Answer(text: lines.isEmpty ? "no tables" : lines.joined(separator: "\n"))
+    return Answer(text: failure ?? text, isError: failure != nil)
   }
 }
 
@@ -183,7 +178,7 @@ final class AssistantTools: @unchecked Sendable {
 private final class BoundedOutput: OutputSink, Sendable {
   private let state = Mutex<(text: String, omittedCount: Int)>(("", 0))
 
-  /// Leaves room for the error that ends the script.
+  /// Leaves room for notices, and for the error that ends the script.
   private static let bytesMax = AssistantTools.answerBytesMax - 4000
 
   func show(_ value: borrowing Cell, in session: SessionContext) throws {

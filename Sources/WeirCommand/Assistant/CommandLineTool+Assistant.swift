@@ -47,7 +47,9 @@ extension CommandLineTool {
     site.remote.files = try options.fileRules(site, modules: modules, opensWorkingDirectory: false, on: host.disk)
     guard let engine = engine() as? SessionEngine else { return .usage }
     let tools = AssistantTools(
-      at: engine.session.site, moduleDirectories: modules, timeLimitSeconds: options.limits.timeLimit ?? 30)
+      at: engine.session.site, moduleDirectories: modules,
+      fileDirectories: try options.allowedDirectories.map { try host.disk.canonical($0) },
+      timeLimitSeconds: options.limits.timeLimit ?? 30)
     let server = AssistantServer(tools, version: version, output: streams.output, on: host.threads)
     if streams.input.isTerminal { streams.report("weir: waiting for the messages of an assistant; Ctrl-D ends") }
     return try interrupts.whileCalling({ server.stop() }) {

@@ -51,6 +51,17 @@ struct ConsoleCatalog {
     groups.removeAll { $0.entries.isEmpty }
   }
 
+  /// A line for each wanted table, with its kind, size and columns.
+  func text(where isWanted: (Entry) -> Bool) -> String {
+    var lines = failures
+    for entry in groups.flatMap(\.entries) where isWanted(entry) {
+      let columns = entry.table.columns.map { "\($0.name) \($0.type)" }.joined(separator: ", ")
+      let size = entry.isDescribed ? ", \(entry.table.rowCount) rows: \(columns)" : "; see \(entry.query("*"))"
+      lines.append("\(entry.source) (\(entry.table.kind))\(size)")
+    }
+    return lines.isEmpty ? "no tables" : lines.joined(separator: "\n")
+  }
+
   private mutating func note(_ error: any Error) { failures.append(ScriptError(error, at: .none).text) }
 
   private mutating func add(_ database: DatabaseEntry) {

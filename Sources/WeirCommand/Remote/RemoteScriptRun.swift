@@ -104,6 +104,8 @@ private final class RecordedOutput: ClientOutput {
   }
 
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) {
+    // A Weir server sends its notices as prints.
+    guard !text.hasPrefix("weir: ") else { return session.site.notifyOnce([String(text.dropFirst("weir: ".count))]) }
     echo?.print(text, jsonValue: "")
     echo?.endStatement()
     // The times of `timer` always differ.

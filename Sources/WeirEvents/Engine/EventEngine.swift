@@ -189,7 +189,7 @@ final class EventEngine: ReportingEngine, TextRepresentable, @unchecked Sendable
     if failure.kind == .interrupted || failure.kind == .memory { throw error }
     if lastFailure == nil {
       let text = DiagnosticRenderer.render(failure, in: session.sources)
-      session.site.settings.notify("weir: a monitor of the engine \(name) failed:\n\(text)")
+      session.notify("weir: a monitor of the engine \(name) failed:\n\(text)")
     }
     lastFailure = HandlerFailure(text: failure.text, milliseconds: localMilliseconds)
     subEngine.lastFailure = lastFailure
@@ -263,18 +263,16 @@ private final class MonitorOutput: OutputSink {
   @exclusivity(unchecked) var caller: SessionContext?
   private let engine: String
   private let simulatedOutput: (any OutputSink)?
-  private let notify: @Sendable (String) -> Void
 
   init(_ engine: String, creator: SessionContext) {
     self.engine = engine
     simulatedOutput = creator.host.isSimulated ? creator.output : nil
-    notify = creator.site.settings.notify
   }
 
   func show(_ value: borrowing Cell, in session: SessionContext) {}
 
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) {
-    guard let output = caller?.output ?? simulatedOutput else { return notify("\(engine): \(text)") }
+    guard let output = caller?.output ?? simulatedOutput else { return session.printInBackground("\(engine): \(text)") }
     output.print(text, value: value, in: caller ?? session)
   }
 }

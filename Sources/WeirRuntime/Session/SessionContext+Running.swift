@@ -37,7 +37,9 @@ extension SessionContext {
       try rowOrigin.actingByDefault {
         try SessionContext.ofTask.withValue(self) {
           try principal.takingOverTask {
-            try TradingCalendars.ofTask.withValue(site.calendars) { try StopFlag.watching(cancellation.flag, body) }
+            try TradingCalendars.ofTask.withValue(site.calendars) {
+              try notices.actingByDefault { try StopFlag.watching(cancellation.flag, body) }
+            }
           }
         }
       }

@@ -18,6 +18,8 @@ package final class SessionContext: TableReader {
   package var requestSources: [SourceText] = []
   package let catalog: FunctionCatalog
   package let output: any OutputSink
+  /// The channel of the person whom the session works for.
+  package internal(set) var notices = NoticeChannel()
   package let cancellation: Cancellation
   package let globals = GlobalVariables()
   /// The loaded modules and their search directories.

@@ -15,7 +15,7 @@ import WeirTables
 ///
 /// "Modules" are the search directories. "Database" is the time-series database in use, its zone, and the schema
 /// catalog. Variables are never inherited; functions travel as `Definitions`. The rules for remote sessions are always
-/// inherited.
+/// inherited, and so is the channel of notices.
 package struct SessionFactory: Sendable {
   private let catalog: FunctionCatalog
   private(set) var identity = Identity()
@@ -24,6 +24,8 @@ package struct SessionFactory: Sendable {
   private var timeSeriesZone: TimeZone?
   private var schemaCatalog = ""
   private var peer: RemotePeer?
+  /// Nil gives each session a channel of its own.
+  private var notices: NoticeChannel?
 
   /// A factory of sessions without a parent.
   package init(catalog: FunctionCatalog, moduleDirectories: [String] = []) {
@@ -36,6 +38,7 @@ package struct SessionFactory: Sendable {
     identity.user = RemoteLogins.guest
     identity.isRemote = true
     self.peer = peer
+    notices = NoticeChannel(hasClient: true)
   }
 
   /// A factory of sessions that serve `client` as a new connection does. It keeps no reference to the client.
@@ -43,6 +46,7 @@ package struct SessionFactory: Sendable {
     self.init(catalog: client.catalog, moduleDirectories: client.modules.directories)
     identity = client.principal.identity
     peer = client.peer
+    notices = client.notices
   }
 
   /// A factory of sessions for the functions in a view or stream that `author` stores.
@@ -98,6 +102,7 @@ package struct SessionFactory: Sendable {
     (session.timeSeriesDatabase, session.schemaCatalog) = (timeSeriesDatabase, schemaCatalog)
     session.timeSeriesZone = timeSeriesZone
     (session.isRemote, session.peer) = (identity.isRemote, peer)
+    if let notices { session.notices = notices }
   }
 }
 

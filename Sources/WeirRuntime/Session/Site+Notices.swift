@@ -1,17 +1,45 @@
-import Synchronization
+import WeirHost
+
+/// Sends each notice to the site's own output, and to the client whose task has caused it.
+package struct SiteNotices: Sendable {
+  /// Writes to the site's own output only: the terminal, the server's standard error, or the host program.
+  package let report: @Sendable (String) -> Void
+  /// Remembers the notices of clients and services in that output, which gets each once.
+  private let reported = NoticeChannel()
+
+  init(report: @escaping @Sendable (String) -> Void) { self.report = report }
+
+  func notify(_ text: String) {
+    report(text)
+    NoticeChannel.current?.add(notice: text)
+  }
+
+  /// Like `notify`, but each session gets a text only once.
+  func notifyOnce(_ text: String) {
+    let channel = NoticeChannel.current ?? reported
+    guard channel.isFirst(text) else { return }
+    channel.add(notice: text)
+    if !channel.hasClient || reported.isFirst(text) { report(text) }
+  }
+}
 
 extension Site {
-  /// Bounds the memory of a process that reads new files for months.
-  private static let shownNoticesMax = 4096
-
-  /// Shows each notice about a user's file once, however often the file is read.
+  /// Gives each notice once in the session of the calling task, however often its cause occurs.
   package func notifyOnce(_ notices: [String]) {
-    for notice in notices {
-      let isNew = shownNotices.withLock { shown in
-        if shown.count >= Site.shownNoticesMax { shown.removeAll() }
-        return shown.insert(notice).inserted
-      }
-      if isNew { settings.notify("weir: \(notice)") }
-    }
+    for notice in notices { self.notices.notifyOnce("weir: \(notice)") }
+  }
+}
+
+extension SessionContext {
+  /// Gives a notice to the person of this session, from any task.
+  package func notify(_ text: String) {
+    site.notices.report(text)
+    notices.add(notice: text)
+  }
+
+  /// Shows the print of a handler that runs in this session, beside the scripts of its author.
+  package func printInBackground(_ text: String) {
+    site.notices.report(text)
+    notices.add(print: text)
   }
 }

@@ -33,7 +33,7 @@ package final class Site: Sendable {
   /// What runs here for other sites.
   package let incomingCalls = IncomingCalls()
   package let serverValues = ServerValues()
-  let shownNotices = Mutex<Set<String>>([])
+  package let notices: SiteNotices
   private let sessionCount = Atomic(0)
   private let catalog = Mutex<DatabaseCatalog?>(nil)
   private let reachable = Mutex<(any SiteNetwork)?>(nil)
@@ -49,12 +49,17 @@ package final class Site: Sendable {
     logins = settings.commonLogins ?? RemoteLogins(password: settings.remote.password, users)
     let own = settings.configuration.localSite
     self.alias = own?.alias ?? alias
+    let notices = SiteNotices(report: settings.notify)
+    self.notices = notices
+    var settings = settings
+    settings.notify = { notices.notify($0) }
     self.settings = settings
+    let notifyOnce: @Sendable (String) -> Void = { notices.notifyOnce($0) }
     calendars = TradingCalendars(
       HolidayFiles(
         on: host.disk, home: settings.directory, setting: settings.configuration.values["marketHolidayDir"],
         isReadOnly: settings.isReadOnly),
-      notifyOfEnd: settings.configuration.hasStrictCalendars ? nil : settings.notify)
+      notifyOfEnd: settings.configuration.hasStrictCalendars ? nil : notifyOnce)
     functionViews = FunctionViews(settings)
     log = ProcessLog(settings.configuration)
     address = (own?.host ?? "localhost", own?.port ?? 8848)

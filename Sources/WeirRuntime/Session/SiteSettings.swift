@@ -16,7 +16,7 @@ package struct SiteSettings: Sendable {
   package var commonDatabases: DatabaseCatalog?
   /// The accounts of the controller, on a served node; nil for accounts of its own.
   package var commonLogins: RemoteLogins?
-  /// Prints lines that belong to no statement, such as the output of a subscription's handler.
+  /// Prints notices. In the settings of a `Site` it also sends them to the client that the calling task works for.
   package var notify: @Sendable (String) -> Void = { print($0) }
   /// Whether a person reads those lines at a terminal, so that advice is wanted.
   package var isAtTerminal = false

@@ -30,7 +30,7 @@ final class NativeConversation {
 
   init(_ transport: NativeTransport, _ client: ServerClient, _ port: NativePort) {
     (self.transport, self.client, self.port) = (transport, client, port)
-    output = NativeOutput(notify: port.server.site.settings.notify)
+    output = NativeOutput(notify: port.server.site.notices.report)
     session = port.server.makeSession(for: client, output: output)
     (reader, writer) = (WireReader(transport), WireWriter(to: transport.send))
   }
@@ -152,6 +152,7 @@ final class NativeConversation {
     let known = request.flags.contains(.clearsVariables) ? Set(context.globals.definedNames) : nil
     output.begin(printingTo: request.takesPrints && request.wantsAnswer ? writer : nil)
     defer {
+      output.sendNotices(of: context)
       output.end()
       if let known {
         for name in context.globals.definedNames where !known.contains(name) { context.globals.remove(name) }
@@ -209,7 +210,7 @@ final class NativeConversation {
   }
 }
 
-/// Keeps the value of the last statement, and sends the output of `print` to the client.
+/// Keeps the value of the last statement, and sends the output of `print` and the notices to the client.
 private final class NativeOutput: ClientOutput {
   let takesHandles = true
   private let notify: @Sendable (String) -> Void
@@ -235,7 +236,21 @@ private final class NativeOutput: ClientOutput {
   func endStatement() { if isCurrent { result = shown.take() } }
 
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) {
-    guard isCurrent, let writer else { return notify(text) }
+    guard isCurrent, writer != nil else { return notify(text) }
+    sendNotices(of: session)
+    send(text)
+  }
+
+  /// Sends the waiting notices as prints. They wait on when the request takes no prints.
+  func sendNotices(of session: SessionContext) {
+    guard writer != nil else { return }
+    for notice in session.notices.take() {
+      send(notice.text.hasPrefix("weir: ") ? notice.text : "weir: " + notice.text)
+    }
+  }
+
+  private func send(_ text: String) {
+    guard let writer else { return }
     // A write fails only on a closed connection, which cancels the request or lets it run on by itself.
     do { try WireAnswer.write(printed: text, to: writer) } catch { self.writer = nil }
   }

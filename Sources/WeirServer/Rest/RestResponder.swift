@@ -128,6 +128,10 @@ final class RestResponder: HTTPResponder {
       code = failure.codeText
       answer = response(route, failure, status: Self.status(of: error, failure, on: route))
     }
+    if case .sql = route, case let notices = session.takeNotices(), !notices.isEmpty {
+      // The body is a JSON object.
+      answer.body.insert(contentsOf: notices.utf8, at: answer.body.count - 1)
+    }
     answer.closes = session.remote.mustClose
     var record = RequestRecord(
       transport: .rest, action: route.name, peer: client.peer, user: session.remote.context.user, status: answer.status,

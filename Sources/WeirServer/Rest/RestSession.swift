@@ -14,7 +14,7 @@ final class RestSession: Sendable {
 
   init(_ port: RestPort, _ client: ServerClient) {
     self.port = port
-    output = LastValueOutput(print: port.server.site.settings.notify)
+    output = LastValueOutput(print: port.server.site.notices.report)
     remote = port.server.makeSession(for: client, output: output)
     connections = ClientConnections.of(remote.context)
     remote.context.prefersTimeSeries = true
@@ -80,6 +80,12 @@ final class RestSession: Sendable {
         return try encode(.rows(try Self.columns(of: value.cell, declared, in: session)))
       }
     } catch { throw failure(error) }
+  }
+
+  /// Takes the waiting notices, as a member of a JSON object after a comma; empty without any.
+  func takeNotices() -> String {
+    let notices = remote.context.notices.take()
+    return notices.isEmpty ? "" : RestJSON.member(notices: notices.map(\.text))
   }
 
   /// Programs that write the rows of an insert in a loop leave a comma after the last one, which TDengine takes.

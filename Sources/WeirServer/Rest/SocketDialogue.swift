@@ -52,7 +52,8 @@ extension SocketDialogue {
     server.requests.add(record, since: start)
     switch result {
     case .nothing: return nil
-    case .members(let members): return (true, request.answer(failure, members: members, timing: timing()))
+    case .members(let members):
+      return (true, request.answer(failure, members: members + session.takeNotices(), timing: timing()))
     case .binary(let bytes): return (false, bytes)
     }
   }

@@ -22,16 +22,12 @@ final class HandlerRunner: @unchecked Sendable {
   /// Whether the handler is an engine that may run scripts, which `cancellation` has to stop.
   private let feedsScripts: Bool
 
-  /// - Parameter notify: gets what the handler prints.
-  init(
-    _ request: SubscriptionRequest, topic: String, for session: SessionContext,
-    _ notify: @escaping @Sendable (String) -> Void
-  ) {
+  init(_ request: SubscriptionRequest, topic: String, for session: SessionContext) {
     (handler, filter, options) = (request.handler, request.filter.map(FilterRunner.init), request.options)
     source = request.table
     feedsScripts = if case .target(let value) = handler { value.cell.rowTarget is any ReportingEngine } else { false }
     self.session = SessionFactory(inheriting: session).makeSession(
-      at: session.site, output: HandlerOutput(topic, subscriber: session, notify), cancellation: cancellation)
+      at: session.site, output: HandlerOutput(topic, subscriber: session), cancellation: cancellation)
   }
 
   var hasFilter: Bool { filter != nil }
@@ -75,20 +71,22 @@ final class HandlerRunner: @unchecked Sendable {
     }
   }
 
-  func rendered(_ error: ScriptError) -> String { DiagnosticRenderer.render(error, in: session.sources) }
+  /// Tells the subscriber of an error.
+  func report(_ error: ScriptError, topic: String) {
+    session.notify("weir: the handler of \(topic) failed:\n\(DiagnosticRenderer.render(error, in: session.sources))")
+  }
 }
 
-/// What a handler prints goes to the person at the terminal, behind the topic; several lines begin below it. Where it
+/// What a handler prints goes to the person who has subscribed, after the topic; several lines begin below it. Where it
 /// runs on the thread of a script, or in turns with it, it is the script's own output.
 private final class HandlerOutput: OutputSink {
   private let topic: String
   /// Only where everything runs in turns: an object with a weak reference is slower to use, and a session is used by
   /// each statement.
   private weak var subscriber: SessionContext?
-  private let notify: @Sendable (String) -> Void
 
-  init(_ topic: String, subscriber: SessionContext, _ notify: @escaping @Sendable (String) -> Void) {
-    (self.topic, self.notify) = (topic, notify)
+  init(_ topic: String, subscriber: SessionContext) {
+    self.topic = topic
     if subscriber.host.isSimulated { self.subscriber = subscriber }
   }
 
@@ -98,6 +96,6 @@ private final class HandlerOutput: OutputSink {
     if let script = StreamWorker.current.value?.appender ?? subscriber {
       return script.output.print(text, value: value, in: script)
     }
-    notify(topic + (text.utf8.contains(0x0A) ? ":\n" : ": ") + text)
+    session.printInBackground(topic + (text.utf8.contains(0x0A) ? ":\n" : ": ") + text)
   }
 }

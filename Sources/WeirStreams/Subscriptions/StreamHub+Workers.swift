@@ -198,6 +198,6 @@ extension StreamHub {
   /// The first error of a subscription is shown at once.
   private func report(_ error: ScriptError, of subscription: Subscription) {
     guard monitor.withLock({ subscription.isActive && subscription.counts.failedCalls == 0 }) else { return }
-    notify("weir: the handler of \(subscription.topic) failed:\n\(subscription.runner.rendered(error))")
+    subscription.runner.report(error, topic: subscription.topic)
   }
 }

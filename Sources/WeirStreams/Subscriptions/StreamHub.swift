@@ -91,7 +91,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   func subscribe(_ request: SubscriptionRequest, in session: SessionContext) throws -> String {
     try (session.output as? any EngineObserver)?.didSubscribe(SubscriptionOutline(request, in: session), in: session)
     let topic = request.topic(at: session.site)
-    let runner = HandlerRunner(request, topic: topic, for: session, notify)
+    let runner = HandlerRunner(request, topic: topic, for: session)
     let store = try storedOffset(topic, request, session.site)
     let subscription = try monitor.withLock {
       guard topics[topic] == nil else {

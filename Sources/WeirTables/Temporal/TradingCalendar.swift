@@ -1,4 +1,5 @@
 import Synchronization
+import WeirHost
 
 /// The trading days of an exchange. They are numbered: `index(of:)` gives the number of the last trading day on or
 /// before a day, `day(_:)` the day with a number. After the last of its `years`, every weekday is a trading day.
@@ -21,8 +22,8 @@ package final class TradingCalendar: Sendable {
   private let lastKnownDay: Int
   /// The days by which the week of the exchange begins before Monday: 1 if it trades from Sunday to Thursday.
   private let weekShift: Int
-  /// Whether the user has had the notice about days after `years`.
-  private let isEndAnnounced = Atomic(false)
+  /// The number of the last `NoticeChannel` that has had the notice about days after `years`; 0 for none.
+  private let announcedChannel = Atomic(0)
 
   /// Dates have four digits for the year.
   private static let dayMax = days(of: 9999...9999).upperBound
@@ -66,12 +67,13 @@ package final class TradingCalendar: Sendable {
     return TradingCalendar(name, kind, days: days, years: first...last)
   }
 
-  /// Gives one notice for days after the last year.
+  /// Gives each session one notice for days after the last year.
   /// - Throws: `.value` for other days outside the calendar; with `strictTradingCalendars` for those too.
   package func require(_ day: Int) throws {
     if day > lastKnownDay {
       guard day <= TradingCalendar.dayMax else { throw outside(isAfter: true) }
-      if !isEndAnnounced.load(ordering: .relaxed) { try announceEnd() }
+      let announced = announcedChannel.load(ordering: .relaxed)
+      if announced == 0 || announced != NoticeChannel.current?.number ?? announced { try announceEnd() }
     } else if let years {
       if CivilDate(daysSinceEpoch: day).year < years.lowerBound { throw outside(isAfter: false) }
     } else if kind == .tradingDate, day < days.first ?? .max || day > days.last ?? .min {
@@ -80,9 +82,13 @@ package final class TradingCalendar: Sendable {
   }
 
   private func announceEnd() throws {
+    guard let notify = TradingCalendars.ofTask.value?.notifyOfEnd, let channel = NoticeChannel.current else {
+      throw outside(isAfter: true)
+    }
+    announcedChannel.store(channel.number, ordering: .relaxed)
+    // Sessions that run at the same time come here often, so the text is made only once.
+    guard channel.isFirst(name) else { return }
     let error = outside(isAfter: true)
-    guard let notify = TradingCalendars.ofTask.value?.notifyOfEnd else { throw error }
-    guard !isEndAnnounced.exchange(true, ordering: .relaxed) else { return }
     notify("weir: \(error.text), so all later weekdays count as trading days; \(error.hint ?? "")")
   }
 

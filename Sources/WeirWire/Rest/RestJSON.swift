@@ -18,6 +18,15 @@ package struct RestJSON {
     return writer.bytes
   }
 
+  /// The member `notices` of an answer, after a comma. TDengine's clients skip members that they do not know.
+  package static func member(notices: [String]) -> String {
+    var writer = JSONWriter()
+    writer.raw(",\"notices\":[")
+    writer.commaSeparated(notices.count) { $1.string(notices[$0]) }
+    writer.raw("]")
+    return writer.text
+  }
+
   /// - Parameter asObjects: whether a row is an object with the names of the columns.
   /// - Throws: `.memory`, `.interrupted`.
   package static func encoded(_ result: RestResult, zone: TimeZone? = nil, asObjects: Bool = false) throws -> [UInt8] {
