@@ -34,6 +34,15 @@ static const WeirConsoleFile files[] = {
   {"results.js", (const unsigned char[]){
 #embed "Page/results.js" suffix(, 0)
   }},
+  {"chart.js", (const unsigned char[]){
+#embed "Page/chart.js" suffix(, 0)
+  }},
+  {"scripts.js", (const unsigned char[]){
+#embed "Page/scripts.js" suffix(, 0)
+  }},
+  {"tabs.js", (const unsigned char[]){
+#embed "Page/tabs.js" suffix(, 0)
+  }},
   {"grid.js", (const unsigned char[]){
 #embed "Page/grid.js" suffix(, 0)
   }},

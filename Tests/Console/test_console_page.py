@@ -314,3 +314,148 @@ def test_the_catalog_has_search_tables(server: Server, tab: Console) -> None:
     tab.open(server.start("start.dos")).button("articles").click()
     expect(tab.results).to_contain_text("77")
     expect(tab.page.locator("#catalog")).to_contain_text("search table, 1 row")
+
+
+def test_escape_and_tab_leave_a_script_running(console: Console) -> None:
+    console.start('print("begun"); sleep(2500); 7')
+    expect(console.results).to_have_text("begun")
+    console.page.keyboard.press("Escape")
+    console.page.keyboard.press("Tab")
+    expect(console.editor).not_to_be_focused()
+    console.wait()
+
+
+def test_only_a_statement_that_changes_nothing_is_refreshed(console: Console) -> None:
+    refresh = console.page.locator("#refresh")
+    console.run("w = table(1 as id); size(w)")
+    expect(refresh).to_be_visible()
+    console.run("tableInsert(w, 2)")
+    # The answer about the script before comes first.
+    expect(console.page.locator("#catalog .table small")).to_have_text("2")
+    expect(refresh).to_be_hidden()
+
+
+def test_a_reload_asks_before_it_drops_variables(console: Console) -> None:
+    questions: list[str] = []
+    console.page.on("dialog", lambda dialog: (questions.append(dialog.type), dialog.accept()))
+    console.run("kept = 1")
+    expect(console.page.locator("#catalog")).to_contain_text("kept")
+    for _ in range(2):
+        console.page.reload()
+        expect(console.page.locator("#progress")).to_contain_text("its variables are empty")
+    assert questions == ["beforeunload"]
+
+
+def test_dot_commands_look_things_up(console: Console) -> None:
+    console.run("w = table(1 2 as id)")
+    for line, answer in [(".help", ".schema TABLE"), (".help mavg", "mavg(X"), (".tables", "w (table), 2 rows: id")]:
+        console.editor.fill(f"1 + 1\n{line}")
+        console.editor.press("Control+Enter")
+        expect(console.results).to_contain_text(answer)
+        console.wait()
+    console.run(".quit", fails=True)
+    expect(console.results).to_contain_text("only at the prompt")
+    console.run('saveText(w, "out.csv")', fails=True)
+    expect(console.results).to_contain_text("this session may use files only below a directory of --allow-files")
+
+
+def test_notices_and_the_prints_of_handlers_are_shown(server: Server, console: Console) -> None:
+    (server.directory / "odd.csv").write_text("n\n" + "1\n" * 50 + "oops\n")
+    console.run('loadText("odd.csv")')
+    expect(console.results.locator(".notice")).to_contain_text("oops")
+    expect(console.results.locator(".notice")).to_be_in_viewport()
+    console.run("""
+        share streamTable(1:0, [`a], [INT]) as ticks
+        subscribeTable(, `ticks, `loud, -1, def(rows) { print("got rows") })
+        submitJob(`late, `late, def(mutable t) { sleep(1500); t.append!(table(1 as a)) }, ticks)""")
+    expect(console.results.locator(".background")).to_contain_text("ticks/loud: got rows")
+
+
+def test_a_chart_shows_values_and_zooms(console: Console) -> None:
+    console.run("plot(table(09:00m + 0..399 as time, 1000 + 0..399 as price, -(0..399) as debt))")
+    box = console.results.locator(".chart svg").bounding_box()
+    assert box
+    tip, mouse = console.results.locator(".tip"), console.page.mouse
+    left, middle, right, y = box["x"] + 2, box["x"] + box["width"] / 2, box["x"] + box["width"] - 2, box["y"] + 150
+    mouse.move(left, y)
+    expect(tip).to_have_text("09:00price1000debt0")
+    mouse.move(middle, y)
+    start = tip.text_content() or ""
+    mouse.down()
+    mouse.move(right, y)
+    mouse.up()
+    expect(console.button("Show all")).to_be_visible()
+    mouse.move(left, y)
+    expect(tip).to_have_text(start)
+    console.button("Show all").click()
+    mouse.move(left, y)
+    expect(tip).to_contain_text("09:00")
+
+
+@pytest.mark.parametrize("title", [None, "Draw a chart", "Write TDengine's SQL", "Explain a query", "Fail over"])
+def test_the_page_fits_400_pixels(console: Console, title: str | None) -> None:
+    console.page.set_viewport_size({"width": 400, "height": 800})
+    if title:
+        console.run_example(title)
+    for part in ["html", "main", ".bar", "[role=tabpanel]:not([hidden])"]:
+        assert console.page.locator(part).evaluate("element => element.scrollWidth") <= 400, part
+
+
+def names(console: Console) -> Locator:
+    return console.page.locator("#scripts button:first-child")
+
+
+def test_scripts_are_named_closed_opened_and_saved(console: Console, tmp_path: Path) -> None:
+    console.editor.press_sequentially("1 + 1")
+    console.button("Rename").click()
+    console.page.get_by_role("textbox", name="Name").fill("sums")
+    console.page.keyboard.press("Enter")
+    console.button("New script").click()
+    console.editor.press("Control+z")
+    console.editor.press_sequentially("2 * 2")
+    console.page.reload()
+    expect(names(console)).to_have_text(["sums", "untitled"])
+    expect(console.editor).to_have_value("2 * 2")
+
+    console.button("Close sums").click()
+    expect(names(console)).to_have_text(["untitled"])
+    console.editor.press("Control+o")
+    console.page.locator(".kept button", has_text="sums").click()
+    with console.page.expect_download() as download:
+        console.editor.press("Control+s")
+    assert (download.value.suggested_filename, download.value.path().read_text()) == ("sums.dos", "1 + 1")
+
+    for content in [b"\xff\xfe", "'é'\r\n3".encode()]:
+        (tmp_path / "mine.sql").write_bytes(content)
+        console.page.locator("#open-script").click()
+        console.page.locator("input[type=file]").set_input_files(tmp_path / "mine.sql")
+        if content[0] == 0xFF:
+            expect(console.page.locator("#list .bad")).to_contain_text("UTF-8")
+            console.page.locator("#list-close").click()
+    expect(console.editor).to_have_value("'é'\n3")
+    console.run_example("Draw a chart")
+    expect(names(console)).to_have_text(["untitled", "sums", "mine.sql", "Draw a chart"])
+
+
+def test_windows_do_not_overwrite_each_other(server: Server, browser: Browser) -> None:
+    server.start()
+    with browser.new_context() as context:
+        one = Console(context.new_page()).open(server)
+        one.page.evaluate("localStorage.setItem('weir.text', '\"of 0.3\"')")
+        two = Console(context.new_page()).open(server)
+        expect(two.editor).to_have_value("of 0.3")
+        one.editor.fill("first")
+        two.editor.fill("second")
+        two.page.locator("#open-script").click()
+        two.page.locator(".kept button", has_text="another window").click()
+        two.editor.fill("first, changed")
+        for window, text in [(one, "first"), (two, "first, changed")]:
+            window.page.reload()
+            expect(window.editor).to_have_value(text)
+        expect(names(two)).to_have_count(2)
+        one.page.goto("about:blank")
+        three = Console(context.new_page()).open(server)
+        expect(three.editor).to_have_value("first")
+        three.page.locator("#open-script").click()
+        expect(three.page.locator(".kept pre")).to_have_text(["first, changed", "second", "first"])
+        assert one.failures + two.failures + three.failures == []

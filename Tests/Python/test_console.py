@@ -144,7 +144,7 @@ def test_logins_rights_and_files_are_the_servers(server: Server, connect: Connec
     (server.directory / "private.dos").write_text("def hidden() { return 1 }")
     server.start(password="a secret")
     admin = connect()
-    for action in ["run", "watch", "catalog", "language", "statements", "page", "csv"]:
+    for action in ["run", "watch", "catalog", "language", "statements", "page", "csv", "choose", "zoom", "notices"]:
         assert admin.refusal(action, script="1", text="1") == "Login is required."
     assert "incorrect" in admin.refusal("login", user="admin", password="123456")
     admin.ask("login", user="admin", password="a secret")
@@ -238,3 +238,60 @@ def test_names_do_not_become_code_in_the_scripts_of_the_catalog(server: Server, 
         assert "7" in grid["rows"][0]
     [failure] = catalog["failures"]
     assert "a,b;print(666)" in failure
+
+
+def test_statements_that_change_nothing_are_known(connect: Connect) -> None:
+    page = connect()
+    page.run("""
+        w = table(1 2 as id, 3 4 as close); name = "w"; grow = append!{w}
+        def bump(mutable t) { t.append!(t); return 1 }
+        class Counter { n :: INT
+            def Counter() { n = 0 }
+            def size() { n += 1; return n } }
+        c = Counter()
+        create database p; create table p.m (ts timestamp, v int);""")
+    reading = [
+        "w",
+        "select sum(close) from w where id > 0",
+        'plot(exec close from w, , "title")',
+        'select top 9 * from loadTable("dfs://d", "t")',
+        "getStreamingStat().subWorkers",
+        "each(x -> x + 1, 1 2)",
+        "select LAST_ROW(v), twa(v) from p.m",
+        "show databases",
+    ]
+    changing = [
+        "w.append!(w)",
+        "tableInsert(w, 1, 2)",
+        "select * from w.append!(w)",
+        "bump(w)",
+        "select bump(w) from w",
+        "grow(w)",
+        "c.size()",
+        "each(dropStreamTable, [name])",
+        "select each(dropStreamTable, [name]) from w",
+        "call(def() { delete from w })",
+        "eval(<delete from w>)",
+        "submitJob(`j, `j, now)",
+        "update w set id = 0",
+        "x = 1",
+    ]
+    found = {text: page.ask("statements", text=text)[0][3] for text in reading + changing}
+    assert found == {text: text in reading for text in found}
+
+
+def test_a_zoom_keeps_the_numbers_of_points_and_checks_its_range(connect: Connect) -> None:
+    page = connect()
+    (whole,) = page.run("plot(0.5 * (0..99999))")
+    assert 600 < len(whole["points"]) < 800 and whole["points"][-1]["index"] == 99999
+    part = page.ask("zoom", result=whole["result"], **{"from": 500, "to": 503})
+    assert [(point["label"], point["values"]) for point in part["points"]] == [
+        ("500", ["250"]),
+        ("501", ["250.5"]),
+        ("502", ["251"]),
+    ]
+    for start, end in [(-1, 2), (5, 5), (0, 100001)]:
+        assert "points" in page.refusal("zoom", result=whole["result"], **{"from": start, "to": end})
+    outputs = page.run("plot(1 2, `a`b, , PIE); plot(1 2 3, 3 1 2); plot(double(NULL NULL)); plot(1 2, `a`b, , COLUMN)")
+    assert [len(output["points"]) for output in outputs] == [0, 0, 0, 2]
+    assert "gone" in page.refusal("zoom", result=whole["result"], **{"from": 0, "to": 2})

@@ -32,24 +32,44 @@ export function download(name, parts, type) {
   setTimeout(() => URL.revokeObjectURL(address), 60_000);
 }
 
-/** Values that the browser keeps for this address. `onFailure` is called when it has no room, or keeps nothing. */
-export const stored = {
-  onFailure() {},
-  get(key, usual) {
+/** Values in a storage of the browser. `onFailure` is called when it has no room, or keeps nothing. */
+function values(storageName) {
+  const attempt = (step, otherwise) => {
     try {
-      return JSON.parse(localStorage.getItem(`weir.${key}`)) ?? usual;
-    } catch {
-      return usual;
-    }
-  },
-  set(key, value) {
-    try {
-      localStorage.setItem(`weir.${key}`, JSON.stringify(value));
+      return step(window[storageName]);
     } catch (error) {
-      this.onFailure(error);
+      return otherwise(error);
     }
-  },
-};
+  };
+  return {
+    onFailure() {},
+    get: (key, usual) =>
+      attempt(
+        (storage) => JSON.parse(storage.getItem(`weir.${key}`)) ?? usual,
+        () => usual,
+      ),
+    keys: (prefix) =>
+      attempt(Object.keys, () => [])
+        .filter((key) => key.startsWith(`weir.${prefix}`))
+        .map((key) => key.slice("weir.".length)),
+    /** Returns whether the value is kept. */
+    set(key, value) {
+      const write = (storage) => {
+        storage.setItem(`weir.${key}`, JSON.stringify(value));
+        return true;
+      };
+      return attempt(write, this.onFailure) === true;
+    },
+    remove(key) {
+      attempt((storage) => storage.removeItem(`weir.${key}`), this.onFailure);
+    },
+  };
+}
+
+/** Values for all windows with this address. */
+export const stored = values("localStorage");
+/** Values of this window, which last through a reload. */
+export const storedInWindow = values("sessionStorage");
 
 /** Calls `step` again and again while `isWanted()` and the page is visible. Returns a function for an early call. */
 export function poll(milliseconds, isWanted, step) {

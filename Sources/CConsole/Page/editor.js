@@ -16,12 +16,10 @@ export class Editor {
   /** After Esc, Tab moves the focus and does not indent. */
   #releasesTab = false;
 
-  constructor(root, text) {
+  constructor(root) {
     this.area = root.querySelector("textarea");
     this.gutter = root.querySelector(".gutter div");
     this.layers = [root.querySelector(".colours"), root.querySelector(".marks")];
-    this.area.value = text;
-    this.area.setSelectionRange(0, 0);
     this.area.addEventListener("input", () => this.#didChange());
     this.area.addEventListener("scroll", () => this.draw());
     root.addEventListener("keydown", (event) => this.#press(event));
@@ -39,6 +37,19 @@ export class Editor {
 
   get selection() {
     return { from: this.area.selectionStart, to: this.area.selectionEnd };
+  }
+
+  /** The selection and the scroll position, for `open`. */
+  get view() {
+    return { ...this.selection, top: this.area.scrollTop };
+  }
+
+  /** Shows another text. Undo does not lead back to the former one. */
+  open(text, view = { from: 0, to: 0, top: 0 }) {
+    this.area.value = text;
+    this.area.setSelectionRange(view.from, view.to);
+    this.area.scrollTop = view.top;
+    this.#didChange();
   }
 
   /** The line and the column of an offset, from 0 and in UTF-16, as the language server counts. */

@@ -7,6 +7,7 @@ import { coloured } from "./syntax.js";
 const textDocument = { uri: "untitled:editor" };
 const itemKinds = { 2: "ƒ", 3: "ƒ", 5: "c", 6: "v", 7: "C", 9: "m", 10: "p", 14: "k", 21: "π", 22: "t" };
 const itemsMax = 200;
+const commandLine = /^\.(?:help|search|manual|tables|databases|schema)\b(?!\().*/gm;
 const isName = (name) => /^[\p{L}][\p{L}\d_]*$/u.test(name);
 
 /**
@@ -93,6 +94,11 @@ export class Language {
 
   setCatalog(catalog) {
     this.#catalog = catalog;
+    this.check();
+  }
+
+  /** Asks for the marks of the editor's text. */
+  check() {
     this.#later("check", 0, () => this.#ask());
   }
 
@@ -110,7 +116,8 @@ export class Language {
   async #ask(method, params) {
     if (!this.#isStarted) return null;
     const own = this.editor.text;
-    const text = `${declarations(this.#catalog, own)}\n${own}`;
+    // A dot command is no script, and gets no marks.
+    const text = `${declarations(this.#catalog, own)}\n${own.replace(commandLine, "")}`;
     const version = ++this.#version;
     const messages = [];
     if (this.#sent === null) {

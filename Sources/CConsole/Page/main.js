@@ -3,25 +3,27 @@
 import { Catalog } from "./catalog.js";
 import { Cluster } from "./cluster.js";
 import { Connection, RequestError } from "./connection.js";
-import { byId, clamp, emptyView, html, stored } from "./dom.js";
+import { byId, clamp, emptyView, html, poll, stored, storedInWindow } from "./dom.js";
 import { Editor } from "./editor.js";
 import { examples } from "./examples.js";
 import { Language } from "./language.js";
 import { Results } from "./results.js";
 import { Streams } from "./streams.js";
 import { addKeywords, coloured } from "./syntax.js";
+import { Tabs } from "./tabs.js";
 
 const views = ["results", "streams", "cluster"];
 const history = { entriesMax: 100, lettersMax: 1_000_000 };
 const keys = [
   ["Ctrl-Enter", "Run the selection, or the statement at the cursor"],
   ["Ctrl-Shift-Enter", "Run everything"],
-  ["Esc", "Cancel the running script"],
+  ["Esc", "Cancel the running script; in the editor after a second, or with a second Esc"],
+  ["Ctrl-O, Ctrl-S, Alt-N", "Open a script, save it as a file, begin a new one"],
   ["Ctrl-Space", "Complete; Tab takes the choice"],
   ["F1", "Help on the word at the cursor"],
   ["F8", "Go to the next error"],
   ["Ctrl-/", "Comment lines out, or in"],
-  ["Esc, then Tab", "Leave the editor"],
+  ["Esc, then Tab", "Leave the editor; the script goes on"],
   ["Alt-1, Alt-2, Alt-3", "Results, streams, cluster"],
   ["Alt-E, Alt-C, Alt-H", "Editor, catalog, history"],
 ];
@@ -29,7 +31,8 @@ const keys = [
 const state = {
   /** Whether the server is connected, and takes requests from this user. */
   isReady: false,
-  hasConnected: false,
+  /** Whether the session has variables or functions, which end with the page. */
+  hasVariables: false,
   needsLogin: false,
   /** The user and password of the last login, for the next connection. They are never stored. */
   account: null,
@@ -38,16 +41,23 @@ const state = {
   isRefreshing: false,
   lastScript: "",
   refreshTimer: 0,
+  /** Waits after an Esc in the editor for a Tab; 0 when it does not wait. */
+  escapeTimer: 0,
 };
 
 const connection = new Connection({ onOpen: didConnect, onClose: didDisconnect });
-const editor = new Editor(byId("editor"), stored.get("text", ""));
+const editor = new Editor(byId("editor"));
 const language = new Language(connection, editor);
-const results = new Results(connection, byId("results"));
+stored.onFailure = () => setProgress("The browser cannot keep the scripts. Save them as files.");
+const tabs = new Tabs(editor, { showList, onSwitch: () => language.check() });
+const results = new Results(connection, byId("results"), () => setRefresh(0));
 const catalog = new Catalog(connection, {
   show: (script) => run(script),
   insert: (name) => editor.replace(editor.selection.from, editor.selection.to, name),
-  onLoad: (content) => language.setCatalog(content),
+  onLoad: (content) => {
+    state.hasVariables = content.variables.length + content.functions.length > 0;
+    language.setCatalog(content);
+  },
 });
 const streams = new Streams(connection, byId("streams"), {
   isWanted: () => state.isReady && !byId("streams").hidden,
@@ -99,15 +109,15 @@ function begin(session) {
   byId("login").querySelector("[name=password]").value = "";
   setStatus("connected", "good");
   byId("connection").title = `Weir ${session.version}`;
-  if (state.hasConnected) setProgress("A new session: its variables are empty.");
-  state.hasConnected = true;
+  if (storedInWindow.get("hadSession", false)) setProgress("A new session: its variables are empty.");
+  storedInWindow.set("hadSession", true);
   language.start();
   catalog.load();
   streams.update();
 }
 
 function didDisconnect(reason) {
-  state.isReady = false;
+  state.isReady = state.hasVariables = false;
   language.stop();
   cluster.reset();
   setStatus("reconnecting", "bad");
@@ -165,7 +175,11 @@ async function execute(script, linesBefore, isRefresh) {
   results.begin(isRefresh);
   byId("cancel").disabled = isRefresh;
   try {
-    noteUser(await connection.request("run", { script, linesBefore }, (output) => results.add((last = output))));
+    const add = (output) => {
+      if (output.kind !== "notice" && output.kind !== "background") last = output;
+      results.add(output);
+    };
+    noteUser(await connection.request("run", { script, linesBefore }, add));
     results.end();
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
@@ -173,6 +187,7 @@ async function execute(script, linesBefore, isRefresh) {
     showErrors(error.errors, linesBefore !== undefined && text === editor.text);
   } finally {
     clearInterval(timer);
+    stopEscapeTimer();
     byId("cancel").disabled = true;
   }
   setProgress(`${last ? "Took" : "Ended after"} ${duration(performance.now() - start)}`);
@@ -191,7 +206,7 @@ async function run(script, linesBefore = undefined) {
   state.running = execute(script, linesBefore, false).finally(() => (state.running = null));
   const last = await state.running;
   state.lastScript = script;
-  byId("refresh").hidden = !last || !results.endsWithValue;
+  if (last && results.endsWithValue) offerRefresh(script);
   if (state.isReady) catalog.update();
   return last;
 }
@@ -204,10 +219,19 @@ function runRange(from, to) {
   return run(" ".repeat([...editor.line(line).slice(0, character)].length) + script, line);
 }
 
-/** The line and column at which each statement begins, and its last line, all from 1; null after a syntax error. */
-function statementsOf(text) {
-  // A run reports a lost connection.
-  return connection.request("statements", { text }).catch(() => null);
+/** The last statement of a script if it changes nothing; else null. */
+async function repeatableEnd(script) {
+  // The header shows a lost connection.
+  const statements = await connection.request("statements", { text: script }).catch(() => null);
+  const [line, column, , onlyReads] = statements?.at(-1) ?? [];
+  if (!onlyReads) return null;
+  const [first, ...rest] = script.split("\n").slice(line - 1);
+  return [[...first].slice(column - 1).join(""), ...rest].join("\n");
+}
+
+async function offerRefresh(script) {
+  const statement = await repeatableEnd(script);
+  if (statement && script === state.lastScript && !state.running) byId("refresh").hidden = false;
 }
 
 /** Runs the selection, or the statement at the cursor. The server refuses a part that may be half a statement. */
@@ -243,6 +267,26 @@ function cancel() {
   if (state.running) connection.request("cancel").catch(() => {});
 }
 
+function stopEscapeTimer() {
+  clearTimeout(state.escapeTimer);
+  state.escapeTimer = 0;
+}
+
+/** In the editor, Esc may also be the start of "Esc, then Tab", so it waits for that key. */
+function pressEscape(isInEditor) {
+  const isSecond = state.escapeTimer !== 0;
+  stopEscapeTimer();
+  if (!isInEditor || isSecond) cancel();
+  else if (state.running) state.escapeTimer = setTimeout(() => pressEscape(false), 1000);
+}
+
+async function fetchNotices() {
+  // The header shows a lost connection.
+  const messages = await connection.request("notices").catch(() => []);
+  for (const message of messages) results.addMessage(message);
+  if (messages.length && byId("results").hidden) byId("results-tab").classList.add("news");
+}
+
 function setRefresh(milliseconds) {
   refresh.value = milliseconds;
   clearInterval(state.refreshTimer);
@@ -253,12 +297,8 @@ async function refreshLastStatement() {
   if (state.running || !state.isReady || document.hidden || byId("results").hidden || results.isSaving) return;
   state.isRefreshing = true;
   state.running = (async () => {
-    const statements = await statementsOf(state.lastScript);
-    if (!statements?.length) return;
-    const [line, column] = statements.at(-1);
-    const [first, ...rest] = state.lastScript.split("\n").slice(line - 1);
-    const script = [[...first].slice(column - 1).join(""), ...rest].join("\n");
-    if (!(await execute(script, undefined, true))) setRefresh(0);
+    const script = await repeatableEnd(state.lastScript);
+    if (!script || !(await execute(script, undefined, true))) setRefresh(0);
   })();
   await state.running.finally(() => Object.assign(state, { running: null, isRefreshing: false }));
 }
@@ -276,16 +316,13 @@ function remember(script) {
   stored.set("history", entries.filter(fits).slice(0, history.entriesMax));
 }
 
-/** The text that is replaced goes into the history. */
-function load(script) {
+function load(name, script) {
   byId("list").close();
-  remember(editor.text);
-  editor.replace(0, editor.text.length, script);
-  editor.select(0);
+  tabs.add(name, script);
 }
 
-async function runExample({ script, view, refreshes }) {
-  load(script);
+async function runExample({ title, script, view, refreshes }) {
+  load(title, script);
   if (!(await runAll())) return;
   if (refreshes) setRefresh(1000);
   if (view) showView(view);
@@ -322,7 +359,7 @@ function showHistory() {
     const start = script.trim().split("\n").slice(0, 3).join("\n").slice(0, 400);
     return html(
       "button",
-      { click: () => load(script) },
+      { click: () => load("from the history", script) },
       html("small", {}, new Date(time).toLocaleString()),
       html("pre", {}, coloured(start)),
     );
@@ -356,6 +393,7 @@ function showView(name) {
     byId(`${view}-tab`).tabIndex = view === name ? 0 : -1;
   }
   document.body.dataset.view = name;
+  if (name === "results") byId("results-tab").classList.remove("news");
   streams.update();
   cluster.update();
 }
@@ -398,12 +436,17 @@ const shortcuts = {
   KeyE: () => editor.area.focus(),
   KeyC: () => byId("catalog-filter").focus(),
   KeyH: showHistory,
+  KeyN: () => tabs.add(),
 };
+const controlKeys = { o: () => tabs.showKept(), s: () => tabs.save() };
 
 document.addEventListener("keydown", (event) => {
   if (event.defaultPrevented || document.querySelector("dialog[open]")) return;
-  if (event.key === "Escape") return cancel();
-  if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) (event.shiftKey ? runAll : runSelection)();
+  if (event.key === "Escape") return pressEscape(event.target === editor.area);
+  if (event.key === "Tab") return stopEscapeTimer();
+  const hasControl = event.ctrlKey || event.metaKey;
+  if (event.key === "Enter" && hasControl) (event.shiftKey ? runAll : runSelection)();
+  else if (hasControl && !event.altKey && controlKeys[event.key]) controlKeys[event.key]();
   else if (event.altKey && !event.ctrlKey && shortcuts[event.code]) shortcuts[event.code]();
   else return;
   event.preventDefault();
@@ -422,11 +465,13 @@ const clicks = {
 for (const [id, action] of Object.entries(clicks)) byId(id).addEventListener("click", action);
 
 refresh.addEventListener("change", () => setRefresh(Number(refresh.value)));
-editor.area.addEventListener("input", () => stored.set("text", editor.text));
 document.addEventListener("selectionchange", () => {
   byId("run").textContent = editor.selection.from < editor.selection.to ? "Run selection" : "Run statement";
 });
-stored.onFailure = () => setProgress("The browser cannot keep the editor's text.");
+addEventListener("beforeunload", (event) => {
+  if (state.hasVariables || tabs.hasUnkeptText) event.preventDefault();
+});
+poll(500, () => state.isReady, fetchNotices);
 
 setEditorShare(stored.get("editorShare", 28));
 byId("results").append(

@@ -1,34 +1,11 @@
-// The outputs of the last script: grids, charts, plans, texts and errors.
+// The outputs of the last script: grids, charts, plans, texts, notices and errors.
 
-import { counted, download, html, svg } from "./dom.js";
+import { Chart } from "./chart.js";
+import { counted, html } from "./dom.js";
 import { Grid } from "./grid.js";
 
-const shapes = new Set(["svg", "rect", "line", "path", "polyline", "polygon", "circle", "text"]);
-const shapeAttributes =
-  /^(?:[xy][12]?|c[xy]|[rd]|points|width|height|viewBox|transform|text-anchor|font-size|(?:fill|stroke)(?:-\w+)?)$/;
-/** The parsed document is never shown: `shape` copies its shapes and texts. */
-const chartPolicy = window.trustedTypes?.createPolicy("chart", { createHTML: (text) => text });
-
-function shape(element) {
-  const attributes = [...element.attributes].filter(({ name }) => shapeAttributes.test(name));
-  const children = [...element.children].filter(({ localName }) => shapes.has(localName)).map(shape);
-  const content = element.localName === "text" ? element.textContent : children;
-  return svg(element.localName, Object.fromEntries(attributes.map(({ name, value }) => [name, value])), content);
-}
-
-function chart(text) {
-  const root = new DOMParser().parseFromString(chartPolicy?.createHTML(text) ?? text, "image/svg+xml").documentElement;
-  if (root.localName !== "svg") return html("p", { class: "bad" }, "The chart cannot be drawn.");
-  const picture = shape(root);
-  picture.setAttribute("role", "img");
-  picture.setAttribute("aria-label", `Chart: ${picture.querySelector("text")?.textContent ?? ""}`);
-  const save = html(
-    "button",
-    { class: "quiet", click: () => download("chart.svg", [text], "image/svg+xml") },
-    "Save as SVG",
-  );
-  return html("figure", { class: "chart" }, picture, save);
-}
+/** The notices, and prints of handlers, that the view keeps. */
+const messagesMax = 500;
 
 /** The steps in the text of `explain`; null for any other text. */
 function planSteps(text) {
@@ -76,9 +53,9 @@ export class Results {
   #isOld = false;
   #isRefresh = false;
 
-  constructor(connection, element) {
-    this.connection = connection;
-    this.element = element;
+  /** `onZoom` is called when the user zooms into a chart. */
+  constructor(connection, element, onZoom) {
+    Object.assign(this, { connection, element, onZoom });
     new ResizeObserver(() => this.#fit()).observe(element);
   }
 
@@ -100,21 +77,42 @@ export class Results {
   }
 
   #append(node) {
+    // A notice comes only once, so a refresh leaves it there.
+    const messages = this.#isOld && this.#isRefresh ? this.#messages : [];
     if (this.#isOld) this.element.replaceChildren();
     if (this.#isOld) this.#grids = [];
     this.#isOld = false;
     this.element.classList.remove("old");
-    this.element.append(node);
+    this.element.append(node, ...messages);
     // One scroll for each frame, however many prints come.
     cancelAnimationFrame(this.scrolling);
     if (!this.#isRefresh)
       this.scrolling = requestAnimationFrame(() => (this.element.scrollTop = this.element.scrollHeight));
   }
 
+  get #messages() {
+    return [...this.element.querySelectorAll(":scope > .message")];
+  }
+
+  get #lastOutput() {
+    return [...this.element.children].findLast((child) => !child.matches(".message"));
+  }
+
+  /** Adds a notice or the print of a handler, during a script or after it. */
+  addMessage({ kind, text }) {
+    const node = html("pre", { class: `message ${kind}`, role: "status" }, text.replace(/^weir: /, ""));
+    if (this.#isOld && !this.#isRefresh) return this.#append(node);
+    const { scrollTop, clientHeight, scrollHeight } = this.element;
+    this.element.append(node);
+    if (this.#messages.length > messagesMax) (this.element.querySelector(".background") ?? this.#messages[0]).remove();
+    if (scrollTop + clientHeight >= scrollHeight - 2) this.element.scrollTop = this.element.scrollHeight;
+  }
+
   add(output) {
+    if (output.kind === "notice" || output.kind === "background") return this.addMessage(output);
     const last = this.#isOld ? null : this.element.lastElementChild;
     if (output.kind === "grid") return this.#addGrid(output);
-    if (output.kind === "chart") return this.#append(chart(output.svg));
+    if (output.kind === "chart") return this.#append(new Chart(this.connection, output, this.onZoom).element);
     if (output.kind === "omitted") {
       return this.#append(html("p", { class: "warn" }, `Not shown: ${counted(output.count, "more output")}.`));
     }
@@ -128,8 +126,9 @@ export class Results {
 
   #addGrid(output) {
     const old = this.#grids.at(-1);
-    if (this.#isOld && this.#isRefresh && old?.element === this.element.lastElementChild && old.hasColumnsOf(output)) {
-      while (old.element.previousSibling) old.element.previousSibling.remove();
+    if (this.#isOld && this.#isRefresh && old && old.element === this.#lastOutput && old.hasColumnsOf(output)) {
+      for (const node of this.element.querySelectorAll(":scope > :not(.message)"))
+        if (node !== old.element) node.remove();
       this.#isOld = false;
       this.#grids = [old];
       return old.update(output);
@@ -153,6 +152,6 @@ export class Results {
   }
 
   get endsWithValue() {
-    return this.element.lastElementChild?.matches(".grid, .chart, .text") ?? false;
+    return this.#lastOutput?.matches(".grid, .chart, .text") ?? false;
   }
 }

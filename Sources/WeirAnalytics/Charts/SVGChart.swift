@@ -20,6 +20,20 @@ package struct SVGChart {
     return drawing.canvas.document(width: width, height: height)
   }
 
+  /// The x coordinate of each point of a line, or of columns or candles; empty for other kinds.
+  static func positions(of chart: Chart) -> [Double] {
+    let drawing = SVGChart(chart)
+    switch chart.kind {
+    case .line, .trend, .area:
+      guard chart.series.contains(where: { $0.values.contains { !$0.isNaN } }) else { return [] }
+      let positions = chart.positions(ticksMax: 8, width: drawing.charactersAcross)
+      return positions.values.map { drawing.x(positions.axis.share($0)) }
+    case .column, .candle:
+      return (0..<chart.pointCount).map { drawing.x((Double($0) + 0.5) / Double(chart.pointCount)) }
+    case .scatter, .bar, .histogram, .pie, .surface: return []
+    }
+  }
+
   private init(_ chart: Chart) {
     self.chart = chart
     let axes = chart.hasOwnAxes ? chart.series.count : 1

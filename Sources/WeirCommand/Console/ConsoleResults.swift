@@ -1,16 +1,19 @@
 import Synchronization
+import WeirAnalytics
 import WeirBuiltins
 import WeirEditor
+import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// The output of a page's session. It sends values and prints while a script runs, and keeps the values with rows until
-/// the next script.
+/// The output of a page's session. It sends values and prints while a script runs, and keeps charts and the values with
+/// rows until the next script.
 final class ConsoleResults: OutputSink, Sendable {
   private struct State {
     /// Sends an output to the page; nil between scripts.
     var send: (@Sendable (EditorJSON) -> Void)?
     var results: [Int: ConsoleResult] = [:]
+    var charts: [Int: Chart] = [:]
     var lastID = 0
     var valueCount = 0
     var printCount = 0
@@ -19,7 +22,8 @@ final class ConsoleResults: OutputSink, Sendable {
   }
 
   private let state = Mutex(State())
-  private let notify: @Sendable (String) -> Void
+
+  private static let gone = KernelError.value("this result is gone; run its script again")
 
   // The limits of one script.
   private static let valuesMax = 200
@@ -27,13 +31,18 @@ final class ConsoleResults: OutputSink, Sendable {
   private static let printedBytesMax = 1 << 20
   private static let textBytesMax = 256 << 10
 
-  /// - Parameter notify: gets the prints of engines that work between scripts.
-  init(notify: @escaping @Sendable (String) -> Void) { self.notify = notify }
+  /// The output for a notice, or for the print of a handler.
+  static func output(_ message: NoticeChannel.Message) -> EditorJSON {
+    ["kind": .string(message.isPrint ? "background" : "notice"), "text": .string(message.text)]
+  }
 
-  /// Drops the results of the last script, and runs the next one.
-  func collect(sendingTo send: @escaping @Sendable (EditorJSON) -> Void, _ body: () throws -> Void) rethrows {
+  /// Drops the results of the last script, and runs the next one. Its last outputs are the waiting notices.
+  func collect(
+    with notices: NoticeChannel, sendingTo send: @escaping @Sendable (EditorJSON) -> Void, _ body: () throws -> Void
+  ) rethrows {
     state.withLock { $0 = State(send: send, lastID: $0.lastID) }
     defer {
+      for message in notices.take() { send(Self.output(message)) }
       let omittedCount = state.withLock { state in
         state.send = nil
         return state.omittedCount
@@ -44,14 +53,31 @@ final class ConsoleResults: OutputSink, Sendable {
   }
 
   /// Drops the results. Engines that the session has made keep its output after its end.
-  func clear() { state.withLock { $0.results = [:] } }
+  func clear() { state.withLock { ($0.results, $0.charts) = ([:], [:]) } }
 
   /// - Throws: `.value` for a result of an earlier script.
   func result(_ id: Int?) throws -> ConsoleResult {
-    guard let id, let result = state.withLock({ $0.results[id] }) else {
-      throw KernelError.value("this result is gone; run its script again")
-    }
+    guard let id, let result = state.withLock({ $0.results[id] }) else { throw Self.gone }
     return result
+  }
+
+  /// Draws a chart.
+  /// - Parameter range: its points; nil for all.
+  /// - Throws: `.value` for a chart of an earlier script.
+  func chart(_ id: Int?, range: Range<Int>? = nil) throws -> EditorJSON {
+    guard let id, let chart = state.withLock({ $0.charts[id] }) else { throw Self.gone }
+    let drawing = try ChartDrawing(chart, range: range)
+    let points = drawing.points.map { point -> EditorJSON in
+      let values = point.values.map { $0.map(EditorJSON.string) ?? .null }
+      return [
+        "index": .number(point.index), "x": .raw(NumberText.fixed(point.x, digits: 2)),
+        "label": .string(point.label.cut(toBytes: 100)), "values": .array(values),
+      ]
+    }
+    return [
+      "kind": "chart", "result": .number(id), "svg": .string(drawing.svg), "points": .array(points),
+      "series": .array(drawing.seriesNames.map(EditorJSON.string)),
+    ]
   }
 
   func show(_ value: borrowing Cell, in session: SessionContext) throws {
@@ -65,7 +91,10 @@ final class ConsoleResults: OutputSink, Sendable {
       return (send, state.lastID)
     }
     guard let (send, id) = turn else { return }
-    if let svg = value.chartSVG { return send(["kind": "chart", "svg": .string(svg)]) }
+    if let content = value.chartContent {
+      state.withLock { $0.charts[id] = content }
+      return send(try chart(id))
+    }
     guard let result = try ConsoleResult(value) else {
       let text = ConsoleDisplay.text(value, options: DisplayOptions(columnsWidth: 200))
       return send(["kind": "text", "text": .string(text.cut(toBytes: Self.textBytesMax))])
@@ -83,7 +112,7 @@ final class ConsoleResults: OutputSink, Sendable {
       if !hasRoom { state.omittedCount += 1 }
       return (state.send, hasRoom)
     }
-    guard let send else { return notify(text) }
+    guard let send else { return session.printInBackground(text) }
     if hasRoom { send(["kind": "print", "text": .string(shown)]) }
   }
 }

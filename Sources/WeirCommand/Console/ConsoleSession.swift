@@ -27,12 +27,12 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   // `@unchecked`: only the language lane uses `language` and `languageOutput`.
   private enum Action: String {
     /// The lane of the page's own session.
-    case hello, login, run, choose, statements, page, csv, catalog
+    case hello, login, run, choose, statements, page, csv, zoom, catalog
     /// The lane of a second session of the same user.
     case watch
     case language
     /// Answered at once.
-    case cancel
+    case cancel, notices
   }
 
   private let link: ConsoleLink
@@ -56,8 +56,9 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   init(_ link: ConsoleLink, version: String) {
     self.link = link
     self.version = version
-    results = ConsoleResults(notify: link.server.site.settings.notify)
+    results = ConsoleResults()
     remote = link.server.makeSession(for: link.client, output: results)
+    remote.context.notices.keepPrints()
     watcher = link.server.makeSession(for: link.client, output: watchOutput)
     let makeLane = { [resources = link.server.resources] in WorkLane { try resources.run($0) } }
     inbox = makeLane()
@@ -93,10 +94,10 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
       withExtendedLifetime(budget) { answer(id) { try perform(action, request, id: id) } }
     }
     switch action {
-    case .cancel: work()
+    case .cancel, .notices: work()
     case .watch: add(to: watchLane, work)
     case .language: add(to: languageLane, work)
-    case .hello, .login, .run, .choose, .statements, .page, .csv, .catalog: add(to: sessionLane, work)
+    case .hello, .login, .run, .choose, .statements, .page, .csv, .zoom, .catalog: add(to: sessionLane, work)
     }
   }
 
@@ -122,9 +123,11 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     case .statements: return try statements(in: try text("text", of: request))
     case .page: return try remote.perform { try result(of: request).page(request, on: $0.host.threads) }
     case .csv: return try remote.perform { try result(of: request).records(request, on: $0.host.threads) }
+    case .zoom: return try remote.perform { _ in try zoom(request) }
     case .catalog: return try remote.perform { ConsoleCatalog($0).json }
     case .watch: return try watch(try text("script", of: request))
     case .language: return handleLanguage(request.member("messages")?.elements ?? [])
+    case .notices: return .array(remote.context.notices.take().map(ConsoleResults.output))
     case .cancel:
       remote.cancel()
       return .null
@@ -138,6 +141,13 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
 
   private func result(of request: JSONValue) throws -> ConsoleResult {
     try results.result(request.member("result")?.wholeNumber)
+  }
+
+  private func zoom(_ request: JSONValue) throws -> EditorJSON {
+    guard let from = request.member("from")?.wholeNumber, let to = request.member("to")?.wholeNumber, from < to else {
+      throw KernelError.value("`from` and `to` must be a range of points")
+    }
+    return try results.chart(request.member("result")?.wholeNumber, range: from..<to)
   }
 
   // MARK: The page's session
@@ -160,11 +170,15 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   private func run(_ request: JSONValue, id: EditorJSON) throws -> EditorJSON {
     let script = try text("script", of: request)
     let linesBefore = min(max(0, request.member("linesBefore")?.wholeNumber ?? 0), 1 << 30)
+    let send: @Sendable (EditorJSON) -> Void = { [link] in link.push((["id": id, "output": $0] as EditorJSON).text) }
     defer { user.withLock { $0 = remote.context.user } }
     do {
-      try results.collect(sendingTo: { [link] in link.push((["id": id, "output": $0] as EditorJSON).text) }) {
+      try results.collect(with: remote.context.notices, sendingTo: send) {
         try recording(.run, script, in: remote) {
           try remote.perform { session in
+            if let command = ConsoleCommand(script) {
+              return send(["kind": "manual", "text": .string(try command.answer(in: session))])
+            }
             try ConsoleJobs.of(session.site).run(script, in: session, priority: 4, parallelism: 2) {
               try session.run(script, name: Self.scriptName, linesBefore: linesBefore)
             }
@@ -215,7 +229,8 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     }
   }
 
-  /// The first line and column and the last line of each statement, from 1; null for a text with syntax errors.
+  /// For each statement: its first line and column and its last line, from 1, and whether it changes nothing. Null for
+  /// a text with syntax errors.
   private func statements(in text: String) throws -> EditorJSON {
     try remote.perform { session in
       let source = SourceText(name: Self.scriptName, text: text)
@@ -225,7 +240,8 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
         parsed.unit.statements.map { statement in
           let span = statement.span
           let (start, end) = (source.position(of: span.start), source.position(of: max(span.start + 1, span.end) - 1))
-          return .array([start.line, start.column, end.line].map(EditorJSON.number))
+          let onlyReads = ReadingStatements.standard.contains(statement, in: session)
+          return .array([start.line, start.column, end.line].map(EditorJSON.number) + [.flag(onlyReads)])
         })
     }
   }

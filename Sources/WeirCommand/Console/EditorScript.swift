@@ -20,12 +20,13 @@ struct EditorScript {
   /// The lines, from 1, of the statement at an offset or before it; nil for a text without statements.
   /// - Throws: a syntax error that may belong to that statement: it stands next to it, or leaves a bracket open.
   func linesOfStatement(at offset: UInt32) throws -> ClosedRange<Int>? {
+    let line = source.position(of: offset).line
+    if ConsoleCommand(source.line(line)) != nil { return line...line }
     let groups = groups
     guard !groups.isEmpty else {
       guard parsed.diagnostics.isEmpty else { throw refusal(forErrorAfter: 0) }
       return nil
     }
-    let line = source.position(of: offset).line
     let index = groups.lastIndex { $0.lines.lowerBound <= line } ?? 0
     guard !parsed.diagnostics.isEmpty else { return groups[index].lines }
     // The parser leaves out statements with errors, so their tokens lie in the gaps between the groups.
