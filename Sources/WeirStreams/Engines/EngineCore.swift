@@ -68,6 +68,8 @@ struct AddedMetrics {
   let codes: [CodeObject]
   /// The length of their windows; nil for the first one that the engine has.
   var windowSize: Int64?
+  /// The length as a duration, in place of `windowSize`.
+  var windowDuration: Duration?
   /// What they are for windows without rows; empty for null.
   var fills: [EmptyWindowFill] = []
   /// The session whose functions they name.

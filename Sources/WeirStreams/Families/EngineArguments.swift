@@ -22,7 +22,12 @@ extension Call {
     let texts = ["metrics", "metrics1", "metrics2"].filter { hasParameter($0) && isGiven($0) }
     definition.metrics = texts.map { codeText(self[index(of: $0)]) }.joined(separator: ", ")
     for setting in kind.settings where hasParameter(setting.parameter) {
-      definition.settings[setting.column] = EmbeddedValue(value(of: setting))
+      var shown = value(of: setting)
+      if ["windowSize", "step", "sessionGap"].contains(setting.parameter), shown.durationValue != nil {
+        let type = try windowTimes(of: inputs[0])?.type ?? .timestamp
+        if let count = try units(shown, index(of: setting.parameter), of: type) { shown = .long(count) }
+      }
+      definition.settings[setting.column] = EmbeddedValue(shown)
     }
     definition.snapshots = try snapshots(of: name)
     definition.signature = signature(kind, inputs, metrics: definition.metrics)

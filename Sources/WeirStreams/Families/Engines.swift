@@ -78,7 +78,10 @@ extension StreamCatalog {
     ) { call in
       guard let engine = call[0].engine else { throw call.expected(0, "a stream engine") }
       var new = AddedMetrics(codes: try call.metacode("newMetrics"), author: call.session)
-      new.windowSize = call.isGiven("windowSize") ? try call.positive("windowSize") : nil
+      if call.isGiven("windowSize") {
+        new.windowDuration = call[call.index(of: "windowSize")].durationValue
+        if new.windowDuration == nil { new.windowSize = try call.positive("windowSize") }
+      }
       new.fills = try call.windowFills()
       try engine.add(new, text: call.codeText(call[1]), as: try call.shape("newMetricsSchema"))
       return .missing

@@ -21,21 +21,43 @@ extension Call {
     return value
   }
 
-  /// The length of a window, in units of the time column.
-  func length(_ parameter: String) throws -> Int64 {
-    let place = index(of: parameter)
-    guard self[place].durationValue == nil else {
-      throw expected(
-        place, "an integer", hint: "it has the unit of the time column: 60000 is a minute of a TIMESTAMP")
+  /// A duration in units of the time column; nil for another value.
+  /// - Throws: `.value` for a duration that is no whole number of units.
+  func units(_ value: borrowing Cell, _ place: Int, of type: ElementType) throws -> Int64? {
+    guard let duration = value.durationValue else { return nil }
+    guard let units = duration.units(of: type), units.isExact else {
+      throw invalid(place, "must be a whole number of \(type.name) units, got \(duration.description)")
     }
-    return try positive(parameter)
+    return try bounded(units.count, place)
+  }
+
+  /// The length of a window in units of the time column, given as their number or as a duration.
+  func length(_ parameter: String, of type: ElementType) throws -> Int64 {
+    let place = index(of: parameter)
+    guard let count = try units(self[place], place, of: type) else { return try positive(parameter) }
+    guard count > 0 else { throw invalid(place, "must be above 0, got \(self[place].text)") }
+    return count
+  }
+
+  /// Gives a notice for a number of nanoseconds that is less than a millisecond: it was likely meant in milliseconds.
+  func reportShortWindow(_ parameter: String, length: Int64, of type: ElementType) {
+    let place = index(of: parameter)
+    let isDuration = (self[place].vector?.cell(at: 0) ?? self[place].copy()).durationValue != nil
+    guard type.nanosecondsPerUnit == 1, length < 1_000_000, !isDuration else { return }
+    session.site.notifyOnce([
+      "the engine `\(self[index(of: "name")].text)` has \(type.name) times, so `\(parameter)=\(length)` means "
+        + "\(length) nanoseconds; write a duration, such as `\(length)ms` or `\(length)ns`"
+    ])
   }
 
   /// Nil where it is left out.
-  func natural(_ parameter: String) throws -> Int64? {
+  /// - Parameter type: that of the time column, for a parameter that may be a duration.
+  func natural(_ parameter: String, of type: ElementType? = nil) throws -> Int64? {
     guard isGiven(parameter) else { return nil }
-    let value = try bounded(index(of: parameter))
-    guard value >= 0 else { throw invalid(index(of: parameter), "must not be negative, got \(value)") }
+    let place = index(of: parameter)
+    let duration = if let type { try units(self[place], place, of: type) } else { Int64?.none }
+    let value = if let duration { duration } else { try bounded(place) }
+    guard value >= 0 else { throw invalid(place, "must not be negative, got \(value)") }
     return value
   }
 
@@ -61,11 +83,19 @@ extension Call {
   }
 
   /// The lengths of windows, each a multiple of `step`.
-  func windowSizes(step: Int64) throws -> [Int64] {
+  func windowSizes(step: Int64, of type: ElementType) throws -> [Int64] {
     let place = index(of: "windowSize")
-    guard let vector = self[place].vector else { return [try checked(try length("windowSize"), place, step)] }
-    guard vector.count > 0 else { throw expected(place, "an integer or several") }
-    return try (0..<vector.count).map { try checked(try vector.cell(at: $0).asInt64(), place, step) }
+    let sizes: [Int64]
+    if let vector = self[place].vector {
+      guard vector.count > 0 else { throw expected(place, "an integer or several") }
+      sizes = try (0..<vector.count).map {
+        try checked(try units(vector.cell(at: $0), place, of: type) ?? vector.cell(at: $0).asInt64(), place, step)
+      }
+    } else {
+      sizes = [try checked(try length("windowSize", of: type), place, step)]
+    }
+    reportShortWindow("windowSize", length: sizes[0], of: type)
+    return sizes
   }
 
   private func checked(_ size: Int64, _ place: Int, _ step: Int64) throws -> Int64 {
@@ -106,7 +136,7 @@ extension Call {
   /// How often windows are output before they end; nil for never.
   /// - Parameter step: what `updateTime` must be a part of; nil for anything.
   func windowUpdates(partOf step: Int64?, _ type: ElementType) throws -> WindowUpdates? {
-    guard let interval = try natural("updateTime") else { return nil }
+    guard let interval = try natural("updateTime", of: type) else { return nil }
     guard interval > 0 else { return .everyBatch }
     if let step, step % interval != 0 {
       throw invalid(index(of: "updateTime"), "must be a part of `step`, got \(interval)")

@@ -15,14 +15,14 @@ struct WindowDefinition {
   /// - Parameter windows: those of a call of `rolling`, for an engine without such parameters of its own.
   init(_ call: borrowing Call, over shape: TableSnapshot, _ windows: WindowStage.Windows? = nil) throws {
     times = try call.windowTimes(of: shape)
+    let type = times?.type ?? .timestamp
     if let windows {
       (step, sizes) = try WindowDefinition.lengths(windows)
     } else {
-      step = try call.length("step")
-      sizes = try call.windowSizes(step: step)
+      step = try call.length("step", of: type)
+      sizes = try call.windowSizes(step: step, of: type)
     }
-    try WindowDefinition.checkCombinations(call)
-    let type = times?.type ?? .timestamp
+    try WindowDefinition.checkCombinations(call, type)
     rules = StepWindows.Rules(
       grid: WindowDefinition.evenGrid(step, type, rounds: try call.flag("roundTime", default: true)))
     rules.spans = sizes.map { [step] in $0 / step }
@@ -55,23 +55,23 @@ struct WindowDefinition {
 
   // MARK: Arguments
 
-  private static func checkCombinations(_ call: borrowing Call) throws {
+  private static func checkCombinations(_ call: borrowing Call, _ type: ElementType) throws {
     let usesClock = try call.flag("useSystemTime")
     for parameter in ["updateTime", "forceTriggerTime", "subWindow"] where usesClock && call.isGiven(parameter) {
       throw KernelError.arguments("\(call.name): `\(parameter)` needs `useSystemTime=false`")
     }
-    if try call.natural("acceptedDelay") ?? 0 > 0 {
+    if try call.natural("acceptedDelay", of: type) ?? 0 > 0 {
       try call.refuse("acceptedDelay", with: ["forceTriggerTime", "updateTime", "subWindow"])
     }
     try call.refuse("forceTriggerTime", with: ["updateTime"])
-    if try call.natural("updateTime") ?? 0 > 0 { try call.refuse("subWindow", with: ["updateTime"]) }
+    if try call.natural("updateTime", of: type) ?? 0 > 0 { try call.refuse("subWindow", with: ["updateTime"]) }
   }
 
   private mutating func readDelays(_ call: borrowing Call) throws {
-    let delay = try call.natural("acceptedDelay") ?? 0
+    let delay = try call.natural("acceptedDelay", of: type) ?? 0
     guard times == nil else {
       rules.acceptedDelay = delay
-      rules.forceAfter = try call.natural("forceTriggerTime")
+      rules.forceAfter = try call.natural("forceTriggerTime", of: type)
       return
     }
     guard delay <= sizes.min() ?? 0 else {

@@ -91,7 +91,7 @@ extension StreamCatalog {
   private static func sessionCore(_ call: borrowing Call, _ shape: TableSnapshot) throws -> WindowCore {
     var definition = WindowCore.Definition(times: try call.windowTimes(of: shape))
     let type = definition.times?.type ?? .timestamp
-    if definition.times != nil, let idle = try call.natural("forceTriggerTime") {
+    if definition.times != nil, let idle = try call.natural("forceTriggerTime", of: type) {
       definition.idleNanoseconds = call.nanoseconds(idle, each: type.nanosecondsPerUnit)
     }
     let showsStart = try call.flag("useSessionStartTime", default: true)
@@ -99,7 +99,8 @@ extension StreamCatalog {
     guard updates == nil || showsStart else {
       throw KernelError.arguments("\(call.name): `updateTime` needs `useSessionStartTime=true`")
     }
-    let gap = try call.length("sessionGap")
+    let gap = try call.length("sessionGap", of: type)
+    call.reportShortWindow("sessionGap", length: gap, of: type)
     return try WindowCore(
       try call.windowMetrics(lengths: 1, over: shape), over: shape,
       keyColumns: try call.columns("keyColumn", of: shape),
@@ -121,9 +122,9 @@ extension StreamCatalog {
     var windows = StepWindows.Rules { _ in EvenGrid(from: 0, step: 1, alignment: 1) }
     var metrics: (any SlotMetrics)?
     if !parts.aggregates.isEmpty {
-      let step = try call.length("step")
+      let step = try call.length("step", of: times.type)
       windows.grid = WindowDefinition.evenGrid(step, times.type, rounds: try call.flag("roundTime", default: true))
-      windows.spans = try call.windowSizes(step: step).map { $0 / step }
+      windows.spans = try call.windowSizes(step: step, of: times.type).map { $0 / step }
       guard windows.spans.count == 1 else { throw call.expected(call.index(of: "windowSize"), "an integer") }
       metrics = try SlotMetricsMaker.make(
         parts.aggregates, over: shape, spareRowsMax: try call.spareRowsMax(default: 2000), author: call.session)

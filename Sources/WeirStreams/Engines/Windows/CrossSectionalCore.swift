@@ -318,7 +318,7 @@ enum CrossSectionTrigger {
 
 extension CrossSectionalCore: GrowingCore {
   func add(_ new: AddedMetrics, _ accept: ([Vector]) throws -> Void) throws {
-    guard var metrics, new.windowSize == nil, new.fills.isEmpty else {
+    guard var metrics, new.windowSize == nil, new.windowDuration == nil, new.fills.isEmpty else {
       throw KernelError.unsupported(
         self.metrics == nil ? "the engine was made without metrics" : "a cross-sectional engine has no windows")
     }

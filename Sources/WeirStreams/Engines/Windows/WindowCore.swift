@@ -329,7 +329,8 @@ final class WindowCore: SavedCore {
 
 extension WindowCore: GrowingCore {
   func add(_ new: AddedMetrics, _ accept: ([Vector]) throws -> Void) throws {
-    let length = new.windowSize.map { definition.sizes.firstIndex(of: $0) } ?? 0
+    let size = try new.windowDuration.map { try Binning.units($0, of: definition.times?.type ?? .timestamp) }
+    let length = (size ?? new.windowSize).map { definition.sizes.firstIndex(of: $0) } ?? 0
     guard let length else {
       throw KernelError.value("addMetrics: `windowSize` must be a length of windows that the engine was made with")
     }
