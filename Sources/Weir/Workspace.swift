@@ -52,6 +52,7 @@ public final class Workspace: Sendable {
       try configuration.applyToProcess()
       return configuration
     }
+    for warning in settings.configuration.warnings { messages("weir: \(warning)") }
     self.init(settings, moduleDirectories: moduleDirectories, on: host)
   }
 

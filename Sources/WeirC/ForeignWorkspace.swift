@@ -64,7 +64,6 @@ final class ForeignWorkspace: @unchecked Sendable {
       on: ForeignWorkspace.host, home: home, isReadOnly: options.read_only,
       moduleDirectories: directories.isEmpty ? ["modules"] : directories,
       configuration: options.config.map(SystemProcess.text) ?? "", connector: ClientSocket.connector, messages: notify)
-    for warning in workspace?.site.settings.configuration.warnings ?? [] { notify("weir: \(warning)") }
   }
 
   deinit {

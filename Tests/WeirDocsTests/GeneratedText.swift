@@ -12,6 +12,7 @@ enum GeneratedText {
     case "not built": unbuiltFunctions()
     case "time-series functions": seriesFunctions()
     case "settings": settings()
+    case "fixed settings": fixedSettings()
     default: throw PageError(description: "there is no generated text `\(name)`")
     }
   }
@@ -75,6 +76,15 @@ enum GeneratedText {
           "| `\(setting.name)` | \(setting.defaultValue.isEmpty ? "" : "`\(setting.defaultValue)`") | \(setting.summary) |"
         }
     }
+  }
+
+  private static func fixedSettings() -> [String] {
+    let rows = [(true, "is always `true`"), (false, "is always `false`"), (nil, "names files that are not loaded")]
+    return ["", "| setting | in Weir |", "|---|---|"]
+      + rows.map { (value: Bool?, text: String) in
+        let names = FixedSetting.all.filter { $0.value == value }.map { "`\($0.name)`" }
+        return "| \(names.joined(separator: ", ")) | \(text) |"
+      }
   }
 
   /// Escapes the signs that Markdown would take for markup outside of backquotes.

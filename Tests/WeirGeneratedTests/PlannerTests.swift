@@ -6,14 +6,14 @@ import WeirTables
 
 /// The rules of the planner change no answer: not the rows, their order, or the names and types of the columns.
 @Suite struct PlannerTests {
-  @Test func randomQueriesGiveTheSameWithAndWithoutRules() throws {
+  @Test(arguments: [true, false]) func randomQueriesGiveTheSameWithAndWithoutRules(isNullLowest: Bool) throws {
     var (answeredCount, filledCount) = (0, 0)
     let (roundCount, queryCount) = (20 * Scale.factor, 40)
     for round in 0..<UInt64(roundCount) {
       var generator = RandomQueries(seed: Scale.seed &* 1_000_003 &+ round)
       let tables = generator.tables()
-      let planned = try QueryRunner(tables, plansQueries: true)
-      let written = try QueryRunner(tables, plansQueries: false)
+      let planned = try QueryRunner(tables, plansQueries: true, isNullLowest: isNullLowest)
+      let written = try QueryRunner(tables, plansQueries: false, isNullLowest: isNullLowest)
       for _ in 0..<queryCount {
         let query = generator.query()
         let found = planned.answer(query)
@@ -26,6 +26,18 @@ import WeirTables
     }
     #expect(answeredCount > roundCount * queryCount * 8 / 10)
     #expect(filledCount > answeredCount / 3)
+  }
+
+  /// Sites share the catalog of built-ins, but not the setting.
+  @Test func eachSiteComparesNullsByItsOwnSetting() throws {
+    let table = "t = table(1 NULL as x)"
+    let query = "select x < 2 as a, lt(x, 2) as b, each(lt, x, 2) as c from t where isNull(x)"
+    let usual = try QueryRunner(table, plansQueries: true)
+    let other = try QueryRunner(table, plansQueries: true, isNullLowest: false)
+    for _ in 0..<2 {
+      #expect(usual.answer(query)?.map(\.last) == ["true", "true", "true"])
+      #expect(other.answer(query)?.map(\.last) == ["", "", ""])
+    }
   }
 
   /// A hash join stands for `==` only where both find the same pairs.
@@ -64,8 +76,9 @@ private final class QueryRunner: OutputSink {
     at: Site(on: .system, settings: SiteSettings(configuration: configuration)), catalog: Self.catalog, output: self)
   private var columns: [[String]]?
 
-  init(_ tables: String, plansQueries: Bool) throws {
-    configuration = try Configuration("enableQueryPlanner=\(plansQueries)", path: "settings")
+  init(_ tables: String, plansQueries: Bool, isNullLowest: Bool = true) throws {
+    configuration = try Configuration(
+      "enableQueryPlanner=\(plansQueries)\nnullAsMinValueForComparison=\(isNullLowest)", path: "settings")
     try session.run(tables, name: "tables")
   }
 

@@ -79,8 +79,9 @@ extension StandardCatalog {
 
   private static func isBetween(_ call: borrowing Call) throws -> Cell {
     guard let ends = call[1].pair?.elements else { throw call.expected(1, "a pair") }
-    let isAbove = try OperatorKernel.apply(.greaterOrEqual, call[0], ends.cell(at: 0))
-    return try OperatorKernel.apply(.and, isAbove, try OperatorKernel.apply(.lessOrEqual, call[0], ends.cell(at: 1)))
+    let isAbove = try OperatorKernel.apply(call.session.configured(.greaterOrEqual), call[0], ends.cell(at: 0))
+    let isBelow = try OperatorKernel.apply(call.session.configured(.lessOrEqual), call[0], ends.cell(at: 1))
+    return try OperatorKernel.apply(.and, isAbove, isBelow)
   }
 
   /// Ten to the power of minus the digits that argument `index` asks for.

@@ -18,7 +18,7 @@ extension StandardCatalog {
       "\(name)(\(parameters))", aliases: aliases, summary: summary, example: Example(script, gives: result),
       operation: operation, rowwiseFrom: 2
     ) { call in
-      try OperatorKernel.apply(operation, call[0], call[1])
+      try OperatorKernel.apply(call.session.configured(operation), call[0], call[1])
     }
   }
 

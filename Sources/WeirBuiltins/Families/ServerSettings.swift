@@ -21,6 +21,10 @@ extension StandardCatalog {
       }
       if name == "maxMemSize" { try call.session.requireLocal("set maxMemSize") }
       if name == "maxMemSize" { try naming(call.name) { try MemoryLimit.set(gigabytes: try call.double(1)) } }
+      let isOn = Configuration.flag(call[1].text)
+      if name == "enableNullSafeJoin", isOn != call.session.site.settings.configuration.nullsJoin {
+        call.session.site.notifyOnce(["setDynamicConfig does not change joins; set `\(name)` in the configuration"])
+      }
       if call[1].stringValue == nil { call.session.site.serverValues[name] = try call.double(1) }
       return .missing
     },

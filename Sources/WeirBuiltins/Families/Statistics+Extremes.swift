@@ -11,7 +11,7 @@ extension StandardCatalog {
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.maximum.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.maximum.byRange(columns, ranges) : nil },
       merge: .maximum, operation: .maximum, rowwiseFrom: 2
-    ) { call in try extreme(call, .maximum, .maximum) },
+    ) { call in try extreme(call, .maximum, call.session.configured(.maximum)) },
     Builtin(
       "min(X, [Y])",
       summary: "The smallest value; of two arguments the smaller, element by element, null being the lowest.",
@@ -19,7 +19,7 @@ extension StandardCatalog {
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.minimum.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.minimum.byRange(columns, ranges) : nil },
       merge: .minimum, operation: .minimum, rowwiseFrom: 2
-    ) { call in try extreme(call, .minimum, .minimum) },
+    ) { call in try extreme(call, .minimum, .minimumOrNull) },
     Builtin(
       "maxIgnoreNull(X, Y)", summary: "The larger of two, element by element; a null gives way to the other.",
       example: Example("maxIgnoreNull(1 NULL 5, 3)", gives: "[3,3,5]")
@@ -114,7 +114,7 @@ extension StandardCatalog {
   private static func extreme(
     _ call: borrowing Call, _ aggregate: Aggregate, _ operation: BinaryOperation
   ) throws -> Cell {
-    if call.has(1) { return try NullPropagation.lowest(operation, call[0], call[1]) }
+    if call.has(1) { return try OperatorKernel.apply(operation, call[0], call[1]) }
     let rule = Builtin("\(call.name)(X)", summary: "", axis: .aggregate) { call in
       try aggregate.whole([try call.aggregateColumn(0)], call.session.host.threads)
     }
@@ -133,54 +133,5 @@ extension StandardCatalog {
       return column.cell(at: row)
     }
     return .null(column.type, scale: column.scale)
-  }
-}
-
-/// The larger or smaller of two where null is a value, the lowest.
-private enum NullPropagation {
-  static func lowest(_ operation: BinaryOperation, _ left: borrowing Cell, _ right: borrowing Cell) throws -> Cell {
-    let result = try OperatorKernel.apply(operation, left, right)
-    guard operation == .minimum else { return result }
-    if result.isScalar { return left.isNull || right.isNull ? .null(result.elementType, scale: result.scale) : result }
-    if let table = result.table?.snapshot {
-      let columns = try table.columns.indices.map { index in
-        guard let column = try part(index, operation, left, right).vector else {
-          throw KernelError.type("a column of the table has no smaller value")
-        }
-        return column
-      }
-      return .table(Table(TableSnapshot(differentNames: table.names, columns: columns)))
-    }
-    if let tuple = result.tuple {
-      let parts = AnyVector(capacity: tuple.count)
-      for index in 0..<tuple.count { parts.push(try part(index, operation, left, right)) }
-      return .vector(parts)
-    }
-    guard let values = result.vector ?? result.matrix?.values, values.storage != .array else { return result }
-    guard hasNull(left) || hasNull(right) else { return result }
-    for row in 0..<values.count where isNull(left, row) || isNull(right, row) { try values.set(row, .void) }
-    return result
-  }
-
-  /// For one column of a table, or one member of a tuple.
-  private static func part(
-    _ index: Int, _ operation: BinaryOperation, _ left: borrowing Cell, _ right: borrowing Cell
-  ) throws -> Cell {
-    func part(of value: borrowing Cell) -> Cell {
-      value.table.map { .vector($0.snapshot.columns[index]) } ?? value.tuple?.cell(at: index) ?? value.copy()
-    }
-    return try lowest(operation, part(of: left), part(of: right))
-  }
-
-  private static func hasNull(_ cell: borrowing Cell) -> Bool {
-    cell.isScalar ? cell.isNull : (cell.vector ?? cell.matrix?.values)?.hasNull ?? false
-  }
-
-  private static func isNull(_ cell: borrowing Cell, _ row: Int) -> Bool {
-    if cell.isScalar { return cell.isNull }
-    // A vector stands beside each column of a matrix.
-    guard let values = cell.vector ?? cell.matrix?.values, values.count > 0 else { return false }
-    let row = row % values.count
-    return values.isNull(at: row)
   }
 }

@@ -25,6 +25,8 @@ struct ExecutionState {
   private let attention: UnsafeMutablePointer<Atomic<Bool>>
   /// Set by `SessionContext.withoutUserFunctions`.
   var refusesUserFunctions = false
+  /// Whether `<` and its kin give null for a null operand: `nullAsMinValueForComparison=false`.
+  var propagatesNulls = false
   /// Turns of loops so far.
   private var turnCount: UInt32 = 0
   /// The turns after which a loop is compiled; `.max` for never.

@@ -269,6 +269,7 @@ package final class BuiltinFunction: Function, @unchecked Sendable {
   @inline(__always)
   private func evaluate(_ call: borrowing Call) throws -> Cell {
     if let operation, call.count == 2 {
+      let operation = call.state.pointee.propagatesNulls ? operation.propagatingNulls : operation
       let scalar = operation.apply(scalars: call.arguments[0].raw, call.arguments[1].raw)
       if scalar.tag != noFastPath { return Cell(owning: scalar) }
     }

@@ -88,8 +88,9 @@ extension Lowerer {
     case .range: return RangeNode(first: left, last: right, span: span)
     default: break
     }
-    if let node = OperatorNodes.specialised(operation, left, right, span) { return node }
-    if let kernel = OperatorFunctions.kernel(operation) {
+    if let kernel = OperatorFunctions.kernel(operation).map(session.configured) {
+      // The specialised comparisons never give null.
+      if kernel == kernel.base, let node = OperatorNodes.specialised(operation, left, right, span) { return node }
       return KernelOperatorNode(kernel, left: left, right: right, span: span)
     }
     guard let function = languageFunction(operation.functionName) else {
@@ -102,7 +103,7 @@ extension Lowerer {
     _ first: Expression, _ links: [ComparisonLink], _ scope: Scope, at span: SourceSpan
   ) -> Node {
     let lowered = links.compactMap { link in
-      OperatorFunctions.kernel(link.comparison).map { (operation: $0, operand: lower(link.operand, scope)) }
+      OperatorFunctions.kernel(link.comparison).map { (session.configured($0), lower(link.operand, scope)) }
     }
     return ComparisonChainNode(first: lower(first, scope), links: lowered, span: span)
   }

@@ -16,8 +16,8 @@ extension Lowerer {
     case .isNull(let operand, let isNegated): return lowerIsNull(operand, isNegated, scope, at: span)
     case .between(let operand, let low, let high):
       let value = lower(operand, scope)
-      let first = KernelOperatorNode(.greaterOrEqual, left: value, right: lower(low, scope), span: span)
-      let second = KernelOperatorNode(.lessOrEqual, left: value, right: lower(high, scope), span: span)
+      let first = lowerBinary(.greaterOrEqual, value, lower(low, scope), at: span)
+      let second = lowerBinary(.lessOrEqual, value, lower(high, scope), at: span)
       return KernelOperatorNode(.and, left: first, right: second, span: span)
     case .caseWhen(let cases): return lowerCase(cases, scope, at: span)
     case .cast(let operand, let type): return lowerCast(operand, type, scope, at: span)
@@ -70,7 +70,8 @@ extension Lowerer {
   func lowerQuantified(
     _ operation: BinaryOperator, _ left: Expression, _ right: Expression, _ scope: Scope, at span: SourceSpan
   ) -> Node? {
-    guard operation.level == .comparison, let kernel = OperatorFunctions.kernel(operation) else { return nil }
+    guard operation.level == .comparison, let kernel = OperatorFunctions.kernel(operation).map(session.configured)
+    else { return nil }
     switch right.kind {
     case .quantified(let quantifier, let statement):
       let list = lowerSubquery(statement, scope, at: right.span)

@@ -7,6 +7,10 @@ extension SessionContext {
   /// - Precondition: the caller runs as a task of this session; see `asTask`.
   package func rows(ofBound statement: SelectStatement) throws -> TableSnapshot {
     measureStack()
+    // The binder's comparisons must not depend on a setting of the script language.
+    let propagatesNulls = state.pointee.propagatesNulls
+    state.pointee.propagatesNulls = false
+    defer { state.pointee.propagatesNulls = propagatesNulls }
     let lowerer = Lowerer(session: self)
     let node = lowerer.lowerSelect(statement, Scope(enclosing: nil, isTopLevel: true), outer: nil, at: .none)
     if let error = lowerer.errors.first { throw error }

@@ -122,6 +122,7 @@ package final class SessionContext: TableReader {
     MemoryWatch.begin()
     state = .allocate(capacity: 1)
     state.initialize(to: ExecutionState(session: self, cancellation: cancellation))
+    state.pointee.propagatesNulls = !site.settings.configuration.isNullLowest
   }
 
   /// Makes a new session a part of the job of `parent`.
@@ -205,6 +206,11 @@ package final class SessionContext: TableReader {
     let hint = parameters.most.map { count > $0 } == true ? catalog.foreignHint(function.name) : nil
     return KernelError(
       .arguments, "The function \(function.name) expects \(expected) argument(s), got \(count)", hint: hint)
+  }
+
+  /// The kernel operation that a script's operator means under the setting `nullAsMinValueForComparison`.
+  package func configured(_ operation: BinaryOperation) -> BinaryOperation {
+    state.pointee.propagatesNulls ? operation.propagatingNulls : operation
   }
 
   /// Finds out how far the stack of this thread reaches; called before anything runs on it.

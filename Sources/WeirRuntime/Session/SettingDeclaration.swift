@@ -25,6 +25,7 @@ package struct SettingDeclaration: Sendable {
     Self("logFile", "", "The file that `writeLog` appends to. Without it the lines are dropped."),
     Self("logLevel", "INFO", "The lowest level that is logged: `DEBUG`, `INFO`, `WARNING` or `ERROR`."),
     Self("decimalRoundingMode", "round", "With `trunc`, numbers that become DECIMAL are cut, in the whole process."),
+    Self("nullAsMinValueForComparison", "true", "With `false`, `<`, `>`, `between` and `max` of a null give null."),
     Self("enableNullSafeJoin", "false", "Whether null keys match each other in joins."),
     Self("enableQueryPlanner", "true", "With `false`, joins and subqueries run as they are written."),
     Self("newValuePartitionPolicy", "add", "For a row whose value has no VALUE partition: `add`, `skip` or `fail`."),

@@ -62,7 +62,8 @@ package struct SiteSettings: Sendable {
 }
 
 /// A configuration file with lines `name=value` and comments after `#`. Unknown names are ignored, so that the
-/// configuration of a DolphinDB server can be used; one that nearly is a known name gives a warning.
+/// configuration of a DolphinDB server can be used; one that nearly is a known name gives a warning, and so
+/// does a `FixedSetting` with another value.
 package struct Configuration: Sendable {
   package private(set) var values: [String: String] = [:]
   /// The policy for values that a VALUE scheme does not have: `newValuePartitionPolicy`.
@@ -72,6 +73,8 @@ package struct Configuration: Sendable {
   /// The minimum level of log lines: `logLevel`.
   package private(set) var logLevel = ProcessLog.Level.info
 
+  /// Whether null is the lowest value in `<` and its kin, rather than making them null: `nullAsMinValueForComparison`.
+  package private(set) var isNullLowest = true
   /// Whether null keys match each other in joins: `enableNullSafeJoin`.
   package private(set) var nullsJoin = false
   /// Whether a day after the last year of a trading calendar is an error: `strictTradingCalendars`.
@@ -84,7 +87,7 @@ package struct Configuration: Sendable {
   package private(set) var memoryMax: Double?
   /// Whether conversions to DECIMAL cut surplus digits: `decimalRoundingMode`; nil when it is not set.
   private var truncatesDecimals: Bool?
-  /// Names that may be misspelt.
+  /// Names that may be misspelt, and settings that are not followed.
   package private(set) var warnings: [String] = []
 
   /// The names that Weir reads.
@@ -111,6 +114,11 @@ package struct Configuration: Sendable {
       let name = String(Configuration.trimmed(content[..<sign]))
       let value = String(Configuration.trimmed(content[content.index(after: sign)...]))
       values[name] = value
+      func flag() throws -> Bool {
+        if let isOn = Configuration.flag(value) { return isOn }
+        throw KernelError.value(place + "\(name) is true or false, got `\(value)`")
+      }
+      if let warning = FixedSetting.warning(name, value) { warnings.append(place + warning) }
       switch name {
       case "newValuePartitionPolicy":
         guard let policy = NewValuePolicy(rawValue: value) else {
@@ -126,16 +134,9 @@ package struct Configuration: Sendable {
           throw KernelError.value(place + "localSite is `host:port:alias`, got `\(value)`")
         }
         localSite = (String(words[0]), Int(port), String(words[2]))
-      case "enableNullSafeJoin":
-        guard let isOn = Bool(value.lowercased()) else {
-          throw KernelError.value(place + "enableNullSafeJoin is true or false, got `\(value)`")
-        }
-        nullsJoin = isOn
-      case "strictTradingCalendars":
-        guard let isStrict = Bool(value.lowercased()) else {
-          throw KernelError.value(place + "strictTradingCalendars is true or false, got `\(value)`")
-        }
-        hasStrictCalendars = isStrict
+      case "nullAsMinValueForComparison": isNullLowest = try flag()
+      case "enableNullSafeJoin": nullsJoin = try flag()
+      case "strictTradingCalendars": hasStrictCalendars = try flag()
       case "decimalRoundingMode":
         guard value == "round" || value == "trunc" else {
           throw KernelError.value(place + "decimalRoundingMode is round or trunc, got `\(value)`")
@@ -146,11 +147,7 @@ package struct Configuration: Sendable {
           throw KernelError.value(place + "closeWaitSeconds is a number from 0 to 1e9, got `\(value)`")
         }
         closeWaitMilliseconds = Int(seconds * 1000)
-      case "enableQueryPlanner":
-        guard let isOn = Bool(value.lowercased()) else {
-          throw KernelError.value(place + "enableQueryPlanner is true or false, got `\(value)`")
-        }
-        plansQueries = isOn
+      case "enableQueryPlanner": plansQueries = try flag()
       case "logLevel":
         guard let level = ProcessLog.Level.allCases.first(where: { $0.name == value }) else {
           throw KernelError.value(
@@ -169,6 +166,9 @@ package struct Configuration: Sendable {
       }
     }
   }
+
+  /// Reads `true` and `false` in any case, `1` and `0`; nil for other text.
+  package static func flag(_ text: String) -> Bool? { Bool(text.lowercased()) ?? ["1": true, "0": false][text] }
 
   private static func trimmed(_ text: Substring) -> Substring {
     let isBlank = { (character: Character) in character == " " || character == "\t" || character == "\r" }

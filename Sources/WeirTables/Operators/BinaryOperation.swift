@@ -14,6 +14,8 @@ package enum BinaryOperation: UInt8, Sendable, CaseIterable {
   /// The smaller or larger of two values; null only when both are null.
   case minimum, maximum
   case power
+  /// The operations that order their operands, in the form that gives null where an operand is null.
+  case lessOrNull, lessOrEqualOrNull, greaterOrNull, greaterOrEqualOrNull, minimumOrNull, maximumOrNull
 
   /// The operator as scripts write it.
   package var spelling: String {
@@ -24,11 +26,11 @@ package enum BinaryOperation: UInt8, Sendable, CaseIterable {
     case .divide: "/"
     case .ratio: "\\"
     case .modulo: "%"
-    case .less: "<"
-    case .lessOrEqual: "<="
+    case .less, .lessOrNull: "<"
+    case .lessOrEqual, .lessOrEqualOrNull: "<="
     case .equal: "=="
-    case .greater: ">"
-    case .greaterOrEqual: ">="
+    case .greater, .greaterOrNull: ">"
+    case .greaterOrEqual, .greaterOrEqualOrNull: ">="
     case .notEqual: "!="
     case .and: "&&"
     case .or: "or"
@@ -39,8 +41,8 @@ package enum BinaryOperation: UInt8, Sendable, CaseIterable {
     case .bitXor: "^"
     case .shiftLeft: "<<"
     case .shiftRight: ">>"
-    case .minimum: "min"
-    case .maximum: "max"
+    case .minimum, .minimumOrNull: "min"
+    case .maximum, .maximumOrNull: "max"
     case .power: "pow"
     }
   }
@@ -54,11 +56,11 @@ package enum BinaryOperation: UInt8, Sendable, CaseIterable {
     case .divide: "div"
     case .ratio: "ratio"
     case .modulo: "mod"
-    case .less: "lt"
-    case .lessOrEqual: "le"
+    case .less, .lessOrNull: "lt"
+    case .lessOrEqual, .lessOrEqualOrNull: "le"
     case .equal: "eq"
-    case .greater: "gt"
-    case .greaterOrEqual: "ge"
+    case .greater, .greaterOrNull: "gt"
+    case .greaterOrEqual, .greaterOrEqualOrNull: "ge"
     case .notEqual: "ne"
     case .and: "and"
     case .or, .orSign: "or"
@@ -67,13 +69,14 @@ package enum BinaryOperation: UInt8, Sendable, CaseIterable {
     case .bitXor: "bitXor"
     case .shiftLeft: "lshift"
     case .shiftRight: "rshift"
-    case .xor, .minimum, .maximum, .power: spelling
+    case .xor, .minimum, .maximum, .minimumOrNull, .maximumOrNull, .power: spelling
     }
   }
 
   package var isComparison: Bool {
     switch self {
     case .less, .lessOrEqual, .equal, .greater, .greaterOrEqual, .notEqual: true
+    case .lessOrNull, .lessOrEqualOrNull, .greaterOrNull, .greaterOrEqualOrNull: true
     default: false
     }
   }
@@ -99,6 +102,7 @@ package enum BinaryOperation: UInt8, Sendable, CaseIterable {
     case .lessOrEqual: .greaterOrEqual
     case .greater: .less
     case .greaterOrEqual: .lessOrEqual
+    case .lessOrNull, .lessOrEqualOrNull, .greaterOrNull, .greaterOrEqualOrNull: base.mirrored.propagatingNulls
     default: self
     }
   }
@@ -106,7 +110,7 @@ package enum BinaryOperation: UInt8, Sendable, CaseIterable {
   /// The result of a comparison, when the left operand is less than (-1), equal to (0) or greater than (1) the right
   /// one.
   package func holds(_ order: Int) -> Bool {
-    switch self {
+    switch base {
     case .less: order < 0
     case .lessOrEqual: order <= 0
     case .equal: order == 0

@@ -3,6 +3,7 @@ package enum FlatOperators {
   /// - Returns: one element per row; a single one for two scalars.
   /// - Throws: `.type` when the types do not support the operation, `.shape` for vectors of different lengths.
   package static func apply(_ operation: BinaryOperation, _ left: FlatOperand, _ right: FlatOperand) throws -> Vector {
+    if operation.propagatesNulls { return try NullPropagation.apply(operation, left, right) }
     if left.type.isNumeric, right.type.isNumeric { return try NumericOperators.apply(operation, left, right) }
     if left.type == .void || right.type == .void { return try applyToNull(operation, left, right) }
     switch (left.type.category, right.type.category) {

@@ -8,6 +8,7 @@ enum NumericOperators {
 
   /// - Precondition: both sides are numeric, with types as `promoted` orders them.
   static func apply(_ operation: BinaryOperation, _ left: FlatOperand, _ right: FlatOperand) throws -> Vector {
+    if operation.propagatesNulls { return try NullPropagation.apply(operation, left, right) }
     let count = try FlatOperand.rowCount(operation, left, right)
     if operation.isLogical { return try LogicalOperators.apply(operation, left, right, count) }
     if operation.isBitwise { return try BitwiseOperators.apply(operation, left, right, count) }
@@ -19,9 +20,9 @@ enum NumericOperators {
   /// The same for a vector of numbers and another or a number, without a vector made of the number; nil for other
   /// values.
   static func apply(_ operation: BinaryOperation, _ left: borrowing Cell, _ right: borrowing Cell) throws -> Vector? {
-    guard left.heapKind == .vector || right.heapKind == .vector, !operation.isLogical, !operation.isBitwise else {
-      return nil
-    }
+    guard left.heapKind == .vector || right.heapKind == .vector, !operation.isLogical, !operation.isBitwise,
+      !operation.propagatesNulls
+    else { return nil }
     return try withUnsafeTemporaryAllocation(of: Int64.self, capacity: 2) { slots in
       guard let slot = slots.baseAddress, let leftSide = NumericSide(left, slot),
         let rightSide = NumericSide(right, slot + 1)
@@ -43,7 +44,7 @@ enum NumericOperators {
     guard left.isNumeric, right.isNumeric else { return nil }
     if operation.isComparison || operation.isLogical { return .bool }
     // Bits are defined for some of the numbers only.
-    return operation.isBitwise ? nil : arithmeticType(operation, left, right)
+    return operation.isBitwise ? nil : arithmeticType(operation.base, left, right)
   }
 
   /// BOOL counts as INT in arithmetic; `\` and powers leave the integers.

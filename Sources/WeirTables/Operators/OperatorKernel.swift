@@ -29,7 +29,7 @@ package enum OperatorKernel {
     switch max(rank(left), rank(right)) {
     case .table: return try TableOperators.apply(operation, left, right)
     case .dictionary: return try DictionaryOperators.apply(operation, left, right)
-    case .set: return try SetOperators.apply(operation, left, right)
+    case .set: return try SetOperators.apply(operation.base, left, right)
     case .tuple: return try TupleOperators.apply(operation, left, right)
     case .matrix: return try MatrixOperators.apply(operation, left, right)
     case .array: return try ArrayOperators.apply(operation, left, right)

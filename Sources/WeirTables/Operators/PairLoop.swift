@@ -78,6 +78,9 @@ extension BinaryOperation {
     case .shiftLeft: WEIR_SHIFT_LEFT
     case .shiftRight: WEIR_SHIFT_RIGHT
     case .power: WEIR_POWER
+    // `NullPropagation` writes the nulls afterwards.
+    case .lessOrNull, .lessOrEqualOrNull, .greaterOrNull, .greaterOrEqualOrNull, .minimumOrNull, .maximumOrNull:
+      base.loopOperation
     }
   }
 }

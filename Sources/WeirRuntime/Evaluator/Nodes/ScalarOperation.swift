@@ -248,8 +248,9 @@ extension BinaryOperation {
     case .greater: comparison(GreaterOperation.self, left, right)
     case .greaterOrEqual: comparison(GreaterOrEqualOperation.self, left, right)
     case .notEqual: comparison(NotEqualOperation.self, left, right)
-    case .minimum: ScalarDispatch<MinimumOperation>.apply(left, right)
-    case .maximum: ScalarDispatch<MaximumOperation>.apply(left, right)
+    case .lessOrNull, .lessOrEqualOrNull, .greaterOrNull, .greaterOrEqualOrNull: comparisonOrNull(left, right)
+    case .minimum, .minimumOrNull: ScalarDispatch<MinimumOperation>.apply(left, right)
+    case .maximum, .maximumOrNull: ScalarDispatch<MaximumOperation>.apply(left, right)
     case .power: ScalarDispatch<PowerOperation>.apply(left, right)
     case .bitAnd, .bitOr, .bitXor, .shiftLeft, .shiftRight: bitwise(left, right)
     case .and where left.isTrueOrFalse && right.isTrueOrFalse: .bool(left.bits & right.bits == 1)
@@ -274,6 +275,13 @@ extension BinaryOperation {
     guard left.tag == right.tag else { return arithmetic(Operation.self, left, right) }
     if left.kindByte == HeapKind.string.byte { return Operation.longs(order(strings: left, right), 0) }
     return left.isCounted ? Operation.longs(left.integer, right.integer) : arithmetic(Operation.self, left, right)
+  }
+
+  @inline(never)
+  private func comparisonOrNull(_ left: RawCell, _ right: RawCell) -> RawCell {
+    let result = base.apply(scalars: left, right)
+    guard result.tag != noFastPath, left.isNullOperand || right.isNullOperand else { return result }
+    return Cell.null(.bool).raw
   }
 
   /// -1, 0 or 1; strings compare byte by byte.
@@ -319,6 +327,12 @@ extension RawCell {
 
   /// Whether the type is one from BOOL to NANOTIMESTAMP: an integer whose null is the lowest value.
   @inline(__always) var isCounted: Bool { tag &- Cell.boolTag < 14 }
+
+  /// Whether a number, time or string is null.
+  fileprivate var isNullOperand: Bool {
+    guard kindByte == HeapKind.string.byte else { return Cell(owning: self).isNull }
+    return withObject(as: StringObject.self) { $0.value.isEmpty }
+  }
 
   /// A BOOL, CHAR or SHORT as an INT, null as null; any other value unchanged.
   @inline(__always)

@@ -74,6 +74,11 @@ private final class AssertionObserver {
         type(of: comparison).init(comparison.operation, $0[0], $0[1], span: node.span)
       }
     }
+    if let comparison = node as? KernelOperatorNode, comparison.operation.isComparison {
+      return ObservedComparisonNode([comparison.left, comparison.right], self, span: node.span) {
+        KernelOperatorNode(comparison.operation, left: $0[0], right: $0[1], span: node.span)
+      }
+    }
     if let comparison = node as? TypeComparisonNode {
       var operands: [Node] = [ConstantNode(comparison.name.copy(), span: node.span)]
       let side = comparison.operand.span.start > node.span.start ? 1 : 0

@@ -50,7 +50,7 @@ extension StepCompiler {
     let arguments = node.parts.arguments
     guard let function = node.function as? BuiltinFunction else { throw Unsupported() }
     if let operation = function.operation, arguments.count == 2 {
-      return try call(operation, try value(arguments[0]), try value(arguments[1]))
+      return try call(session.configured(operation), try value(arguments[0]), try value(arguments[1]))
     }
     guard function === session.catalog.function("iif"), arguments.count == 3 else { throw Unsupported() }
     let (then, otherwise) = (try value(arguments[1]), try value(arguments[2]))
