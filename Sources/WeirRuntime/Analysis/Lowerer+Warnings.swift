@@ -36,7 +36,7 @@ extension Lowerer {
   }
 
   /// `2024.01.05` for `2024-01-05`, `2024/1/5` and `20240105`; nil for other text.
-  private static func dateLiteral(meantBy text: String) -> String? {
+  static func dateLiteral(meantBy text: String) -> String? {
     var parts = text.split(separator: text.contains("/") ? "/" : "-", omittingEmptySubsequences: false)
     if parts.count == 1, text.count == 8 { parts = [text.prefix(4), text.dropFirst(4).prefix(2), text.suffix(2)] }
     let numbers = parts.compactMap { Int($0) }

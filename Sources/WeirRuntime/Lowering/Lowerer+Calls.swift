@@ -196,6 +196,7 @@ extension Lowerer {
     {
       return call
     }
+    if scope.columns != nil, let call = HabitCallNode(function, bound, span: span) { return call }
     let names = argumentNames(function, arguments)
     if let names, let call = ColumnNamingCallNode(function, bound, names: names, span: span) { return call }
     return CallNode(function, bound, names: names, span: span)

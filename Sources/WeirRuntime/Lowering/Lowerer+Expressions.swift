@@ -8,6 +8,7 @@ extension Lowerer {
       return failed(.depth, "nested too deeply for this thread", at: span, hint: "use variables for the parts")
     }
     if let recorder { observe(expression, scope, nil, recorder) }
+    if recorder == nil { reportHabits(in: expression, scope.columns) }
     switch expression.kind {
     case .constant(let constant): return lowerConstant(constant, at: span)
     case .constants(let constants): return lowerConstants(constants, at: span)

@@ -69,6 +69,7 @@ final class ExpressionSplitter<Part> {
   /// An expression over the values of parts.
   private func composedNode(_ expression: Expression) throws -> Node? {
     let lowerer = binder.lowerer
+    lowerer.reportHabits(in: expression, binder.columns)
     switch expression.kind {
     case .constant(let constant): return lowerer.lowerConstant(constant, at: expression.span)
     case .pair where expression.isConstant: return try binder.bind(expression).node

@@ -14,9 +14,12 @@ final class ComparisonChainNode: Node {
 
   override func eval(_ frame: Frame) throws -> Cell {
     var left = try first.eval(frame)
+    var leftNode = first
     var result: Cell? = nil
     for link in links {
       let right = try link.operand.eval(frame)
+      DateComparison.check(link.operation, left, leftNode, right, link.operand, frame)
+      leftNode = link.operand
       do {
         let comparison = try OperatorKernel.apply(link.operation, left, right)
         if let previous = result.take() {
@@ -107,6 +110,7 @@ final class KernelOperatorNode: Node {
   override func eval(_ frame: Frame) throws -> Cell {
     let leftValue = try left.eval(frame)
     let rightValue = try right.eval(frame)
+    DateComparison.check(operation, leftValue, left, rightValue, right, frame)
     do { return try ChainEvaluation.apply(operation, leftValue, rightValue, frame, feedsChain) } catch {
       throw placed(error)
     }

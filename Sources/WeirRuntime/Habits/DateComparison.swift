@@ -1,0 +1,76 @@
+import WeirSyntax
+import WeirTables
+
+/// Reports a date or month that is compared with a number: `month(sold) = 2`, `sold > 2024-01-05`.
+///
+/// The language compares the stored count of days or months. Scripts use that on purpose, as in `time > 1700000000000`
+/// or `day > 0`. So a number is reported only when it is no plausible count. A check reads a few elements at most.
+enum DateComparison {
+  /// The years 1980 to 2399, in days since 1970.
+  private static let plausibleDays = 3652.0..<157_054.0
+  private static let sampleCountMax = 16
+
+  /// Checks the operands of a binary operator.
+  @inline(__always)
+  static func check(
+    _ operation: BinaryOperation, _ left: borrowing Cell, _ leftNode: Node, _ right: borrowing Cell, _ rightNode: Node,
+    _ frame: Frame
+  ) {
+    guard left.tag != right.tag, operation.isComparison else { return }
+    if !right.isHeap { check(left, at: leftNode.span, against: right, at: rightNode.span, frame) }
+    if !left.isHeap { check(right, at: rightNode.span, against: left, at: leftNode.span, frame) }
+  }
+
+  /// - Parameter numbers: a scalar, or the list or pair of `in` and `between`.
+  @inline(never)
+  static func check(
+    _ dates: borrowing Cell, at span: SourceSpan, against numbers: borrowing Cell, at numberSpan: SourceSpan,
+    _ frame: Frame
+  ) {
+    guard !dates.isChain, !numbers.isChain else { return }
+    let type = dates.elementType
+    guard type.isTemporal, !type.isTimeOfDay, !numbers.elementType.isTemporal,
+      hasSample(numbers, where: { isImplausible($0, as: type) }),
+      // Examples count their times from 1970, as in `timestamp(1..10)`, and compare them with such counts.
+      !hasSample(dates, where: { !$0.isNull && isNearEpoch($0.rawInteger, type) })
+    else { return }
+    let session = frame.session
+    session.reportHabit(
+      at: span, message(type, dates: session.text(of: span)), hint: hint(type, number: session.text(of: numberSpan)))
+  }
+
+  private static func message(_ type: ElementType, dates: String) -> String {
+    let subject = dates.isEmpty ? "a \(type.name)" : "`\(dates)` is a \(type.name), and"
+    return "\(subject) is compared with a number"
+  }
+
+  private static func hint(_ type: ElementType, number: String) -> String {
+    if type == .month { return "months are written like `2024.02M`, and `monthOfYear(x)` gives 1 to 12" }
+    return Lowerer.dateLiteral(meantBy: number).map { "write `\($0)`" } ?? "dates are written like `2024.01.05`"
+  }
+
+  /// Whether a scalar, or one of the first elements of a list, passes a test.
+  private static func hasSample(_ value: borrowing Cell, where test: (borrowing Cell) -> Bool) -> Bool {
+    guard let elements = value.vector ?? value.pair?.elements else { return test(value) }
+    return (0..<min(elements.count, sampleCountMax)).contains { test(elements.cell(at: $0)) }
+  }
+
+  /// Zero, negative numbers and the largest integers stand for "no limit", and are plausible.
+  private static func isImplausible(_ number: borrowing Cell, as type: ElementType) -> Bool {
+    guard !number.isHeap, number.elementType.isNumeric, !number.isNull else { return false }
+    let count = number.elementType.isFloating ? number.rawDouble : Double(number.rawInteger)
+    guard count > 0, count != Double(Int32.max), count < Double(Int64.max) else { return false }
+    return !plausibleDays.contains(days(count, type))
+  }
+
+  /// Whether a stored count lies in the first year that its type counts from.
+  private static func isNearEpoch(_ count: Int64, _ type: ElementType) -> Bool {
+    (0...366).contains(type == .month ? Double(count) : days(Double(count), type))
+  }
+
+  /// The days since 1970 of a stored count. Months are counted from the year 0.
+  private static func days(_ count: Double, _ type: ElementType) -> Double {
+    if type == .month { return (count / 12 - 1970) * 365.25 }
+    return count * Double(type.nanosecondsPerUnit) / Double(TemporalConversion.nanosecondsPerDay)
+  }
+}

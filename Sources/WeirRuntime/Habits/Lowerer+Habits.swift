@@ -1,0 +1,85 @@
+import WeirSyntax
+
+// Habits of standard SQL that show in the text: quotes around a column's name, and a doubled apostrophe.
+extension Lowerer {
+  /// Checks one expression, without its parts. The expressions of a query come here when it runs, with its columns.
+  func reportHabits(in expression: Expression, _ columns: QueryColumns?) {
+    if case .constants(let constants) = expression.kind {
+      return reportApostrophe(constants, isInQuery: columns != nil, at: expression.span)
+    }
+    guard let columns else { return }
+    switch expression.kind {
+    case .binary(let operation, let left, let right) where operation.level == .comparison:
+      reportQuotedColumn(left, comparedWith: [right], columns)
+      reportQuotedColumn(right, comparedWith: [left], columns)
+    case .between(let value, let low, let high): reportQuotedColumn(value, comparedWith: [low, high], columns)
+    case .isNull(let value, _): reportQuotedColumn(value, comparedWith: [], columns)
+    case .infix(let value, let name, let list) where isElementTest(name):
+      reportQuotedColumn(value, comparedWith: [list], columns)
+    default: return
+    }
+  }
+
+  /// Whether a word names a test of each element, such as `in` or `like`.
+  private func isElementTest(_ name: Expression) -> Bool {
+    name.plainName.flatMap(session.catalog.function)?.declaration.tests != nil
+  }
+
+  /// Reports `"city" = 'Oslo'`: a test of constants alone, of which one is the quoted name of a column.
+  private func reportQuotedColumn(_ value: Expression, comparedWith others: [Expression], _ columns: QueryColumns) {
+    guard let literal = value.stringLiteral, literal.style == .double || literal.style == .closedWord,
+      others.allSatisfy({ $0.hasOnlyLiterals && $0.stringLiteral != literal }), columns.index(of: literal.text) != nil
+    else { return }
+    session.reportHabit(
+      at: value.span, "\"\(literal.text)\" in quotes is a string, not the column of that name",
+      hint: "write `_\"\(literal.text)\"`, or the name without quotes")
+  }
+
+  /// Reports `'it''s'`, which is a vector of two strings. Scripts also write lists in this way, as in `'A''B'`. So it
+  /// is reported in a query unless it follows `in`, and elsewhere only when it reads as words with an apostrophe.
+  private func reportApostrophe(_ constants: [Constant], isInQuery: Bool, at span: SourceSpan) {
+    let parts = constants.lazy.map { constant -> String? in
+      if case .string(let literal) = constant, literal.style == .single { literal.text } else { nil }
+    }
+    guard !parts.contains(nil) else { return }
+    let texts: [String] = parts.compactMap { $0 }
+    let hasNoBlanks = span.range.count == texts.reduce(0) { $0 + $1.utf8.count + 2 }
+    guard hasNoBlanks, isInQuery && followsIn(span) == false || Self.readsAsWords(texts) else { return }
+    session.reportHabit(
+      at: span, "a doubled apostrophe ends one string and begins the next, so this is a vector",
+      hint: "write `\"it's\"` or `'it\\'s'`")
+  }
+
+  /// Nil without a source text.
+  private func followsIn(_ span: SourceSpan) -> Bool? {
+    guard let before = session.sources[span]?.bytes.prefix(Int(span.start)) else { return nil }
+    let end = before.lastIndex { $0 > UInt8(ascii: " ") }.map { $0 + 1 } ?? 0
+    return String(decoding: before[..<end].suffix(2), as: UTF8.self).lowercased() == "in"
+  }
+
+  /// Whether an apostrophe between two of the parts would make a contraction (`it's`) or a name (`O'Brien`).
+  private static func readsAsWords(_ parts: [String]) -> Bool {
+    guard parts.contains(where: { $0.utf8.count != 1 }) else { return false }
+    return zip(parts, parts.dropFirst()).contains { before, after in
+      let lastWord = String(before.reversed().prefix(while: \.isLetter))
+      let firstWord = String(after.prefix(while: \.isLetter))
+      return ["s", "t", "d", "m", "re", "ve", "ll"].contains(firstWord)
+        || ["o", "d", "l"].contains(lastWord.lowercased()) && firstWord.count > 1
+    }
+  }
+}
+
+extension Expression {
+  fileprivate var stringLiteral: StringLiteral? {
+    if case .constant(.string(let literal)) = kind { literal } else { nil }
+  }
+
+  fileprivate var hasOnlyLiterals: Bool {
+    switch kind {
+    case .constant, .constants: true
+    case .vector(let elements), .tuple(let elements): elements.allSatisfy { $0?.hasOnlyLiterals ?? true }
+    case .pair(let low, let high): [low, high].allSatisfy { $0?.hasOnlyLiterals ?? true }
+    default: false
+    }
+  }
+}
