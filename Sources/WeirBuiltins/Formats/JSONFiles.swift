@@ -14,14 +14,16 @@ enum JSONFiles {
   static func table(
     _ inputs: [TextInput], schema: Table?, hasHeader: Bool, zone: TimeZone?
   ) throws -> (table: Table, notices: [String]) {
+    var notices = inputs.flatMap { $0.notices() }
     let objects: [[JSONValue.Member]] = try inputs.flatMap {
-      try $0.isJSONArrays ? JSONFiles.arrays(of: $0, schema: schema, hasHeader: hasHeader) : JSONFiles.objects(of: $0)
+      try $0.isJSONArrays
+        ? JSONFiles.arrays(of: $0, schema: schema, hasHeader: hasHeader)
+        : JSONFiles.objects(of: $0, schema: schema, notices: &notices)
     }
     var columns = try schema.map(JSONColumn.read) ?? JSONColumn.find(objects[...], isExact: true)
     for index in columns.indices { columns[index].zone = zone }
     guard !columns.isEmpty else { throw KernelError(.io, "'\(inputs[0].path)' has no records") }
     _ = try JSONColumn.fill(columns, objects, isExact: true)
-    var notices = inputs.flatMap { $0.notices() }
     if schema == nil { notices += mixedColumnNotices(objects, path: inputs[0].path) }
     let vectors = try columns.map { column -> Vector in
       guard schema == nil, let (values, shiftedRow) = try TemporalKind.column(of: column.values, zone: zone) else {
@@ -37,12 +39,46 @@ enum JSONFiles {
     return (try Table(names: columns.map(\.name), columns: vectors), notices)
   }
 
-  private static func objects(of input: TextInput) throws -> [[JSONValue.Member]] {
-    try input.jsonDocuments().flatMap { $0.elements ?? [$0] }.enumerated().map { index, value in
+  private static func objects(
+    of input: TextInput, schema: Table?, notices: inout [String]
+  ) throws -> [[JSONValue.Member]] {
+    var documents = try input.jsonDocuments()
+    if documents.count == 1, case .object(let members) = documents[0], !input.hasEnding("jsonl"),
+      !input.hasEnding("ndjson")
+    {
+      if let rows = rows(ofColumns: members) { return rows }
+      if let rows = documents[0].member("data")?.elements,
+        rows.allSatisfy({ if case .object = $0 { true } else { false } }),
+        !rows.isEmpty, try schema.map(JSONColumn.read)?.contains(where: { $0.name == "data" }) != true
+      {
+        documents = rows
+        if members.count > 1 {
+          notices.append("'\(input.path)': the rows are those of `data`; other keys are left out")
+        }
+      }
+    }
+    return try documents.flatMap { $0.elements ?? [$0] }.enumerated().map { index, value in
       guard case .object(let members) = value else {
         throw KernelError.value("'\(input.path)': the value \(index + 1) is no JSON object")
       }
       return members
+    }
+  }
+
+  /// The rows of pandas' default layout, `{"a": {"0": 1, "1": 2}}`; nil for another object. An index other than the row
+  /// numbers becomes the first column.
+  private static func rows(ofColumns columns: [JSONValue.Member]) -> [[JSONValue.Member]]? {
+    let cells = columns.map { column in
+      if case .object(let cells) = column.value { cells } else { [JSONValue.Member]() }
+    }
+    guard let index = cells.first?.map(\.name), !index.isEmpty, index.allSatisfy({ Int64($0).map(String.init) == $0 }),
+      cells.allSatisfy({ $0.map(\.name) == index })
+    else { return nil }
+    let isNumbering = index.indices.allSatisfy { index[$0] == String($0) }
+    let indexName = ColumnNames.unique(columns.map(\.name) + ["index"])[columns.count]
+    return index.indices.map { row in
+      let values = zip(columns, cells).map { JSONValue.Member(name: $0.name, value: $1[row].value) }
+      return isNumbering ? values : [JSONValue.Member(name: indexName, value: .number(index[row]))] + values
     }
   }
 
