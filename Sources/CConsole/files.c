@@ -43,6 +43,9 @@ static const WeirConsoleFile files[] = {
   {"tabs.js", (const unsigned char[]){
 #embed "Page/tabs.js" suffix(, 0)
   }},
+  {"import.js", (const unsigned char[]){
+#embed "Page/import.js" suffix(, 0)
+  }},
   {"grid.js", (const unsigned char[]){
 #embed "Page/grid.js" suffix(, 0)
   }},

@@ -459,3 +459,22 @@ def test_windows_do_not_overwrite_each_other(server: Server, browser: Browser) -
         three.page.locator("#open-script").click()
         expect(three.page.locator(".kept pre")).to_have_text(["first, changed", "second", "first"])
         assert one.failures + two.failures + three.failures == []
+
+
+def test_a_dropped_file_becomes_a_table(console: Console) -> None:
+    drop = """text => {
+        const dataTransfer = new DataTransfer();
+        dataTransfer.items.add(new File([text], "my orders.csv"));
+        document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
+    }"""
+    console.page.evaluate(drop, "city,qty\n" + "Oslo,2\n" * 50 + "Rome,oops\n")
+    dialog = console.page.locator("#list")
+    expect(dialog.locator(".notice")).to_contain_text("'my orders.csv', line 52")
+    dialog.get_by_label("Type of qty").select_option("INT")
+    expect(dialog).to_contain_text("turns 1 value into null")
+    console.button("Make the table").click()
+    expect(console.results.locator("th").last).to_have_text("qtyINT")
+    assert 'my_orders = loadText("my orders.csv", schema=columnTypes)' in console.editor.input_value()
+    console.wait()
+    console.run("sum(my_orders.qty)")
+    expect(console.results).to_have_text("100")

@@ -1,5 +1,6 @@
 """The routes and the WebSocket of the console, without a browser. Tests/Console has the tests of its page."""
 
+import gzip
 import json
 import re
 import subprocess
@@ -144,7 +145,7 @@ def test_logins_rights_and_files_are_the_servers(server: Server, connect: Connec
     (server.directory / "private.dos").write_text("def hidden() { return 1 }")
     server.start(password="a secret")
     admin = connect()
-    for action in ["run", "watch", "catalog", "language", "statements", "page", "csv", "choose", "zoom", "notices"]:
+    for action in ["run", "watch", "catalog", "language", "statements", "page", "csv", "choose", "zoom", "notices", "import"]:
         assert admin.refusal(action, script="1", text="1") == "Login is required."
     assert "incorrect" in admin.refusal("login", user="admin", password="123456")
     admin.ask("login", user="admin", password="a secret")
@@ -295,3 +296,47 @@ def test_a_zoom_keeps_the_numbers_of_points_and_checks_its_range(connect: Connec
     outputs = page.run("plot(1 2, `a`b, , PIE); plot(1 2 3, 3 1 2); plot(double(NULL NULL)); plot(1 2, `a`b, , COLUMN)")
     assert [len(output["points"]) for output in outputs] == [0, 0, 0, 2]
     assert "gone" in page.refusal("zoom", result=whole["result"], **{"from": 0, "to": 2})
+
+
+def upload(page: Page, name: str, content: bytes, **members: Any) -> Any:
+    """The result of an import, or the message of its error."""
+    request = {"id": "import", "action": "import", "file": name, **members}
+    page.socket.send_binary(json.dumps(request).encode() + b"\n" + content)
+    answer = page.answer("import")
+    return answer["result"] if "result" in answer else answer["errors"][0]["message"]
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        ("a.csv", b"n;s\n1;x\n2;y\n"),
+        ("a.csv.gz", gzip.compress(b"n,s\n1,x\n2,y\n")),
+        ("a.jsonl", b'{"n": 1, "s": "x"}\n{"n": 2, "s": "y"}\n'),
+        ('a "b".json', b'[{"n": 1, "s": "x"}, {"n": 2, "s": "y"}]'),
+    ],
+)
+def test_an_import_gives_the_table_of_its_script(server: Server, connect: Connect, name: str, content: bytes) -> None:
+    page = connect()
+    schema = [{"name": "n", "type": "DOUBLE"}, {"name": "s", "type": "STRING"}]
+    assert upload(page, name, content)["table"]["rows"] == [["1", "x"], ["2", "y"]]
+    script = upload(page, name, content, schema=schema, variable="t")["script"]
+    (server.directory / name).write_bytes(content)
+    outputs = page.run(f"imported = t\n{script}typestr(imported.n); eqObj(imported.values(), t.values())")
+    assert [output["text"] for output in outputs] == ["FAST DOUBLE VECTOR", "true"]
+
+
+def test_an_import_refuses_bad_input_and_leaves_no_file(
+    connect: Connect, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "tmp").mkdir()
+    monkeypatch.setenv("TMPDIR", str(tmp_path / "tmp"))
+    page = connect()
+    page.run("taken = 1")
+    for variable in ["taken", "sum", "select", "a b", ""]:
+        assert "name" in upload(page, "a.csv", b"n\n1\n", variable=variable)
+    assert "'a.csv' is no text file" in upload(page, "a.csv", b"PK\3\4\0\0")
+    assert "NOTYPE" in upload(page, "a.csv", b"n\n1\n", schema=[{"name": "n", "type": "NOTYPE"}])
+    assert "64 MiB" in upload(page, "a.csv", b"1" * ((64 << 20) + 1))
+    assert upload(page, "../*/a.csv", b"n\n1\n")["table"]["rowCount"] == 1
+    assert not list((tmp_path / "tmp").iterdir())
+    assert page.run("taken")[0]["text"] == "1"

@@ -54,10 +54,19 @@ export class Connection {
 
   /** Sends a request. `onOutput` gets the values and prints of a script before its result. */
   request(action, members = {}, onOutput = undefined) {
+    return this.#send({ action, ...members }, (text) => text, onOutput);
+  }
+
+  /** Sends a request with the bytes of a file after its line. */
+  upload(action, members, bytes) {
+    return this.#send({ action, ...members }, (text) => new Blob([text, "\n", bytes]));
+  }
+
+  #send(request, frame, onOutput = undefined) {
     if (!this.isOpen) return Promise.reject(lost());
     const id = ++this.#lastId;
     const wellFormed = (_, value) => (typeof value === "string" ? (value.toWellFormed?.() ?? value) : value);
-    this.#socket.send(JSON.stringify({ id, action, ...members }, wellFormed));
+    this.#socket.send(frame(JSON.stringify({ id, ...request }, wellFormed)));
     return new Promise((resolve, reject) => this.#pending.set(id, { resolve, reject, onOutput }));
   }
 

@@ -6,6 +6,7 @@ import { Connection, RequestError } from "./connection.js";
 import { byId, clamp, emptyView, html, poll, stored, storedInWindow } from "./dom.js";
 import { Editor } from "./editor.js";
 import { examples } from "./examples.js";
+import { Importer } from "./import.js";
 import { Language } from "./language.js";
 import { Results } from "./results.js";
 import { Streams } from "./streams.js";
@@ -65,6 +66,13 @@ const streams = new Streams(connection, byId("streams"), {
   offer: offer("streams"),
 });
 const cluster = new Cluster(connection, byId("cluster"), { isReady: () => state.isReady, offer: offer("cluster") });
+new Importer(connection, {
+  showList,
+  onTable: (name, script) => {
+    tabs.add(`import of ${name}`, script);
+    run(name);
+  },
+});
 const refresh = byId("refresh").querySelector("select");
 
 // The connection

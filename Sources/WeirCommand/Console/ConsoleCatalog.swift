@@ -109,7 +109,7 @@ struct ConsoleCatalog {
     return Group(name: "Search tables", entries: entries)
   }
 
-  private static func literal(_ text: String) -> String {
+  static func literal(_ text: String) -> String {
     "\"" + text.unicodeScalars.map { $0 == "\"" || $0 == "\\" ? "\\\($0)" : String($0) }.joined() + "\""
   }
 

@@ -27,7 +27,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   // `@unchecked`: only the language lane uses `language` and `languageOutput`.
   private enum Action: String {
     /// The lane of the page's own session.
-    case hello, login, run, choose, statements, page, csv, zoom, catalog
+    case hello, login, run, choose, statements, page, csv, zoom, catalog, `import`
     /// The lane of a second session of the same user.
     case watch
     case language
@@ -82,8 +82,11 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   }
 
   private func dispatch(_ message: WebSocketMessage) {
+    // A binary message has the request on its first line, and then the bytes of a file.
+    let line = message.isText ? message.bytes[...] : message.bytes.prefix { $0 != UInt8(ascii: "\n") }
+    let file = message.bytes.dropFirst(line.count + 1)
     let request: JSONValue
-    do { request = try JSONParser.document(String(decoding: message.bytes, as: UTF8.self)) } catch {
+    do { request = try JSONParser.document(String(decoding: line, as: UTF8.self)) } catch {
       return answer(.null) { throw error }
     }
     let id = request.member("id")?.requestID ?? .null
@@ -91,13 +94,13 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
       return answer(id) { throw KernelError.value("a request needs a known `action`") }
     }
     let work: WorkLane.Work = { [self, budget = message.budget] in
-      withExtendedLifetime(budget) { answer(id) { try perform(action, request, id: id) } }
+      withExtendedLifetime(budget) { answer(id) { try perform(action, request, id: id, file: file) } }
     }
     switch action {
     case .cancel, .notices: work()
     case .watch: add(to: watchLane, work)
     case .language: add(to: languageLane, work)
-    case .hello, .login, .run, .choose, .statements, .page, .csv, .zoom, .catalog: add(to: sessionLane, work)
+    case .hello, .login, .run, .choose, .statements, .page, .csv, .zoom, .catalog, .import: add(to: sessionLane, work)
     }
   }
 
@@ -111,7 +114,9 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     if remote.mustClose { link.end() }
   }
 
-  private func perform(_ action: Action, _ request: JSONValue, id: EditorJSON) throws -> EditorJSON {
+  private func perform(
+    _ action: Action, _ request: JSONValue, id: EditorJSON, file: ArraySlice<UInt8>
+  ) throws -> EditorJSON {
     guard !remote.mustClose, action == .hello || action == .login || !remote.needsLogin else {
       throw KernelError.value("Login is required.")
     }
@@ -124,6 +129,8 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     case .page: return try remote.perform { try result(of: request).page(request, on: $0.host.threads) }
     case .csv: return try remote.perform { try result(of: request).records(request, on: $0.host.threads) }
     case .zoom: return try remote.perform { _ in try zoom(request) }
+    case .import:
+      return try recording(.import, nil, in: remote) { try FileImport(request, bytes: file).run(in: remote) }
     case .catalog: return try remote.perform { ConsoleCatalog($0).json }
     case .watch: return try watch(try text("script", of: request))
     case .language: return handleLanguage(request.member("messages")?.elements ?? [])
@@ -246,15 +253,13 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     }
   }
 
-  private func recording(
-    _ action: Action, _ script: String?, in session: RemoteSession, _ body: () throws -> Void
-  )
-    rethrows
-  {
+  private func recording<Value>(
+    _ action: Action, _ script: String?, in session: RemoteSession, _ body: () throws -> Value
+  ) rethrows -> Value {
     let start = link.server.site.host.clock.monotonicNanoseconds()
     var failure: String?
     defer { link.record(action.rawValue, user: session.context.user, script: script, error: failure, since: start) }
-    do { try body() } catch {
+    do { return try body() } catch {
       failure = ScriptError.list(error)[0].kind.rawValue
       throw error
     }

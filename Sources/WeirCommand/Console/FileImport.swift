@@ -1,0 +1,113 @@
+import WeirAnalytics
+import WeirEditor
+import WeirHost
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// Reads a file that the page has sent, for a preview or into a variable.
+///
+/// The file lies in a temporary directory for one request. The client's session may not read there, so a local session
+/// runs one fixed call. The client's strings reach that session only as values.
+struct FileImport {
+  private let fileName: String
+  private let bytes: ArraySlice<UInt8>
+  /// The names and types that replace the guess; empty for none.
+  private let schema: [(name: String, type: String)]
+  /// The variable to make; nil for a preview.
+  private let variable: String?
+
+  static let bytesMax = 64 << 20
+
+  /// - Throws: `.value` for an incomplete request, or a file that is too large.
+  init(_ request: JSONValue, bytes: ArraySlice<UInt8>) throws {
+    guard let fileName = request.member("file")?.text else { throw KernelError.value("`file` must be a string") }
+    guard bytes.count <= Self.bytesMax else { throw KernelError.value("a file may have \(Self.bytesMax >> 20) MiB") }
+    self.fileName = fileName
+    self.bytes = bytes
+    variable = request.member("variable")?.text
+    schema = try (request.member("schema")?.elements ?? []).map { column in
+      guard let name = column.member("name")?.text, let type = column.member("type")?.text else {
+        throw KernelError.value("a column of `schema` needs `name` and `type`")
+      }
+      return (name, type)
+    }
+  }
+
+  private var isParquet: Bool { bytes.starts(with: "PAR1".utf8) }
+
+  /// - Returns: the columns and first rows, the nulls of each column, the notices, and the script for a variable.
+  func run(in remote: RemoteSession) throws -> EditorJSON {
+    let notices = NoticeChannel(hasClient: true)
+    return try notices.actingByDefault {
+      try remote.perform { session in
+        if let variable { try Self.requireFree(variable, in: session) }
+        let (table, path) = try load(for: session)
+        guard let rows = table.cell.table?.snapshot, let result = try ConsoleResult(table.cell) else {
+          throw KernelError.value("'\(fileName)' has no table")
+        }
+        let nullCounts = rows.columns.map { column in
+          column.storage == .array ? 0 : (0..<column.count).count { column.isNull(at: $0) }
+        }
+        if let variable { session.globals.set(variable, table.cell.copy()) }
+        return [
+          "table": try result.description(id: 0), "nullCounts": .array(nullCounts.map(EditorJSON.number)),
+          "notices": .array(notices.take().map { .string(namingFile(in: $0.text, insteadOf: path)) }),
+          "script": variable.map { .string(script(making: $0)) },
+        ]
+      }
+    }
+  }
+
+  private static func requireFree(_ name: String, in session: SessionContext) throws {
+    guard SessionContext.isIdentifier(name), session.function(named: name) == nil,
+      parseUnit(SourceText(name: "", text: "\(name) = 1; \(name)")).diagnostics.isEmpty
+    else { throw KernelError(.name, "`\(name.cut(toBytes: 100))` cannot be the name of a variable") }
+    guard !session.globals.isDefined(name), session.shared.value(name) == nil else {
+      throw KernelError(.name, "there is a variable `\(name)` already; choose another name")
+    }
+  }
+
+  /// - Returns: the table, and the path that the file has had.
+  private func load(for session: SessionContext) throws -> (table: EmbeddedValue, path: String) {
+    let directory = try SystemProcess.makeTemporaryDirectory(prefix: "weir-import-")
+    // The ending tells JSON Lines from JSON.
+    let ending = fileName.reversed().prefix { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == ".") }.prefix(20)
+    let path = FilePath.join(directory, "file-" + String(ending.reversed()))
+    let table = Result { try read(at: path, for: session) }
+    try session.site.host.disk.removeTree(directory)
+    do { return (try table.get(), path) } catch {
+      let failure = ScriptError.list(error)[0]
+      throw ScriptError(failure.kind, namingFile(in: failure.text, insteadOf: path), at: .none, hint: failure.hint)
+    }
+  }
+
+  private func read(at path: String, for session: SessionContext) throws -> EmbeddedValue {
+    try session.site.host.disk.write(Array(bytes), to: path)
+    let reader = SessionFactory(catalog: session.catalog)
+      .makeSession(at: session.site, cancellation: session.cancellation)
+    reader.timeSeriesZone = session.timeSeriesZone
+    let columns = [try StringVector(schema.map(\.name)), try StringVector(schema.map(\.type))]
+    reader.globals.set("filePath", .string(path))
+    reader.globals.set("columnTypes", .table(try Table(names: ["name", "type"], columns: columns)))
+    try reader.run("loaded = " + call(path: "filePath"), name: "import")
+    return EmbeddedValue(reader.globals.value("loaded") ?? .void)
+  }
+
+  private func call(path: String) -> String {
+    "\(isParquet ? "parquet::loadParquet" : "loadText")(\(path)\(schema.isEmpty ? "" : ", schema=columnTypes"))"
+  }
+
+  private func script(making variable: String) -> String {
+    let list = { (texts: [String]) in "[" + texts.map(ConsoleCatalog.literal).joined(separator: ", ") + "]" }
+    let types = "columnTypes = table(\(list(schema.map(\.name))) as name,\n    \(list(schema.map(\.type))) as type)\n"
+    return "// To run this again, write the path at which the server can read the file.\n"
+      + (schema.isEmpty ? "" : types) + "\(variable) = \(call(path: ConsoleCatalog.literal(fileName)))\n"
+  }
+
+  /// A message with the user's name of the file.
+  private func namingFile(in text: String, insteadOf path: String) -> String {
+    text.split(separator: "'", omittingEmptySubsequences: false).map { $0 == path ? fileName : String($0) }
+      .joined(separator: "'")
+  }
+}
