@@ -2,6 +2,7 @@
 
 import gzip
 import json
+import os
 import re
 import subprocess
 import urllib.parse
@@ -9,6 +10,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+import pyarrow as pa
+import pyarrow.parquet as pq
 import pytest
 import websocket
 
@@ -145,7 +148,19 @@ def test_logins_rights_and_files_are_the_servers(server: Server, connect: Connec
     (server.directory / "private.dos").write_text("def hidden() { return 1 }")
     server.start(password="a secret")
     admin = connect()
-    for action in ["run", "watch", "catalog", "language", "statements", "page", "csv", "choose", "zoom", "notices", "import"]:
+    for action in [
+        "run",
+        "watch",
+        "catalog",
+        "language",
+        "statements",
+        "page",
+        "csv",
+        "choose",
+        "zoom",
+        "notices",
+        "import",
+    ]:
         assert admin.refusal(action, script="1", text="1") == "Login is required."
     assert "incorrect" in admin.refusal("login", user="admin", password="123456")
     admin.ask("login", user="admin", password="a secret")
@@ -323,6 +338,19 @@ def test_an_import_gives_the_table_of_its_script(server: Server, connect: Connec
     (server.directory / name).write_bytes(content)
     outputs = page.run(f"imported = t\n{script}typestr(imported.n); eqObj(imported.values(), t.values())")
     assert [output["text"] for output in outputs] == ["FAST DOUBLE VECTOR", "true"]
+
+
+@pytest.mark.parametrize("form", ["csv", "json", "parquet"])
+def test_an_import_corrects_a_column_with_an_odd_name(connect: Connect, tmp_path: Path, form: str) -> None:
+    if form == "parquet" and "libduckdb" not in os.environ.get("WEIR_DUCKDB", ""):
+        pytest.skip("the plain command reads Parquet only with libduckdb.so in WEIR_DUCKDB")
+    pq.write_table(pa.table({"1 unit-price": [7]}), tmp_path / "a.parquet")
+    (tmp_path / "a.csv").write_text('"1 unit-price",b\n7,8\n')
+    (tmp_path / "a.json").write_text('[{"1 unit-price": 7}]')
+    page, content = connect(), (tmp_path / f"a.{form}").read_bytes()
+    schema = [{"name": column["name"], "type": "DOUBLE"} for column in upload(page, "a", content)["table"]["columns"]]
+    table = upload(page, "a", content, schema=schema)["table"]
+    assert (table["columns"][0]["type"], table["rows"][0][0]) == ("DOUBLE", "7")
 
 
 def test_an_import_refuses_bad_input_and_leaves_no_file(

@@ -2,6 +2,7 @@ import WeirAnalytics
 import WeirEditor
 import WeirHost
 import WeirRuntime
+import WeirServer
 import WeirSyntax
 import WeirTables
 
