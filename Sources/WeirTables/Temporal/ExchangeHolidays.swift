@@ -18,7 +18,7 @@ enum ExchangeHolidays {
     var (open, closed) = ([Int](), [Int]())
     for (year, word) in zip(years, words.dropFirst()) {
       let exceptions = Set(days(word, of: year))
-      let weekend: ClosedRange<Int64> = word.hasPrefix("-") ? 4...5 : 5...6
+      let weekend: ClosedRange<Int64> = word.contains("-") ? 4...5 : 5...6
       for day in TradingCalendar.days(of: year...year) {
         let isOpen = weekend.contains(Int64(DatePart.dayOfWeek(Int64(day)))) == exceptions.contains(day)
         if isOpen { open.append(day) } else { closed.append(day) }
@@ -26,7 +26,8 @@ enum ExchangeHolidays {
     }
     let tradesOnWeekends = open.contains { CalendarGrid.businessDay(notBefore: $0) != $0 }
     return TradingCalendar(
-      name, tradesOnWeekends ? .tradingDate : .holidayDate, days: tradesOnWeekends ? open : closed, years: years)
+      name, tradesOnWeekends ? .tradingDate : .holidayDate, days: tradesOnWeekends ? open : closed, years: years,
+      completeThrough: years.upperBound - words.count { $0.hasPrefix("?") })
   }
 
   private static func days(_ word: Substring, of year: Int) -> [Int] {
@@ -40,10 +41,12 @@ enum ExchangeHolidays {
 
   /// Written by `.ci/market-holidays`. A word lists the closed weekdays and open weekend days of a year: a month from
   /// `A` to `L`, then its days from `1` to `9` and `a` to `v`. After `-` the week runs from Sunday to Thursday.
+  /// A year with `?` lacks some holidays.
   private static let text = """
     #AIXK 2017 A23C8lmnE189G6HuI1L1i A12C89lmnDuE1789G6HluvL3hv A127C8lmpE179aG8HuL2gh A1237C9nopE178G6vHvL1ghi
     A147C8mnoE37aG6kHuL1gh A347C78lmnE29aG6HtuJopLg A23C8lmnE189FsG67HuJpLi A12C8lmpE1789G8HuJpLg
-    A1237CalopE179F6G7I1JrLg A127C9nopE178rG6HvJqLg
+    A1237CalopE179F6G7I1JrLg A127C9nopE178rG6HvJqLg A147C8mnoE37aG6HuJpLg A347C8lmnE1589G6HuJpLi A12C8lmnDoE179G6HuJpLh
+    A127C8lmpE179G8HuJpLg
     #ASEX 2004 A16BnCpD9cEvHdJs A6CepsDtE2FkHfJsLq A6C6DehloE1FcHfLpq A1BjD69E1sHfLpq A1C45alopDpsE1FgHfJsLpq
     A16C2pDadhkE1F8JsLop A16BfCpD25EoJsLo A6C7pDmpFdHfJsLq A6BrD69dgE1F4HfLopq A1CiptD1E1367FoHfJsLopq
     A16C3pDilE1F9HfJsLopqv A16BnCpD36adE1F1tuG1236789adefghklmnorstuvJsLop A16CepsDtE23FkHfJsLq A6BrDehE1F5HfLpq
@@ -79,7 +82,8 @@ enum ExchangeHolidays {
     A23C7D69dgE17F4H2dJnL5av A1BpD8fgE16oG1mHcJnL5auv A1BeD7efE15dG1bHbcJnL5av A12C4D6defE145F1G1uHcJnL7av
     A1BmD6defE256kG1ijHcJoL5c A23BdD6deE1aGasHeJdnqL5b A12C1D6dgE1tGruHdJfnL5av A1BjD8fgE16kF3GgtHcJenL5av
     A1BaD6defE146F3G6sHcJdnL7av A1BcqD6defE34qF3GqsHcIoJdmpL6av A3BgD6defE24gF3GdstHcJdeoL5c A23C6D6deE145F5GsH1eJdnL5bt
-    A12BqD8cfgE16mF3GmtHcJenL5av A1BcD7efE15cF23GasHbcJdnL5av A12C3D6defE14F13GstHcJdnL7av
+    A12BqD8cfgE16mF3GmtHcJenL5av A1BcD7efE15cF23GasHbcJdnL5av A12C3D6defE14F13GstHcJdnL7av A1BmD6defE34kF3GjsHcJdpL6av
+    A3BaD6deE148F5G6sHeJdnL5b A12BrD6dgE14sF4GpuHdJfnL5av ?A1D8fgE16F3GtHcJenL5av
     #XBOG 2004 A1cCmD89EoFelG5kHgJiK1fL8v AaClopE9uF6G4kHfJhK7eL8u A9CkDdeE1tFjqG3kH7lJgK6dL8pt
     A18CjD56E1lFbiG2kH7kJfK5cLpv A17CkloE15qF2uH7iJdK3hL8pv A1cCnD9aE1pFfmtGkH7hJcK2gL8pv A1bCmD12EhF7eG5kHgJiK1fL8v
     AaClDlmF6rG4kHfJhK7eL8u A9CjD56E1lFbiG2kH7kJfK5cLpv A17CpstE1dF3aG1H7jJeK4bLpv A16CoDhiE1F2nuH7iJdK3hL8pv
@@ -105,12 +109,14 @@ enum ExchangeHolidays {
     A1CfD5EoHkK1Lo CefDpFdJvK1Lq CfgD69uE1sHkJmnK12Lopqv A1CftD1E1kHjkJnK1Lopqrv A1DilE12F9HkJnoLopqv A12D36E1pHklJnLopv
     A1CefpsEgJvK1Lq CfDehE1F5JnK1Lpq A1CfguD2uE1lHkJmnK12Lopqv A1CfDjmE1FaHjkJnK1Lopqrv A1DadE1F1HklJnLopv
     A1CfD25EoHkK1Lov CefDfiF6JvK1Lq CfD7aE1tJnK1Lpq A1CftD1E1kHjkJnK1Lopqrv A1DilE12F9HkJnoLopqv A12D36E1pHklJnLopv
+    A1CfqtEhHkK1Lov CfDehE1F5JnK1Lpq A1CfguD2uE1lHkJmnK12Lopqv A1CfDjmE1FaHjkJnK1Lopqrv
     #XBUE 2004 A1D589EpFlG9HgJbL8 CopEpFkHfJaL8 CoDdeE1pFjHlJgK6L8p A1D256E1pFiG9HkJfK6Lp A1CkloD2E1FgG9HiJdK6L8p
     A1CoD29aE1pFfG9aHhJcK6L8p A1CoD12EopFlG9HgJbrKmL8 C78opDlmEpFkHmJaKsL89 A2BklrD256uE1pFkG9HkIoJ8K6qLp
     A1vBbckCstD12E1FklG9HjJeK6pLp A1C34oD2hiE12FkG9HiJdK6oL8pq A1BghCnoD23E1pG9HhJcK6rL78p A1B89CopEpFhkG8HfJaKsL89
     BrsCoDdeE1pFkHlJgK6kL8p A1BcdCtuD2uE1pFkG9HkJfKjuLopv A1C45D2ijE1FhkG89HjJeKiLp A1BopCoD29aE1pFhG9HhJcKnL8p
     A1BfgCoD12EpFhG9HgJbKmL8 BsC1oDefEpFhkHfJaKlL8 BklCoD67E1pFkHlJgKkL8p A1BcdCstD2E1FhkG9HjJeKiLp
-    A1C34oD2hiE1FhkG9HiJdKhL8p A1BghCoD23E1pFhG9HhJcKnL8p
+    A1C34oD2hiE1FhkG9HiJdKhL8p A1BghCoD23E1pFhG9HhJcKnL8p A1B89CopqD2EpFhG9HgJbKmL8 BstCoDdeE1pFkHlJgKkL8p
+    A1BcdCtuD2E1pFkG9HkJfKjLp A1C45D2ijE1FhkG9HjJeKiLp
     #XCBF 2004 A1jBgD9EvFbG5I6KpLo AhBlCpEuG4I5KoLq A2gBkDeEtG4I4KnLp A12fBjD6EsG4I3KmLp A1lBiClEqG4I1KrLp
     A1jBgDaEpG3I7KqLp A1iBfD2EvG5I6KpLo AhBlDmEuG4I5KoLq A2gBkD6EsG4I3JtuKmLp A1lBiCtErG4I2KsLp A1kBhDiEqG4I1KrLp
     A1jBgD3EpG3I7KqLp A1iBfCpEuG4I5KoLq A2gBkDeEtG4I4KnLp A1fBjCuEsG4I3KmL5p A1lBiDjErG4I2KsLp A1kBhDaEpG3I7KqLp
@@ -152,11 +158,12 @@ enum ExchangeHolidays {
     A1BjD3E1eF2GghklHhIoJeL9opv A1B8C9pE56G45678HhIcLcq A2BfCsDejoE1bpF1nqrstuHhI1lL1pq A1BgCuE1atF1bcdefijHhmIbKkLopv
     A1B5C7D3hjE1uF34567Lopv A1CpDaE17lmpF1GvHhklJstuL9opv A1BcCbD2EcdeqF1GkHbhJkLv B1sC3DfE23gqF1Hh
     AnCmnD7jklopE1iF12stuGjHhIsLpq A1B89eCbctD89abcfE19anoFhiIgKrLpqv A1rstCsvD12347iE1cdtuF69rI5Lpqv
-    A1gBghCijknoD3E1efrsF1gHhpLopv
+    A1gBghCijknoD3E1efrsF1gHhpLopv ?A1CqE6F1HhLv ?AqDeE1pF1HhLp ?A1BdCuE1aF1HhLpv ?A1DjE1uLpv
     #XIST 2004 A1nB234DnEjHuJtKfgLuv AklEjHuK34 A9abcdEjHuJnop A123DnHuJctLkl A1DnEjIuJ12tL89ab A1DnE1jIlmJtKru
     A1DnEjHuI9aJtKghij EjHuvI1K789 DnE1HkluJpqt A1DnE1H89uJfghit A1DnE1jGstuJ67t A1DnE1jGhIopJt A1EjG567HuIcdef
     E1jFqrHuI14 A1DnE1FfHlmnouJt A1DnE1F456GfHcdeuJt A1DnE1jpqGfvH3Jt A1DnEdejGfklmnHuJt E234jGbcfHu B89adeDlE1jFstuHu
-    A1DabcnE1FhijGfHuJt A1CvD1nE1jF69GfJt A1CkDnE1jrstGfJt
+    A1DabcnE1FhijGfHuJt A1CvD1nE1jF69GfJt A1CkDnE1jrstGfJt A1C9abDnEhijGfHuJt BsE158jHu A1BefgDnopqrE1HuJt
+    A1B456DfgnE1GfHuJt
     #XJSE 2004 A1CmD9cerFgH9IoLgr ClpsDrE2FgH9Lgq A2C1lDehrE1FgH9IpLpq A1ClD69rE1H9IoLhpq A1CloDsE12FgIoLgpq
     A1DadmrE1FgHaIoLgp A1CmD25rFgH9IoLgr ClDmprE2iFgH9Lgqr A2ClD69rE1H9IoLhpq A1CltD1E1FhH9IoLgpq A1ClDilsE17FgIoLgpq
     A1D36rE1FgHaIoLgp A1ClpsDrE2FgH39Lgqr A2ClDehrE1FgH9IpLpq A1CluD2rE1H9IoLhpq A1ClDjmE18FhH9IoLgpq A1DadrE1FgHaIoLgp
@@ -166,19 +173,22 @@ enum ExchangeHolidays {
     B5iClE1HeIqJ123L89abp A78B5CanE1HeIlmnK9ruLps A1B5CnIadK9hijLgh BgCnHqvI12JoK789bL56 CnE1HehklmIlJqtK9Lp
     ApB5E1H289eJfghiKefLp AeB5E1GptuvH1eJ678K34Lp B5CnE1GhklHeIopJnLop B5CnG15678IcdeJbcLc CnE1FnqrsHeI14L1p
     B5CnE1F8fiGpHelmnIklKlLp B5E1vF4567HcdefI9aLp B5CnE1mpqrGvHeJuLp B5CnE7abcdeGklmHijJj CnDtE2345G8bcH89K9
-    CnDelopE1FstuGsHeItK9Lp B58D5abcE1sFhijGghHeIhLp B5CsvD12E1sF9HeI5Lp B5CnE1qrsFpqHeK9Lp
+    CnDelopE1FstuGsHeItK9Lp B58D5abcE1sFhijGghHeIhLp B5CsvD12E1sF9HeI5Lp B5CnE1qrsFpqHeK9Lp ?B5CnEsK9 ?CnE1HeK9Lp
+    ?B5CnE1sHeK9Lp ?B5E1sHeLp
     #XKLS 2004 A1lmnB23nE34HvKbcfg AlB19abDlE2nHvK134Lq A2auvB12DbE1cHvJnopLp A12B1jkDqE12HvJfK8Lkp
     A1anB178CkE1jG3I1J12rL8pt A1qrB29C9E1HvIlmKrLip A1B1fgqEsHvIagK5hL7v AkB134fE2hHuvI1gJqK7sLq
     A2noB167DbE1HklvIhJqKdfLp A1osB1bcE1oH89IgJfK5Lp A1ehvB3E1dGfstI1gJ6mLp A1B23jkE14GhHvIgoJeKaLop
     A1pB189E2FmG67HvIcgJ3Lcq A2uB19DoE1aFcqrHvI14mJiL1p A1vB1gE19abtFfHmvIabhK6kLp A1lB156E1kmF56GuHcI29gJsLp
     A1rE17bpqF8GvHkvIgJtLp A1sB1cDtEdeqF7GkHavIgJjK4 AiB12DjE234F6GbHvIgJaoLq A2noB1DloE14F5tGjHvIsKdLp
-    A1pB1cCrDabE1mF3hG8IgJvLp A1tuBbCivD1E1cF2rI15gJkLp A1B2hiCnE1rF1hHpvIgK9Lp
+    A1pB1cCrDabE1mF3hG8IgJvLp A1tuBbCivD1E1cF2rI15gJkLp A1B2hiCnE1rF1hHpvIgK9Lp A1mB18oC9aEhkF7HvIgJs
+    AqrB19esE159pH3vJhLp A1uB1defDoE1esGoHvIhK5Lp ?A1lB145E13IgLp
     #XKRX 2004 A1lmnC1D5fE5qIrstLv B89aC1D5E5F6HfIjJ3Lu AuC1E15vF6GhHfJ356Lpt A1BjC1E1oF6GhHfIopqJ3Ljpv
     A1B678D9E15cF6HfIfJ3Lpv A1qrE15J2Lpv A1BfC1E5lF2IlmnLv B234C1E5aF6HfIcdJ3Lu AnoC1DbE1sF6HfJ13Ljpv
     A1BbC1E1hF6HfIijkJ39Lpv A1uvE156F46HfI89aJ39Lpv A1BijkE15pHeIstJ9Lpv A1B89aC1DdE56F6HfIefgJ3Lu
     AruC1E1359F6HfJ234569Lpt A1BfgC1E17mF6dHfIopqJ39Lpv A1B456C1E16F6HfIcdJ39Lpv A1orDfuE15HhIuJ129Lpv
     A1BbcC1E5jHgIklmJ4bLv AvB12C19E5F16HfI9cJ3aLu AnoC1E15tF6HfIstJ239Lpt A1B9cC1DaE16fF6HfIghiJ139Lpv
-    A1rstuC3E156F36HfJ36789Lpv A1BghiC2E15pF3HhIopJ59Lpv
+    A1rstuC3E156F36HfJ36789Lpv A1BghiC2E15pF3HhIopJ59Lpv A1B89C1E35dHgIefgJ4bLrv AqrsC1E125F6HfJ23459Lpt
+    A1BcdeC1E17lF6HfIloJ39Lpv A1B45C1E169F6HfIbcdJ39Lpv
     #XLIM 2004 A1D89FtGstHuJ8K1L8v CopFtGstHuK1L8 DdeE1FtGsHuK1L8p A1D56E1FtHuJ8K1Lpv A1CklE1GstJ8L8p
     A12D9aE1FtGrstJ8L8p A1D12FtGstHuJ8K1L8 DlmFtGstHuK1L8 D56E1FtHuJ128K1Lp A1CstE1GtHuJ8K1Lp A1DhiE1GstJ8L8p
     A12D23E1FtGrstJ89L8p A1CopFtGstHuK1hiL8 DdeE1FtGsHuK1L8p A1CtuDdE1FtHuJ8K1Lp A1DijE1GtHuJ8K1Lp A1D9aE1FtGstJ8L8p
@@ -206,7 +216,8 @@ enum ExchangeHolidays {
     A123478BpCaE1249F7cdIiJarK134 A1256789bBnC9E1bFcK4 A145678BmnrC8E3aFeK45dLv A34567aBnC578E29FdK4
     A2BnC89bDsuE159cF9bcK5Lv A12347C8E19FcK4Lv A1237CaE19FcdK4Lv A127BnC9E14bFcK4Lv A178BknC8E239FdK4 A2BnC8E189FcK6
     A128BnC8DsE19F9cK5Ltv A127C8E19FcK4Lv A127BoC9E1bFcoG1K4Lv A17BknC8E3K4Lv A7BnC78E239aFdK4 A2BnC8E19Fc
-    A12BnC8DrE19FcK24Lsv A127BoCaE19FcK4Lv A127BnC9E1bFcK4Lv
+    A12BnC8DrE19FcK24Lsv A127BoCaE19FcK4Lv A127BnC9E1bFcK4Lv A147BnC8E3aFeK4Lv A37BnC8E19FcK6 A128BnC8E19FcK5Lv
+    A127BpC8E19FcK4Lv
     #XNZE 2004 A12B6D9cF7JpLrs A34CpsDpF6JoLqr A23B6DehpF5JnLpq A12B6D69pF4JmLpq A12B6CloDpF2JrLpq A12B6DadF1JqLps
     A14D25F7JpLrs A34DmpF6JoLqr A23B6D69pF4JmLpq A12B6CtD1pF3JsLpq A12B6DilpF2JrLpq A12B6D36rF1JqLps A14B8CpsDpF6JoLqr
     A23B6DehpF5JnLpq A12B6CuD2pF4JmLpq A12B6DjmpF3JsLpq A12B6DadrF1JqLps A14B8D25qF7JpLrs A34B7DfipF6oIqJoLqr
@@ -224,14 +235,15 @@ enum ExchangeHolidays {
     AnD569E1FcH7klrJqK12uLopv A1CstD9E1dFcH9jklqJfsK1Lopuv A1vD9hiE1FcGgtHlpIjJ6L8opquv A12fgBjD239E1FcGhHlvIpKijuLopuv
     A1B8pCopE9G6HtIcJvK1uLqu A2DdesE1FcqHlsI1cJgvK1uL8pq A12BgCtuD9E1eFcfHlrK12uLopv A1B5pD9ijE1dF5cHclqK1Lopuv
     A1BpD9aE1pFcGvHlvK2uL8opuv A1BcpD129EdGkHuK1uL8ouv B1DefE39HtJvK1uL8u A2BoD67alE1FcsHlsJuK12rL8pq
-    A1B9CstD9aE1FchHnqK1Lopuv A1tD19hiE1cF6cHlpJvL8opuv A1BhCkD239E1rFcHlvKuL8opuv
+    A1B9CstD9aE1FchHnqK1Lopuv A1tD19hiE1cF6cHlpJvL8opuv A1BhCkD239E1rFcHlvKuL8opuv A1CapqD9EhHuK1uL8ouv
+    ?AqDdeE1FcHlsK1uL8p ?A1BdCtuD9E1FcHlrK12uLopv ?A1D9ijE1FcHlqK1Lopuv
     #XPRA 2004 A12DcG56IsJsKhLov A3CsG56IsJsKhLq DhE18G56IsKhLpq A1D9E18G56IsLopqv A1CoE18JsKhLopqv A1DdE18G6IsJsKhLopv
     A1D5G56IsJsKhLov DpG56IsJsKhLq D9E18G56IsLopqv A1CtD1E18G5JsLopqv A1DilE18JsKhLopqv A1D36E18G6IsJsKhLopv
     A1CpsG56IsJsKhLq DehE18G56IsKhLpq A1CuD2E18G56IsLopqv A1DjmE18G5JsLopqv A1DadE18G6IsJsKhLopv A1D25G56IsJsKhLov
     DfiG56IsJsKhLq D7aE18G56IsKhLpq A1CtD1E18G5JsLopqv A1DilE18JsKhLopqv A1D36E18G6IsJsKhLopv A1CqtG56IsJsKhLov
     DehE18G56IsKhLpq A1CuD2E18G56IsLopqv A1DjmE18G5JsLopqv
     #XSAU 2021 -BmEdgGijklmIn -BmDsE123458G7abcd -BmDijknopFrstG2 -BmD789abefFdghijknIn -CruvD12F4589In
-    -BmChijmnEopqrsIn
+    -BmChijmnEopqrsIn -BmC789abEghijkIn -BmrstC12E34789 -BcdefimDmnopqIn
     #XSES 2004 A1mnB2D9F2H9Kbf AlB9aCpE2nH9K13Lq A2auvDeE1cH9JoLp A12BjkD6E1vH9K8Lkp A1B78ClE1jJ1rL8p A1qrDaE1HaIlKrLp
     A1BfgD2EsH9IaK5h B34DmE2hH9uJqK7Lq A2noD6E1H9kJqKdLp A1BbcCtE1oH89JfLp A1vDiE1dGsJ6mLp A1BjkD3E1F1GhH7aIboKaLp
     A1B89CpE2G6H9IcLq A2uDeE1aFqH9I1JiLp A1BgCuE1tFfH9mK6Lp A1B56DjE1kF5H9cJsLp A1rDaE17pGavHaLp A1BcD2EdqGkH9K4
@@ -255,12 +267,14 @@ enum ExchangeHolidays {
     -BoCpqvD1fgEefGgI45ijpq -CgDefklE56F34H5IopJ89fg -C5D9mnEoGqIdefmnrsJ45 -CoDsEbcFcHeJ234bcghno
     -CcDabghE12uvH1IklJ45bc -C1D5ijEkGmI9abijnouJ1 -ClD9pE89F9HbIhtuJ189dekl -C2aD89efstEsGuIkrs -CnsDefEghGiI678fgklrs
     -ChDlE45F5H7IpqrJ459aghK1 -C7D56bcpqEpGrIhop -CoDmnstEdeFbcHdJ23ghno -DduE1F12H3ImnoJ1267de A24C3D1278lmElmGnIbilpJ2
+    CnDlmrsEbcFabHcJ18bfm DabhE12uvH1IklmtJ45bc C1uD56ijIabijoJ1 CjDhinoE78F67H8IrJ47bi
     #XTAI 2004 A1jklmnqFmHopIsJp B4789absD5GiH5I1Ja AqruvB12sD5E1vJ69a A1BfgjklmnsD56E1FijIiopJa A1B45678bsD4E1GsItJa
     A12mnqrstuE1stH7 A1BbcfghijD5FgIm AvB12347sD45F6IcJa AjknopqrBrsD4E1H2JaLv A1B78bcdefsD45E1FcHlIjkJa
     A1stuvB34sD4E1F2GnI8Ja A12BghijknrD36E1FjGaIstJ9 A1B4589abctD45E2F9aG8IfgrsJa A2pqruvB1rsD34E1tuJ49a
     A1BdefgjksD456E1FiIoJaLv A1vB145678sC1D45E1F7H9IduJab A1lmnorstBsD23E1FpqJ129 A1B89abcfgC1D25uFeIklJbLv
     ArsvB123sD45E2F3I9Ja A2jknopqrBrsD345E1FmnH3ItJ9a A1B6789cdesD45E1FaGopIhJ23a A1norstuvBsD34E1uItJ6aoLp
-    A1BcdghijkrD36E1FjIpsJ9qLp
+    A1BcdghijkrD36E1FjIpsJ9qLp A1B4589aC1D5uF9IfsJbpLv AopqrsBsD34E1tIsJ3apLp A1B9cdefsD34E1FfIlsJapLpv
+    A1vB1456sD45E1F5IcrJapLp
     #XTKS 2004 A12cBbDtE345GjIknJbK3nLnv A3aBbClDtE345GiIjnJaK3nLn A239ClE345GhIiJ9K3n A1238BcClDuE34GgIhoJ8KnLov
     A123eBbCkDtE56GlIfnJdK3oLnv A12cBbCkDtE456GkIlmnJcK3nLnv A1bBbCmDtE345GjIknJbK3nLnv A3aBbClDtE345GiIjnJaK3nLn
     A239CkDuE34GgIhJ8KnLov A123eBbCkDtE36GfIgnJeK4Lnv A123dBbClDtE56GlIfnJdK3oLnv A12cBbDtE456GkIlmnJcK3nLnv
