@@ -103,7 +103,7 @@ struct RegexBacktracker {
       if stepsTaken & 0xFFF == 0 { try Interruption.check() }
       guard stepsLeft > 0 else { throw KernelError.value("the regular expression takes too long on this text") }
       if case .match = program.instructions[instruction], position == known?.upperBound ?? position {
-        if bottom > 0 { forgetChoices(above: bottom) }
+        if first > 0 { forgetChoices(above: bottom) }
         return position
       }
       if let (next, place) = try step(instruction, position, text) {
