@@ -80,6 +80,8 @@ def test_prometheus_messages(server: Server) -> None:
     assert read(2, b"job", b"a|x") == read(1, b"job", b"ab") == field(1, series(b"a", (3, 5)))
     assert read(0, b"absent", b"") == field(1, series(b"ab", (1.5, 5), (2, 7)), series(b"a", (3, 5)))
     assert read(3, b"job", b".*") == field(1)
+    assert read(2, b"job", rb"(?i)\QA\E") == read(3, b"job", rb"\pL{2}") == field(1, series(b"a", (3, 5)))
+    assert post(server, "remote_read", field(1, field(3, b"\x08\x02", field(3, rb"\y")))).status == 400
     assert post(server, "remote_write", b"\x0a\x7f").status == 400
     headers = {**server.authorization(), "Content-Encoding": "snappy"}
     assert server.request("/prometheus/v1/remote_write/p", b"\xff\xff\xff\xff\x0f\0", headers).status == 400

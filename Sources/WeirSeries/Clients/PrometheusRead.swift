@@ -10,12 +10,13 @@ package struct PrometheusRead {
     /// 0 for `=`, 1 for `!=`, 2 for `=~`, 3 for `!~`.
     var kind: UInt64 = 0
     var name = ""
+    /// For `=~` and `!~` a pattern for `RegexMatcher`.
     var value = ""
 
     func accepts(_ labels: JSONValue) throws -> Bool {
       let text = labels.member(name)?.text ?? ""
       let matches =
-        kind < 2 ? text.hasSameBytes(as: value) : try RegexMatcher.with("^(\(value))$") { try $0.occurs(in: text) }
+        kind < 2 ? text.hasSameBytes(as: value) : try RegexMatcher.with(value) { try $0.occurs(in: text) }
       return matches == (kind % 2 == 0)
     }
   }
@@ -48,6 +49,7 @@ package struct PrometheusRead {
         if field.number == 3 { matcher.value = field.text }
       }
       guard matcher.kind < 4 else { throw KernelError.value("there is no matcher of the type \(matcher.kind)") }
+      if matcher.kind >= 2 { matcher.value = try ForeignPattern.translate(matcher.value, from: .promQL) }
       query.matchers.append(matcher)
     }
     return query

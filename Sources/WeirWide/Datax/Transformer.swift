@@ -68,9 +68,7 @@ struct Transformer {
       let (relation, operand) = (try word(0, relations), try text(1))
       guard !operand.isEmpty else { throw operands[1].error(.emptyParameter, "it must not be empty") }
       guard relation.hasSuffix("like") else { return .filter(relation: relation, operand: operand) }
-      // Java's `matches` asks for the whole string.
-      let pattern = "^(\(operand))$"
-      try operands[1].reporting(as: .badParameter) { try RegexMatcher.validate(pattern) }
+      let pattern = try operands[1].reporting(as: .badParameter) { try ForeignPattern.translate(operand, from: .java) }
       return .filter(relation: relation, operand: pattern)
     }
   }

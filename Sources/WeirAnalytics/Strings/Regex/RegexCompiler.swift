@@ -235,16 +235,8 @@ extension RegexCompiler {
   }
 
   private mutating func posixClass() throws -> [ClosedRange<UInt32>] {
-    let names: [(String, [ClosedRange<UInt32>])] = [
-      ("[:alpha:]", [65...90, 97...122]), ("[:digit:]", [48...57]), ("[:alnum:]", [48...57, 65...90, 97...122]),
-      ("[:upper:]", [65...90]),
-      ("[:lower:]", [97...122]), ("[:space:]", [9...13, 32...32]),
-      ("[:punct:]", [33...47, 58...64, 91...96, 123...126]),
-      ("[:xdigit:]", [48...57, 65...70, 97...102]), ("[:blank:]", [9...9, 32...32]), ("[:print:]", [32...126]),
-      ("[:graph:]", [33...126]), ("[:cntrl:]", [0...31, 127...127]),
-    ]
-    for (name, ranges) in names where pattern[position...].starts(with: name.utf8) {
-      position += name.utf8.count
+    for (name, ranges) in CharacterClass.posix where pattern[position...].starts(with: "[:\(name):]".utf8) {
+      position += name.utf8.count + 4
       return ranges
     }
     throw problem("an unknown class")

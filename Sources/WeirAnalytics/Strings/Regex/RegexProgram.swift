@@ -101,6 +101,13 @@ struct CharacterClass: Sendable {
   private var asciiBits: UInt128 = 0
 
   static let word: [ClosedRange<UInt32>] = [48...57, 65...90, 95...95, 97...122]
+  /// The classes such as `[:alpha:]`, which are ASCII.
+  static let posix: [String: [ClosedRange<UInt32>]] = [
+    "alpha": [65...90, 97...122], "digit": [48...57], "alnum": [48...57, 65...90, 97...122], "upper": [65...90],
+    "lower": [97...122], "space": [9...13, 32...32], "punct": [33...47, 58...64, 91...96, 123...126],
+    "xdigit": [48...57, 65...70, 97...102], "blank": [9...9, 32...32], "print": [32...126], "graph": [33...126],
+    "cntrl": [0...31, 127...127],
+  ]
 
   init(_ given: [ClosedRange<UInt32>], isNegated: Bool = false) {
     let sorted = given.sorted { $0.lowerBound < $1.lowerBound }
