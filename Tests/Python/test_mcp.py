@@ -7,6 +7,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
+import pytest
 from mcp import Client, StdioServerParameters
 
 from conftest import BINARY
@@ -19,14 +20,15 @@ def environment(directory: Path) -> dict[str, str]:
     return {**os.environ, "TMPDIR": str(directory / "tmp"), "WEIR_HOME": str(directory / "usual"), "LD_PRELOAD": ""}
 
 
-def answers(directory: Path, calls: list[Call], *options: str) -> list[tuple[bool, str]]:
+def answers(directory: Path, calls: list[Call], *options: str, mode: str = "auto") -> list[tuple[bool, str]]:
     """Whether each call has failed, and its text."""
 
     async def converse() -> list[tuple[bool, str]]:
         server = StdioServerParameters(
             command=str(BINARY), args=["mcp", *options], cwd=directory, env=environment(directory)
         )
-        async with Client(server, read_timeout_seconds=120) as client:
+        async with Client(server, read_timeout_seconds=120, mode=mode) as client:
+            assert client.protocol_version == ("2025-11-25" if mode == "legacy" else "2026-07-28")
             names = {tool.name for tool in (await client.list_tools()).tools}
             assert names == {"run_script", "check_script", "search_manual", "describe_tables"}
             results = [await client.call_tool(name, arguments) for name, arguments in calls]
@@ -114,3 +116,43 @@ def test_bad_lines_and_a_cancelled_call(tmp_path: Path) -> None:
     assert codes == [(None, -32700), (None, -32600), (1, -32601), (2, -32602), (4, None)]
     assert messages[-1]["result"]["content"][0]["text"] == "5"
     assert done.returncode == 0 and list((tmp_path / "tmp").iterdir()) == []
+
+
+@pytest.mark.parametrize("mode", ["legacy", "2026-07-28"])
+def test_a_client_that_is_set_to_one_revision(tmp_path: Path, mode: str) -> None:
+    assert answers(tmp_path, [run("6 * 7")], mode=mode) == [(False, "42")]
+
+
+def exchange(directory: Path, *messages: Any) -> list[Any]:
+    lines = "\n".join(map(json.dumps, messages))
+    done = subprocess.run(
+        [BINARY, "mcp"], input=lines, env=environment(directory), text=True, capture_output=True, timeout=120
+    )
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def script(id: int, text: str, **meta: Any) -> dict[str, Any]:
+    named = {f"io.modelcontextprotocol/{key}": value for key, value in meta.items()}
+    parameters = {"name": "run_script", "arguments": {"script": text}, "_meta": named}
+    return {"id": id, "method": "tools/call", "params": parameters}
+
+
+def test_a_request_of_an_unknown_revision_does_not_run(tmp_path: Path) -> None:
+    unknown, incomplete, after = exchange(
+        tmp_path,
+        script(1, "x = 1", protocolVersion="2099-01-01", clientCapabilities={}),
+        script(2, "x = 2", protocolVersion="2026-07-28"),
+        script(3, "defined(`x)"),
+    )
+    assert unknown["error"]["code"] == -32022 and "2026-07-28" in unknown["error"]["data"]["supported"]
+    assert incomplete["error"]["code"] == -32602
+    assert after["result"] == {"content": [{"type": "text", "text": "false"}], "isError": False}
+
+
+def test_a_batch_gets_one_answer(tmp_path: Path) -> None:
+    cancel = {"method": "notifications/cancelled", "params": {"requestId": 3}}
+    batch = [{"id": 1, "method": "ping"}, script(2, "6 * 7"), script(3, "do { sleep(10) } while (true)"), cancel, 5]
+    (answer,) = exchange(tmp_path, [{"method": "notifications/initialized"}], batch)
+    by_id = {each["id"]: each for each in answer}
+    assert set(by_id) == {1, 2, None} and by_id[None]["error"]["code"] == -32600
+    assert by_id[2]["result"]["content"][0]["text"] == "42"

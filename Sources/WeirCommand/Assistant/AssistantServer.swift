@@ -4,7 +4,7 @@ import WeirEditor
 import WeirHost
 import WeirRuntime
 
-/// The Model Context Protocol over a pair of streams: JSON-RPC with one message on each line.
+/// The Model Context Protocol over a pair of streams: JSON-RPC with one message or batch on each line.
 ///
 /// Tools run one after the other on a second thread, so that pings and cancellations are read meanwhile.
 final class AssistantServer: Sendable {
@@ -14,6 +14,38 @@ final class AssistantServer: Sendable {
     var running: String?
   }
 
+  /// Collects the responses to the messages of one line, and sends them when the last one is there.
+  private final class Reply: Sendable {
+    private let isBatch: Bool
+    private let output: ByteStream
+    private let state: Mutex<(missing: Int, responses: [EditorJSON])>
+
+    /// - Parameter count: the number of messages in a batch; nil for a single message.
+    init(batchOf count: Int? = nil, to output: ByteStream) {
+      isBatch = count != nil
+      self.output = output
+      state = Mutex((count ?? 1, []))
+    }
+
+    /// - Parameter response: nil for a notification or a cancelled call.
+    func add(_ response: EditorJSON?) {
+      let complete = state.withLock { state -> [EditorJSON] in
+        state.missing -= 1
+        if let response { state.responses.append(response) }
+        return state.missing == 0 ? state.responses : []
+      }
+      guard let first = complete.first else { return }
+      output.write((isBatch ? .array(complete) : first).text + "\n")
+      output.flush()
+    }
+
+    func refuse(_ id: EditorJSON, _ code: EditorRequestError.Code, _ message: String) {
+      add(.response(to: id, .failure(EditorRequestError(code, message))))
+    }
+  }
+
+  private typealias Members = [(String, EditorJSON?)]
+
   private let tools: AssistantTools
   private let version: String
   private let output: ByteStream
@@ -22,8 +54,12 @@ final class AssistantServer: Sendable {
   private let calls = Mutex(Calls())
   private let isEnding = Atomic(false)
 
-  /// The revisions of the protocol, the newest first. They do not differ in the parts that are used here.
-  private static let revisions = ["2025-11-25", "2025-06-18", "2025-03-26", "2024-11-05"]
+  /// The revision without `initialize`: each request names it, and each result has a type.
+  private static let statelessRevision = "2026-07-28"
+  /// The revisions that `initialize` chooses from, the newest first.
+  private static let handshakeRevisions = ["2025-11-25", "2025-06-18", "2025-03-26", "2024-11-05"]
+  private static var revisions: EditorJSON { .array(([statelessRevision] + handshakeRevisions).map { .string($0) }) }
+  private static let metaPrefix = "io.modelcontextprotocol/"
   private static let messageBytesMax = 16 << 20
 
   init(_ tools: AssistantTools, version: String, output: ByteStream, on threads: any Threads) {
@@ -62,40 +98,78 @@ final class AssistantServer: Sendable {
 
   private func receive(_ line: [UInt8]) {
     guard line.contains(where: { $0 > 32 }) else { return }
+    let single = Reply(to: output)
     guard line.count <= Self.messageBytesMax else {
-      return refuse(.null, .invalidRequest, "a message may have \(Self.messageBytesMax) bytes")
+      return single.refuse(.null, .invalidRequest, "a message may have \(Self.messageBytesMax) bytes")
     }
-    do { dispatch(try JSONParser.document(String(decoding: line, as: UTF8.self))) } catch {
-      refuse(.null, .parseError, ScriptError(error, at: .none).text)
-    }
+    do {
+      let document = try JSONParser.document(String(decoding: line, as: UTF8.self))
+      guard case .array(let messages) = document, !messages.isEmpty else { return dispatch(document, single) }
+      let batch = Reply(batchOf: messages.count, to: output)
+      for message in messages { dispatch(message, batch) }
+    } catch { single.refuse(.null, .parseError, ScriptError(error, at: .none).text) }
   }
 
-  private func dispatch(_ message: JSONValue) {
+  /// Adds to `reply` once, at once or after a call.
+  private func dispatch(_ message: JSONValue, _ reply: Reply) {
     let (id, parameters) = (message.member("id")?.requestID, message.member("params") ?? .null)
     guard let method = message.member("method")?.text else {
-      return refuse(id ?? .null, .invalidRequest, "a message needs a method")
+      return reply.refuse(id ?? .null, .invalidRequest, "a message needs a method")
     }
     guard let id else {
       if method == "notifications/cancelled", let id = parameters.member("requestId")?.requestID { cancel(id.text) }
-      return
+      return reply.add(nil)
     }
-    switch method {
-    case "initialize": respond(id, .success(initialize(parameters)))
-    case "ping": respond(id, .success([:]))
-    case "tools/list": respond(id, .success(["tools": tools.declarations]))
-    case "tools/call":
+    do throws(EditorRequestError) {
+      let isNamed = method == "initialize" ? false : try namesStatelessRevision(parameters)
+      let isStateless = isNamed || method == "server/discover"
+      let meta = EditorJSON.object([(Self.metaPrefix + "serverInfo", identity)])
+      let common: Members = isStateless ? [("resultType", "complete"), ("_meta", meta)] : []
+      guard method == "tools/call" else {
+        let result = try answer(method, parameters, isStateless: isStateless)
+        return reply.add(.response(to: id, .success(.object(result + common))))
+      }
       calls.withLock { _ = $0.open.insert(id.text) }
-      do { try lane.add { [self] in call(id, parameters) } } catch { refuse(id, .requestFailed, "\(error)") }
-    default: refuse(id, .methodNotFound, "there is no method `\(method.cut(toBytes: 100))`")
-    }
+      do { try lane.add { [self] in reply.add(call(id, parameters, adding: common)) } } catch {
+        reply.refuse(id, .requestFailed, "\(error)")
+      }
+    } catch { reply.add(.response(to: id, .failure(error))) }
   }
 
-  private func initialize(_ parameters: JSONValue) -> EditorJSON {
-    let revision = Self.revisions.first { $0 == parameters.member("protocolVersion")?.text } ?? Self.revisions[0]
-    return [
-      "protocolVersion": .string(revision), "capabilities": ["tools": [:]],
-      "serverInfo": ["name": "weir", "version": .string(version)], "instructions": .string(tools.instructions),
-    ]
+  /// - Throws: for an unknown revision, and for a request of that one without the client's capabilities.
+  private func namesStatelessRevision(_ parameters: JSONValue) throws(EditorRequestError) -> Bool {
+    guard let named = parameters.member(at: "_meta", Self.metaPrefix + "protocolVersion") else { return false }
+    guard let revision = named.text else { throw EditorRequestError(.invalidParams, "a revision is a string") }
+    if Self.handshakeRevisions.contains(revision) { return false }
+    guard revision == Self.statelessRevision else {
+      var error = EditorRequestError(.unsupportedRevision, "the revision `\(revision.cut(toBytes: 100))` is unknown")
+      error.data = ["supported": Self.revisions, "requested": .string(revision)]
+      throw error
+    }
+    guard case .object? = parameters.member(at: "_meta", Self.metaPrefix + "clientCapabilities") else {
+      throw EditorRequestError(.invalidParams, "`_meta` needs the object `\(Self.metaPrefix)clientCapabilities`")
+    }
+    return true
+  }
+
+  private var identity: EditorJSON { ["name": "weir", "version": .string(version)] }
+
+  /// The result of a request that runs no tool.
+  private func answer(
+    _ method: String, _ parameters: JSONValue, isStateless: Bool
+  ) throws(EditorRequestError) -> Members {
+    let offer: Members = [("capabilities", ["tools": [:]]), ("instructions", .string(tools.instructions))]
+    // The tools depend on the options and the version of this process, so no client should cache them.
+    let caching: Members = isStateless ? [("ttlMs", .number(0)), ("cacheScope", "private")] : []
+    switch method {
+    case "initialize":
+      let revision = Self.handshakeRevisions.first { $0 == parameters.member("protocolVersion")?.text }
+      return [("protocolVersion", .string(revision ?? Self.handshakeRevisions[0])), ("serverInfo", identity)] + offer
+    case "server/discover": return [("supportedVersions", Self.revisions)] + offer + caching
+    case "ping": return []
+    case "tools/list": return [("tools", tools.declarations)] + caching
+    default: throw EditorRequestError(.methodNotFound, "there is no method `\(method.cut(toBytes: 100))`")
+    }
   }
 
   private func cancel(_ id: String) {
@@ -105,17 +179,18 @@ final class AssistantServer: Sendable {
     }
   }
 
-  /// A call that was cancelled gets no answer.
-  private func call(_ id: EditorJSON, _ parameters: JSONValue) {
+  /// - Returns: the response; nil for a call that was cancelled.
+  private func call(_ id: EditorJSON, _ parameters: JSONValue, adding common: Members) -> EditorJSON? {
     let isWanted = calls.withLock { calls in
       calls.running = id.text
       tools.cancellation.reset()
       return calls.open.contains(id.text)
     }
-    guard isWanted, !hasStopped else { return }
+    guard isWanted, !hasStopped else { return nil }
     let result = Result { () throws(EditorRequestError) -> EditorJSON in
       let answer = try tools.call(parameters.member("name")?.text ?? "", parameters.member("arguments") ?? .null)
-      return ["content": [["type": "text", "text": .string(answer.text)]], "isError": .flag(answer.isError)]
+      let content: EditorJSON = [["type": "text", "text": .string(answer.text)]]
+      return .object([("content", content), ("isError", .flag(answer.isError))] + common)
     }
     let isOpen = calls.withLock { calls in
       calls.running = nil
@@ -123,15 +198,6 @@ final class AssistantServer: Sendable {
       tools.cancellation.reset()
       return calls.open.remove(id.text) != nil
     }
-    if isOpen { respond(id, result) }
-  }
-
-  private func refuse(_ id: EditorJSON, _ code: EditorRequestError.Code, _ message: String) {
-    respond(id, .failure(EditorRequestError(code, message)))
-  }
-
-  private func respond(_ id: EditorJSON, _ result: Result<EditorJSON, EditorRequestError>) {
-    output.write(EditorJSON.response(to: id, result).text + "\n")
-    output.flush()
+    return isOpen ? .response(to: id, result) : nil
   }
 }

@@ -58,11 +58,13 @@ package struct EditorRequestError: Error {
     case methodNotFound = -32601
     case invalidParams = -32602
     case serverNotInitialized = -32002
+    case unsupportedRevision = -32022
     case requestFailed = -32803
   }
 
   package let code: Code
   package let message: String
+  package var data: EditorJSON?
 
   package init(_ code: Code, _ message: String) { (self.code, self.message) = (code, message) }
 }
@@ -73,7 +75,9 @@ extension EditorJSON {
     switch result {
     case .success(let value): return ["jsonrpc": "2.0", "id": id, "result": value]
     case .failure(let error):
-      let details: EditorJSON = ["code": .number(error.code.rawValue), "message": .string(error.message)]
+      let details: EditorJSON = [
+        "code": .number(error.code.rawValue), "message": .string(error.message), "data": error.data,
+      ]
       return ["jsonrpc": "2.0", "id": id, "error": details]
     }
   }
