@@ -69,7 +69,7 @@ package enum ParquetCatalog {
       let builtIn = ["parquet", "backtest", "matchingenginesimulator"]
       guard builtIn.contains(where: { file == $0 || file == "plugin\($0).txt" }) else {
         throw KernelError.unsupported(
-          "\(call.name): there are no plug-ins but \"parquet\" and \"Backtest\", got '\(name)'")
+          "\(call.name): \(UnbuiltFunction.noPlugIns) but \"parquet\" and \"Backtest\", got '\(name)'")
       }
       return .missing
     }.givingWay

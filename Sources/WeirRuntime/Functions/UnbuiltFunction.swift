@@ -12,8 +12,19 @@ package final class UnbuiltFunction: Function, @unchecked Sendable {
     super.init(name: name, parameters: .anything, isAggregate: false)
   }
 
+  private static let status = "documented and not built yet"
+  /// The words of each error about a plug-in that Weir lacks.
+  package static let noPlugIns = "there are no plug-ins"
+
+  /// Whether an error comes from a function or plug-in that Weir lacks, in whichever way it was called.
+  static func isCause(of error: ScriptError) -> Bool {
+    let text = error.text.utf8
+    return error.kind == .unsupported
+      && [status, noPlugIns].contains { words in text.indices.contains { text[$0...].starts(with: words.utf8) } }
+  }
+
   /// The text for help and errors.
-  package var explanation: String { "documented and not built yet" + (advice.map { ": " + $0 } ?? "") }
+  package var explanation: String { Self.status + (advice.map { ": " + $0 } ?? "") }
 
   package override func invoke(_ call: borrowing Call) throws -> Cell {
     throw KernelError.unsupported("`\(name)` is \(explanation)")
@@ -69,7 +80,7 @@ package final class UnbuiltNames: Sendable {
     let advice =
       ["Backtest", "MatchingEngineSimulator"].contains(module)
       ? "backtests run on bars of stocks and futures, with `Backtest::createBacktester`"
-      : "it belongs to a plug-in, and there are no plug-ins"
+      : "it belongs to a plug-in, and \(UnbuiltFunction.noPlugIns)"
     return UnbuiltFunction(name: "\(module)::\(name)", advice: advice)
   }
 }

@@ -130,8 +130,7 @@ private struct ExpectedError {
     guard var first = errors.first else {
       return [ScriptError(.assertion, "an error was expected", at: statement ?? span)]
     }
-    let isUnbuilt = first.kind == .unsupported && session.catalog.unbuilt.contains(word(at: first.span))
-    guard first.kind != .interrupted, !isUnbuilt else { return errors }
+    guard first.kind != .interrupted, !UnbuiltFunction.isCause(of: first) else { return errors }
     let isMistake = isMistakeOfText(first)
     if wantsException, !isMistake { return [] }
     if wantsSyntaxError, isMistake || stage == .lowering || [.syntax, .name, .arguments].contains(first.kind) {
@@ -148,14 +147,11 @@ private struct ExpectedError {
   /// Whether the case does not parse, or has an unknown name. A query finds its functions only when it runs.
   private func isMistakeOfText(_ error: ScriptError) -> Bool {
     guard stage == .running else { return stage == .parsing || [.name, .unsupported].contains(error.kind) }
-    guard error.kind == .name, error.span.file == span.file, error.text.hasPrefix("Cannot recognize the token"),
+    guard error.kind == .name, error.span.file == span.file,
+      ["Cannot recognize the token", "the module `"].contains(where: error.text.hasPrefix),
       let source = session.sources[error.span]
     else { return false }
     return source.bytes.dropFirst(Int(error.span.end)).first == UInt8(ascii: "(")
-  }
-
-  private func word(at span: SourceSpan) -> String {
-    String(session.text(of: span).prefix { $0.isLetter || $0.isNumber || "_!:".contains($0) })
   }
 }
 
