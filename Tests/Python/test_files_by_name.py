@@ -182,6 +182,63 @@ def test_folders_become_columns_and_spare_their_files(s: weir.Session, format: s
         s.run('exec sum(qty) from "d"')
 
 
+def write_keys(key: str, texts: list[str]) -> None:
+    for power, text in enumerate(texts):
+        Path("d", f"{key}={text}").mkdir(parents=True)
+        Path("d", f"{key}={text}", "a.csv").write_text(f"v\n{2**power}\n")
+
+
+@pytest.mark.parametrize(
+    ("texts", "type"),
+    [
+        (["true", "False", "NULL"], "BOOL"),
+        (["01", "12"], "INT"),
+        (["1", "3000000000"], "LONG"),
+        (["9.5", "25", "-1e-07", "1.0E10", "NULL"], "DOUBLE"),
+        (["2024-01-05 09%3A30%3A00.000000000", "2024-01-05 09%3A30%3A01"], "TIMESTAMP"),
+        (["2024-01-05T09%3A30%3A00.000001"], "NANOTIMESTAMP"),
+        *[
+            (texts, "SYMBOL")
+            for texts in [["1.1", "1.10"], ["1", "01"], ["1", "1.0"], ["true", "TRUE"], ["0.0", "-0.0"]]
+        ],
+        *[(["1.5", text], "SYMBOL") for text in ["007.5", "12e3", "0x1p3", "nan", "1.2.3", "12345678901234567890"]],
+    ],
+)
+def test_the_types_of_keys(s: weir.Session, texts: list[str], type: str) -> None:
+    write_keys("k", texts)
+    assert s.run('typestr(exec k from "d")') == f"FAST {type} VECTOR"
+    for power, text in enumerate(texts):
+        assert s.sql('exec sum(v) from "d" where k = ?', [text.replace("%3A", ":").replace("NULL", "")]) == 2**power
+
+
+def test_keys_compare_with_values_and_with_their_texts(s: weir.Session) -> None:
+    write_keys("call", ["true/strike=9.5", "false/strike=100.0", "true/strike=25.0"])
+    s.run('text = "25.0"; names = table(["9.5", "other"] as name); sizes = table(1 2 4 as v)')
+    sums = {
+        "call = true": 5,
+        'call != "true"': 2,
+        "strike > 20": 6,
+        '"9.5" == strike or strike = text': 5,
+        'strike != "other"': 7,
+        'strike in ["9.5", "100.0", "other"]': 3,
+        'strike not in ("9.5", "100.0")': 4,
+        "strike in names.name": 1,
+        "strike in (select name from names)": 1,
+        'strike between "10" and "30"': 4,
+        'eq(call, "false")': 2,
+        '(case call when "true" then 1 else 0 end) = 1': 5,
+    }
+    for source in ['"d"', '(select * from "d")', '"d" a join sizes b on a.v = b.v']:
+        assert {test: s.run(f"exec sum(v) from {source} where {test}") for test in sums} == sums, source
+    for keys in ["call", "rollup(call)"]:
+        assert s.run(f'select sum(v) from "d" group by {keys} having call = "true"').fetchall() == [(True, 5)]
+    chosen = 'select iif(strike == "9.5", sum(v), 0) as x from "d" group by strike'
+    assert s.run(f"exec sum(x) from ({chosen})") == 1
+    assert s.run('rows = select * from "d"; exec sum(v) from rows where call = "true"') == 5
+    assert s.run('exec max(strike) from "d"') == 100
+    assert "1 of 3 partitions" in s.run('explain select * from "d" where strike = "9.5"')
+
+
 def test_parquet_files_with_other_columns(s: weir.Session) -> None:
     pq.write_table(pa.table({"a": pa.array([1], "int32"), "b": ["x"], "odd": [1], "none": [None]}), "1.parquet")
     pq.write_table(pa.table({"odd": ["y"], "a": [2.5], "c": [{"x": [1, 2]}], "none": ["n"]}), "2.parquet")

@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirRuntime
 import WeirTables
 
 /// Files of one format, cut into parts that are read by themselves. All methods are thread-safe.
@@ -73,7 +74,7 @@ final class FileTable: SegmentedTable, PartitionView {
     keys = own.map(\.values)
     shape = try TableSnapshot(
       names: files.shape.names + own.map(\.name),
-      columns: files.shape.columns + keys.map { try $0.emptyLike(capacity: 0) })
+      columns: files.shape.columns + keys.map(KeyComparisons.emptyColumn))
   }
 
   private init(_ table: FileTable, for query: QueryNeeds) {

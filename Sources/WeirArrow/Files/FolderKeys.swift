@@ -22,18 +22,54 @@ enum FolderKeys {
     return try names.map { ($0, try typed(texts[$0] ?? [])) }
   }
 
-  /// Whole numbers, dates, or else strings. Zeros in front make a code, except in a month or hour such as `01`.
+  /// The values in the first type that all of them have, or else as strings. They also stay strings if two of them
+  /// would get one value, as `1.1` and `1.10` would.
   private static func typed(_ texts: [String]) throws -> Vector {
-    let (strings, given) = (try StringVector(texts), texts.filter { !$0.isEmpty })
-    let numbers = given.compactMap { text in Int64(text).flatMap { String($0) == text || text.count == 2 ? $0 : nil } }
-    if numbers.count == given.count, !given.isEmpty, !numbers.contains(.min) {
-      return try strings.cast(to: numbers.allSatisfy { $0.magnitude <= Int32.max } ? .int : .long)
+    let given = Set(texts).subtracting([""])
+    for type in [ElementType.bool, .int, .long, .double, .date, .timestamp, .nanotimestamp] where !given.isEmpty {
+      guard Set(given.compactMap { bits(of: $0, as: type) }).count == given.count else { continue }
+      let values = try Vector.empty(type)
+      for text in texts {
+        guard let bits = bits(of: text, as: type) else {
+          try values.append(.void)
+          continue
+        }
+        let number = Double(bitPattern: UInt64(bitPattern: bits))
+        try values.append(type == .double ? .double(number) : .integer(bits, type))
+      }
+      return values
     }
-    let areDates = given.allSatisfy { text in
-      text.utf8.count == 10
-        && Array(text.utf8).withUnsafeBufferPointer { TemporalParser.parse($0, as: .date, isExact: true) } != nil
+    return try StringVector(texts).cast(to: .symbol)
+  }
+
+  /// The bits of a value; nil for a string that is no value of the type.
+  private static func bits(of text: String, as type: ElementType) -> Int64? {
+    switch type {
+    case .bool: return ["false", "true"].firstIndex(of: text.lowercased()).map { Int64($0) }
+    case .int, .long:
+      // Zeros in front make a code, except in a month or hour such as `01`.
+      guard let number = Int64(text), String(number) == text || text.count == 2 else { return nil }
+      return number.magnitude <= (type == .int ? Int64(Int32.max) : .max) ? number : nil
+    case .double: return fraction(text).map { Int64(bitPattern: $0 == 0 ? 0 : $0.bitPattern) }
+    default:
+      guard type == .date ? text.utf8.count == 10 : text.utf8.count >= 19 else { return nil }
+      return Array(text.utf8).withUnsafeBufferPointer { bytes in
+        TemporalParser.offsetSeconds(in: bytes) == nil ? TemporalParser.parse(bytes, as: type, isExact: true) : nil
+      }
     }
-    return try strings.cast(to: areDates && !given.isEmpty ? .date : .symbol)
+  }
+
+  /// A number as programs print it: `25`, `9.5`, `1e-07`, `1.0E10`. Nil for codes such as `007.5`, `12e3` and `0x1F`,
+  /// and for more digits than a DOUBLE has.
+  private static func fraction(_ text: String) -> Double? {
+    guard let number = Double(text), number.isFinite else { return nil }
+    let unsigned = text.dropFirst(text.hasPrefix("-") ? 1 : 0)
+    let whole = unsigned.prefix(while: \.isNumber)
+    let rest = unsigned.dropFirst(whole.count).lowercased()
+    guard whole == "0" || whole.first ?? "0" != "0" else { return nil }
+    guard !rest.isEmpty else { return whole.count <= 15 ? number : nil }
+    let digits = unsigned.prefix { $0.isNumber || $0 == "." }.filter(\.isNumber).drop { $0 == "0" }
+    return [".", "e-", "e+"].contains(where: rest.hasPrefix) && rest != "." && digits.count <= 17 ? number : nil
   }
 
   /// Resolves `%2F` and its like.

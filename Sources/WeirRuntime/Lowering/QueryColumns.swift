@@ -9,6 +9,8 @@ final class QueryColumns {
   let texts: [Int]
   /// The columns that are known to hold a list in each row.
   let lists: [Int]
+  /// The columns that `KeyComparisons` is for.
+  let folderKeys: [Int]
   /// The columns that some expression has named since they were last asked for.
   var used: Set<Int> = []
   /// The subqueries that were lowered since then, and the columns that they may read.
@@ -28,20 +30,22 @@ final class QueryColumns {
 
   init(
     names: [String], qualifiers: TableQualifiers = TableQualifiers(), renamedTables: [String: [String]] = [:],
-    texts: [Int] = [], lists: [Int] = []
+    texts: [Int] = [], lists: [Int] = [], folderKeys: [Int] = []
   ) {
     self.names = names
     finder = ColumnFinder(names)
     self.renamedTables = renamedTables
     self.texts = texts
     self.lists = lists
+    self.folderKeys = folderKeys
     self.qualifiers = qualifiers
   }
 
   /// The query's columns, followed by those of the query around.
   var joiningOuter: QueryColumns {
     let joined = QueryColumns(
-      names: names, qualifiers: qualifiers, renamedTables: renamedTables, texts: texts, lists: lists)
+      names: names, qualifiers: qualifiers, renamedTables: renamedTables, texts: texts, lists: lists,
+      folderKeys: folderKeys)
     joined.outer = outer
     joined.subqueryResults = subqueryResults
     joined.joinsOuter = true

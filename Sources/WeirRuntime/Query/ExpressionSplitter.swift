@@ -90,7 +90,8 @@ final class ExpressionSplitter<Part> {
       return operation == .negate ? NegateNode(node, span: expression.span) : NotNode(node, span: expression.span)
     case .binary(let operation, let left, let right):
       guard operation.isElementwise, let leftNode = try node(left), let rightNode = try node(right) else { return nil }
-      return lowerer.lowerBinary(operation, leftNode, rightNode, at: expression.span)
+      let nodes = KeyComparisons(columns: binder.columns).reading([leftNode, rightNode], of: expression)
+      return lowerer.lowerBinary(operation, nodes[0], nodes[1], at: expression.span)
     default: return try callNode(expression)
     }
   }
@@ -112,7 +113,8 @@ final class ExpressionSplitter<Part> {
       guard let node = try node(argument) else { return nil }
       arguments.append(node)
     }
-    return CallNode(function, arguments, names: nil, span: expression.span)
+    let nodes = KeyComparisons(columns: binder.columns).reading(arguments, of: expression)
+    return CallNode(function, nodes, names: nil, span: expression.span)
   }
 }
 

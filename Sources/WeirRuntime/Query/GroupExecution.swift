@@ -230,7 +230,10 @@ final class GroupExecution {
       if let places = try groupingArguments(part) { return .integer(missingKeys(places), at: part.span) }
       return try place(ofKey: part).map { Expression(.quotedColumn(names[$0]), span: part.span) }
     }
-    let columns = QueryColumns(names: names, texts: keys.indices.filter { keys[$0].type.isLiteral })
+    let sources = plan.keys.map { query.binder.column($0.value.expression) ?? -1 }
+    let columns = QueryColumns(
+      names: names, texts: keys.indices.filter { keys[$0].type.isLiteral },
+      folderKeys: sources.indices.filter { query.plan.columns.folderKeys.contains(sources[$0]) })
     let binder = QueryBinder(session: query.session, scope: query.plan.scope, columns: columns)
     let bound = try binder.bind(try rewriter.rewrite(expression.expression))
     let cells = ArgumentList(capacity: keys.count)

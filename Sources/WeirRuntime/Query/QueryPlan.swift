@@ -121,7 +121,9 @@ final class QueryPlan {
       types.count == source.columns.count,
       hidden == source.hidden, columns.qualifiers == source.qualifiers
     else { return false }
-    for (type, column) in zip(types, source.columns) where type != column.type { return false }
+    for (index, column) in source.columns.enumerated() {
+      guard types[index] == column.type, column.isFolderKey == columns.folderKeys.contains(index) else { return false }
+    }
     return true
   }
 

@@ -31,8 +31,11 @@ struct RangePruning {
       else { return nil }
       (low, high) = (first, last)
     }
+    let isKey = test.target.function == nil && KeyComparisons.isKey(view.shape.columns[test.target.column])
+    let comparable = { (values: Vector) in isKey ? try KeyComparisons.numbers(values) : values }
     switch test.test {
-    case .equal(let values), .isIn(let values):
+    case .equal(let given), .isIn(let given):
+      let values = try comparable(given)
       guard values.count <= Self.listMax else { return nil }
       var mask = [Bool](repeating: false, count: view.count)
       for index in 0..<values.count {
@@ -40,7 +43,8 @@ struct RangePruning {
         mask = zip(mask, try overlaps(low, high, from: value, to: value, isOpen: false)).map { $0 || $1 }
       }
       return mask
-    case .range(let first, let last, let isOpen): return try overlaps(low, high, from: first, to: last, isOpen: isOpen)
+    case .range(let first, let last, let isOpen):
+      return try overlaps(low, high, from: first.map(comparable), to: last.map(comparable), isOpen: isOpen)
     case .partition, .sample: return nil
     }
   }

@@ -13,6 +13,8 @@ struct SourceColumn {
   let type: ElementType
   /// Whether each row is known to have a list.
   let hasLists: Bool
+  /// See `KeyComparisons`.
+  let isFolderKey: Bool
   /// Index into the lists of rows; all columns of one table share theirs, however often tables are joined.
   var part: Int
 
@@ -20,6 +22,7 @@ struct SourceColumn {
     content = .vector(vector)
     type = vector.type
     hasLists = vector.storage == .array
+    isFolderKey = KeyComparisons.isKey(vector)
     self.part = part
   }
 
@@ -27,6 +30,7 @@ struct SourceColumn {
     content = .deferred(column)
     self.type = type
     hasLists = false
+    isFolderKey = column.stored.map { KeyComparisons.isKey($0.rows.shape.columns[$0.index]) } ?? false
     self.part = part
   }
 
@@ -157,7 +161,8 @@ struct SourceRows {
   var queryColumns: QueryColumns {
     QueryColumns(
       names: names, qualifiers: qualifiers, texts: columns.indices.filter { columns[$0].type.isLiteral },
-      lists: columns.indices.filter { columns[$0].hasLists })
+      lists: columns.indices.filter { columns[$0].hasLists },
+      folderKeys: columns.indices.filter { columns[$0].isFolderKey })
   }
 
   /// The visible columns as a table.

@@ -1,0 +1,142 @@
+import WeirSyntax
+import WeirTables
+
+/// Lets a query compare a key from the names of folders with its text: `strike = "9.5"` finds `strike=9.5/`, though the
+/// column is a DOUBLE. Dates need no help, because all of them can be compared with strings.
+package struct KeyComparisons {
+  let columns: QueryColumns
+
+  /// The label of such a column in the shape of its source.
+  private static let mark = ColumnLabel("")
+  private static let functions: Set = ["eq", "ne", "lt", "le", "gt", "ge", "in", "notIn", "between", "notBetween"]
+
+  /// The column without rows that stands for these keys in the shape of a source.
+  package static func emptyColumn(for keys: Vector) throws -> Vector {
+    let column = try keys.emptyLike(capacity: 0)
+    if keys.type.isNumeric { column.label = mark }
+    return column
+  }
+
+  static func isKey(_ column: Vector) -> Bool { column.label === mark }
+
+  /// The expression with a call of `numbers` around everything that a key is compared with.
+  func rewrite(_ expression: Expression) throws -> Expression {
+    let rewriter = TreeRewriter { part in
+      switch part.kind {
+      // A subquery has columns of its own, and is bound by itself.
+      case .select, .exists, .quantified, .metacode, .lambda: part
+      default: try comparison(part.kind).map { Expression($0, span: part.span) }
+      }
+    }
+    return try rewriter.rewrite(expression)
+  }
+
+  /// The same for an operator or call whose operands have been lowered one by one.
+  func reading(_ operands: [Node], of expression: Expression) -> [Node] {
+    var compared: [Expression] = []
+    if case .binary(let operation, let left, let right) = expression.kind, operation.level == .comparison {
+      compared = [left, right]
+    } else if let call = PlainCall(expression), Self.functions.contains(call.name) {
+      compared = call.arguments
+    }
+    guard compared.contains(where: isKey) else { return operands }
+    return operands.map { CallNode(KeyReading(), [$0], names: nil, span: $0.span) }
+  }
+
+  /// Nil for an expression that compares no key.
+  private func comparison(_ kind: Expression.Kind) throws -> Expression.Kind? {
+    switch kind {
+    case .binary(let operation, let left, let right) where operation.level == .comparison:
+      return try operands([left, right]).map { .binary(operation, $0[0], $0[1]) }
+    case .comparisons(let first, let links):
+      return try operands([first] + links.map(\.operand)).map { all in
+        .comparisons(all[0], zip(links, all.dropFirst()).map { ComparisonLink($0.comparison, $1) })
+      }
+    case .between(let value, let low, let high):
+      return try operands([value, low, high]).map { .between($0[0], low: $0[1], high: $0[2]) }
+    case .caseWhen(var cases):
+      guard let subject = cases.subject, isKey(subject) else { return nil }
+      cases.branches = try cases.branches.map {
+        CaseExpression.Branch(condition: try operand($0.condition), value: try rewrite($0.value))
+      }
+      cases.otherwise = try cases.otherwise.map(rewrite)
+      return .caseWhen(cases)
+    default:
+      guard let call = PlainCall(Expression(kind)), Self.functions.contains(call.name),
+        let all = try operands(call.arguments)
+      else { return nil }
+      if case .infix(_, let function, _) = kind { return .infix(all[0], function: function, all[1]) }
+      return .call(Expression(.name(Name(call.name))), all.map { Argument(value: $0) })
+    }
+  }
+
+  private func isKey(_ expression: Expression) -> Bool {
+    !columns.folderKeys.isEmpty && columns.index(of: expression).map(columns.folderKeys.contains) == true
+  }
+
+  private func operands(_ all: [Expression]) throws -> [Expression]? {
+    all.contains(where: isKey) ? try all.map(operand) : nil
+  }
+
+  private func operand(_ expression: Expression) throws -> Expression {
+    switch expression.kind {
+    case .select(var query) where query.isPlainColumn:
+      query.items[0].expression = Self.reading(query.items[0].expression)
+      return Expression(.select(query), span: expression.span)
+    case .select, .quantified, .constant(.number): return expression
+    default: return isKey(expression) ? expression : Self.reading(try rewrite(expression))
+    }
+  }
+
+  private static func reading(_ expression: Expression) -> Expression {
+    let function = Expression(.embedded(EmbeddedValue(.function(KeyReading()))), span: expression.span)
+    return Expression(.call(function, [Argument(value: expression)]), span: expression.span)
+  }
+
+  /// Strings as the numbers that they spell, with 1 for `true`; other values as they are. A string that is no number
+  /// becomes the largest LONG, so that it equals no key.
+  static func numbers(_ values: Vector) throws -> Vector {
+    guard values.type.isLiteral else { return values }
+    let texts = (0..<values.count).map { values.text(at: $0).lowercased() }
+    let isWhole = texts.allSatisfy { Int64($0) != nil || Double($0)?.isFinite != true }
+    let result = try Vector.empty(isWhole ? .long : .double)
+    for text in texts {
+      if let whole = Int64(text) ?? ["false", "true"].firstIndex(of: text).map({ Int64($0) }) {
+        try result.append(.integer(whole, .long))
+      } else if let number = Double(text), number.isFinite {
+        try result.append(.double(number))
+      } else {
+        try result.append(text.isEmpty ? .void : .integer(.max, .long))
+      }
+    }
+    return result
+  }
+}
+
+extension SelectStatement {
+  /// Whether the query selects one column by its name, without groups, order and other queries.
+  fileprivate var isPlainColumn: Bool {
+    items.count == 1 && items[0].expression.plainName != nil && grouping.isEmpty && order.isEmpty
+      && setOperations.isEmpty
+  }
+}
+
+/// `KeyComparisons.numbers` for a value of any form.
+private final class KeyReading: Function, @unchecked Sendable {
+  // Unchecked: it has no state.
+  init() { super.init(name: "key", parameters: .anything, isAggregate: false) }
+
+  override func invoke(_ call: borrowing Call) throws -> Cell { try Self.numbers(call[0]) }
+
+  private static func numbers(_ value: borrowing Cell) throws -> Cell {
+    if let tuple = value.tuple {
+      let members = AnyVector(capacity: tuple.count)
+      for index in 0..<tuple.count { members.push(try numbers(tuple.cell(at: index))) }
+      return .vector(members)
+    }
+    if let pair = value.pair { return .pair(PairObject(try KeyComparisons.numbers(pair.elements))) }
+    if let list = value.vector ?? value.set?.elements { return .vector(try KeyComparisons.numbers(list)) }
+    guard value.stringValue != nil else { return value.copy() }
+    return try KeyComparisons.numbers(Vector.repeating(value, count: 1)).cell(at: 0)
+  }
+}
