@@ -6,7 +6,8 @@ extension LanguageCatalog {
     getClusterLiveDataNodes
     createSimCluster cutLink dropMessages dropSimCluster getRaftLog getRaftStatus getSimHash getSimNodes getSimTime
     getSimTrace haAppend healNetwork holdMessages openHaSession partitionNetwork pauseDataNode plotSimTrace
-    promoteRaftLearner raftReadBarrier releaseMessages removeRaftMember restoreLink resumeDataNode runOnNode
+    promoteRaftLearner raftReadBarrier rebuildDataNode releaseMessages removeRaftMember restoreLink resumeDataNode
+    runOnNode
     runScriptOnNode runSimUntil setDiskFault setLinkFault setNodeClock startNemesis stepSim stopNemesis submitOnNode
     transferStreamingLeader unclogNode useSimCluster
 

@@ -357,9 +357,11 @@ def test_rows_outlive_the_process(cluster: Cluster, tmp_path: Path) -> None:
     status, errors = cluster.refusal("--home", cluster.home)
     assert status == 3 and "streamingRaftGroups=11:NODE1:NODE2:NODE3" in errors and "another --home" in errors
     cluster.configuration.write_text(GROUP)
-    snapshot = cluster.home / "cluster/NODE2/raft/11/snapshot"
+    snapshot = cluster.home / "cluster/NODE1/raft/11/snapshot"
+    snapshot.write_bytes(b"x" * 99)
+    assert "snapshot" in run("verify", cluster.home).stderr
+    # Two damaged nodes leave no majority.
     for damage, name in [
-        (lambda: snapshot.write_bytes(b"x" * 99), "snapshot"),
         (lambda: shutil.rmtree(cluster.home / "cluster/NODE2"), "NODE2/raft/11"),
         ((cluster.home / "cluster/members.manifest").unlink, "members.manifest"),
     ]:
@@ -368,6 +370,47 @@ def test_rows_outlive_the_process(cluster: Cluster, tmp_path: Path) -> None:
         assert result.returncode == 1 and name in result.stderr
         status, errors = cluster.refusal("--home", cluster.home)
         assert status == 3 and name in errors and "backup" in errors
+
+
+def flip_a_bit(path: Path) -> None:
+    content = bytearray(path.read_bytes())
+    content[min(40, len(content) - 1)] ^= 1
+    path.write_bytes(content)
+
+
+def test_a_damaged_node_stays_down_until_it_is_rebuilt(cluster: Cluster) -> None:
+    cluster.configuration.write_text(GROUP + SLOW_DISK)
+    cluster.start("--home", cluster.home).on_leader(TABLE)
+    cluster.on_leader("insert into trades values (0..149999); checkpointStreamingRaft(11)")
+    cluster.on_leader("insert into trades values (150000)")
+    last = 150_000
+    # Each round needs the vote of the node that the round before has rebuilt.
+    for node, pattern, damage in [
+        ("NODE1", "raft/11/log/data0.log", flip_a_bit),
+        ("NODE2", "raft/11/snapshot", flip_a_bit),
+        ("NODE3", "raft", shutil.rmtree),
+        ("NODE1", "persistence/raftGroup11/*/*/schema", flip_a_bit),
+        ("NODE1", "persistence", shutil.rmtree),
+    ]:
+        assert cluster.stop() == 0
+        (path,) = (cluster.home / "cluster" / node).glob(pattern)
+        damage(path)
+        cluster.log.write_text("")
+        cluster.start("--home", cluster.home)
+        assert str(path) in cluster.log.read_text() and f'rebuildDataNode("{node}")' in cluster.log.read_text()
+        with pytest.raises(ConnectionRefusedError):
+            cluster.client(node)
+        # Rows that are only missing come from the running nodes at any start.
+        if pattern != "persistence":
+            with pytest.raises(RuntimeError, match="is damaged"):
+                cluster.controller.run(f"startDataNode(`{node})")
+        last += 1
+        cluster.on_leader(f"insert into trades values ({last})")
+        cluster.controller.run(f"rebuildDataNode(`{node})")
+        facts = "raftReadBarrier(11); [long(exec max(id) from trades), getPersistenceMeta(trades).sizeOnDisk]"
+        assert cluster.client(node).run(facts) == [last, last + 1]
+    assert cluster.stop() == 0
+    assert subprocess.run([BINARY, "verify", cluster.home], capture_output=True).returncode == 0
 
 
 def test_the_sample_home_opens_whole(cluster: Cluster) -> None:

@@ -123,6 +123,16 @@ final class ClusterNode: @unchecked Sendable {
     !name.isEmpty && name.allSatisfy { $0.isASCII && ($0 == "_" || $0.isLetter || $0.isNumber) }
   }
 
+  /// Removes a folder of persisted tables for good.
+  /// - Precondition: the node is down.
+  func removePersisted(_ folder: String) throws {
+    guard let parent = settings.persistenceDirectory, try onDisk({ try host.disk.exists(parent) }) else { return }
+    try onDisk {
+      try host.disk.removeTree(FilePath.join(parent, folder))
+      try host.disk.syncDirectory(parent)
+    }
+  }
+
   static func port(of id: NodeID) -> Int { 8901 + id }
 
   var port: Int { endpoint?.port ?? Self.port(of: id) }

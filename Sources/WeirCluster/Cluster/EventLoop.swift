@@ -8,7 +8,7 @@ import WeirRaft
 final class EventLoop: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the monitor.
   private let monitor = Monitor()
-  private let host: Host
+  let host: Host
   private var queue = EventQueue<() -> Void>()
   /// When the cluster was made, on the monotonic clock of the host.
   private let start: Int64

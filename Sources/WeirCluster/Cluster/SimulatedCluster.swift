@@ -71,19 +71,22 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
     }
     if !isSimulated, !host.isSimulated { try openLogs() }
     for group in groups {
-      group.stopNode = { [unowned self] id in end(nodes[id], .power) }
+      group.stopNode = { [unowned self] id in
+        end(nodes[id], .power)
+        announceDamage(of: nodes[id])
+      }
     }
     for group in groups where group.content == .versionedTables {
       group.writeSnapshots(each: configuration.checkpointInterval)
     }
     try loop.begin()
-    for node in nodes { start(node) }
+    for node in nodes where !start(node) { announceDamage(of: node) }
   }
 
   private func openLogs() throws {
     do {
       guard let service else { return try groups.forEach { try $0.openLogs(configuration, on: host) } }
-      try service.home?.open(groups, configuration, on: host)
+      try service.home?.open(groups, configuration)
     } catch {
       for group in groups { group.close() }
       throw error
@@ -114,11 +117,11 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
   var nodeNames: [String] { nodes.map(\.alias) }
   private var nodeList: String { nodeNames.joined(separator: ", ") }
 
-  /// - Returns: false for a node that runs already, or cannot start yet.
+  /// - Returns: false for a node that runs already, is damaged, or cannot start yet.
   @discardableResult
   func start(_ node: ClusterNode) -> Bool {
     loop.perform {
-      guard node.life == nil else { return false }
+      guard node.life == nil, damage(of: node) == nil else { return false }
       if let service, !prepareStart(of: node, service) { return false }
       loop.note("\(node.alias) starts")
       node.start(in: ClusterLink(self))

@@ -32,6 +32,22 @@ extension ClusterCatalog {
       return .missing
     },
     Builtin(
+      "rebuildDataNode(node)",
+      summary:
+        "Discards the Raft logs and replicated tables of a damaged or stopped node, starts it, and waits until it "
+        + "has copied them from the leaders. It does not vote before that.",
+      example: Example(
+        "c = createSimCluster(3, dict(`streamingHAMode`streamingRaftGroups, [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
+          + "stopDataNode(`NODE2)\nrebuildDataNode(`NODE2)\nalias = runOnNode(`NODE2, getNodeAlias)\n"
+          + "dropSimCluster(c)\nalias",
+        gives: "NODE2")
+    ) { call in
+      let cluster = try call.administeredCluster()
+      let node = try cluster.node(try call.string(0))
+      try cluster.whileTaken { try cluster.rebuild(node) }
+      return .missing
+    },
+    Builtin(
       "crashDataNode(nodes, [lossMode=\"power\"])",
       summary:
         "Crashes nodes. They lose their memory; with \"power\" also the unsynced data of their disks, but not "

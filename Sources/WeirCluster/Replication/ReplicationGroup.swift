@@ -53,6 +53,12 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   private var postponed: [[ServerEvent]]
   /// By node: its log on the disk of this machine; nil for a simulated disk.
   private var logs: [ServerLog?]
+  /// The home with the logs; nil where they end with the cluster.
+  private var home: ClusterHome?
+  /// By node: the reason why its files of this group cannot be read. Such a node does not start.
+  private(set) var damage: [KernelError?]
+  /// The members before the first entry of the log.
+  private let founders: RaftMembership
   /// By node: called when it has applied an entry.
   private var listeners: [[(ticket: Int, action: () -> Void)]]
   /// What the subscriptions of the group do, by name. The log has their names: functions are not written down.
@@ -84,6 +90,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     (settings, readsLatestRows) = (configuration.raft, configuration.readsLatestRows)
     (self.nodes, self.loop) = (nodes, loop)
     logs = nodes.map { _ in nil }
+    damage = nodes.map { _ in nil }
     listeners = nodes.map { _ in [] }
     postponed = nodes.map { _ in [] }
     bytesSinceSnapshot = nodes.map { _ in 0 }
@@ -98,15 +105,18 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
       network.usual.delayMin = 1000
       network.usual.delayMax = 1
     }
-    let first = RaftMembership(voters: definition.members, learners: definition.learners)
+    founders = RaftMembership(voters: definition.members, learners: definition.learners)
     for node in nodes {
-      let membership = first.members.contains(node.id) ? first : RaftMembership(voters: [])
-      var disk = try SimulatedDisk(PersistentState(membership: membership), hasFiles: false)
+      var disk = try SimulatedDisk(PersistentState(membership: firstMembership(of: node.id)), hasFiles: false)
       disk.isInstant = isServed
       servers.append(
         SimulatedServer(id: node.id, settings, disk: disk, clock: SimulatedClock(offset: 0, driftMillionths: 0)))
       states.append(emptyState(of: node.id))
     }
+  }
+
+  private func firstMembership(of id: NodeID) -> RaftMembership {
+    founders.members.contains(id) ? founders : RaftMembership(voters: [])
   }
 
   /// Keeps the logs on the disk of this machine, where the configuration has a directory for them.
@@ -122,18 +132,74 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
 
   /// Keeps the logs in a home, and reads those of an earlier process.
   /// - Precondition: no server has started.
-  /// - Throws: `.io`
-  func openLogs(in home: ClusterHome, on host: Host) throws {
-    for node in nodes {
-      let membership = servers[node.id].disk.durable.log.membership
-      let log = try ServerLog(home.logFolder(of: node.alias, group: id), membership, isKept: true, on: host)
-      logs[node.id] = log
-      servers[node.id].disk.load(try log.reopen())
+  /// - Throws: `.io` when new logs cannot be made, or no majority can read its log.
+  func openLogs(in home: ClusterHome, areNew: Bool) throws {
+    self.home = home
+    for node in nodes { if areNew { try readLog(of: node.id, isNew: true) } else { checkLog(of: node.id) } }
+    let failures = damage.compactMap { $0?.text }
+    guard failures.isEmpty || hasIntactMajority() else {
+      throw KernelError(.io, "raft group \(id) has no majority without damage: \(failures.joined(separator: "; "))")
     }
     isRestored = servers.contains { $0.disk.durable.hardState.term > 0 }
     invariants.knowsHistory = !isRestored
     digestBase = servers.compactMap { $0.disk.durable.snapshot?.lastIndex }.max() ?? 0
   }
+
+  /// Loads the log of a server that is down, unless its disk is simulated.
+  /// - Parameter isNew: whether to make the log.
+  private func readLog(of id: NodeID, isNew: Bool = false) throws {
+    if let folder = home?.logFolder(of: nodes[id].alias, group: self.id), logs[id] == nil || isNew {
+      if !isNew { try RaftStorage.requireFiles(in: folder, on: loop.host.disk) }
+      logs[id].take()?.close()
+      logs[id] = try ServerLog(folder, firstMembership(of: id), isKept: true, on: loop.host)
+    }
+    if let log = logs[id] { servers[id].disk.load(try log.reopen()) }
+  }
+
+  /// Reads the log of a server that is down, and sets or clears its `damage`.
+  func checkLog(of id: NodeID) {
+    do {
+      try readLog(of: id)
+      damage[id] = nil
+    } catch { damage[id] = error as? KernelError ?? KernelError(.io, "\(error)") }
+  }
+
+  /// Stops a node that cannot open its files, and keeps it down.
+  func reportDamage(_ error: any Error, on id: NodeID) {
+    damage[id] = error as? KernelError ?? KernelError(.io, "\(error)")
+    loop.note("group \(self.id): \(nodes[id].alias) cannot read its files: \(error)")
+    reportDiskError(on: id)
+  }
+
+  /// Whether the servers that may vote are a majority: those without damage that have caught up after any loss.
+  func hasIntactMajority(besides lost: NodeID? = nil) -> Bool {
+    var intact: NodeSet = []
+    for (id, server) in servers.enumerated() where damage[id] == nil && id != lost {
+      if server.disk.durable.commitIndex >= server.disk.durable.votesFrom { intact.insert(id) }
+    }
+    return membership.isQuorum(intact)
+  }
+
+  /// Replaces the log of a server that is down by an empty one. See `RaftStorage.discard`.
+  /// - Throws: `.io`; the server then stays damaged.
+  func discardLog(of id: NodeID, hardState: HardState, votesFrom: LogIndex) throws {
+    var state = PersistentState(membership: firstMembership(of: id))
+    state.hardState = hardState
+    state.votesFrom = votesFrom
+    servers[id].disk.load(state)
+    damage[id] = nil
+    guard let home else { return }
+    damage[id] = KernelError(.io, "its log of raft group \(self.id) was not replaced completely")
+    logs[id]?.awaitWrite()
+    let folder = home.logFolder(of: nodes[id].alias, group: self.id)
+    try RaftStorage.discard(folder, hardState: hardState, votesFrom: votesFrom, on: home.disk)
+    try readLog(of: id, isNew: true)
+    damage[id] = nil
+  }
+
+  var hasHome: Bool { home != nil }
+  /// The folder with the rows of its tables, below that of a node's persisted tables.
+  var replicaFolder: String { "raftGroup\(id)" }
 
   func hasRealDisk(_ id: NodeID) -> Bool { logs[id] != nil }
 
@@ -175,13 +241,10 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   /// Starts the server of a node.
   /// - Parameter isNew: also of a node that does not belong to the group yet.
   func startServer(_ id: NodeID, isNew: Bool = false) {
-    guard isNew || !servers[id].disk.durable.log.membership.members.isEmpty else { return }
-    if let log = logs[id] {
-      do { servers[id].disk.load(try log.reopen()) } catch {
-        loop.note("group \(self.id): \(nodes[id].alias) cannot read its log: \(error)")
-        return reportDiskError(on: id)
-      }
-    }
+    // A member that was added later, and has lost its log, does not know that it is one.
+    let isRebuilt = servers[id].disk.durable.votesFrom > 0 && membership.members.contains(id)
+    guard isNew || isRebuilt || !servers[id].disk.durable.log.membership.members.isEmpty else { return }
+    do { try readLog(of: id) } catch { return reportDamage(error, on: id) }
     var group = self
     group.start(id)
     noteState(of: id)
@@ -291,7 +354,9 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   }
 
   func machine(of node: NodeID) -> TableMachine { states[node].machine }
-  func digest(of node: NodeID) -> UInt64 { digests[max(0, states[node].appliedIndex - digestBase)] }
+  func digest(of node: NodeID) -> UInt64 {
+    digests[min(max(0, appliedIndex(of: node) - digestBase), digests.count - 1)]
+  }
 
   func appliedIndex(of id: NodeID) -> LogIndex { states[id].appliedIndex }
   func clearState(of id: NodeID) {
@@ -314,7 +379,10 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   func install(_ snapshot: Snapshot, on id: NodeID) {
     // The snapshot replaces the tables that clients follow.
     withdrawPublications { $0.node == id }
-    do { try states[id].install(snapshot) } catch {
+    // A copy, because the state reads those of the other nodes while it gets their earlier rows.
+    var state = states[id]
+    defer { states[id] = state }
+    do { try state.install(snapshot) } catch {
       fail("\(nodes[id].alias) cannot read snapshot \(snapshot.lastIndex): \(error)")
     }
   }
@@ -334,6 +402,8 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
 
   /// Whether an entry has had the same outcome on the servers that applied it before.
   private func agrees(_ entry: LogEntry, _ outcome: ReplicatedState<TableMachine>.Outcome, at position: Int) -> Bool {
+    // A log that could not be read at the start may have a later snapshot than `digestBase`.
+    guard position <= digests.count else { return true }
     var digest = Digest.of(entry, behind: digests[position - 1])
     if case .result(let bytes) = outcome { digest = Digest.of(bytes, behind: digest) }
     if position == digests.count {

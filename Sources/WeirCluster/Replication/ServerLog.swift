@@ -53,12 +53,16 @@ final class ServerLog: @unchecked Sendable {
   /// The state that the disk has when the server starts again.
   /// - Throws: `.io` for a damaged log.
   func reopen() throws -> PersistentState {
-    monitor.withLock { while job != nil || isWriting { monitor.wait() } }
+    awaitWrite()
+    // Opening would take missing files for an empty log, and the server would forget its promises.
+    try RaftStorage.requireFiles(in: directory, on: host.disk)
     let (storage, state) = try RaftStorage.open(
       directory, on: host.disk, clock: host.clock, membership: membership)
     self.storage = storage
     return state
   }
+
+  func awaitWrite() { monitor.withLock { while job != nil || isWriting { monitor.wait() } } }
 
   /// Ends the thread, and removes a log that is not kept.
   func close() {

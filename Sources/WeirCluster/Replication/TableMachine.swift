@@ -166,14 +166,18 @@ struct TableMachine: StateMachine {
     guard let site else { return nil }
     do {
       let files = try ReplicaFiles(
-        "raftGroup\(group.id)/\(definition.name)_\(id)", of: definition.name, definition.shape,
+        "\(group.replicaFolder)/\(definition.name)_\(id)", of: definition.name, definition.shape,
         retentionMinutes: definition.retentionMinutes, at: site)
       if let files, files.offsets.upperBound < offset {
         for other in group.files(of: id, besides: node) { try files.fill(upTo: offset, from: other) }
+        guard files.offsets.upperBound >= offset || !group.hasHome else {
+          throw KernelError(.io, "rows before offset \(offset) are missing in '\(files.directory)'")
+        }
       }
       return files
     } catch {
-      group.reportDiskError(on: node)
+      // The faults of a simulated disk pass.
+      if group.hasHome { group.reportDamage(error, on: node) } else { group.reportDiskError(on: node) }
       return nil
     }
   }

@@ -68,15 +68,15 @@ package struct ClusterHome: Sendable {
 
   /// Opens the logs of all groups, or makes them.
   /// - Precondition: this process has the lock of the home, and no server has started.
-  /// - Throws: `.io` for the home of another cluster, and for missing or damaged files.
-  func open(_ groups: [ReplicationGroup], _ configuration: ClusterConfiguration, on host: Host) throws {
+  /// - Throws: `.io` for the home of another cluster, and for damage that leaves a group without a majority.
+  func open(_ groups: [ReplicationGroup], _ configuration: ClusterConfiguration) throws {
     let members = Members(configuration)
     guard let stored = try readMembers() else {
       try requireNoOrphans()
       // A crash before the last step leaves the draft, by which the next start knows that the logs are empty.
       try onDisk { try disk.makeDurableDirectories(directory) }
       try ManifestFile.replace(draft, kind: Self.kind, with: members.bytes, on: disk)
-      for group in groups { try group.openLogs(in: self, on: host) }
+      for group in groups { try group.openLogs(in: self, areNew: true) }
       return try onDisk {
         try disk.rename(draft, to: manifest)
         try disk.syncDirectory(directory)
@@ -90,8 +90,7 @@ package struct ClusterHome: Sendable {
         hint: "configure these groups, or choose another --home")
     }
     do {
-      for log in logFolders(of: stored) { try RaftStorage.requireFiles(in: log, on: disk) }
-      for group in groups { try group.openLogs(in: self, on: host) }
+      for group in groups { try group.openLogs(in: self, areNew: false) }
     } catch let error as KernelError where error.hint == nil {
       throw KernelError(error.kind, error.text, hint: "restore the home from a backup, or choose another --home")
     }

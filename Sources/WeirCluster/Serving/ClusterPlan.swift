@@ -37,11 +37,11 @@ package struct ClusterPlan {
     } catch let error as KernelError { throw KernelError(error.kind, "\(path): \(error.text)", hint: error.hint) }
   }
 
-  /// Starts the nodes, and waits until each group has a leader and its members have all committed rows.
+  /// Starts the nodes, and waits until each group has a leader and its running members have all committed rows.
   /// - Parameters:
   ///   - session: its site becomes the controller.
   ///   - keepsDisks: whether the disks of the nodes are folders in the controller's home.
-  /// - Throws: `.io` for a home of another cluster, and for a damaged one.
+  /// - Throws: `.io` for a home of another cluster, and for damage that leaves a group without a majority.
   package func start(for session: SessionContext, _ ports: any ClusterPorts, keepsDisks: Bool) throws {
     let site = session.site
     let home = keepsDisks ? ClusterHome(in: site.settings.directory, on: site.host.disk) : nil
@@ -52,7 +52,7 @@ package struct ClusterPlan {
     for group in cluster.groups {
       _ = try cluster.loop.wait(for: "the leader of raft group \(group.id)", atMost: group.patience) { () -> Bool? in
         guard let leader = group.activeLeader else { return nil }
-        let isCurrent = { group.appliedIndex(of: $0) >= group.appliedIndex(of: leader) }
+        let isCurrent = { !group.servers[$0].isUp || group.appliedIndex(of: $0) >= group.appliedIndex(of: leader) }
         return group.membership.members.allSatisfy(isCurrent) ? true : nil
       }
     }

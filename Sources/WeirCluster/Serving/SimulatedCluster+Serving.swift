@@ -26,14 +26,18 @@ extension SimulatedCluster {
   }
 
   /// Starts a node for a script.
-  /// - Throws: `.io` when the node has not ended, or its port is in use.
+  /// - Throws: `.io` when the node has not ended, is damaged, or its port is in use.
   func startWhenEnded(_ node: ClusterNode) throws {
     try awaitEnd(of: node)
     try loop.perform {
       guard node.life == nil else { return }
       guard !node.isEnding else { throw KernelError(.io, "The node \(node.alias) is still stopping; try again later.") }
+      // The files may have been put back.
+      for group in groups where group.damage[node.id] != nil { group.checkLog(of: node.id) }
+      if let damage = damage(of: node) { throw damage }
       try service?.ports.bind(node.alias)
       start(node)
+      if let damage = damage(of: node) { throw damage }
     }
   }
 

@@ -66,4 +66,23 @@ extension RaftStorage {
     try loss.write(directory, on: disk)
     try onDisk { try disk.removeTree(damaged) }
   }
+
+  /// Gives up all files of a server without reading them: the caller knows from the other servers what it may have
+  /// promised. Until the next `open` has begun an empty log, `requireFiles` fails.
+  /// - Parameters:
+  ///   - hardState: a term that no server has exceeded, with a vote, so that the server gives no second one.
+  ///   - votesFrom: the last index of the leader of that term.
+  /// - Throws: `.io`.
+  package static func discard(
+    _ directory: String, hardState: HardState, votesFrom: LogIndex, on disk: any Disk
+  ) throws {
+    try onDisk { try disk.makeDurableDirectories(directory) }
+    let names = try onDisk { try disk.list(directory) }
+    let count = (1...).first { !names.contains("log-\($0)") } ?? 1
+    try LogLoss(count: count, hardState: hardState, votesFrom: votesFrom).write(directory, on: disk)
+    try onDisk {
+      for name in try disk.list(directory) where name != "loss" { try disk.removeTree(FilePath.join(directory, name)) }
+      try disk.syncDirectory(directory)
+    }
+  }
 }
