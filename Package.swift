@@ -75,10 +75,11 @@ let package = Package(
         "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest",
       ]),
     .target(name: "CTLS"),
+    .target(name: "CPBKDF2"),
     .target(
       name: "WeirServer",
       dependencies: [
-        "Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS",
+        "Weir", "WeirWire", "WeirSearch", "WeirSeries", "WeirRuntime", "WeirTables", "WeirHost", "CTLS", "CPBKDF2",
         "WeirAnalytics", "WeirCluster", "WeirLog", "WeirStorage", "WeirStreams",
       ]
         + ["NIOCore", "NIOPosix", "NIOHTTP1"].map { .product(name: $0, package: "swift-nio") }),

@@ -1,6 +1,9 @@
 """Accounts and rights on `weir serve`: what is kept in the home, and whose rights stored code has."""
 
+import http.client
+import json
 import signal
+import socket
 import subprocess
 import tarfile
 import threading
@@ -12,7 +15,7 @@ import dolphindb as ddb
 import pytest
 
 from conftest import Server
-from test_wire_bytes import Client, scram
+from test_wire_bytes import Client, call, scram, string
 
 ANN = {"user": "ann", "password": "her-word"}
 BOB = {"user": "bob", "password": "his-word"}
@@ -114,14 +117,42 @@ def test_a_damaged_file_admits_only_the_administrator(server: Server, damage: st
     assert rows(server, "1", ANN) == [[1]]
 
 
-def test_the_sample_file_of_accounts_opens(server: Server) -> None:
-    with tarfile.open(Path(__file__).parents[1] / "StoredFormats/accounts/home.tar.gz") as archive:
+@pytest.mark.parametrize(("sample", "rounds"), [("home.tar.gz", 4096), ("home2.tar.gz", 600_000)])
+def test_the_sample_file_of_accounts_opens(server: Server, sample: str, rounds: int) -> None:
+    with tarfile.open(Path(__file__).parents[1] / "StoredFormats/accounts" / sample) as archive:
         archive.extractall(server.directory / "home", filter="data")
     server.start(password="secret")
     assert rows(server, "select v from d.t", ANN) == [[7]]
     refused(server, "insert into d.t values (2, 8)", ANN)
     assert server.sql("1", **BOB)["code"] == WRONG_PASSWORD
     assert server.rows("getGroupsByUserId(`ann)") == [["staff"]]
+    # A change writes the file in the newest format, and each password keeps its rounds.
+    long_word = "w" * 70
+    server.rows(f"createUser('cy', '{long_word}'); 1")
+    restart(server)
+    for user, word, count in [("ann", "her-word", rounds), ("cy", long_word, 600_000), ("admin", "secret", 4096)]:
+        assert Client(server).ask(call("scramClientFirst", string(user), string("a")))[1] == count
+        scram(Client(server), user, word)
+    assert Client(server).ask(call("scramClientFirst", string("nobody"), string("a")))[1] == 600_000
+
+
+def test_requests_wait_in_order_while_a_worker_checks_their_password(server: Server) -> None:
+    server.start(password="secret").rows("create user ann pass 'her-word'")
+    restart(server)
+
+    def request(password: str, script: str) -> str:
+        login = server.authorization("ann", password)["Authorization"]
+        head = f"POST /rest/sql HTTP/1.1\r\nHost: localhost\r\nAuthorization: {login}\r\n"
+        return f"{head}Content-Length: {len(script)}\r\n\r\n{script}"
+
+    texts = [request("wrong", "1"), request("her-word", " " * 300_000 + "41 + 1"), request("wrong", "3")]
+    with socket.create_connection(("127.0.0.1", server.rest_port), timeout=60) as link, link.makefile("rb") as file:
+        link.sendall("".join(texts).encode())
+        answers = []
+        for _ in texts:
+            file.readline()
+            answers.append(json.loads(file.read(int(http.client.parse_headers(file)["Content-Length"]))))
+    assert [answer.get("data", answer["code"]) for answer in answers] == [WRONG_PASSWORD, [[42]], WRONG_PASSWORD]
 
 
 def test_require_grants_closes_tables_that_nothing_names(server: Server) -> None:

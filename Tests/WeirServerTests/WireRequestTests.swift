@@ -2,6 +2,7 @@ import Testing
 import WeirAnalytics
 import WeirHost
 import WeirRuntime
+import WeirServer
 import WeirTables
 import WeirWire
 
@@ -77,8 +78,10 @@ import WeirWire
   @Test func scramFollowsTheStandard() throws {
     let salt = try Array("W22ZaJ0SNY7soEsUEjb6gQ==".utf8).withUnsafeBufferPointer(Base64.decoded)
     let exchange = ScramExchange(
-      user: "user", clientNonce: "rOprNGfwEbeRWgbNEkqO", serverNonce: "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0", salt: salt)
-    let signature = try exchange.signature(forProof: "dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=", password: "pencil")
+      user: "user", clientNonce: "rOprNGfwEbeRWgbNEkqO", serverNonce: "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0", salt: salt,
+      rounds: 4096)
+    let keys = ScramHashing().keys(of: "pencil", salt: salt, rounds: 4096)
+    let signature = try exchange.signature(forProof: "dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=", keys: keys)
     #expect(signature == "6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=")
   }
 }

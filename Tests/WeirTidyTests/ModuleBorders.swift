@@ -40,7 +40,7 @@ enum ModuleBorders {
   private static let systemImports: [String: Set<String>] = [
     "CLibrary": ["Glibc", "Musl", "Darwin"],
     "WeirHost": ["CLibrary", "CZlib"],
-    "WeirServer": ["CTLS"],
+    "WeirServer": ["CTLS", "CPBKDF2"],
   ]
 
   static func allows(_ module: String, toImport imported: String) -> Bool {

@@ -26,17 +26,32 @@ enum Credential: Sendable, Equatable {
 /// The values that a server keeps of a password for SCRAM-SHA-256. The password cannot be computed from them.
 /// - Source: RFC 5802, section 3.
 package struct SaltedKeys: Sendable, Hashable {
-  package typealias Derivation = @Sendable (_ password: String, _ salt: [UInt8]) -> SaltedKeys
+  /// The rounds for a password that is stored anew.
+  /// - Source: OWASP's Password Storage Cheat Sheet, for PBKDF2 with HMAC-SHA-256.
+  package static let advisedRounds = 600_000
+  /// The minimum of RFC 7677: for keys that are never stored, and for those of the first format of the file.
+  package static let leastRounds = 4096
 
   package let salt: [UInt8]
+  /// The number of iterations of PBKDF2.
+  package let rounds: Int
   package let storedKey: [UInt8]
   package let serverKey: [UInt8]
 
-  package init(salt: [UInt8], storedKey: [UInt8], serverKey: [UInt8]) {
+  package init(salt: [UInt8], rounds: Int, storedKey: [UInt8], serverKey: [UInt8]) {
     self.salt = salt
+    self.rounds = rounds
     self.storedKey = storedKey
     self.serverKey = serverKey
   }
+}
+
+/// The hash functions for passwords, which a module above this one has.
+package protocol PasswordHashing: Sendable {
+  /// Slow on purpose.
+  func keys(of password: String, salt: [UInt8], rounds: Int) -> SaltedKeys
+  /// Fast, and kept only in memory.
+  func digest(of password: String, salt: [UInt8]) -> [UInt8]
 }
 
 /// Everything that the file of accounts holds.

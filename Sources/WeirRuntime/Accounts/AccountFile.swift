@@ -9,7 +9,9 @@ struct AccountFile: Sendable {
   private let databases: DatabaseCatalog
   private var home: DatabaseHome { databases.home }
 
-  private static let mark: FormatMark = "weiracc1"
+  private static let mark: FormatMark = "weiracc2"
+  /// The format whose keys lack their number of rounds.
+  private static let firstMark: FormatMark = "weiracc1"
 
   init(besides databases: DatabaseCatalog) { self.databases = databases }
 
@@ -18,9 +20,10 @@ struct AccountFile: Sendable {
   /// - Throws: `.io` for a file that is damaged, unreadable or of a newer version.
   func read() throws -> AccountSet {
     guard try onDisk({ try home.disk.exists(path) }) else { return AccountSet() }
-    return try ManifestFile.read(path, kind: Self.mark, on: home.disk) { decoder in
+    let isFirst = try onDisk { try home.disk.contents(of: path) }.starts(with: Self.firstMark.bytes)
+    return try ManifestFile.read(path, kind: isFirst ? Self.firstMark : Self.mark, on: home.disk) { decoder in
       var accounts = AccountSet()
-      accounts.users = try decoder.entries { try Account(&$0) }
+      accounts.users = try decoder.entries { try Account(&$0, hasRounds: !isFirst) }
       accounts.groups = try decoder.entries { try Rights(&$0) }
       accounts.owners = try decoder.entries { try $0.text() }
       accounts.grantedNames.formUnion(try decoder.nameSet().map { ObjectName.database($0) })
@@ -54,10 +57,10 @@ struct AccountFile: Sendable {
 }
 
 extension Account {
-  fileprivate init(_ decoder: inout ByteDecoder) throws {
+  fileprivate init(_ decoder: inout ByteDecoder, hasRounds: Bool) throws {
     self.init()
-    credential = try decoder.credential()
-    declaredCredential = try decoder.credential()
+    credential = try decoder.credential(hasRounds: hasRounds)
+    declaredCredential = try decoder.credential(hasRounds: hasRounds)
     isBuiltIn = try decoder.number(UInt8.self) != 0
     isAdmin = try decoder.number(UInt8.self) != 0
     isLocked = try decoder.number(UInt8.self) != 0
@@ -116,6 +119,7 @@ extension ByteEncoder {
   fileprivate mutating func add(credential: Credential?) {
     guard case .salted(let keys)? = credential else { return add(UInt8(0)) }
     add(UInt8(1))
+    add(UInt32(keys.rounds))
     for part in [keys.salt, keys.storedKey, keys.serverKey] {
       add(UInt8(part.count))
       add(part)
@@ -139,9 +143,11 @@ extension ByteDecoder {
     return names
   }
 
-  fileprivate mutating func credential() throws -> Credential? {
+  fileprivate mutating func credential(hasRounds: Bool) throws -> Credential? {
     guard try number(UInt8.self) != 0 else { return nil }
-    return .salted(SaltedKeys(salt: try shortBytes(), storedKey: try shortBytes(), serverKey: try shortBytes()))
+    let rounds = hasRounds ? Int(try number(UInt32.self)) : SaltedKeys.leastRounds
+    return .salted(
+      SaltedKeys(salt: try shortBytes(), rounds: rounds, storedKey: try shortBytes(), serverKey: try shortBytes()))
   }
 
   private mutating func shortBytes() throws -> [UInt8] {

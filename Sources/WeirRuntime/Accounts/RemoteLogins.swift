@@ -47,6 +47,20 @@ package final class RemoteLogins: Sendable {
     if case .salted(let keys)? = credential(of: name) { keys } else { nil }
   }
 
+  /// The rounds of a user's keys for SCRAM. An unknown user has those of a new account, which hides whether it exists.
+  package func rounds(of name: String) -> Int {
+    switch credential(of: name) {
+    case .salted(let keys)?: keys.rounds
+    case .plain?: SaltedKeys.leastRounds
+    case nil: users.isDurable ? SaltedKeys.advisedRounds : SaltedKeys.leastRounds
+    }
+  }
+
+  /// Whether `verifies` has to derive keys, which takes too long for an event loop.
+  package func isSlow(toVerify name: String) -> Bool {
+    keys(of: name).map { keys in users.verifiedPasswords.withLock { $0[keys] == nil } } ?? false
+  }
+
   /// Compares a password in constant time, without the delay of a failure.
   package func verifies(_ user: String, password given: String) -> Bool {
     let known = credential(of: user)

@@ -14,12 +14,14 @@ extension UserDirectory {
 
   /// Salted keys where accounts are kept in the home, else the password.
   func credential(for password: String) -> Credential {
-    guard isDurable, let derive = settings.deriveKeys else { return .plain(password) }
+    guard isDurable, let hashing = settings.hashing else { return .plain(password) }
     let salt = (0..<Self.saltWords).flatMap { _ in withUnsafeBytes(of: host.entropy.nextSeed(for: "salt"), Array.init) }
     // An interrupted digest would be incomplete.
-    let keys = StopFlag.watching(nil) { derive(password, salt) }
-    verifiedPasswords.withLock { $0[keys] = password }
-    return .salted(keys)
+    return StopFlag.watching(nil) {
+      let keys = hashing.keys(of: password, salt: salt, rounds: SaltedKeys.advisedRounds)
+      verifiedPasswords.withLock { $0[keys] = hashing.digest(of: password, salt: salt) }
+      return .salted(keys)
+    }
   }
 
   /// Compares a password in constant time.
@@ -27,14 +29,18 @@ extension UserDirectory {
     switch credential {
     case nil: return false
     case .plain(let known)?: return RemoteLogins.areEqual(Array(password.utf8), Array(known.utf8))
-    case .salted(let keys)?:
-      if let known = verifiedPasswords.withLock({ $0[keys] }) { return matches(password, .plain(known)) }
-      guard let derived = StopFlag.watching(nil, { settings.deriveKeys?(password, keys.salt) }),
-        RemoteLogins.areEqual(derived.storedKey, keys.storedKey)
-      else { return false }
-      verifiedPasswords.withLock { $0[keys] = password }
-      return true
+    case .salted(let keys)?: return StopFlag.watching(nil) { matches(password, keys: keys) }
     }
+  }
+
+  private func matches(_ password: String, keys: SaltedKeys) -> Bool {
+    guard let hashing = settings.hashing else { return false }
+    let digest = hashing.digest(of: password, salt: keys.salt)
+    if let known = verifiedPasswords.withLock({ $0[keys] }) { return RemoteLogins.areEqual(digest, known) }
+    let derived = hashing.keys(of: password, salt: keys.salt, rounds: keys.rounds)
+    guard RemoteLogins.areEqual(derived.storedKey, keys.storedKey) else { return false }
+    verifiedPasswords.withLock { $0[keys] = digest }
+    return true
   }
 
   /// Removes the verified passwords that no account has.

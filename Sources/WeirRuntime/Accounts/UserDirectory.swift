@@ -28,8 +28,8 @@ package final class UserDirectory: Sendable {
   /// The reason why the file of accounts could not be read; nil when it could.
   package let damage: KernelError?
   let host: Host
-  /// Passwords that have matched their keys, so that each request of a client does not derive the keys again.
-  let verifiedPasswords = Mutex<[SaltedKeys: String]>([:])
+  /// Digests of the passwords that have matched their keys, so that a client's requests do not derive the keys again.
+  let verifiedPasswords = Mutex<[SaltedKeys: [UInt8]]>([:])
   private let file: AccountFile?
   /// Held while a change is made and written. Checks go on meanwhile.
   private let changing = Monitor()
@@ -39,7 +39,7 @@ package final class UserDirectory: Sendable {
     self.host = host
     settings = site.remote
     catalogOfDatabase = { try site.databases(on: host.disk).schemas.catalog(of: $0) }
-    let keepsAccounts = site.remote.password != nil && site.remote.deriveKeys != nil
+    let keepsAccounts = site.remote.password != nil && site.remote.hashing != nil
     let file = keepsAccounts ? AccountFile(besides: site.databases(on: host.disk)) : nil
     var state = State()
     var damage: KernelError?

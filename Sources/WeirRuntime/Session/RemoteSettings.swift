@@ -8,7 +8,7 @@ package struct RemoteSettings: Sendable {
   /// The first line of the password file; nil without one.
   package var password: String?
   /// Computes the keys of a password. With it and a password file, accounts are kept in the home.
-  package var deriveKeys: SaltedKeys.Derivation?
+  package var hashing: (any PasswordHashing)?
   /// Whether time-series, wide and search tables are closed also when no `grant` or `deny` names them.
   package var requiresGrants = false
   package var files = FileRules()

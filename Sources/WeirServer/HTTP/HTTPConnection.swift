@@ -121,7 +121,11 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     slot.noteProgress()
     try resources.browsers.check(origins: request.head.headers["origin"], hosts: request.head.headers["host"])
     let isPreflight = request.head.method == .OPTIONS && request.header("origin") != nil
-    let screening = isPreflight ? .answer(Self.preflight(request)) : responder.screen(request)
+    try begin(request, isPreflight ? .answer(Self.preflight(request)) : responder.screen(request))
+  }
+
+  private func begin(_ request: HTTPRequest, _ screening: HTTPScreening) throws(ServerRefusal) {
+    if case .askWorker(let decide) = screening { return try askWorker(decide) }
     phase = .reading(screening)
     guard request.head.headers[canonicalForm: "transfer-encoding"].allSatisfy({ $0.lowercased() == "chunked" }) else {
       throw ServerRefusal(501, "the only Transfer-Encoding is chunked")
@@ -137,6 +141,22 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     try budget?.check(declared ?? 0)
     self.request?.body.reserveCapacity(min(declared ?? 0, 1 << 20))
     if expectsContinue { channel.writeAndFlush(ByteBuffer(bytes: HTTPResponse(status: 100).head), promise: nil) }
+  }
+
+  private func askWorker(_ decide: @escaping @Sendable () -> HTTPScreening) throws(ServerRefusal) {
+    phase = .answering
+    try resources.run { [self] in
+      // The worker does not use the value after it has passed it on.
+      nonisolated(unsafe) let screening = decide()
+      channel.eventLoop.execute { self.resume(with: screening) }
+    }
+  }
+
+  private func resume(with screening: HTTPScreening) {
+    guard case .answering = phase, let request else { return }
+    slot.noteProgress()
+    do { try begin(request, screening) } catch { refuse(error) }
+    if case .reading = phase { receivePipelined() }
   }
 
   private func add(_ bytes: ByteBuffer, _ screening: HTTPScreening) throws(ServerRefusal) {
@@ -157,6 +177,7 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     case .upgrade(let headers, let handler):
       guard !closes else { throw ServerRefusal(400, "the handshake of a WebSocket has no body") }
       try upgrade(whole, headers, handler)
+    case .askWorker: preconditionFailure("a body is read only after the worker's decision")
     case .accept, .ignoreBody:
       try resources.run { [self] in
         let response = respond(to: whole)
@@ -242,6 +263,10 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
     guard case .answering = phase else { return }
     (phase, gate.idleSlot) = (.idle, slot)
     slot.noteIdle()
+    receivePipelined()
+  }
+
+  private func receivePipelined() {
     while let input = pipelined.popFirst() {
       receive(input)
       if case .answering = phase, !pipelined.isEmpty { return }

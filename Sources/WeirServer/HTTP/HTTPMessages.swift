@@ -77,6 +77,8 @@ package enum HTTPScreening {
   case answer(HTTPResponse)
   /// Answers the handshake of a WebSocket with these additional headers. The handler gets all later bytes.
   case upgrade(headers: [(String, String)], any ChannelHandler)
+  /// Lets a worker decide, because the decision takes long. The body waits meanwhile.
+  case askWorker(@Sendable () -> HTTPScreening)
 }
 
 /// Answers the requests of one connection, one after the other.

@@ -66,13 +66,14 @@ extension NativeConversation {
   }
 
   private func beginScram(_ texts: [String]) throws -> WireAnswer {
+    let logins = session.context.site.logins
     let exchange = try ScramExchange(
-      user: texts[0], clientNonce: texts[1], salt: session.context.site.logins.keys(of: texts[0])?.salt,
+      user: texts[0], clientNonce: texts[1], salt: logins.keys(of: texts[0])?.salt, rounds: logins.rounds(of: texts[0]),
       secret: port.secret, entropy: session.context.host.entropy)
     scram = exchange
     let answer = AnyVector(capacity: 3)
     answer.push(.string(try exchange.saltText))
-    answer.push(.int(ScramExchange.iterations))
+    answer.push(.int(exchange.rounds))
     answer.push(.string(exchange.nonce))
     return .value(EmbeddedValue(.vector(answer)))
   }
@@ -82,8 +83,8 @@ extension NativeConversation {
     return try session.perform(timeLimit: nil) { context in
       let (keys, password) = (context.site.logins.keys(of: texts[0]), context.site.logins.password(of: texts[0]))
       // An unknown user takes as long as a known one, so keys are derived also where they are stored.
-      let derived = try exchange?.signature(forProof: texts[2], password: password ?? "")
-      let signature = try keys.map { try exchange?.signature(forProof: texts[2], keys: $0) } ?? derived
+      let derived = ScramHashing().keys(of: password ?? "", salt: exchange?.salt ?? [], rounds: SaltedKeys.leastRounds)
+      let signature = try exchange?.signature(forProof: texts[2], keys: keys ?? derived)
       try completeLogin(as: texts[0], isVerified: (keys != nil || password != nil) && signature != nil)
       return .value(EmbeddedValue(.string(signature ?? "")))
     }

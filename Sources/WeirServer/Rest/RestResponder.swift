@@ -89,13 +89,16 @@ final class RestResponder: HTTPResponder {
         record(route, status: 401, error: RestFailure.noCredentials.codeText)
         return .answer(response(route, .noCredentials, status: 401))
       }
-      // A wrong password gets its delayed answer from `respond`.
-      guard port.server.site.logins.verifies(credentials.user, password: credentials.password) else {
-        return .ignoreBody
-      }
-      client.slot.noteLogin()
-      return .accept
+      guard port.server.site.logins.isSlow(toVerify: credentials.user) else { return screen(credentials, of: client) }
+      return .askWorker { [self] in screen(credentials, of: client) }
     }
+  }
+
+  private func screen(_ credentials: RestCredentials, of client: ServerClient) -> HTTPScreening {
+    // A wrong password gets its delayed answer from `respond`.
+    guard port.server.site.logins.verifies(credentials.user, password: credentials.password) else { return .ignoreBody }
+    client.slot.noteLogin()
+    return .accept
   }
 
   private func credentials(of request: HTTPRequest, _ route: Route) -> RestCredentials? {

@@ -73,7 +73,7 @@ package struct ServerOptions: Sendable {
 
   /// Sets how the site keeps its accounts, and which tables they may use without a grant.
   package func configureAccounts(in settings: inout RemoteSettings) {
-    settings.deriveKeys = { ScramExchange.keys(of: $0, salt: $1) }
+    settings.hashing = ScramHashing()
     settings.requiresGrants = requiresGrants
   }
 

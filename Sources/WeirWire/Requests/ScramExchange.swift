@@ -6,15 +6,15 @@ import WeirTables
 /// The server's side of one login by SCRAM-SHA-256.
 /// - Source: RFC 5802 and RFC 7677.
 package struct ScramExchange {
-  package static let iterations = 4096
-
   package let user: String
   private let clientNonce: String
   /// The nonces of client and server.
   package let nonce: String
-  private let salt: [UInt8]
+  package let salt: [UInt8]
+  package let rounds: Int
 
-  package init(user: String, clientNonce: String, serverNonce: String, salt: [UInt8]) {
+  package init(user: String, clientNonce: String, serverNonce: String, salt: [UInt8], rounds: Int) {
+    self.rounds = rounds
     (self.user, self.clientNonce, nonce, self.salt) = (user, clientNonce, clientNonce + serverNonce, salt)
   }
 
@@ -22,10 +22,12 @@ package struct ScramExchange {
   /// - Parameters:
   ///   - salt: that of the user's stored keys; nil derives one from the name and the secret.
   ///   - secret: random bytes that last as long as the server.
-  package init(user: String, clientNonce: String, salt: [UInt8]?, secret: [UInt8], entropy: any Entropy) throws {
+  package init(
+    user: String, clientNonce: String, salt: [UInt8]?, rounds: Int, secret: [UInt8], entropy: any Entropy
+  ) throws {
     self.init(
       user: user, clientNonce: clientNonce, serverNonce: try ScramExchange.base64(ScramExchange.randomBytes(entropy)),
-      salt: salt ?? Array(ScramExchange.code(secret, Array(user.utf8)).prefix(16)))
+      salt: salt ?? Array(ScramExchange.code(secret, Array(user.utf8)).prefix(16)), rounds: rounds)
   }
 
   package static func randomBytes(_ entropy: any Entropy) -> [UInt8] {
@@ -36,14 +38,9 @@ package struct ScramExchange {
 
   /// Verifies the proof of the client, in a time that does not depend on where it is wrong.
   /// - Returns: the signature of the server in Base64; nil for a wrong proof.
-  package func signature(forProof proof: String, password: String) throws -> String? {
-    try signature(forProof: proof, keys: ScramExchange.keys(of: password, salt: salt))
-  }
-
-  /// Verifies the proof against the keys of the password.
   package func signature(forProof proof: String, keys: SaltedKeys) throws -> String? {
     let message = Array(
-      "n=\(user),r=\(clientNonce),r=\(nonce),s=\(try saltText),i=\(ScramExchange.iterations),c=biws,r=\(nonce)".utf8)
+      "n=\(user),r=\(clientNonce),r=\(nonce),s=\(try saltText),i=\(rounds),c=biws,r=\(nonce)".utf8)
     let signature = ScramExchange.code(keys.storedKey, message)
     // A proof that is no Base64 is a wrong one.
     guard let given = ScramExchange.bytes(ofBase64: proof), given.count == signature.count else { return nil }
@@ -54,26 +51,8 @@ package struct ScramExchange {
     return try ScramExchange.base64(ScramExchange.code(keys.serverKey, message))
   }
 
-  /// The keys that a server keeps in place of a password.
-  package static func keys(of password: String, salt: [UInt8]) -> SaltedKeys {
-    let salted = saltedPassword(ForeignBytes.bytes(of: password), salt: salt)
-    return SaltedKeys(
-      salt: salt, storedKey: SecureHash.sha256.digest(code(salted, Array("Client Key".utf8))),
-      serverKey: code(salted, Array("Server Key".utf8)))
-  }
-
-  /// PBKDF2 with one block.
-  private static func saltedPassword(_ password: [UInt8], salt: [UInt8]) -> [UInt8] {
-    var round = ScramExchange.code(password, salt + [0, 0, 0, 1])
-    var sum = round
-    for _ in 1..<ScramExchange.iterations {
-      round = ScramExchange.code(password, round)
-      for index in sum.indices { sum[index] ^= round[index] }
-    }
-    return sum
-  }
-
-  private static func code(_ key: [UInt8], _ message: [UInt8]) -> [UInt8] {
+  /// HMAC with SHA-256.
+  package static func code(_ key: [UInt8], _ message: [UInt8]) -> [UInt8] {
     MessageCode.compute(key, message, blockSize: SecureHash.sha256.blockSize, SecureHash.sha256.digest)
   }
 
