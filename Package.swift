@@ -165,9 +165,10 @@ if Context.environment["WEIR_STATIC"] != nil {
 // new after a release build. It exports the functions of `weir.h`.
 if Context.environment["WEIR_SHARED"] != nil {
   package.products.append(.library(name: "weir-shared", type: .dynamic, targets: ["WeirC"]))
-  package.targets.append(.target(name: "CTermcap"))
+  package.targets += [.target(name: "CTermcap"), .target(name: "COlderGlibc")]
   let options = [
     "-soname=libweir.so", "--version-script=\(Context.packageDirectory)/Sources/Python/libweir.map", "--gc-sections",
+    "--wrap=hypot", "--wrap=hypotf",
   ]
   for target in package.targets {
     switch target.name {
@@ -175,6 +176,7 @@ if Context.environment["WEIR_SHARED"] != nil {
       target.linkerSettings = [.unsafeFlags(["-static-stdlib", "-use-ld=lld"] + options.flatMap { ["-Xlinker", $0] })]
       // Debian's libtinfo.a cannot go into a shared library.
       target.dependencies.append("CTermcap")
+      target.dependencies.append("COlderGlibc")
     case "CEditLine":
       target.linkerSettings = [":libedit.a", ":libbsd.a", ":libmd.a"].map { .linkedLibrary($0) }
     default: break

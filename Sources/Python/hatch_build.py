@@ -11,7 +11,7 @@ from typing import Any
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 # The oldest manylinux policy that allows GLIBCXX 3.4.29, which Swift's runtime needs.
-GLIBC_MINOR_MIN = 35
+GLIBC_MINOR_MIN = 34
 
 
 class LibraryHook(BuildHookInterface):

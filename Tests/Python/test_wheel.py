@@ -1,6 +1,7 @@
 """The wheel that `.ci/wheel` has made, installed in a new environment and used outside the checkout."""
 
 import os
+import platform
 import re
 import shutil
 import subprocess
@@ -55,6 +56,12 @@ def test_contents(wheel):
 def test_the_notices_of_linked_libraries(wheel, run):
     for text in (zipfile.ZipFile(wheel).read("weir/licenses/NOTICES").decode(), run("weir", "--licenses")):
         assert [mark for mark in ("libedit", "Regents", "libbsd", "SwiftNIO", "llhttp") if mark not in text] == []
+
+
+def test_the_tag_is_no_newer_than_that_of_red_hat_9(wheel):
+    if tuple(map(int, platform.libc_ver()[1].split("."))) > (2, 36):
+        pytest.skip("a newer glibc brings newer symbols, and the tag follows them")
+    assert "manylinux_2_34_" in wheel.name
 
 
 def test_auditwheel_agrees_with_the_tag(wheel):
