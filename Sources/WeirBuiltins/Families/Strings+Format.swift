@@ -29,7 +29,7 @@ extension StandardCatalog {
       summary: "`format` with the arguments in place of `%i`, `%F`, `%W` and the other placeholders.",
       example: Example("stringFormat(\"%i%% of %W\", 50, \"all\")", gives: "50% of all")
     ) { call in
-      try naming(call.name) { try StringTemplate(try call.string(0)).value(call) }
+      try naming(call.name) { try StringTemplate(call.string(0)).value(call) }
     }.takingRowByRow(1...),
   ]
 

@@ -23,9 +23,10 @@ struct StringTemplate {
   private var parts: [(literal: [UInt8], placeholder: Placeholder)] = []
   /// The literal bytes after the last placeholder.
   private var ending: [UInt8] = []
+  /// The error of an incomplete placeholder. It is thrown for the first text, so that an empty vector gives none.
+  private var failure: (any Error)?
 
-  /// - Throws: `.value` for an incomplete placeholder.
-  init(_ text: String) throws {
+  init(_ text: String) {
     characters = Array(text)
     var index = 0
     while let character = current(index) {
@@ -34,7 +35,10 @@ struct StringTemplate {
         ending += character.utf8
         if character == "%" { index += 1 }
       } else {
-        parts.append((ending, try read(&index)))
+        do { parts.append((ending, try read(&index))) } catch {
+          failure = error
+          return
+        }
         ending = []
       }
     }
@@ -67,6 +71,7 @@ struct StringTemplate {
   }
 
   private func fill(_ call: borrowing Call, row: Int?, into result: inout [UInt8]) throws {
+    if let failure { throw failure }
     var next = 1
     for (literal, placeholder) in parts {
       result += literal
