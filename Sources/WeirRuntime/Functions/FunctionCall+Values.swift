@@ -7,12 +7,14 @@ extension FunctionCall {
   package static func applyValue(
     _ value: borrowing Cell, _ arguments: UnsafeMutablePointer<Cell>, count: Int, session: SessionContext
   ) throws -> Cell {
-    if let function = value.function { return try session.call(function, arguments, count: count) }
+    if let function = session.function(meantBy: value) { return try session.call(function, arguments, count: count) }
     guard value.form != .scalar else {
       let reason = value.isNull ? ": a dictionary gives null for a key that it does not have" : ""
       throw KernelError.type("\(ValueDescription.short(value)) cannot be called\(reason)")
     }
-    if let functions = functions(value) { return try callAll(functions, arguments, count: count, session: session) }
+    if let functions = functions(value, session) {
+      return try callAll(functions, arguments, count: count, session: session)
+    }
     return try Indexing.read(value, indexes: UnsafePointer(arguments), count: count)
   }
 
@@ -41,11 +43,11 @@ extension FunctionCall {
   }
 
   /// The functions of a non-empty vector that holds nothing else.
-  private static func functions(_ value: borrowing Cell) -> [Function]? {
+  private static func functions(_ value: borrowing Cell, _ session: SessionContext) -> [Function]? {
     guard let tuple = value.tuple, tuple.count > 0 else { return nil }
     var functions: [Function] = []
     for index in 0..<tuple.count {
-      guard let function = tuple.withCell(index, { $0.function }) else { return nil }
+      guard let function = tuple.withCell(index, { session.function(meantBy: $0) }) else { return nil }
       functions.append(function)
     }
     return functions

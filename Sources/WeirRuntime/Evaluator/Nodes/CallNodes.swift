@@ -296,8 +296,8 @@ final class DynamicCallNode: Node {
     let call: Node
     do {
       guard let function = value.function else {
-        guard let fallback else { return try callValue(value, frame) }
-        return try boundCall(fallback).eval(frame)
+        guard let meant = fallback ?? frame.session.function(meantBy: value) else { return try callValue(value, frame) }
+        return try boundCall(meant).eval(frame)
       }
       call = try boundCall(function)
     } catch { throw placed(error) }
@@ -353,7 +353,7 @@ final class PartialNode: Node {
 
   override func eval(_ frame: Frame) throws -> Cell {
     let value = try function.eval(frame)
-    guard let function = value.function else {
+    guard let function = frame.session.function(meantBy: value) else {
       throw ScriptError(
         .type, "only a function can be applied partially, got \(ValueDescription.short(value))", at: span)
     }
