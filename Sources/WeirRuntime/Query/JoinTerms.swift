@@ -78,15 +78,19 @@ struct JoinTerms {
     }
   }
 
-  /// The side whose columns a condition names.
+  /// The side whose columns a condition names, with or without their tables. A name of both sides is the left one's.
   private static func side(_ condition: JoinFilter, _ left: SourceRows, _ right: SourceRows) -> Side {
-    let names = condition.words.names
-    let namesLeft = condition.words.members.contains { left.qualifiers.columns(of: $0.table) != nil }
-    let namesRight = condition.words.members.contains { right.qualifiers.columns(of: $0.table) != nil }
-    if namesLeft != namesRight { return namesLeft ? .left : .right }
-    if namesLeft { return .both }
-    let isLeft = names.contains { left.index(of: $0) != nil }
-    let isRight = names.contains { left.index(of: $0) == nil && right.index(of: $0) != nil }
+    var (isLeft, isRight) = (false, false)
+    var names = condition.words.operandNames
+    for (table, _) in condition.words.members {
+      let isOfLeft = left.qualifiers.columns(of: table) != nil
+      let isOfRight = right.qualifiers.columns(of: table) != nil
+      isLeft = isLeft || isOfLeft
+      isRight = isRight || isOfRight
+      if !isOfLeft, !isOfRight { names.insert(table) }
+    }
+    isLeft = isLeft || names.contains { left.index(of: $0) != nil }
+    isRight = isRight || names.contains { left.index(of: $0) == nil && right.index(of: $0) != nil }
     return isLeft && isRight ? .both : isRight ? .right : .left
   }
 }

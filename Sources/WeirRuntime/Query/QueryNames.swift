@@ -4,6 +4,8 @@ import WeirSyntax
 /// queries.
 package struct NameCollector {
   package private(set) var names: Set<String> = []
+  /// The names that stand alone as operands, so that they may be columns.
+  private(set) var operandNames: Set<String> = []
   /// Names with a `.` between them: `t.price`.
   private(set) var members: [(table: String, column: String)] = []
   /// An `over` occurs.
@@ -11,8 +13,9 @@ package struct NameCollector {
   /// A range of columns occurs: `price1...price5`.
   private(set) var hasColumnRange = false
 
-  /// A query occurs in an expression, or as a table.
-  private(set) var hasSubquery = false
+  /// The queries that occur in an expression, or as a table, the outer ones first.
+  private(set) var subqueries: [SelectStatement] = []
+  var hasSubquery: Bool { !subqueries.isEmpty }
   /// A function with statements occurs, whose names are not collected.
   private(set) var hasFunctionBody = false
   /// A name with a module occurs.
@@ -30,9 +33,11 @@ package struct NameCollector {
     guard let expression else { return }
     switch expression.kind {
     case .name(let name):
-      names.insert(name.text)
-      if name.isQualified { hasQualifiedName = true }
-    case .quotedColumn(let name): names.insert(name)
+      note(name)
+      operandNames.insert(name.text)
+    case .quotedColumn(let name):
+      names.insert(name)
+      operandNames.insert(name)
     case .vector(let elements), .tuple(let elements): elements.forEach { visit($0) }
     case .dictionary(let entries):
       for entry in entries {
@@ -66,8 +71,12 @@ package struct NameCollector {
       visitAll([target, method])
       visitArguments(arguments)
     case .member(let target, let member):
-      visit(target)
-      if case .name(let table) = target.kind, let column = member.columnName { members.append((table.text, column)) }
+      if case .name(let table) = target.kind, let column = member.columnName {
+        note(table)
+        members.append((table.text, column))
+      } else {
+        visit(target)
+      }
       if case .expression(let index) = member { visit(index) }
     case .index(let target, let indices):
       visit(target)
@@ -86,7 +95,7 @@ package struct NameCollector {
       visit(cases.otherwise)
     case .metacode(let content): visit(content)
     case .select(let query), .exists(let query), .quantified(_, let query):
-      hasSubquery = true
+      subqueries.append(query)
       visit(query)
     case .columnRange: hasColumnRange = true
     case .embedded: if expression.embeddedFunction != nil { hasEmbeddedFunction = true }
@@ -95,8 +104,15 @@ package struct NameCollector {
   }
 
   private mutating func visit(callee: Expression) {
-    if case .name(let name) = callee.kind { calledNames.insert(name.text) }
-    visit(callee)
+    guard case .name(let name) = callee.kind else { return visit(callee) }
+    calledNames.insert(name.text)
+    note(name)
+    if name.isCalledWithMinus { operandNames.insert(name.text) }
+  }
+
+  private mutating func note(_ name: Name) {
+    names.insert(name.text)
+    if name.isQualified { hasQualifiedName = true }
   }
 
   private mutating func visit(_ clause: OverClause) {
@@ -114,6 +130,7 @@ package struct NameCollector {
     var inner = NameCollector()
     inner.visitAll(statements)
     calledWithMinus += inner.calledWithMinus
+    operandNames.formUnion(inner.operandNames)
   }
 
   mutating func visit(_ query: SelectStatement) {
