@@ -23,6 +23,19 @@ extension LanguageCatalog {
 
     getStreamTopology
 
-    cumimax cumimin explainAccess getMvccStat isDict isMatrix isPair isSet isTuple saveChart scriptDirectory
+    cumimax cumimin explainAccess getMvccStat isDict isMatrix isPair isScalar isSet isTable isTuple isVector
+    saveChart scriptDirectory
+    """.split(whereSeparator: \.isWhitespace).map(String.init))
+
+  /// The functions that DolphinDB's clients, models or tutorials name, and its reference does not list.
+  static let undocumentedNames = Set(
+    """
+    adaBoostClassifierPredict adaBoostRegressorPredict coordinateDescentPredict cubicHermiteSplinePredict
+    gaussianNBPredict glmPredict kernelRidgePredict kmeansPredict knnPredict kroghInterpolateFitPredict
+    linearInterpolatePredict logisticRegressionPredict multinomialNBPredict randomForestClassifierPredict
+    randomForestRegressorPredict ridgePredict
+
+    category datetimeAdd dropDB exit explain help inv invalidateLevelIndexCache isInstanceOf makeObjCall
+    makeUnifiedObjCall median objCall setAttr shift stopPublishTable unifiedObjCall
     """.split(whereSeparator: \.isWhitespace).map(String.init))
 }

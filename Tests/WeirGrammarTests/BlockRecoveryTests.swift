@@ -4,7 +4,7 @@ import WeirSyntax
 /// With `recoversInBlocks` each mistake gives one error, on its own line.
 struct BlockRecoveryTests {
   private func parse(_ text: String, recovers: Bool = true) -> ParsedUnit {
-    var options = ParserOptions()
+    var options = ParserOptions(.withoutSession)
     options.recoversInBlocks = recovers
     return parseUnit(SourceText(name: "test", text: text), options: options)
   }
@@ -39,7 +39,7 @@ struct BlockRecoveryTests {
   @Test(arguments: ["{", "if(1){", "if(,){", "def f(){\n", "def f({", "class A {def f(){", "x = (\n", "}", "a=def(){"])
   func deepTextIsAnError(piece: String) {
     // Parsing stops at 100 errors, and each statement and expression that is open then may add its own.
-    let most = 102 + ParserOptions().nestingMax
+    let most = 102 + ParserOptions(.withoutSession).nestingMax
     #expect((1...most).contains(parse(String(repeating: piece, count: 3_000)).diagnostics.count))
   }
 }

@@ -5,7 +5,7 @@ import WeirSyntax
 struct ParseTests {
   /// The statements of `text`, in canonical form, between `;`; the errors if there are any.
   static func parsed(_ text: String, functions: Set<String> = [], showsShape: Bool = true) -> String {
-    var options = ParserOptions()
+    var options = ParserOptions(.withoutSession)
     if !functions.isEmpty { options.isFunction = { functions.contains($0) } }
     let result = parseUnit(SourceText(name: "test", text: text), options: options)
     if !result.diagnostics.isEmpty { return result.diagnostics.map { "error: \($0.message)" }.joined(separator: "\n") }

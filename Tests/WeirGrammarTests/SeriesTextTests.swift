@@ -4,7 +4,7 @@ import WeirSyntax
 /// Texts that mean something else in a statement on time-series tables.
 struct SeriesTextTests {
   private func parse(_ text: String, name: String = "test", usesDatabase: Bool = true) -> ParsedUnit {
-    var options = ParserOptions()
+    var options = ParserOptions(.withoutSession)
     options.timeSeries.isDatabaseInUse = usesDatabase
     options.timeSeries.isVariable = { $0 == "mine" }
     return parseUnit(SourceText(name: name, text: text), options: options)

@@ -3,8 +3,10 @@ import WeirSyntax
 
 extension QueryDialect {
   /// Parses one query or statement, or several with `;` between them, as JDBC's prepared statements send them.
-  func parseEach(_ text: String, of function: String, in session: SessionContext) throws -> [Metacode] {
-    do { return [try parse(text, of: function, in: session)] } catch {
+  func parseEach(
+    _ text: String, of function: String, variables: CapturedVariables, in session: SessionContext
+  ) throws -> [Metacode] {
+    do { return [try parse(text, of: function, variables: variables, in: session)] } catch {
       let source = SourceText(name: function, text: text, file: SourceLibrary.noFile)
       let parsed = parseUnit(source, options: session.parserOptions())
       guard parsed.diagnostics.isEmpty, parsed.unit.statements.count > 1 else { throw error }
@@ -17,7 +19,7 @@ extension QueryDialect {
         if part.last == ";" { part.removeLast() } else if end < bytes.count { throw error }
         parts.append(part)
       }
-      return try parts.map { try parse($0, of: function, in: session) }
+      return try parts.map { try parse($0, of: function, variables: variables, in: session) }
     }
   }
 }

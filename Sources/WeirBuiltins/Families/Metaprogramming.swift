@@ -38,7 +38,7 @@ extension StandardCatalog {
       let operators = try CodeVariables.operators(call, 3)
       let codes = AnyVector(capacity: 1)
       for text in try call.strings(0) {
-        var content = try call.session.parseMetacode(text, of: call.name)
+        var content = try call.session.parseMetacode(text, of: call.name, variables: variables)
         if !operators.isEmpty { content = try CodeOperators.overload(content, operators) }
         codes.push(.code(CodeObject(content, variables: variables)))
       }
@@ -56,7 +56,9 @@ extension StandardCatalog {
       }
       let variables = try CodeVariables.read(call, 2)
       let text = try call.string(0)
-      let contents = try naming(call.name) { try dialect.parseEach(text, of: call.name, in: call.session) }
+      let contents = try naming(call.name) {
+        try dialect.parseEach(text, of: call.name, variables: variables, in: call.session)
+      }
       var result = Cell.void
       for content in contents { result = try call.session.evaluate(CodeObject(content, variables: variables)) }
       return result

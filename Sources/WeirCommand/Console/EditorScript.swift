@@ -76,7 +76,7 @@ struct EditorScript {
   /// The tokens between two offsets, without semicolons.
   private func tokenKinds(from start: UInt32, to end: UInt32) -> [TokenKind] {
     let text = SourceText(name: source.name, bytes: Array(source.bytes[Int(start)..<Int(max(start, end))]))
-    return tokenize(text).map(\.kind).filter { $0 != .semicolon && $0 != .endOfText }
+    return tokenize(text, .withoutSession).map(\.kind).filter { $0 != .semicolon && $0 != .endOfText }
   }
 
   private func refusal(forErrorAfter offset: UInt32) -> ScriptError {

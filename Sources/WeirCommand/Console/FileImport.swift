@@ -62,7 +62,8 @@ struct FileImport {
 
   private static func requireFree(_ name: String, in session: SessionContext) throws {
     guard SessionContext.isIdentifier(name), session.function(named: name) == nil,
-      parseUnit(SourceText(name: "", text: "\(name) = 1; \(name)")).diagnostics.isEmpty
+      parseUnit(SourceText(name: "", text: "\(name) = 1; \(name)"), options: ParserOptions(.withoutSession))
+        .diagnostics.isEmpty
     else { throw KernelError(.name, "`\(name.cut(toBytes: 100))` cannot be the name of a variable") }
     guard !session.globals.isDefined(name), session.shared.value(name) == nil else {
       throw KernelError(.name, "there is a variable `\(name)` already; choose another name")

@@ -155,9 +155,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
   }
 
   private func parse(entry text: String) -> ParsedUnit {
-    var options = ParserOptions()
-    options.timeSeries = session.timeSeriesNames
-    return parseUnit(SourceText(name: "", text: text), options: options)
+    parseUnit(SourceText(name: "", text: text), options: ParserOptions(session.timeSeriesNames))
   }
 
   func needsMoreInput(_ text: String) -> Bool {

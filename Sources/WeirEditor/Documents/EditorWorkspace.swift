@@ -183,7 +183,7 @@ package enum ScriptFolderLayout {
   /// `lib` for the file `lib/a/b.dos` that begins with `module a::b`; nil for any other file.
   package static func moduleRoot(of path: String, text: [UInt8]) -> String? {
     let source = SourceText(name: path, bytes: Array(text.prefix(headBytes)))
-    let tokens = tokenize(source)
+    let tokens = tokenize(source, .withoutSession)
     guard tokens[0].keyword == .module else { return nil }
     let words = tokens.dropFirst().prefix { !$0.hasNewlineBefore && [.identifier, .doubleColon].contains($0.kind) }
     let ending = "/" + words.filter { $0.kind == .identifier }.map(source.text).joined(separator: "/") + ".dos"

@@ -13,7 +13,7 @@ struct EditorCursor {
 
   init(in document: EditorDocument, at offset: Int) {
     let source = SourceText(name: document.path, bytes: document.text.bytes)
-    let tokens = tokenize(source)
+    let tokens = tokenize(source, .withoutSession)
     let next = tokens.firstIndex { $0.start >= offset } ?? tokens.count - 1
     let word = [next - 1, next].first { index in
       index >= 0 && tokens[index].kind == .identifier && tokens[index].start <= offset && offset <= tokens[index].end

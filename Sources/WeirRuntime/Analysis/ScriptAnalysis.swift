@@ -43,7 +43,7 @@ package final class ScriptAnalysis {
     lowerer.recorder = recorder
     if isEditing {
       recorder.hintsLeft = Self.hintsMax
-      lowerer.unitUsesDatabase = source.name.lowercased().hasSuffix(".sql")
+      lowerer.unitUsesDatabase = source.isSQLFile
     }
     _ = lowerer.lowerUnit(statements.filter { !$0.isGo })
     lowerer.finishAnalysis(recorder)

@@ -14,7 +14,7 @@ extension Lowerer {
     guard scope.isTopLevel else {
       return failedAction(.syntax, "a class is defined outside of functions and blocks", at: span)
     }
-    if module == nil, session.catalog.function(name) != nil {
+    if module == nil, session.catalog.reserves(name) {
       return failedAction(.name, "the built-in function `\(name)` cannot be defined anew", at: definition.name.span)
     }
     let known = errors.count

@@ -112,7 +112,8 @@ package final class Builtin: @unchecked Sendable {
   @exclusivity(unchecked) package private(set) var namesSchemas: [String] = []
   /// The parameter that takes `x` of `x.f(…)`, where that is not the first one.
   @exclusivity(unchecked) package private(set) var receiver: String?
-  /// Whether a script may define a function of this name, which many do.
+  /// Whether a script may define a function of this name although DolphinDB's manual lists it: an earlier release
+  /// allowed that. See `FunctionCatalog.reserves`.
   @exclusivity(unchecked) package private(set) var givesWay = false
   /// Whether `pivot by` calls the function with the pivoted matrix instead of the source columns.
   @exclusivity(unchecked) package private(set) var takesPivot = false

@@ -1,11 +1,15 @@
 import WeirSyntax
 
-// Habits of standard SQL that show in the text: quotes around a column's name, and a doubled apostrophe.
+// Habits of standard SQL that show in the text: quotes around a column's name, a doubled apostrophe, and `not` before
+// a comparison.
 extension Lowerer {
   /// Checks one expression, without its parts. The expressions of a query come here when it runs, with its columns.
   func reportHabits(in expression: Expression, _ columns: QueryColumns?) {
     if case .constants(let constants) = expression.kind {
       return reportApostrophe(constants, isInQuery: columns != nil, at: expression.span)
+    }
+    if case .binary(let operation, let left, let right) = expression.kind, operation.level == .comparison {
+      reportNot(left, before: right)
     }
     guard let columns else { return }
     switch expression.kind {
@@ -18,6 +22,26 @@ extension Lowerer {
       reportQuotedColumn(value, comparedWith: [list], columns)
     default: return
     }
+  }
+
+  /// Reports `not x == 3`, which compares `not x`. With a truth value on the right, both readings agree.
+  private func reportNot(_ left: Expression, before right: Expression) {
+    guard case .unary(.not, _) = left.kind, session.text(of: left.span).lowercased().hasPrefix("not ") else { return }
+    if case .constant(.bool) = right.kind { return }
+    session.reportHabit(
+      at: left.span, "outside of queries `not` binds before a comparison, so its result is compared",
+      hint: "write `not (x == y)`, or `(not x) == y`")
+  }
+
+  /// Reports a variable that a subquery reads, where standard SQL reads the column of the query around.
+  func reportHiddenColumn(_ name: String, _ scope: Scope, at span: SourceSpan) {
+    let isHidden = scope.hiddenColumns.contains { subquery, names in
+      names.contains(name) && subquery.file == span.file && subquery.range.contains(Int(span.start))
+    }
+    guard isHidden, recorder == nil else { return }
+    session.reportHabit(
+      at: span, "`\(name)` is ambiguous: the subquery reads the variable, not the column of the query around it",
+      hint: "for the column, write the name of its table before it; else rename the variable")
   }
 
   /// Whether a word names a test of each element, such as `in` or `like`.

@@ -57,7 +57,7 @@ extension Lowerer {
   /// where `a` is there.
   private static let standardNames = [
     "ifnull": "coalesce", "nvl": "coalesce", "ceiling": "ceil", "power": "pow", "ln": "log", "stddev": "std",
-    "variance": "var",
+    "variance": "var", "stddev_samp": "std", "stddev_pop": "stdp", "var_samp": "var", "var_pop": "varp",
   ]
 
   /// The defined name of a function in a query, where case is ignored; nil when there is no such function.

@@ -12,7 +12,8 @@ extension Lowerer {
       return besideText(left, right, scope) {
         call(function, [Argument(value: left), Argument(value: right)], scope, at: span)
       }
-    case .prefix(let function, let operand): return call(function, [Argument(value: operand)], scope, at: span)
+    case .prefix(let function, let operand):
+      return guardingMinus(call(function, [Argument(value: operand)], scope, at: span), of: function, scope)
     case .call(let callee, let arguments): return call(callee, arguments, scope, at: span)
     case .methodCall(let target, let method, let arguments):
       return methodCall(target, method, arguments, scope, at: span)
@@ -54,7 +55,10 @@ extension Lowerer {
   }
 
   func argumentNodes(_ arguments: [Argument], _ scope: Scope) -> [ArgumentNode] {
-    arguments.map { ArgumentNode(keyword: $0.keyword?.text, node: $0.value.map { lower($0, scope) }) }
+    arguments.enumerated().map { index, argument in
+      let node = argument.value.map { index > 0 ? lowerOption($0, scope) : lower($0, scope) }
+      return ArgumentNode(keyword: argument.keyword?.text, node: node)
+    }
   }
 
   /// The arguments of a partial application, where `DFLT` is no hole but fixes the default.

@@ -26,17 +26,19 @@ extension Lowerer {
     case .unary(.not, let operand): return NotNode(lower(operand, scope), span: span)
     case .binary(let operation, let left, let right):
       if let node = lowerQuantified(operation, left, right, scope, at: span) { return node }
+      if operation == .subtract, let error = subtractionFromFunction(left, scope) { return failed(error) }
       if operation == .and, let condition = left.outsideRange(to: right) { return lower(condition, scope) }
       guard operation.level == .comparison else {
         let known = errors.count
-        let nodes = (lowerOperand(left, scope), lowerOperand(right, scope))
+        let nodes = (lowerOperand(left, scope), lowerOperand(right, scope, mayBeType: operation == .cast))
         if operation == .join, left.plainName != nil {
           explain(errorsFrom: known, within: left.span, "`=` gives a variable its value")
         }
         return lowerBinary(operation, nodes.0, nodes.1, at: span)
       }
       return besideText(left, right, scope) {
-        let nodes = (lowerOperand(left, scope), lowerOperand(right, scope))
+        let givesType = scope.columns?.outer != nil && ["type", "form"].contains(PlainCall(left)?.name)
+        let nodes = (lowerOperand(left, scope), lowerOperand(right, scope, mayBeType: givesType))
         return TypeComparisonNode.make(operation, (left, nodes.0), (right, nodes.1), span: span)
           ?? lowerBinary(operation, nodes.0, nodes.1, at: span)
       }
@@ -62,8 +64,8 @@ extension Lowerer {
   }
 
   /// A query that an operator computes with is a null when it finds nothing.
-  private func lowerOperand(_ expression: Expression, _ scope: Scope) -> Node {
-    let node = lower(expression, scope)
+  private func lowerOperand(_ expression: Expression, _ scope: Scope, mayBeType: Bool = false) -> Node {
+    let node = mayBeType ? lowerOption(expression, scope) : lower(expression, scope)
     return (node as? SubqueryValueNode)?.as(.single) ?? node
   }
 

@@ -5,7 +5,7 @@ extension Lowerer {
   /// A named function at the top of the script. It sees its parameters, its own variables and functions; of the
   /// session's variables it sees none.
   func defineFunction(_ definition: FunctionDefinition, _ name: String) {
-    if module == nil, let known = session.catalog.function(name), !known.declaration.givesWay {
+    if module == nil, session.catalog.reserves(name) {
       report(
         ScriptError(
           .name, "the built-in function `\(name)` cannot be defined anew", at: definition.name?.span ?? definition.span)
@@ -79,7 +79,7 @@ extension Lowerer {
     for parameter in definition.parameters { scope.addParameter(parameter.name.text, isMutable: parameter.isMutable) }
     if let recorder { observeParameters(of: definition, scope, recorder) }
     code.defaults = defaults(definition, scope)
-    switch definition.body {
+    switch resolvedBody(of: definition, scope) {
     case .expression(let expression): code.body = ReturnAction(lower(expression, scope), span: expression.span)
     case .block(let statements): code.body = block(statements, scope, at: definition.span)
     case .none: break

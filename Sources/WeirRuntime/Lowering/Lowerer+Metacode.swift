@@ -4,7 +4,9 @@ import WeirTables
 extension Lowerer {
   /// `< … >`: captures the local variables, and in a module the functions that only the module sees. Other names are
   /// resolved when the code runs.
-  func lowerMetacode(_ content: Metacode, _ scope: Scope, at span: SourceSpan) -> Node {
+  func lowerMetacode(_ written: Metacode, _ scope: Scope, at span: SourceSpan) -> Node {
+    var content = written
+    if case .statement(let statement) = written { content = .statement(resolved(statement, scope)) }
     var collector = NameCollector()
     collector.visit(content)
     let captured = collector.names.sorted().compactMap { name in
@@ -38,9 +40,11 @@ extension Lowerer {
     case .expression(let expression): return .value(lower(expression, scope))
     case .item(let item): return .value(lower(item.expression, scope))
     case .list(let items): return .list(items.map { lower($0.expression, scope) })
-    case .statement(let statement):
+    case .statement(let written):
+      // Its tables may be of another kind than where it was written.
+      let statement = resolved(written, scope, checksNames: false)
       if case .expression(let expression) = statement.kind { return .value(lower(expression, scope)) }
-      return .statement(lower(statement, scope))
+      return .statement(lower(resolved: statement, scope))
     }
   }
 

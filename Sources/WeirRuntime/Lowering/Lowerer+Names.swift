@@ -3,7 +3,7 @@ import WeirTables
 
 extension Lowerer {
   /// Resolves a name: first a column, then a variable, a column of a query around, a function, a word of the language;
-  /// otherwise at run time.
+  /// otherwise at run time. `docs/language.md` has this order, which holds for every clause.
   func lowerName(_ name: Name, _ scope: Scope, at span: SourceSpan) -> Node {
     if name.isQualified { return qualifiedFunction(name, at: span) }
     if name.isFunction {
@@ -23,10 +23,13 @@ extension Lowerer {
       let isHidden = (function as? ConstantNode)?.value.function is BuiltinFunction && isShared()
       return isHidden ? LateNameNode(name: name.text, span: span) : function
     }
-    if let constant = ReservedConstants.value(name.text) { return ConstantNode(constant, span: span) }
+    if let constant = ReservedConstants.value(name.text) {
+      if let column = outerColumn(scope, at: span, { $0.index(of: name.text) }) { return column }
+      return ConstantNode(constant, span: span)
+    }
     if let table = lowerKnownTimeSeriesTable(name.text, scope, at: span) { return table }
     if allowsLateNames || isShared() { return LateNameNode(name: name.text, span: span) }
-    // In another case, a column of the query around does not hide a function or a constant.
+    // In another case, a column of the query around does not hide a function.
     if let column = outerColumn(scope, at: span, { $0.index(of: name.text) }) { return column }
     // A node stands for its name: `server=NODE2`.
     if name.text == session.site.alias || session.site.network?.nodeNames.contains(name.text) == true {
@@ -35,10 +38,21 @@ extension Lowerer {
     return unknownFunction(name.text, scope, at: span)
   }
 
+  /// Lowers a value that may be an option or a type, such as `DATE` of `cast(x, DATE)`. A column `date` of the query
+  /// around does not hide that constant.
+  func lowerOption(_ expression: Expression, _ scope: Scope) -> Node {
+    guard scope.columns?.outer != nil, let name = expression.plainName, name == name.uppercased(),
+      let constant = ReservedConstants.value(name), !isVariable(name, scope), scope.columns?.index(of: name) == nil,
+      outerColumn(scope, at: expression.span, { $0.names.firstIndex(of: name) }) == nil
+    else { return lower(expression, scope) }
+    return ConstantNode(constant, span: expression.span)
+  }
+
   func columnOrVariable(_ name: String, _ scope: Scope, at span: SourceSpan) -> Node? {
     if let columns = scope.columns, let index = columns.index(of: name) {
       return column(index, name, columns, at: span)
     }
+    if scope.columns != nil { reportHiddenColumn(name, scope, at: span) }
     return variable(name, scope, at: span)
   }
 
@@ -77,6 +91,31 @@ extension Lowerer {
     guard !scope.isSealed, let enclosing = scope.enclosing, let outer = columnOrVariable(name, enclosing, at: span)
     else { return nil }
     return LocalNode(slot: scope.capture(name, outer), name: name, span: span)
+  }
+
+  /// Whether `variable` would find the name. Unlike that, it captures nothing.
+  func isVariable(_ name: String, _ scope: Scope) -> Bool {
+    var around: Scope? = scope
+    while let present = around {
+      if present.slot(of: name) != nil || present.classContext?.classObject.index(ofAttribute: name) != nil {
+        return true
+      }
+      if present.isTopLevel { return session.globals.isDefined(name) || unitNames.contains(name) }
+      around = present.enclosing
+    }
+    return false
+  }
+
+  /// Whether `lowerName` would give a function or a method.
+  func isFunction(_ name: String, _ scope: Scope) -> Bool {
+    guard !isVariable(name, scope) else { return false }
+    var around: Scope? = scope
+    while let present = around {
+      if present.columns?.index(of: name) != nil { return false }
+      if present.functions[name] != nil || present.classContext?.classObject.methods[name] != nil { return true }
+      around = present.enclosing
+    }
+    return function(named: name) != nil
   }
 
   /// A function as a value: one defined inside this function, by the script, or built in.

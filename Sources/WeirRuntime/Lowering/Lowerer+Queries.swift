@@ -228,6 +228,8 @@ extension Lowerer {
     let qualified = outerColumns(of: statement, collector, columns)
     // Which of its words are columns of its own tables is known when it runs.
     let words = columns.subqueryResults == nil ? [] : collector.names.filter { variable($0, scope, at: span) == nil }
+    let hidden = collector.operandNames.filter { columns.index(of: $0) != nil && isVariable($0, scope) }
+    if !hidden.isEmpty { scope.hiddenColumns[span] = hidden }
     let candidates = qualified + words.compactMap { columns.index(of: $0) }
     let outer = candidates.isEmpty ? nil : OuterRow(columns)
     let query = lowerSelect(statement, scope, outer: outer ?? columns.outer, at: span)

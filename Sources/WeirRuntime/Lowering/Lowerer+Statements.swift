@@ -7,7 +7,9 @@ extension Lowerer {
     return actions.count == 1 ? actions[0] : BlockAction(actions, span: span)
   }
 
-  func lower(_ statement: Statement, _ scope: Scope) -> Action {
+  func lower(_ written: Statement, _ scope: Scope) -> Action { lower(resolved: resolved(written, scope), scope) }
+
+  func lower(resolved statement: Statement, _ scope: Scope) -> Action {
     guard let recorder else { return lowerStatement(statement, scope) }
     return lowerObserved(statement, scope, recorder)
   }

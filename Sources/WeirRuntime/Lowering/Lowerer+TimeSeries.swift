@@ -18,7 +18,7 @@ extension Lowerer {
   }
 
   /// `insert into log (ts, v)`: the parser reads a call where a time-series table has the name of a function.
-  private func withColumnList(_ target: InsertStatement.Target, _ scope: Scope) -> InsertStatement.Target {
+  func withColumnList(_ target: InsertStatement.Target, _ scope: Scope) -> InsertStatement.Target {
     guard target.columns.isEmpty, case .call(let table, let arguments) = target.table.kind,
       let name = timeSeriesTable(table, scope)?.last.text,
       target.subtable != nil || unitTables.contains(name.lowercased())
@@ -152,7 +152,7 @@ extension Lowerer {
 
   // MARK: Which statements
 
-  private func isTimeSeries(_ statement: Statement, _ scope: Scope) -> Bool {
+  func isTimeSeries(_ statement: Statement, _ scope: Scope) -> Bool {
     switch statement.kind {
     case .createSubtables, .createStream, .pauseStream, .resumeStream, .recalculateStream, .placeNode, .show, .describe:
       return true
@@ -215,18 +215,8 @@ extension Lowerer {
       || session.shared.value(name) != nil
   }
 
-  private func isVariable(_ name: String, _ scope: Scope) -> Bool {
-    var around: Scope? = scope
-    while let present = around {
-      if present.slot(of: name) != nil { return true }
-      if present.isTopLevel { return session.globals.isDefined(name) || unitNames.contains(name) }
-      around = present.enclosing
-    }
-    return false
-  }
-
   /// The name of a table where a query or change names one; nil for what is no table of a time-series database.
-  private func timeSeriesTable(_ expression: Expression, _ scope: Scope) -> QualifiedName? {
+  func timeSeriesTable(_ expression: Expression, _ scope: Scope) -> QualifiedName? {
     let parts: [Identifier]
     switch expression.kind {
     case .name(let name) where !name.isQualified: parts = [Identifier(name.text, span: expression.span)]

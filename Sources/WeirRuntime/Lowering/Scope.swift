@@ -29,6 +29,8 @@ final class Scope {
   var columns: QueryColumns?
   /// The tables of `with` around the query that is being lowered or run.
   var commonTables: [String: CommonTableNode] = [:]
+  /// For each subquery, the columns of the query around it that variables hide.
+  var hiddenColumns: [SourceSpan: Set<String>] = [:]
   /// While the expressions of a query are bound, long after the function around it was lowered: its frame has its size.
   var isSealed = false
   /// The parameters and variables, while a text is analysed.

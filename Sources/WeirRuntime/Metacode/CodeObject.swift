@@ -76,7 +76,7 @@ package final class CodeObject: HeapObject, TextRepresentable, @unchecked Sendab
 
 extension Statement {
   /// The expression that the statement is.
-  fileprivate var expression: Expression? {
+  var expression: Expression? {
     if case .expression(let expression) = kind { return expression }
     return nil
   }

@@ -9,10 +9,12 @@ package enum QueryDialect: String, CaseIterable, Sendable {
   /// - Parameter function: the function whose argument the text is, for errors.
   /// - Throws: `ScriptError` for text that cannot be parsed, `.unsupported` for a statement that changes a table in a
   ///   dialect other than the script language.
-  package func parse(_ text: String, of function: String, in session: SessionContext) throws -> Metacode {
-    guard self != .ddb else { return try session.parseMetacode(text, of: function) }
+  package func parse(
+    _ text: String, of function: String, variables: CapturedVariables, in session: SessionContext
+  ) throws -> Metacode {
+    guard self != .ddb else { return try session.parseMetacode(text, of: function, variables: variables) }
     let content = try session.parseMetacode(
-      self == .oracle ? QueryDialect.withoutDashComments(text) : text, of: function)
+      self == .oracle ? QueryDialect.withoutDashComments(text) : text, of: function, variables: variables)
     if case .statement = content {
       throw KernelError.unsupported("`sqlStd` \(rawValue) has queries and expressions only")
     }
@@ -25,8 +27,11 @@ package enum QueryDialect: String, CaseIterable, Sendable {
     let source = SourceText(name: "script", text: text, file: SourceLibrary.noFile)
     let parsed = parseUnit(source, options: session.parserOptions())
     guard self != .ddb, parsed.diagnostics.isEmpty, parsed.unit.statements.count == 1,
-      case .expression(let expression) = parsed.unit.statements[0].kind
+      parsed.unit.statements[0].expression != nil
     else { return nil }
+    let lowerer = Lowerer(session: session)
+    let statement = lowerer.resolved(parsed.unit.statements[0], Scope(enclosing: nil, isTopLevel: true))
+    guard lowerer.errors.isEmpty, let expression = statement.expression else { return nil }
     return try rewriter(session).rewrite(Metacode.expression(expression))
   }
 

@@ -50,22 +50,39 @@ extension SessionContext {
   }
 
   /// Parses an expression, a query, or a statement that changes a table.
-  /// - Parameter function: the function whose argument the text is, for errors.
+  /// - Parameters:
+  ///   - function: the function whose argument the text is, for errors.
+  ///   - variables: those that the code will have beside the session's.
   /// - Throws: `ScriptError` for other text.
-  package func parseMetacode(_ text: String, of function: String) throws -> Metacode {
+  package func parseMetacode(
+    _ text: String, of function: String, variables: CapturedVariables = [:]
+  ) throws -> Metacode {
     let source = SourceText(name: function, text: text, file: SourceLibrary.noFile)
-    if let change = tableChange(in: source) { return .statement(change) }
-    do throws(SyntaxError) { return Metacode(try parseExpressionText(source, options: parserOptions())) } catch {
-      if let list = itemList(in: text) { return list }
-      throw ScriptError(.syntax, "\(function): \(error.message)", at: .none)
+    let (lowerer, scope) = (Lowerer(session: self), Scope(enclosing: nil, isTopLevel: true))
+    for (name, value) in variables where value.cell.function == nil { _ = scope.makeSlot(name) }
+    let content: Metacode
+    if let change = tableChange(in: source) {
+      content = .statement(lowerer.resolved(change, scope))
+    } else {
+      do throws(SyntaxError) {
+        let (item, ambiguity) = try parseExpressionText(source, options: parserOptions())
+        content = Metacode(lowerer.resolved(item, ambiguity, scope))
+      } catch {
+        guard let list = itemList(in: text, lowerer, scope) else {
+          throw ScriptError(.syntax, "\(function): \(error.message)", at: .none, hint: error.hint)
+        }
+        content = list
+      }
     }
+    if let error = lowerer.errors.first { throw placeable(error) }
+    return content
   }
 
   /// A list that only metacode can hold, because it is no vector: ``[f(x) as `a`b, y]``.
-  private func itemList(in text: String) -> Metacode? {
+  private func itemList(in text: String, _ lowerer: Lowerer, _ scope: Scope) -> Metacode? {
     let source = SourceText(name: "list", text: "<\(text)>", file: SourceLibrary.noFile)
-    guard case .metacode(let content)? = try? parseExpressionText(source, options: parserOptions()).expression.kind,
-      case .list = content
+    guard let (item, ambiguity) = try? parseExpressionText(source, options: parserOptions()),
+      case .metacode(let content) = lowerer.resolved(item, ambiguity, scope).expression.kind, case .list = content
     else { return nil }
     return content
   }

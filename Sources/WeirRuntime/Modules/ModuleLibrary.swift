@@ -24,6 +24,9 @@ package final class ModuleLibrary {
   private var loading: [String] = []
   /// Set in a session that analyses texts and runs none: modules are then loaded in spite of their errors.
   var analysis: AnalysisOptions?
+  /// The time-series databases that a text creates before it uses the module that is being loaded, in small letters.
+  /// Modules are loaded before that text runs.
+  var expectedDatabases: Set<String> = []
 
   package init() {}
 
@@ -185,6 +188,7 @@ package final class ModuleLibrary {
   private func lower(_ text: ModuleText, _ session: SessionContext) throws -> Module {
     let module = Module(text)
     let lowerer = Lowerer(session: session, module: module)
+    lowerer.unitDatabases = expectedDatabases
     lowerer.lowerModule(text.statements)
     guard lowerer.errors.isEmpty || analysis != nil else { throw UnitErrors(lowerer.errors) }
     module.errors = Array((text.errors + lowerer.errors).prefix(ModuleLibrary.errorsMax))

@@ -38,9 +38,14 @@ struct UnitReader {
 
   private func options(knowing functions: Set<String>) -> ParserOptions {
     let catalog = session.catalog
+    var names = session.timeSeriesNames
+    let (isDatabase, expected) = (names.isDatabase, session.modules.expectedDatabases)
+    names.isDatabase = { expected.contains($0.lowercased()) || isDatabase($0) }
+    // A module sees the shared objects of the session, but not its variables.
+    names.isVariable = { [shared = session.shared] in shared.value($0) != nil }
     var options =
       isModule
-      ? ParserOptions(ofTask: { functions.contains($0) || catalog.documents($0) })
+      ? ParserOptions(ofTask: { functions.contains($0) || catalog.documents($0) }, names)
       : session.parserOptions(knowing: functions)
     options.recoversInBlocks = session.modules.analysis != nil
     return options
@@ -53,6 +58,8 @@ struct UnitReader {
     /// Functions and classes that included files and used modules bring.
     var functions: Set<String> = []
     var errors: [ScriptError] = []
+    /// The time-series databases that the statements so far create, in small letters.
+    private var databases: Set<String> = []
 
     init(session: SessionContext, options: ParserOptions) {
       self.session = session
@@ -69,6 +76,9 @@ struct UnitReader {
         case .include(let path): statements += include(path, in: source, within: files, at: statement.span)
         case .use(let use):
           functions.formUnion(functionsOfModule(use))
+          statements.append(statement)
+        case .createDatabase(let create) where create.partitionedBy.isEmpty && create.name.parts.count == 1:
+          databases.insert(create.name.last.text.lowercased())
           statements.append(statement)
         default: statements.append(statement)
         }
@@ -105,6 +115,9 @@ struct UnitReader {
     /// What is wrong with the module is said when the statement is lowered.
     private func functionsOfModule(_ use: UseStatement) -> [String] {
       guard case .moduleOrDatabase(let path) = use.target else { return [] }
+      let outer = session.modules.expectedDatabases
+      session.modules.expectedDatabases.formUnion(databases)
+      defer { session.modules.expectedDatabases = outer }
       do { return try session.modules.load(path.map(\.text), session, at: .none).functions.keys.map { $0 } } catch {
         return []
       }

@@ -7,9 +7,7 @@ extension QueryColumns {
     guard case .name(let name) = callee.kind, name.isCalledWithMinus,
       index(of: callee) != nil || aliases.contains(where: { $0.lowercased() == name.text.lowercased() })
     else { return }
-    throw ScriptError(
-      .syntax, "`\(name.text)` is a column and a function, so the minus behind it has two meanings", at: callee.span,
-      hint: "write `\(name.text) - x` to subtract, or `\(name.text)(-x)` to call")
+    throw ScriptError.ambiguousMinus(after: name.text, "a column", at: callee.span)
   }
 
   /// Checks the clauses of a query with their subqueries, which see its columns. Items also see the aliases of the

@@ -76,7 +76,7 @@ struct DefinitionSources {
 
   /// - Parameter code: the function of the text, whose variables hide functions.
   mutating func addFunctions(namedIn text: String, except code: FunctionCode? = nil) throws {
-    for name in Self.names(in: text) {
+    for name in names(in: text) {
       if let code, code.variableNames.contains(name) || code.definition.name?.text == name { continue }
       if let module = session.modules.imported.first(where: { $0.functions[name] != nil }) {
         try use(module)
@@ -100,7 +100,7 @@ struct DefinitionSources {
       throw KernelError(.name, "the text of the module `\(module.name)` is not known")
     }
     let text = String(decoding: source.bytes, as: UTF8.self)
-    let named = Self.names(in: text).map { Name(qualified: $0).modulePath.joined(separator: "::") }
+    let named = names(in: text).map { Name(qualified: $0).modulePath.joined(separator: "::") }
     for needed in module.imports + named.compactMap({ session.modules.module($0) }) { try add(needed) }
     modules.append(text)
   }
@@ -122,9 +122,9 @@ struct DefinitionSources {
   }
 
   /// The names of a text outside of strings and comments, with their modules, each once.
-  private static func names(in text: String) -> [String] {
+  private func names(in text: String) -> [String] {
     let source = SourceText(name: "", text: text)
-    let tokens = tokenize(source)
+    let tokens = tokenize(source, session.timeSeriesNames)
     var names: [String] = []
     for (index, token) in tokens.enumerated() where token.kind == .identifier {
       let word = source.text(SourceSpan(start: token.start, end: token.end))

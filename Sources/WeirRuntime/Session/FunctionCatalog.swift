@@ -18,6 +18,8 @@ package final class FunctionCatalog: Sendable {
   let files: (@Sendable (String, SessionContext) throws -> Cell)?
   /// What other languages call the functions; asked for by errors and `.search` only.
   private let foreign: @Sendable () -> [ForeignName]
+  /// Whether DolphinDB's manual lacks a built-in; asked only when a script defines a function of its name.
+  private let isUnlisted: @Sendable (String) -> Bool
   /// Where the declaration of a name or alias stands.
   private let positions: BuiltinIndex
   /// The functions made so far, by the position of their declaration.
@@ -28,6 +30,7 @@ package final class FunctionCatalog: Sendable {
   package init(
     _ declarations: [Builtin], unbuilt: UnbuiltNames = UnbuiltNames(),
     foreignNames: @escaping @Sendable () -> [ForeignName] = { [] },
+    isUnlisted: @escaping @Sendable (String) -> Bool = { _ in false },
     files: (@Sendable (String, SessionContext) throws -> Cell)? = nil,
     timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)? = nil,
     wideFeed: (@Sendable (String, SessionContext) throws -> Table?)? = nil
@@ -37,6 +40,7 @@ package final class FunctionCatalog: Sendable {
     self.files = files
     self.timeSeries = timeSeries
     self.wideFeed = wideFeed
+    self.isUnlisted = isUnlisted
     foreign = foreignNames
     positions = BuiltinIndex(declarations)
     made = Mutex(Array(repeating: nil, count: declarations.count))
@@ -58,6 +62,11 @@ package final class FunctionCatalog: Sendable {
       if known.isEmpty { known = Dictionary(names.map { ($0.lowercased(), $0) }, uniquingKeysWith: min) }
       return known[name.lowercased()]
     }
+  }
+
+  /// Whether a script cannot define a function or class of this name: it is a built-in of DolphinDB's manual.
+  func reserves(_ name: String) -> Bool {
+    positions[name].map { !declarations[$0].givesWay && !isUnlisted(name) } ?? false
   }
 
   /// Whether the documentation has a function of this name.

@@ -76,8 +76,9 @@ extension SessionContext {
     let scripted = more.union(functions.keys).union(modules.imported.flatMap { $0.functions.keys })
     // Only this task parses with them, and changes variables.
     nonisolated(unsafe) let globals = globals
-    var options = ParserOptions(ofTask: { (scripted.contains($0) || catalog.documents($0)) && !globals.isDefined($0) })
-    options.timeSeries = timeSeriesNames
+    var options = ParserOptions(
+      ofTask: { (scripted.contains($0) || catalog.documents($0)) && !globals.isDefined($0) }, timeSeriesNames)
+    options.readsFormat4Text = readsFormat4Text
     return options
   }
 
@@ -89,11 +90,6 @@ extension SessionContext {
     names.isDatabaseInUse = timeSeriesDatabase != nil || prefersTimeSeries
     names.isDatabase = { session.timeSeries?.hasDatabase($0) == true }
     names.isVariable = { session.globals.isDefined($0) || session.shared.value($0) != nil }
-    names.isTable = { name, database in
-      guard let database else { return session.timeSeries?.hasTable(name, in: session) == true }
-      return session.timeSeries?.databases(withTable: name).contains(database) == true
-    }
-    names.isJoinFunction = { JoinMethod(rawValue: $0) != nil }
     return names
   }
 
@@ -128,9 +124,10 @@ extension SessionContext {
 
 extension ParserOptions {
   /// For a text that a session parses: it stops with the task, and knows the end of its stack.
-  init(ofTask isFunction: @escaping @Sendable (String) -> Bool) {
+  init(ofTask isFunction: @escaping @Sendable (String) -> Bool, _ names: TimeSeriesNames) {
     self.init(
-      isFunction: isFunction, isStopped: { StopFlag.isRaised }, isNearStackEnd: { NestingLimit.isNearStackEnd })
+      names, isFunction: isFunction, isStopped: { StopFlag.isRaised },
+      isNearStackEnd: { NestingLimit.isNearStackEnd })
   }
 }
 
@@ -148,8 +145,9 @@ extension Lowerer {
   }
 
   /// A statement of the script itself: the value of an expression is shown.
-  func lowerTopLevel(_ statement: Statement, _ scope: Scope) -> Action {
-    guard case .expression(let expression) = statement.kind else { return lower(statement, scope) }
+  func lowerTopLevel(_ written: Statement, _ scope: Scope) -> Action {
+    let statement = resolved(written, scope)
+    guard case .expression(let expression) = statement.kind else { return lower(resolved: statement, scope) }
     return ShowAction(lower(expression, scope))
   }
 }

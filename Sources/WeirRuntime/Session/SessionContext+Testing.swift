@@ -31,7 +31,8 @@ extension SessionContext {
   /// The names of the cases of a text, without running it; nil for a case that has none.
   package static func testCaseNames(in text: String) -> [String?] {
     TestCaseSplitter.parts(of: text).dropFirst().map { part in
-      let parsed = parseUnit(SourceText(name: "", text: part.text), options: ParserOptions(ofTask: { _ in false }))
+      let options = ParserOptions(ofTask: { _ in false }, .withoutSession)
+      let parsed = parseUnit(SourceText(name: "", text: part.text), options: options)
       return parsed.unit.statements.first?.testAnnotation?.argument("case")?.constantText
     }
   }

@@ -51,6 +51,8 @@ package final class SessionContext: TableReader {
   package var timeSeriesDatabase: String?
   /// Whether statements are read as with a time-series database in use, also without one: for TDengine's clients.
   package var prefersTimeSeries = false
+  /// Set in a session that binds a stream or view of format 4 or earlier: see `ParserOptions.readsFormat4Text`.
+  package var readsFormat4Text = false
   /// The zone that `set timezone` has named: for time-series tables, and for zoned times from files and frames.
   package var timeSeriesZone: TimeZone?
   /// The catalog whose databases are found by their schemas alone; empty for none.

@@ -4,7 +4,7 @@ import WeirTables
 
 /// The built-in functions of the search cluster. Scripts may define functions with the same names.
 package enum SearchCatalog {
-  package static let declarations: [Builtin] = ([hape, searchSql] + tables).map(\.givingWay)
+  package static let declarations: [Builtin] = [hape, searchSql] + tables
 
   private static let hape = Builtin(
     "hape(command, [config])",

@@ -46,6 +46,8 @@ struct ExpressionBinder {
   var caller: ScriptCaller?
   /// Whether a number that is compared with a FLOAT is rounded to a FLOAT first.
   var comparesFloatsAsStored = true
+  /// See `QueryOwner.joinsStrings`.
+  var joinsStrings = false
   /// Whether numbers that count ticks are refused: a statement changes a table, and counts finer than that does.
   var refusesTicks = false
   /// The places of the expressions whose values an integer column gets.
@@ -198,6 +200,7 @@ struct ExpressionBinder {
     if operation.kernel.isComparison {
       return try comparison(operation, bindKeepingKind(left), bindKeepingKind(right))
     }
+    if operation == .subtract { try refuseSubtraction(from: left.lastOperand) }
     let (first, second) = (try bind(left), try bind(right))
     switch operation {
     case .and, .or, .orSign: return joined([condition(first), condition(second)], by: operation)
@@ -215,6 +218,17 @@ struct ExpressionBinder {
       let operands = [first, second].map { $0.converted(to: .bigint, clock) }
       return .arithmetic(operation.kernel, operands[0], operands[1], .bigint)
     default: throw KernelError.unsupported("there is no operator `\(operation.rawValue)` for time-series tables")
+    }
+  }
+
+  /// - Throws: for `abs -x`, which the script language reads as a call.
+  private func refuseSubtraction(from operand: Expression) throws {
+    guard case .name = operand.kind, let name = operand.seriesName, QueryClauses.isKnown(name.text.lowercased()) else {
+      return
+    }
+    do { _ = try bind(operand) } catch var error as ScriptError where error.kind == .name {
+      error.hint = "in time-series SQL a minus subtracts: write `\(name.text)(-x)` to call the function"
+      throw error
     }
   }
 

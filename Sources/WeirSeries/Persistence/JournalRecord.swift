@@ -65,10 +65,10 @@ struct JournalStatement {
   var database: String
   /// The variables of the script that it names: vectors of one element.
   var variables: [(name: String, value: Vector)]
-  /// The format whose syntax and meaning the text has.
+  /// The format whose syntax and meaning the text has. Format 4 has those of format 3.
   var rules: UInt8 = 2
 
-  static let currentRules: UInt8 = 3
+  static let currentRules: UInt8 = 5
 
   func encode(into encoder: inout ByteEncoder) {
     encoder.add(now)

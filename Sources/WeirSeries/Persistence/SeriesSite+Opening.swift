@@ -195,6 +195,7 @@ extension SeriesSite {
       throw KernelError(.io, "`\(recorded.text)` was stored by a newer Weir")
     }
     let session = SessionFactory(catalog: catalog).makeSession(at: site)
+    session.readsFormat4Text = recorded.rules < 5
     let variables = try recorded.scriptVariables()
     var options = session.parserOptions(knowing: recorded.defineFunctions(in: session))
     options.readsFormat2Statements = recorded.rules == 2

@@ -182,6 +182,12 @@ private final class ScriptParts {
     case .partial(let function, let arguments):
       kind = .partial(try self.function(function), try self.arguments(arguments))
     case .prefix(let function, let operand):
+      // Metacode that was read before its table was known.
+      if case .name(let name) = function.kind, name.isCalledWithMinus, let word = function.seriesName,
+        try binder.scope.column(word, of: nil) != nil
+      {
+        throw ScriptError.ambiguousMinus(after: name.text, "a column", at: function.span)
+      }
       kind = .prefix(function: try self.function(function), try rewritten(operand))
     case .infix(let left, let function, let right):
       kind = .infix(try rewritten(left), function: try self.function(function), try rewritten(right))

@@ -87,8 +87,9 @@ struct StreamMirror {
   }
 
   private func run(_ text: String) throws {
+    let source = SourceText(name: "", text: "use d\n" + text)
     guard !(database + name + shape.names.joined()).contains("`"),
-      let statement = parseUnit(SourceText(name: "", text: "use d\n" + text)).unit.statements.dropFirst().first
+      let statement = parseUnit(source, options: ParserOptions(.withoutSession)).unit.statements.dropFirst().first
     else { throw KernelError.value("the names of `\(publishedName)` do not fit a time-series table") }
     do { _ = try site.run(statement, [:], in: session) } catch let error as ScriptError {
       // The location is one in `text`, which the user has never seen.

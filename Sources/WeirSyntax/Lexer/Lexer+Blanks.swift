@@ -49,16 +49,20 @@ extension Lexer {
 
   /// `-- ` opens a comment where an operand cannot be negated twice: at the beginning of a line, and behind `;`, `,`
   /// and `(`. Elsewhere `a -- 1` stays `a - -1`, except in SQL.
-  private func startsDashComment() -> Bool {
+  private mutating func startsDashComment() -> Bool {
     guard byte(1) == UInt8(ascii: "-") else { return false }
     let after = byte(2)
     let hasBlankAfter = isBlank(after) || after == UInt8(ascii: "\n") || position + 2 >= bytes.count
     if let sql {
       // A comment at `set v = v--1 where …` would take the condition away.
       let isTight = !hasBlankAfter && !flags.contains(.blankBefore) && !flags.contains(.newlineBefore)
-      if sql.isUpdate, !isSQLFile, isTight, tokens.last?.kind != .comma { return false }
-      if isSQLFile || sql.isTimeSeries || (sql.kind != nil && sql.kind != .query) { return true }
+      if sql.kind != nil, sql.firstWord == .update, !isSQLFile, isTight, tokens.last?.kind != .comma { return false }
+      if isSQLFile || (sql.kind != nil && sql.kind != .query) { return true }
       if sql.kind == .query, flags.contains(.blankBefore), hasBlankAfter { return true }
+      if sql.isTimeSeries {
+        if mayBeTwoMinuses(sql) { tightComments.append(UInt32(position)) }
+        return true
+      }
       let isBetweenStatements = tokens.last.map { last in
         last.kind == .semicolon
           || flags.contains(.newlineBefore) && !SQLTracker.needsOperand(last) && last.kind != .leftParenthesis
@@ -72,6 +76,16 @@ extension Lexer {
       default: false
       }
     return hasBlankAfter && (isBehindSign || flags.contains(.newlineBefore))
+  }
+
+  /// Whether a `--` after an operand could be meant as `a - -b`. After the table of a query, `a --note` is a usual
+  /// comment.
+  private func mayBeTwoMinuses(_ sql: SQLTracker) -> Bool {
+    guard let last = tokens.last, !flags.contains(.newlineBefore), !SQLTracker.needsOperand(last),
+      last.kind != .leftParenthesis
+    else { return false }
+    return !flags.contains(.blankBefore) || !isLetter(byte(2)) || ![.select, .exec, .into].contains(sql.firstWord)
+      || !sql.hasTable
   }
 
   /// `#!` at the beginning of a text: the line that tells the shell which program runs the script.

@@ -44,6 +44,7 @@ extension Lexer {
     let after = byte(1)
     if isDigit(after) { return true }
     if after == UInt8(ascii: ".") { return false }
+    if lowered(after) == UInt8(ascii: "e"), isDigit(byte("+-".utf8.contains(byte(2)) ? 3 : 2)) { return true }
     if isLetter(after) || after == UInt8(ascii: "_") { return isSuffixAlone(at: 1) }
     return true
   }

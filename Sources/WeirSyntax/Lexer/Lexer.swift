@@ -9,6 +9,8 @@ struct Lexer {
   var position = 0
   var tokens: [Token] = []
   var errors: [SyntaxError] = []
+  /// The offsets of the `--` that are comments only if their statement is one on time-series tables.
+  var tightComments: [UInt32] = []
   var flags: Token.Flags = []
   /// Nil for a text of format 2, in which SQL statements have no rules of their own.
   var sql: SQLTracker?
@@ -17,19 +19,21 @@ struct Lexer {
 
   /// Splits `source` into tokens, the last one `.endOfText`, and collects errors. `isStopped` is asked now and then,
   /// and ends the text early with an error.
-  static func tokenize(_ source: SourceText, _ options: ParserOptions) -> (tokens: [Token], errors: [SyntaxError]) {
+  static func tokenize(
+    _ source: SourceText, _ options: ParserOptions
+  ) -> (tokens: [Token], tightComments: [UInt32], errors: [SyntaxError]) {
     source.bytes.withUnsafeBufferPointer { bytes in
       var lexer = Lexer(source: source, bytes: bytes, options)
       lexer.tokens.reserveCapacity(bytes.count / 4 + 8)
       lexer.run(options.isStopped)
-      return (lexer.tokens, lexer.errors)
+      return (lexer.tokens, lexer.tightComments, lexer.errors)
     }
   }
 
   private init(source: SourceText, bytes: UnsafeBufferPointer<UInt8>, _ options: ParserOptions) {
     self.source = source
     self.bytes = bytes
-    isSQLFile = source.name.lowercased().hasSuffix(".sql")
+    isSQLFile = source.isSQLFile
     var names = options.timeSeries
     names.isDatabaseInUse = names.isDatabaseInUse || isSQLFile
     sql = options.readsFormat2Statements ? nil : SQLTracker(names)
@@ -49,9 +53,6 @@ struct Lexer {
         break
       }
     }
-    sql?.endStatement()
-    for index in sql?.timeSeriesMinuses ?? [] { tokens[index].flags.insert(.timeSeriesMinus) }
-    for index in sql?.subtractingMinuses(tokens, bytes) ?? [] { tokens[index].flags.insert(.subtractsConstant) }
     append(.endOfText, from: bytes.count)
   }
 

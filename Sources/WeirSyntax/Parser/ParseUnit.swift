@@ -32,9 +32,9 @@ package enum OpenEnd: Sendable {
 /// Parses a whole text: a file, a cell, an entry at the prompt.
 ///
 /// A statement with a syntax error is reported and left out; parsing continues at the next statement.
-package func parseUnit(_ source: SourceText, options: ParserOptions = ParserOptions()) -> ParsedUnit {
-  let (tokens, errors) = Lexer.tokenize(source, options)
-  var parser = Parser(source: source, tokens: tokens, options: options)
+package func parseUnit(_ source: SourceText, options: ParserOptions) -> ParsedUnit {
+  let (tokens, tightComments, errors) = Lexer.tokenize(source, options)
+  var parser = Parser(source: source, tokens: tokens, tightComments, options: options)
   let (statements, more) = parser.parseStatements()
   let diagnostics = mergeDiagnostics(errors, more, tokens)
   return ParsedUnit(
@@ -42,21 +42,28 @@ package func parseUnit(_ source: SourceText, options: ParserOptions = ParserOpti
 }
 
 /// The tokens of a text; the last one is `.endOfText`.
-package func tokenize(_ source: SourceText) -> [Token] { Lexer.tokenize(source, ParserOptions()).tokens }
+package func tokenize(_ source: SourceText, _ names: TimeSeriesNames) -> [Token] {
+  Lexer.tokenize(source, ParserOptions(names)).tokens
+}
 
 /// Parses a text with a single expression or query (`parseExpr`), optionally followed by `as` and a name.
 package func parseExpressionText(
-  _ source: SourceText, options: ParserOptions = ParserOptions()
-) throws(SyntaxError) -> SelectItem {
-  let (tokens, errors) = Lexer.tokenize(source, options)
+  _ source: SourceText, options: ParserOptions
+) throws(SyntaxError) -> (item: SelectItem, ambiguity: Ambiguity?) {
+  let (tokens, tightComments, errors) = Lexer.tokenize(source, options)
   if let error = errors.first { throw error }
-  var parser = Parser(source: source, tokens: tokens, options: options)
+  var parser = Parser(source: source, tokens: tokens, tightComments, options: options)
   parser.mode.newlinesEnd = false
   parser.mode.equalsCompares = true
-  let item = try parser.parseSelectItem(bareAlias: false)
+  let mark = parser.beginAmbiguity()
+  let item: SelectItem
+  do { item = try parser.parseSelectItem(bareAlias: false) } catch { throw parser.hintingAtComment(error, from: 0) }
+  let ambiguity = parser.endAmbiguity(mark)
   _ = parser.take(.semicolon)
-  guard parser.isAt(.endOfText) else { throw parser.expected("the end of the expression") }
-  return item
+  guard parser.isAt(.endOfText) else {
+    throw parser.hintingAtComment(parser.expected("the end of the expression"), from: 0)
+  }
+  return (item, ambiguity)
 }
 
 /// The lexer's and the parser's errors by place; where the lexer complained of a token the parser only stumbled over
@@ -102,7 +109,7 @@ extension Parser {
           (mode, nesting) = (.script, 0)
           statements += salvage(from: start, after: error)
         } else {
-          recovered.append(explained(error, from: start))
+          recovered.append(hintingAtComment(explained(error, from: start), from: start))
           recover(from: start)
         }
       }

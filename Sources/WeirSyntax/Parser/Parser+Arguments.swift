@@ -3,6 +3,7 @@ extension Parser {
   ///
   /// grammar: arguments
   mutating func parseArguments(closing: TokenKind) throws(SyntaxError) -> [Argument] {
+    let isAggregate = mode.isQuery && index > 0 && isNext(.all) && Self.isStandardAggregate(text(tokens[index - 1]))
     let opening = advance()
     let saved = mode
     enterBracket()
@@ -11,12 +12,31 @@ extension Parser {
     defer { mode = saved }
     var arguments: [Argument] = []
     if take(closing) { return arguments }
+    if isAggregate, isAllQuantifier() { advance() }
     while true {
       arguments.append(isAt(.comma) || isAt(closing) ? Argument(value: nil) : try parseArgument())
       if take(.comma) { continue }
       try expectClosing(closing, for: opening)
       return settleKeywords(arguments)
     }
+  }
+
+  /// The aggregates whose argument may begin with the `all` of standard SQL.
+  private static func isStandardAggregate(_ name: String) -> Bool {
+    ["count", "sum", "avg", "min", "max"].contains(name.lowercased())
+  }
+
+  /// Whether `distinct` stands before an operand that begins with a sign or a name: `count(distinct - a)`.
+  private func startsDistinctOperand() -> Bool {
+    guard mode.isQuery, isAt(.distinct), !options.readsFormat4Text, peek(1).hasBlankBefore else { return false }
+    return [.add, .subtract].contains(peek(1).kind) || isName(peek(1)) && startsOperand(1)
+  }
+
+  /// grammar: distinctOperand
+  private mutating func parseDistinctOperand() throws(SyntaxError) -> Expression {
+    let word = advance()
+    let function = Expression(.name(Name(text(word))), span: span(word))
+    return Expression(.prefix(function: function, try parseNested(.or)), span: span(from: word.start))
   }
 
   /// grammar: argument
@@ -59,6 +79,7 @@ extension Parser {
   private mutating func parseQueryArgument() throws(SyntaxError) -> Argument {
     let isCandidate = isName(current) && peek(1).kind == .assign
     let name = current
+    if startsDistinctOperand() { return Argument(value: try parseDistinctOperand()) }
     let value = try parseSetOperations(behind: try parseExpression())
     guard isCandidate, case .binary(.equal, _, let right) = value.kind, right.span.start > peekStart(after: name) else {
       return Argument(value: value)

@@ -7,6 +7,7 @@ extension Parser {
     mode.bareAliases = false
     mode.isCase = false
     mode.isArgument = false
+    mode.isTable = false
   }
 
   /// `(e)`, a tuple, or a query in parentheses.

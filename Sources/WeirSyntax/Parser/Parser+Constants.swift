@@ -27,17 +27,19 @@ extension Parser {
     let before = index > 0 ? tokens[index - 1] : nil
     let first = try parseConstant()
     let single = Expression(.constant(first), span: span(from: start))
-    let isSubtracted = mode.isQuery && before?.flags.contains(.subtractsConstant) == true && current.kind == .subtract
+    let isSubtracted = mode.reading == .timeSeries && before?.kind == .subtract && isAt(.subtract)
     guard continuesConstants(), !isSubtracted else { return single }
     let second = index
     var all = [first]
     // In a time-series statement `2 -1` subtracts, while `2 -1 3`, `[2 -1]` and `in 2 -1` are vectors.
-    var subtracts = mode.isQuery && before?.keyword != .in && before?.kind != .leftBracket
+    var maySubtract = mode.isQuery && before?.keyword != .in && before?.kind != .leftBracket
     while continuesConstants() {
-      subtracts = subtracts && current.flags.contains(.subtractsConstant)
+      maySubtract = maySubtract && isAt(.subtract)
       all.append(try parseConstant())
     }
-    guard subtracts else { return Expression(.constants(all), span: span(from: start)) }
+    guard maySubtract, readingOfAmbiguousPlace() == .timeSeries else {
+      return Expression(.constants(all), span: span(from: start))
+    }
     index = second
     return single
   }
@@ -57,7 +59,11 @@ extension Parser {
   /// grammar: constant
   mutating func parseConstant() throws(SyntaxError) -> Constant {
     let isNegative = take(.subtract)
-    let token = advance()
+    var token = advance()
+    // The lexer has joined `'it''s'` only if it knew the dialect at this point.
+    while token.kind == .singleQuoted || token.kind == .doubleQuoted, isAt(token.kind), isAdjacent(current),
+      readingOfAmbiguousPlace() == .timeSeries
+    { token.end = advance().end }
     switch token.kind {
     case .number: return NumberLiteralParser.decode(text(token), isNegative: isNegative)
     case .temporal: return try decodeTemporal(token)

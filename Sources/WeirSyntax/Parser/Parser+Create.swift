@@ -130,6 +130,7 @@ extension Parser {
   /// grammar: createNamed
   private mutating func parseCreateNamed() throws(SyntaxError) -> CreateNamedStatement {
     let kind = advance().keyword.rawValue
+    beginStoredDefinition()
     let ifNotExists = takeIfNotExists()
     let name = try parseQualifiedName("a name")
     var statement = CreateNamedStatement(kind: kind, ifNotExists: ifNotExists, name: name)

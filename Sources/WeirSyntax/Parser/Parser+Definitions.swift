@@ -4,15 +4,18 @@ extension Parser {
   /// grammar: function
   mutating func parseFunction(annotations: [Annotation]) throws(SyntaxError) -> FunctionDefinition {
     let start = current.start
+    let mark = beginAmbiguity()
     let isAggregate = advance().keyword == .defg
     let name = try parseIdentifier("the function's name")
     names.defineFunction(name.text)
     let parameters = try parseParameters()
     let body = try parseFunctionBody(parameters)
-    return FunctionDefinition(
+    var definition = FunctionDefinition(
       name: name, parameters: parameters, body: body, isAggregate: isAggregate, annotations: annotations,
       span: span(from: start),
       source: source)
+    definition.ambiguity = endAmbiguity(mark)
+    return definition
   }
 
   /// `@state def f(x) …`, or `@testing: case="x"` on a line of its own.

@@ -15,13 +15,29 @@ extension Parser {
   /// Inside a query a line may begin with what begins no statement.
   private func continuesOverNewline(_ token: Token) -> Bool {
     guard mode.isQuery else { return false }
-    if continuesTimeSeries(token) { return true }
+    if continuesTimeSeries(token) || token.kind == .subtract && mode.bareAliases && isBeforeSource() { return true }
     switch token.kind {
     case .andSign, .orSign, .equal, .notEqual, .greater, .greaterOrEqual, .lessOrEqual, .add, .multiply, .divide:
       return true
     case .identifier: return isOperatorWord()
     default: return false
     }
+  }
+
+  /// Whether the `from` of the query is still to come, so that the line cannot begin another statement.
+  private func isBeforeSource() -> Bool {
+    var depth = 0
+    for token in tokens[index...].prefix(4_000) {
+      switch token.kind {
+      case .leftParenthesis, .leftBracket, .leftBrace: depth += 1
+      case .rightParenthesis, .rightBracket, .rightBrace: depth -= 1
+      case .semicolon: return false
+      default: break
+      }
+      if depth < 0 { return false }
+      if depth == 0, [.from, .select, .exec, .delete, .update].contains(token.keyword) { return token.keyword == .from }
+    }
+    return false
   }
 
   private func signInfix() -> Infix? {
@@ -85,7 +101,9 @@ extension Parser {
   /// A line that ends with a value and a function of two arguments, `x = a join`, goes on in the next one.
   private func isFunctionAtLineEnd(behind left: Expression, _ length: Int) -> Bool {
     guard mode.newlinesEnd, peek(length).hasNewlineBefore, !isBareAlias() else { return false }
-    guard isKnownFunction(Name(text(current))), !isKnownFunction(left) else { return false }
+    guard isKnownFunction(Name(text(current)), isFinal: true), !isKnownFunction(left, isFinal: true) else {
+      return false
+    }
     var onward = self
     onward.mode.newlinesEnd = false
     return onward.startsOperand(length)

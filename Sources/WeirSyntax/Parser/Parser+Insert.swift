@@ -2,6 +2,7 @@ extension Parser {
   /// Sets the mode of a statement with clauses.
   mutating func enterQueryStatement() {
     mode.isQuery = true
+    mode.joinsTables = true
     mode.equalsCompares = true
     mode.bareAliases = false
     mode.isCase = false

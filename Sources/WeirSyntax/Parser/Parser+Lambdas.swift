@@ -86,9 +86,8 @@ extension Parser {
   }
 
   private mutating func parseLambdaBody(_ parameters: [Parameter]) throws(SyntaxError) -> FunctionBody {
-    let mark = names.mark
-    defer { names.restore(to: mark) }
-    for parameter in parameters { names.defineVariable(parameter.name.text) }
+    let mark = names.enterFunction(parameters)
+    defer { names.leaveFunction(mark) }
     if isAt(.leftBrace), !isLambdaBrace(), !isDictionaryBrace() { return .block(try parseFunctionBlock()) }
     return .expression(try parseExpression())
   }
@@ -113,9 +112,8 @@ extension Parser {
   ///
   /// grammar: functionBody
   mutating func parseFunctionBody(_ parameters: [Parameter]) throws(SyntaxError) -> FunctionBody {
-    let mark = names.mark
-    defer { names.restore(to: mark) }
-    for parameter in parameters { names.defineVariable(parameter.name.text) }
+    let mark = names.enterFunction(parameters)
+    defer { names.leaveFunction(mark) }
     if isAt(.leftBrace) { return .block(try parseFunctionBlock()) }
     guard isAt(.colon) || isAt(.arrow), !endsLine(current) else { return .none }
     advance()

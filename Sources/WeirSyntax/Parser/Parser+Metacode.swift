@@ -16,6 +16,7 @@ extension Parser {
     mode.isQuery = false
     mode.isCase = false
     mode.isArgument = false
+    mode.reading = nil
     defer { mode = saved }
     let content = try parseMetacodeContent(opening)
     try expectMetacodeEnd(opening)

@@ -6,6 +6,8 @@ extension Parser {
     switch current.kind {
     case .subtract where !isOperatorFunction() && !startsConstant(): return try parseUnary(.negate)
     case .add where isAdjacent(peek(1)) && peek(1).kind == .number: advance()
+    case .add where !isOperatorFunction() && (mode.isQuery || index != firstOfStatement && peek(1).kind != .add):
+      return try parsePlus()
     case .bang where !isOperatorFunction(): return try parseUnary(.not)
     case .identifier where current.keyword == .not && startsNotOperand(): return try parseNot()
     default: break
@@ -22,9 +24,41 @@ extension Parser {
     return Expression(.unary(operation, operand), span: span(token).through(operand.span))
   }
 
+  /// `+x` is `x`. No statement begins with it, or a line that continues a sum would pass for one.
+  ///
+  /// grammar: plus
+  private mutating func parsePlus() throws(SyntaxError) -> Expression {
+    let start = advance().start
+    return Expression(try parseNested(.unary).kind, span: span(from: start))
+  }
+
   private func startsNotOperand() -> Bool {
-    guard isExactWord(current), !isAdjacentCall(1) || mode.isQuery else { return false }
-    return (startsOperand(1) || isNegatedPredicate() && isAdjacentCall(2)) && peek(1).kind != .colon
+    guard isExactWord(current), !isAdjacentCall(1) || mode.isQuery || negatesTest() else { return false }
+    let isSigned = [.subtract, .add].contains(peek(1).kind) && !endsLine(peek(1))
+    return (startsOperand(1) || isSigned || isNegatedPredicate() && isAdjacentCall(2)) && peek(1).kind != .colon
+  }
+
+  /// Whether the operand of the `not` here is the left side of `in`, `like` or `between`.
+  private func negatesTest() -> Bool {
+    guard !options.readsFormat4Text else { return false }
+    var depth = 0
+    for distance in 1..<min(4_000, tokens.count - index) {
+      let token = peek(distance)
+      switch token.kind {
+      case .leftParenthesis, .leftBracket, .leftBrace: depth += 1
+      case .rightParenthesis, .rightBracket, .rightBrace: depth -= 1
+      case _ where depth > 0: continue
+      case .comma, .question, .assign, .arrow: return false
+      case .identifier where [.and, .or].contains(token.keyword): return false
+      case .identifier where [.in, .like, .between].contains(token.keyword):
+        if distance > 1, peek(distance - 1).kind != .dot { return !endsLine(token) }
+      case .subtract where distance == 1: continue
+      default: if let operation = BinaryOperator(token.kind), operation.level < .multiplicative { return false }
+      }
+      // A new line outside of brackets ends the statement, also if it begins with a bracket.
+      if depth < 0 || depth == 0 && endsLine(peek(distance + 1)) { return false }
+    }
+    return false
   }
 
   /// `in(x, y)`, where the word is no operator.
@@ -34,10 +68,12 @@ extension Parser {
     peek(distance).kind == .leftParenthesis && isAdjacent(peek(distance))
   }
 
-  /// `not x`: as tight as `!`, but inside a query as in standard SQL, looser than comparisons.
+  /// `not x`: as tight as `!`, but looser than `in`, `like` and `between`. Inside a query it is also looser than
+  /// comparisons, as in standard SQL.
   private mutating func parseNot() throws(SyntaxError) -> Expression {
+    let level: OperatorLevel = mode.isQuery ? .comparison : negatesTest() ? .multiplicative : .unary
     let token = advance()
-    let operand = try parseNested(mode.isQuery ? .comparison : .unary)
+    let operand = try parseNested(level)
     return Expression(.unary(.not, operand), span: span(token).through(operand.span))
   }
 

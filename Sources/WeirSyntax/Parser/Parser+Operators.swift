@@ -105,6 +105,7 @@ extension Parser {
   ) throws(SyntaxError) -> Expression {
     let sign = advance()
     if let error = increment(by: sign) ?? dashComment(by: sign) { throw error }
+    if operation == .subtract, isAt(.subtract), isAdjacent(current) { twoMinuses = span(sign).through(span(current)) }
     // A recursion to a higher precedence ends, so it is no level of nesting. Nothing is higher than `@`.
     let above = levelAbove(operation.level)
     var right = try above > operation.level ? parseOperators(above) : parseNested(above)

@@ -37,7 +37,7 @@ extension Parser {
   private func canCall(_ base: Expression) -> Bool {
     switch base.kind {
     case .constant, .constants: return false
-    case .name: return isAdjacent(current) || !mode.bareAliases
+    case .name: return isAdjacent(current) || !mode.bareAliases || !options.readsFormat4Text
     // `def(a, b) {…} (1, 2)`
     case .lambda(let definition): return isAdjacent(current) || definition.parameters.count > 1
     default: return isAdjacent(current)
@@ -138,7 +138,7 @@ extension Parser {
   private mutating func parseSimpleMember(of base: Expression) throws(SyntaxError) -> Expression {
     let token = advance()
     let name = text(token)
-    if isAt(.leftParenthesis), isAdjacent(current) || !mode.isQuery, !endsLine(current) {
+    if isAt(.leftParenthesis), isAdjacent(current) || !mode.isTable, !endsLine(current) {
       let arguments = try parseArguments(closing: .rightParenthesis)
       return Expression(.methodCall(base, method: Name(name), arguments), span: span(from: base.span.start))
     }

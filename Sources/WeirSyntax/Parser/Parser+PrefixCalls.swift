@@ -1,6 +1,6 @@
 extension Parser {
   /// Whether `base`, without parentheses, is called with what follows it: `sum x`, `{x -> x * x} 3`, `f:E x`.
-  func isPrefixCall(of base: Expression) -> Bool {
+  mutating func isPrefixCall(of base: Expression) -> Bool {
     switch base.kind {
     case .name, .partial, .lambda, .template, .operatorFunction, .methodPartial: break
     default: return false
@@ -15,7 +15,7 @@ extension Parser {
     }
     if isPrint(base), isAt(.less) || startsOperatorCall(0) { return true }
     switch token.kind {
-    case .subtract: return startsOperand(0) && isKnownPrefix(base) && !subtracts(token, from: base)
+    case .subtract: return startsOperand(0) && isKnownPrefix(base) && !subtracts(from: base)
     case .identifier: return isPrefixCallWord(base)
     case .leftBrace: return isPrefixCallBrace(base)
     case .less: return isKnownPrefix(base) && isTemplateValue(base)
@@ -25,9 +25,9 @@ extension Parser {
   }
 
   /// Blanks mean nothing in a time-series statement: `size -1` subtracts. `now -1h` does so everywhere.
-  private func subtracts(_ minus: Token, from base: Expression) -> Bool {
+  private mutating func subtracts(from base: Expression) -> Bool {
     guard case .name(let name) = base.kind else { return false }
-    return minus.flags.contains(.timeSeriesMinus) || ["now", "today"].contains(name.text.lowercased())
+    return ["now", "today"].contains(name.text.lowercased()) || readingOfAmbiguousPlace() != .script
   }
 
   /// `print` gives nothing that an operator could take: it prints the whole expression behind it.
@@ -101,7 +101,7 @@ extension Parser {
       throw SyntaxError("there is no `lambda` here", at: function.span, hint: "write `x -> …`")
     }
     var function = function
-    if isAt(.subtract), case .name(var name) = function.kind, !name.isFunction {
+    if isAt(.subtract), case .name(var name) = function.kind, !name.isFunction, !options.readsFormat2Statements {
       name.isCalledWithMinus = true
       function = Expression(.name(name), span: function.span)
     }

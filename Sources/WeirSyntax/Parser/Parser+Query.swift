@@ -16,11 +16,13 @@ extension Parser {
     let saved = mode
     enterQuery()
     defer { mode = saved }
+    let mark = beginSQL()
     let tables = isAt(.with) ? try parseCommonTables() : []
     var query = try parseSelect()
     query.commonTables = tables
     if isAt(.union) || isSetOperation() { query = try parseSetOperations(after: query, from: start) }
     query.span = span(from: start)
+    endSQL(mark, .expression(Expression(.select(query), span: query.span)))
     return query
   }
 
@@ -87,6 +89,7 @@ extension Parser {
   /// grammar: selectHead
   private mutating func parseSelectHead(_ query: inout SelectStatement) throws(SyntaxError) {
     while isHint() { query.hints.append(contentsOf: parseHint()) }
+    if !query.isExec, isAllQuantifier() { advance() }
     if isAt(.distinct), !isNextCall() {
       advance()
       query.isDistinct = true
@@ -99,6 +102,17 @@ extension Parser {
     if isAt(.distinct), !isNextCall(), !query.isDistinct {
       advance()
       query.isDistinct = true
+    }
+  }
+
+  /// Whether `all` is the opposite of `distinct` here. `all(x)` and `all` alone are a function and a column.
+  func isAllQuantifier() -> Bool {
+    guard isAt(.all), !options.readsFormat4Text, !endsItem(1) else { return false }
+    switch peek(1).kind {
+    case .leftParenthesis, .leftBracket, .leftBrace: return false
+    case .multiply: return endsItem(2)
+    case .add, .subtract: return peek(1).hasBlankBefore
+    default: return startsOperand(1)
     }
   }
 

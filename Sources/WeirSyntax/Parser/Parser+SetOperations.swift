@@ -17,8 +17,11 @@ extension Parser {
     let saved = mode
     enterQuery()
     defer { mode = saved }
+    let mark = beginSQL()
     let whole = try parseSetOperations(after: query, from: operand.span.start)
-    return Expression(.select(whole), span: whole.span)
+    let expression = Expression(.select(whole), span: whole.span)
+    endSQL(mark, .expression(expression))
+    return expression
   }
 
   /// The other queries behind the first one. `order by` and `limit` at the end sort and cut the rows of all.

@@ -54,6 +54,7 @@ extension Parser {
 
   /// grammar: singleSource
   private mutating func parseSingleSource() throws(SyntaxError) -> TableSource {
+    if isJoinInParentheses(0) { return try parseJoinInParentheses() }
     let start = current.start
     let table = try parseTableReference()
     let alias = try parseSourceAlias()
@@ -63,6 +64,46 @@ extension Parser {
     }
     var source = TableSource(.table(table), alias: alias, span: span(from: start))
     source.columnNames = names
+    return source
+  }
+
+  /// Whether the parentheses `distance` ahead enclose a join, and no query.
+  private func isJoinInParentheses(_ distance: Int) -> Bool {
+    var first = distance
+    while peek(first).kind == .leftParenthesis { first += 1 }
+    guard first > distance, mode.joinsTables else { return false }
+    // `open` counts the opening parentheses that are not closed yet, `depth` those that came after them.
+    var (open, depth) = (first - distance, 0)
+    var isQuery = false
+    for next in first..<tokens.count - index {
+      switch peek(next).kind {
+      case .leftParenthesis, .leftBracket, .leftBrace: depth += 1
+      case .rightParenthesis, .rightBracket, .rightBrace:
+        if depth > 0 { depth -= 1 } else { (open, isQuery) = (open - 1, false) }
+        if open == 0 { return false }
+      case .identifier where depth == 0:
+        isQuery = isQuery || isNext(.select, next) || isNext(.exec, next)
+        if isQuery, open == 1 { return false }
+        let isJoin = isNext(.join, next) || isNext(.semijoin, next)
+        if isJoin, !isQuery, peek(next - 1).kind != .dot, next > first { return true }
+      default: break
+      }
+    }
+    return false
+  }
+
+  /// grammar: joinInParentheses
+  private mutating func parseJoinInParentheses() throws(SyntaxError) -> TableSource {
+    try enter()
+    defer { nesting -= 1 }
+    let opening = advance()
+    let saved = mode
+    enterBracket()
+    var source = try parseTableSource()
+    mode = saved
+    try expectClosing(.rightParenthesis, for: opening)
+    source.alias = try parseSourceAlias() ?? source.alias
+    source.span = span(from: opening.start)
     return source
   }
 
@@ -81,6 +122,10 @@ extension Parser {
   mutating func parseTableReference() throws(SyntaxError) -> Expression {
     try enter()
     defer { nesting -= 1 }
+    let saved = mode
+    defer { mode = saved }
+    mode.isTable = true
+    if !mode.isStored { mode.reading = nil }
     if isAt(.closedWord) || isAt(.doubleQuoted) || isAt(.word) { return try parseQuotedTable() }
     return try parsePostfix(try parsePrimary())
   }

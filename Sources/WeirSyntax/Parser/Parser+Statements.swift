@@ -7,8 +7,10 @@ extension Parser {
     defer { nesting -= 1 }
     let start = current.start
     firstOfStatement = index
+    let mark = beginAmbiguity()
     let kind = try parseStatementKind()
     var statement = Statement(kind, span: span(from: start))
+    statement.ambiguity = endAmbiguity(mark)
     statement.isFormat2 = options.readsFormat2Statements
     if isAt(.endOfText), openEnd == nil, awaitsSemicolon(statement) { noteOpenEnd(.clause) }
     return statement
@@ -22,7 +24,7 @@ extension Parser {
     case .bitAnd where isName(peek(1)) && peek(2).kind == .assign: return try parseAlias()
     case .identifier:
       if current.flags.contains(.lowerCase), let kind = try parseScriptStatement() { return kind }
-      if current.keyword != .none || startsKill(), let kind = try parseTableStatement() { return kind }
+      if current.keyword != .none || startsKill(), let kind = try parseSQLStatement() { return kind }
       if let error = foreignAssignment() ?? foreignStatement() { throw error }
     default: break
     }
@@ -61,6 +63,18 @@ extension Parser {
 
   private mutating func parseWord(_ kind: Statement.Kind) -> Statement.Kind {
     advance()
+    return kind
+  }
+
+  /// A statement about tables, in the reading of its dialect; nil if its word is a name here.
+  private mutating func parseSQLStatement() throws(SyntaxError) -> Statement.Kind? {
+    // `parseQuery` sets the reading of a query.
+    if isAt(.select) || isAt(.exec) || isAt(.with) { return try parseTableStatement() }
+    let saved = mode
+    defer { mode = saved }
+    let mark = beginSQL()
+    guard let kind = try parseTableStatement() else { return nil }
+    endSQL(mark, kind)
     return kind
   }
 
@@ -106,8 +120,12 @@ extension Parser {
     let saved = mode
     defer { mode = saved }
     mode.isMetacode = true
-    guard let kind = try parseTableStatement() else { return nil }
-    return Statement(kind, span: span(from: start))
+    let mark = beginAmbiguity()
+    let kind = try parseSQLStatement()
+    let ambiguity = endAmbiguity(mark)
+    var statement = kind.map { Statement($0, span: span(from: start)) }
+    statement?.ambiguity = ambiguity
+    return statement
   }
 
   /// A name of a table follows: a word or quotes, on this line.
@@ -172,7 +190,7 @@ extension Parser {
   /// A variable that holds a lambda can be called like a function.
   private mutating func defineName(_ name: String, _ value: Expression) {
     switch value.kind {
-    case .lambda, .partial, .template: names.defineFunction(name)
+    case .lambda, .partial, .template: names.define(name, .functionInVariable)
     default: names.defineVariable(name)
     }
   }

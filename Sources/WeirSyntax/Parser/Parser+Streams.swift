@@ -4,6 +4,7 @@ extension Parser {
   /// grammar: createStream
   mutating func parseCreateStream(from start: UInt32) throws(SyntaxError) -> CreateStreamStatement {
     advance()
+    beginStoredDefinition()
     let ifNotExists = takeIfNotExists()
     let name = try parseStreamName()
     var statement = CreateStreamStatement(ifNotExists: ifNotExists, name: name.last)

@@ -4,6 +4,8 @@
 struct Parser {
   let source: SourceText
   let tokens: [Token]
+  /// See `Lexer.tightComments`.
+  let tightComments: [UInt32]
   let options: ParserOptions
   var index = 0
   /// The token with which the statement begins that was begun last.
@@ -19,6 +21,19 @@ struct Parser {
   var recovered: [SyntaxError] = []
   /// With `recoversInBlocks`: how many more `{` than `}` the text has, less those that are reported.
   var missingBraces = 0
+
+  // The records from which `endAmbiguity` makes an `Ambiguity`.
+  let lookups = NameLookups()
+  var ambiguousQueries: [Ambiguity.Query] = []
+  var ambiguousPlaceCount = 0
+  /// The `mark` of `names` at the beginning of the innermost statement.
+  var statementNamesMark = 0
+  /// The location of a `--` in the innermost SQL statement that is no comment.
+  var twoMinuses: SourceSpan?
+  /// The offset of a tight comment that ended a query before its `from`: the rest of that query may cause errors.
+  var cuttingComment: UInt32?
+  /// See `Ambiguity.Choices.readings`; empty when a text is first read.
+  var readings: [UInt32: SQLReading] = [:]
 
   /// The context that decides how tokens are read.
   struct Mode {
@@ -40,6 +55,12 @@ struct Parser {
     var isArgument = false
     /// Behind `from` and its clauses `join` joins tables; as an argument of a call there it is a function.
     var joinsTables = true
+    /// The dialect of the clauses around; nil outside of SQL statements, and in the arguments of their sources.
+    var reading: SQLReading?
+    /// Within the definition of a stream, view or topic.
+    var isStored = false
+    /// Directly in the name of a table, after which a list of columns may follow.
+    var isTable = false
 
     static let script = Mode(
       newlinesEnd: true, isQuery: false, equalsCompares: false, pairsAllowed: true, isMetacode: false,
@@ -47,9 +68,10 @@ struct Parser {
       isCase: false)
   }
 
-  init(source: SourceText, tokens: [Token], options: ParserOptions) {
+  init(source: SourceText, tokens: [Token], _ tightComments: [UInt32], options: ParserOptions) {
     self.source = source
     self.tokens = tokens
+    self.tightComments = tightComments
     self.options = options
     guard options.recoversInBlocks else { return }
     missingBraces = tokens.reduce(0) { $0 + ($1.kind == .leftBrace ? 1 : $1.kind == .rightBrace ? -1 : 0) }

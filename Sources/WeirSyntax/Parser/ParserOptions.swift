@@ -1,9 +1,10 @@
-/// Information for the parser from outside; all of it is optional.
+/// Information for the parser from outside.
 package struct ParserOptions: Sendable {
   /// Whether a name is a function at the start of the unit that no variable hides.
   ///
   /// The syntax decides nearly everything; this decides the few ambiguous texts: `abs -1` (a call, or a subtraction),
   /// and three words in a row, `avg abs x` (two calls) or `a wavg b` (infix). By default both are read the second way.
+  /// The lowerer checks the answers: see `Ambiguity`.
   package var isFunction: (@Sendable (String) -> Bool)?
   /// The maximum depth of nested brackets, blocks and unary operators.
   ///
@@ -13,19 +14,24 @@ package struct ParserOptions: Sendable {
   package var isStopped: (@Sendable () -> Bool)?
   /// Asked at each level whether the thread's stack ends before `nestingMax` is reached.
   package var isNearStackEnd: (@Sendable () -> Bool)?
-  /// Tells statements on time-series tables from those on other tables.
-  package var timeSeries = TimeSeriesNames()
+  /// Tells the lexer which statements are on time-series tables.
+  package var timeSeries: TimeSeriesNames
   /// Reads the text by the rules of the release that wrote time-series journals of format 2. The statements are marked
   /// (`Statement.isFormat2`), so that they also run by those rules.
   package var readsFormat2Statements = false
+  /// Reads the text of a stream or view of format 4 or earlier, or of one of its functions, as it was read when it was
+  /// stored: `count (*)` among the items takes all to its right, `all` is a function, `not` binds before `in`, and a
+  /// member does not hide a function before a minus.
+  package var readsFormat4Text = false
   /// Goes on after an error within a block, and keeps the names that a statement with an error defines. The tree is
   /// then for tools only, and must not run.
   package var recoversInBlocks = false
 
   package init(
-    isFunction: (@Sendable (String) -> Bool)? = nil, nestingMax: Int = 160, isStopped: (@Sendable () -> Bool)? = nil,
-    isNearStackEnd: (@Sendable () -> Bool)? = nil
+    _ timeSeries: TimeSeriesNames, isFunction: (@Sendable (String) -> Bool)? = nil, nestingMax: Int = 160,
+    isStopped: (@Sendable () -> Bool)? = nil, isNearStackEnd: (@Sendable () -> Bool)? = nil
   ) {
+    self.timeSeries = timeSeries
     self.isFunction = isFunction
     self.nestingMax = nestingMax
     self.isStopped = isStopped
@@ -39,10 +45,9 @@ package struct TimeSeriesNames: Sendable {
   package var isDatabase: @Sendable (String) -> Bool = { _ in false }
   /// A variable or shared table hides a time-series table of its name.
   package var isVariable: @Sendable (String) -> Bool = { _ in false }
-  /// Whether a database has a table or view of a name. Nil stands for the database in use.
-  package var isTable: @Sendable (String, _ database: String?) -> Bool = { _, _ in false }
-  /// `lj` and the like.
-  package var isJoinFunction: @Sendable (String) -> Bool = { _ in false }
+
+  /// For a text that is only looked at, or that names no table before a `use`.
+  package static let withoutSession = TimeSeriesNames()
 
   package init() {}
 }

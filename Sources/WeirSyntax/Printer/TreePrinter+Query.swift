@@ -158,14 +158,19 @@ extension TreePrinter {
       case .table(let table): tableText(table)
       case .product(let left, let right): "\(text(left)),\(text(right))"
       case .join(let kind, let left, let right, let condition, let columns):
-        "\(text(left)) \(source.isNatural ? "natural " : "")\(text(kind)) join \(text(right))"
+        "\(text(left)) \(source.isNatural ? "natural " : "")\(text(kind)) join \(operandText(right))"
           + (condition.map { " on \(text($0))" } ?? "")
           + (columns.isEmpty ? "" : " using (" + columns.map(\.text).joined(separator: ",") + ")")
           + (source.reach.offsets.isEmpty ? "" : " window_offset(\(list(source.reach.offsets, separator: ", ")))")
           + (source.reach.limit.map { " jlimit \(text($0))" } ?? "")
       }
     let names = source.columnNames.isEmpty ? "" : " (" + source.columnNames.map(\.text).joined(separator: ",") + ")"
-    return plain + (source.alias.map { " as \($0.text)" } ?? "") + names
+    let isEnclosed = source.alias != nil && source.isJoin
+    return (isEnclosed ? "(\(plain))" : plain) + (source.alias.map { " as \($0.text)" } ?? "") + names
+  }
+
+  private func operandText(_ source: TableSource) -> String {
+    source.isJoin && source.alias == nil ? "(\(text(source)))" : text(source)
   }
 
   private func tableText(_ table: Expression) -> String {
@@ -190,4 +195,8 @@ extension TreePrinter {
     case .rightWindow: "right window"
     }
   }
+}
+
+extension TableSource {
+  fileprivate var isJoin: Bool { if case .table = kind { false } else { true } }
 }

@@ -74,3 +74,8 @@ package final class SourceText: Sendable {
     return low
   }
 }
+
+extension SourceText {
+  /// Whether it is a file of TDengine's SQL.
+  package var isSQLFile: Bool { name.lowercased().hasSuffix(".sql") }
+}

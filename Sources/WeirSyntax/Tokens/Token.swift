@@ -21,10 +21,6 @@ package struct Token: Sendable {
     package static let timeSeries = Flags(rawValue: 8)
     /// An identifier that is a file path without quotes.
     package static let path = Flags(rawValue: 16)
-    /// A minus in a statement on time-series tables, also before the table that shows the dialect.
-    package static let timeSeriesMinus = Flags(rawValue: 32)
-    /// A minus in a statement whose tables are all known to be time-series tables: `2 -1` is no vector there.
-    package static let subtractsConstant = Flags(rawValue: 64)
   }
 
   package var hasNewlineBefore: Bool { flags.contains(.newlineBefore) }

@@ -11,6 +11,8 @@ package struct FunctionDefinition: Sendable {
   package var span: SourceSpan
   /// The source text that contains `span`; kept as long as the function, for its errors.
   package var source: SourceText
+  /// The ambiguity of a named function whose body is an expression. Otherwise a statement has it.
+  package var ambiguity: Ambiguity?
 
   package init(
     name: Identifier?, parameters: [Parameter], body: FunctionBody, isAggregate: Bool = false,

@@ -4,6 +4,8 @@ package struct Statement: Sendable {
   package var span: SourceSpan
   /// See `ParserOptions.readsFormat2Statements`.
   package var isFormat2 = false
+  /// Nil if the statement has one reading. A statement that is made from the parts of another one has none.
+  package var ambiguity: Ambiguity?
 
   package init(_ kind: Kind, span: SourceSpan = .none) {
     self.kind = kind

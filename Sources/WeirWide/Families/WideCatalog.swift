@@ -4,7 +4,7 @@ import WeirTables
 
 /// The built-in functions of wide tables and DataX jobs. Scripts may define functions with the same names.
 package enum WideCatalog {
-  package static let declarations: [Builtin] = (tables + writes + changes).map(\.givingWay)
+  package static let declarations: [Builtin] = tables + writes + changes
 
   /// An example with a table `t` of its own, which it drops at its end.
   private static func example(_ script: String, showing shown: String, gives result: String) -> Example {
