@@ -29,6 +29,19 @@ import WeirHost
     #expect(try sandbox.run("diff '\(Self.samples)/\(format)/expected.txt' found.txt") == "")
   }
 
+  /// `expected.txt` is what the release that wrote the home shows. A second start reads the image that the first wrote.
+  @Test func storedStreamsAndViewsKeepTheirMeaning() throws {
+    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/meaning'")
+    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    for _ in 1...2 {
+      #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
+      #expect(try sandbox.weir("flush database d") == "")
+    }
+    let fresh = "use d; create view fresh as select a + b as s, abs (v) - 5 as n from t;"
+    #expect(try sandbox.weir(fresh) == "")
+    #expect(try sandbox.weir("[exec s from d.fresh, exec n from d.fresh]") == "([42,9],[-4,-2])\n")
+  }
+
   @Test func heldStreamsAndHorizonsOpen() throws {
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/streams/home.tar.gz';"
     let script = """
