@@ -1,11 +1,12 @@
 """A statement means one thing, however it is spelled, wherever it stands, and whatever text is around it.
 
 Each variant of a random statement gives the rows that SQLite gives. Only a variant that has two readings may be
-refused instead: its error then says "ambiguous", and its table is unchanged.
+refused instead: its error then names the ambiguity, and its table is unchanged.
 """
 
 import os
 import random
+import re
 import tempfile
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -21,6 +22,7 @@ from meaning.statements import ROWS, Statement, random_statement
 SEED = os.environ.get("WEIR_TEST_SEED", "1")
 VARIANTS_PER_PLACE = 600 * float(os.environ.get("WEIR_TEST_SCALE", "1"))
 FAILURES_SHOWN = 4
+AMBIGUITY = re.compile("is ambiguous|has two meanings")
 HOW_TO_REPEAT = {
     "script": "run a script below with `weir --json FILE`",
     "test": "run a script below with `weir test --json FILE`",
@@ -99,7 +101,7 @@ def fault(variant: Variant, outcome: Outcome) -> str | None:
     statement, is_refused = variant.statement, isinstance(outcome.action, str)
     if isinstance(outcome.setup, str):
         return f"refused setup: {outcome.setup}"
-    if is_refused and not (variant.spelling.may_be_ambiguous and "ambiguous" in outcome.action):
+    if is_refused and not (variant.spelling.may_be_ambiguous and AMBIGUITY.search(outcome.action)):
         return f"refused: {outcome.action}"
     table = ROWS["a"] if is_refused else statement.table
     if statement.changes_table and not are_equal(outcome.check, table):
@@ -107,7 +109,8 @@ def fault(variant: Variant, outcome: Outcome) -> str | None:
     if not statement.changes_table and not is_refused:
         if not are_equal(outcome.action, statement.rows, statement.is_ordered):
             return f"wrong rows: {outcome.action}\nexpected: {statement.rows}"
-    return f"refused cleanup: {outcome.cleanup}" if isinstance(outcome.cleanup, str) else None
+    # A refused text may also have been the one that makes the database.
+    return f"refused cleanup: {outcome.cleanup}" if isinstance(outcome.cleanup, str) and not is_refused else None
 
 
 def faults(variants: list[Variant], directory: Path) -> list[str | None]:

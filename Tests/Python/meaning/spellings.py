@@ -73,7 +73,7 @@ class Spelling:
         self.seed = seed
         self.chances = {liberty: random.Random(f"{seed} {liberty}") for liberty in liberties}
         self.may_be_ambiguous = False
-        self.has_vectors = not statement.is_series and not (is_sql_text and statement.kind == "select")
+        self.has_vectors = not statement.is_series and not (is_sql_text and statement.kind == "expression")
         self.is_query = statement.kind != "expression" or statement.is_series
         self.names = self.choose_names(random.Random(seed))
         self.hidden_columns = [
@@ -233,7 +233,8 @@ class Spelling:
     def has_dashes(self, left: Token) -> bool:
         """Whether `--` opens a comment after a token. The lexer must know by then that it reads time-series SQL."""
         may_be_variable = self.statement.kind == "update" and {"use", "variables like tables"} <= self.liberties
-        return self.statement.is_series and left.text.lower() != "delete" and not may_be_variable
+        is_known = not may_be_variable and not self.statement.template.startswith("with")
+        return self.statement.is_series and left.text.lower() != "delete" and is_known
 
     def blank(self, left: Token, right: Token) -> str:
         if left.text == right.text == "-":
