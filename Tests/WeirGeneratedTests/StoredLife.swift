@@ -129,6 +129,7 @@ final class UnreadableDisk: Disk {
   func removeDirectory(_ path: String) throws(HostError) { try base.removeDirectory(path) }
   func makeDirectory(_ path: String) throws(HostError) { try base.makeDirectory(path) }
   func syncDirectory(_ path: String) throws(HostError) { try base.syncDirectory(path) }
+  func syncPath(to directory: String) throws(HostError) { try base.syncPath(to: directory) }
   func linkTarget(of path: String) -> String? { nil }
   func canonical(_ path: String) throws(HostError) -> String { try base.canonical(path) }
 

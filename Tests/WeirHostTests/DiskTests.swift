@@ -232,6 +232,15 @@ import WeirHost
     }
   }
 
+  @Test func namesThatAnotherProcessLeftBecomeDurable() throws {
+    let disk = MemoryDisk()
+    try disk.makeDirectories("/x/y")
+    try disk.open("/x/y/a", .createNew).sync()
+    try disk.makeDurableDirectories("/x/y")
+    disk.losePower()
+    #expect(try disk.exists("/x/y/a"))
+  }
+
   @Test func aDirectoryWithoutANameTakesItsFilesAlong() throws {
     let disk = MemoryDisk()
     try disk.makeDirectories("/x/y")

@@ -29,6 +29,7 @@ import WeirRuntime
     func removeDirectory(_ path: String) throws(HostError) { try disk.removeDirectory(path) }
     func makeDirectory(_ path: String) throws(HostError) { try disk.makeDirectory(path) }
     func syncDirectory(_ path: String) throws(HostError) { try disk.syncDirectory(path) }
+    func syncPath(to directory: String) throws(HostError) { try disk.syncPath(to: directory) }
     func lock(_ path: String) throws(HostError) -> LockAttempt { try disk.lock(path) }
     func linkTarget(of path: String) throws(HostError) -> String? { disk.linkTarget(of: path) }
     func canonical(_ path: String) throws(HostError) -> String { try disk.canonical(path) }

@@ -82,6 +82,7 @@ package struct ClusterHome: Sendable {
         try disk.syncDirectory(directory)
       }
     }
+    try onDisk { try disk.makeDurableDirectories(directory) }
     guard stored == members else {
       throw KernelError(
         .io,

@@ -64,6 +64,23 @@ extension Disk {
   /// Replaces a file atomically: after a crash it has the old or the new contents. Writes a temporary file, syncs it,
   /// renames it, and syncs the directory.
   package func replace(_ path: String, with bytes: [UInt8]) throws(HostError) {
+    try syncDirectory(FilePath.parent(of: try replaceUnsynced(path, with: bytes)))
+  }
+
+  /// The same as `replace`, for a caller that does not undo a failure.
+  /// - Throws: `.io`. The file is unchanged then, unless the error says that the outcome is unknown.
+  package func commit(_ bytes: [UInt8], to path: String) throws {
+    try syncCommit(in: FilePath.parent(of: try onDisk { try replaceUnsynced(path, with: bytes) }))
+  }
+
+  /// Syncs a directory after the change of a name that commits a statement.
+  /// - Throws: `.io`, with an unknown outcome.
+  package func syncCommit(in directory: String) throws {
+    do { try syncDirectory(directory) } catch { throw KernelError.unknownOutcome(of: error) }
+  }
+
+  /// - Returns: the path of the file, after links.
+  private func replaceUnsynced(_ path: String, with bytes: [UInt8]) throws(HostError) -> String {
     let path = try followingLinks(path)
     let temporary = path + ".tmp"
     do {
@@ -72,7 +89,7 @@ extension Disk {
       try file.sync()
       try rename(temporary, to: path)
     } catch { throw error.naming(path, for: temporary) }
-    try syncDirectory(FilePath.parent(of: path))
+    return path
   }
 
   /// Syncs the files one after another.
@@ -99,17 +116,13 @@ extension Disk {
     }
   }
 
-  /// The same as `makeDirectories`, and syncs the new names.
+  /// Makes a directory where it is missing, and returns when the names in it and on the path to it are durable.
+  ///
+  /// A name that exists need not be durable: the process that made it may have been killed before its sync. So every
+  /// writer calls this before its first write to a directory, and before it removes a file on the word of another.
   package func makeDurableDirectories(_ path: String) throws(HostError) {
-    if try exists(path) { return try makeDirectories(path) }
-    let parent = FilePath.parent(of: path)
-    if parent != path { try makeDurableDirectories(parent) }
     try makeDirectories(path)
-    do { try syncDirectory(parent) } catch {
-      // Other processes take an existing directory for durable.
-      try removeDirectory(path)
-      throw error
-    }
+    try syncPath(to: path)
   }
 
   /// Waits while another process finishes its work on a file. Real time, also in a simulation, whose clock stands still

@@ -35,6 +35,10 @@ package protocol Disk: AnyObject, Sendable {
 
   func syncDirectory(_ path: String) throws(HostError)
 
+  /// Syncs the names in a directory and the names on the path to it, whichever process made them. Writers call
+  /// `makeDurableDirectories`.
+  func syncPath(to directory: String) throws(HostError)
+
   /// Syncs files, and the names in directories. Together they cost little more than one of them alone where the disk
   /// takes several at once.
   func sync(_ paths: [String]) throws(HostError)

@@ -55,6 +55,11 @@ package final class GuardedDisk: Disk {
 
   package func syncDirectory(_ path: String) throws(HostError) { try base.syncDirectory(try checked(path, for: .read)) }
 
+  /// The directories above an allowed one are synced too, which reveals nothing of them.
+  package func syncPath(to directory: String) throws(HostError) {
+    try base.syncPath(to: try checked(directory, for: .read))
+  }
+
   package func sync(_ paths: [String]) throws(HostError) {
     try base.sync(try paths.map { (path) throws(HostError) in try checked(path, for: .read) })
   }

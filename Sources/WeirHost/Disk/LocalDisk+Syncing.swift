@@ -26,6 +26,28 @@ extension LocalDisk {
     for waiter in waiters { waiter.join() }
     if let failure = queue.failure { throw failure }
   }
+
+  /// Each name on the path is synced once in a process.
+  package func syncPath(to directory: String) throws(HostError) {
+    let directory = try canonical(directory)
+    var names: [String] = []
+    var child = directory
+    while child != "/", LocalDisk.mayHaveMade(child) {
+      if durableDirectories.withLock({ [child] in !$0.contains(child) }) { names.append(child) }
+      child = FilePath.parent(of: child)
+    }
+    try sync([directory] + names.map(FilePath.parent(of:)))
+    durableDirectories.withLock { [names] in $0.formUnion(names) }
+  }
+
+  /// False for a mount point, and for a name in a directory that this user cannot both change and sync.
+  private static func mayHaveMade(_ path: String) -> Bool {
+    let parent = native(FilePath.parent(of: path))
+    var own = stat()
+    var above = stat()
+    return stat(native(path), &own) == 0 && stat(parent, &above) == 0 && own.st_dev == above.st_dev
+      && access(parent, R_OK | W_OK) == 0
+  }
 }
 
 /// Paths that are still to be synced.

@@ -1,7 +1,11 @@
 import CLibrary
+import Synchronization
 
 /// The file system of the machine. `~/` at the start of a path stands for the user's home directory.
 package final class LocalDisk: Disk {
+  /// The canonical paths of the directories whose names `syncPath` has synced.
+  let durableDirectories = Mutex<Set<String>>([])
+
   package init() {}
 
   package func open(_ path: String, _ mode: OpenMode) throws(HostError) -> any OpenFile {
@@ -94,6 +98,10 @@ package final class LocalDisk: Disk {
 
   package func makeDirectory(_ path: String) throws(HostError) {
     try changeEntries("make directory", [path]) { mkdir(LocalDisk.native(path), 0o777) }
+    // A directory of this name may have been synced and removed.
+    guard durableDirectories.withLock({ !$0.isEmpty }) else { return }
+    let made = try canonical(path)
+    durableDirectories.withLock { _ = $0.remove(made) }
   }
 
   /// - Parameter call: a system call that returns 0 for success.

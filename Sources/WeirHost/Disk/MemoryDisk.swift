@@ -175,6 +175,10 @@ package final class MemoryDisk: Disk {
     }
   }
 
+  package func syncPath(to directory: String) throws(HostError) {
+    for path in state.withLock({ $0.unsyncedDirectories(on: Self.normal(directory)) }) { try syncDirectory(path) }
+  }
+
   package func lock(_ path: String) throws(HostError) -> LockAttempt {
     let key = Self.normal(path)
     return try run { state throws(HostError) in

@@ -118,6 +118,18 @@ struct MemoryDiskState {
     }
   }
 
+  /// The directories whose sync makes the names in `directory` and on the path to it durable, from the root down.
+  func unsyncedDirectories(on directory: String) -> [String] {
+    var found = unsynced.contains { $0.concerns(directory) } ? [directory] : []
+    var child = directory
+    while child != "/" {
+      let isNew = unsynced.contains { if case .add(let key, _) = $0 { key == child } else { false } }
+      child = FilePath.parent(of: child)
+      if isNew { found.append(child) }
+    }
+    return found.reversed()
+  }
+
   func names(in directory: String) -> [String] {
     visible.keys.filter { $0 != "/" && FilePath.parent(of: $0) == directory }.map {
       String($0[$0.index(after: $0.lastIndex(of: "/")!)...])

@@ -36,7 +36,7 @@ struct AccountFile: Sendable {
   /// - Throws: `.io`
   func write(_ accounts: AccountSet) throws {
     guard !home.isReadOnly else { return }
-    _ = try home.open()
+    try onDisk { try home.disk.makeDurableDirectories(try home.open()) }
     var encoder = ByteEncoder()
     encoder.add(entries: accounts.users) { $1.encode(into: &$0) }
     encoder.add(entries: accounts.groups) { $1.encode(into: &$0) }

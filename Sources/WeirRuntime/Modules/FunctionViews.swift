@@ -62,14 +62,17 @@ package final class FunctionViews: Sendable {
   }
 
   /// Stores a view; replaces an older one with its name.
-  /// - Throws: `.io`; then nothing has changed.
+  /// - Throws: `.io`; then nothing has changed, unless the error says that the outcome is unknown.
   package func add(_ view: FunctionView, on disk: any Disk) throws {
     try requireWritable()
     _ = try views(on: disk)
     try known.withLock { known in
+      // After an error the files are read again.
+      var views = known.take()
       try disk.makeDurableDirectories(directory)
-      try disk.replace(path(of: view.name), with: Array(view.fileText.utf8))
-      known?[view.name] = view
+      try disk.commit(Array(view.fileText.utf8), to: path(of: view.name))
+      views?[view.name] = view
+      known = views
     }
   }
 
@@ -80,8 +83,8 @@ package final class FunctionViews: Sendable {
     try known.withLock { known in
       guard known?[name] != nil else { throw KernelError(.name, "there is no function view `\(name)`") }
       try disk.remove(path(of: name))
-      try disk.syncDirectory(directory)
       known?[name] = nil
+      try disk.syncCommit(in: directory)
     }
   }
 

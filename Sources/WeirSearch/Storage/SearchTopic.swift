@@ -86,6 +86,7 @@ final class SearchTopic: @unchecked Sendable {
 
   static func open(_ directory: String, on disk: any Disk) throws -> SearchTopic {
     let topic = try readManifest(in: directory, on: disk)
+    try disk.makeDurableDirectories(directory)
     topic.logs = try (0..<topic.partitionCount).map(topic.openLog)
     return topic
   }

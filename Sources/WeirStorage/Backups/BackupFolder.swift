@@ -104,6 +104,7 @@ package struct BackupFolder {
   /// - Precondition: the lock of the folder is held.
   func complete() throws {
     guard let entries = try entries(in: "commit") else { return }
+    try disk.makeDurableDirectories(FilePath.join(directory, Self.ownName))
     try removeOthers(in: "", than: Dictionary(entries.map { ($0.path, $0.isDirectory) }) { first, _ in first })
     if try disk.exists(staging) { try move(staging, into: directory) }
     try disk.rename(own("commit"), to: own("files"))

@@ -30,7 +30,7 @@ package struct StateFile {
       try disk.sync([temporary])
       if try disk.exists(path) { try disk.rename(path, to: old) }
       try disk.rename(temporary, to: path)
-      try disk.syncDirectory(FilePath.parent(of: path))
+      try disk.makeDurableDirectories(FilePath.parent(of: path))
     }
   }
 

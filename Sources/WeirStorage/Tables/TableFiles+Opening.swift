@@ -91,7 +91,10 @@ extension TableFiles {
   ) throws -> (files: TableFiles, table: TableSnapshot, columns: [ManifestColumn]) {
     let manifest = try TableManifest.read(place, on: disk)
     // A process that was killed, or that the disk refused, may have put it there and not have seen it through.
-    try onDisk { try disk.sync([place.folder, place.directory]) }
+    try onDisk {
+      try disk.makeDurableDirectories(place.directory)
+      try disk.makeDurableDirectories(place.folder)
+    }
     let symbols = try SymbolFile.open(place.symbols, on: disk, identity: manifest.identity, count: manifest.symbolCount)
     var replay = LogReplay(
       try manifest.columns.map { try read($0, place, disk, symbols.symbols) }, decisions: manifest.decisions)

@@ -103,7 +103,7 @@ package final class TableStore: ChangeSink, @unchecked Sendable {
   /// - Throws: as `makeTable`.
   fileprivate func create(_ name: String, for table: Table, _ snapshot: TableSnapshot) throws {
     let place = try TablePlace(directory, name)
-    try onDisk { try disk.makeDurableDirectories(directory) }
+    try onDisk { try disk.makeDirectories(directory) }
     try tables.add(table, key: try place.key(on: disk)) {
       files = try TableFiles.create(place, on: disk, snapshot, columns, identity: identity, limits)
     }

@@ -36,11 +36,10 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
   /// - Parameter syncs: whether an offset is to outlive the machine, and not the process alone.
   /// - Throws: `.io`
   init(_ topic: String, in directory: String, on disk: any Disk, syncs: Bool) throws {
-    try onDisk { try disk.makeDurableDirectories(directory) }
+    try onDisk { try disk.makeDirectories(directory) }
     let path = TopicOffset.path(topic, directory)
-    let isNew = try onDisk { try !disk.exists(path) }
     file = try onDisk { try disk.open(path, .readWrite) }
-    if isNew, syncs { try onDisk { try disk.syncDirectory(directory) } }
+    if syncs { try onDisk { try disk.makeDurableDirectories(directory) } }
     let latest = try TopicOffset.read(path, disk)
     (offset, writeCount, self.syncs) = (latest?.offset, latest?.writeCount ?? 0, syncs)
   }
@@ -69,6 +68,7 @@ final class TopicOffset: OffsetStore, @unchecked Sendable {
     return try onDisk {
       guard try disk.exists(path) else { return false }
       try disk.remove(path)
+      try disk.syncCommit(in: directory)
       return true
     }
   }

@@ -66,13 +66,13 @@ package struct HolidayFiles: Sendable {
       text += Cell.integer(Int64(day), .date).text + "\n"
     }
     try disk.makeDurableDirectories(directory)
-    try disk.replace(try path(names), with: Array(text.utf8))
+    try disk.commit(Array(text.utf8), to: try path(names))
   }
 
   func remove(_ names: [String]) throws {
     while !isReadOnly, case let path = try path(names), try disk.exists(path) {
       try disk.remove(path)
-      try disk.syncDirectory(FilePath.parent(of: path))
+      try disk.syncCommit(in: FilePath.parent(of: path))
     }
   }
 }

@@ -64,7 +64,7 @@ struct ShardFiles: Sendable {
   /// Makes a durable file. It gets its name only when it is complete.
   func create(_ kind: Kind, _ time: Int64, _ fill: (SharedLog) throws -> Void = { _ in }) throws -> SharedLog {
     let temporary = FilePath.join(directory, "\(kind.rawValue).tmp")
-    try disk.makeDurableDirectories(directory)
+    if logTimes.isEmpty { try disk.makeDurableDirectories(directory) }
     do {
       let log = try SharedLog.create(temporary, on: disk, identity: UInt64(time))
       try kind.mark.bytes.withUnsafeBytes { try log.append($0) }

@@ -65,8 +65,7 @@ final class WideShard {
   private func openLog() throws -> SharedLog {
     if let failure { throw failure }
     guard let time = try files().logTimes.last else { return try startFile() }
-    // An earlier process may have ended between naming the file and syncing the name.
-    try onDisk { try known.disk.syncDirectory(known.directory) }
+    try onDisk { try known.disk.makeDurableDirectories(known.directory) }
     // Only the failure of this sync is final. After another error the next write tries again.
     let file = try onDisk { try known.disk.open(known.path(.log, time), .existing) }
     try syncing { try file.sync() }

@@ -44,6 +44,7 @@ final class WideStore: @unchecked Sendable {
       guard try home.disk.exists(directory) else { return nil }
       _ = try home.open()
       guard let manifest = try WideManifest.read(in: directory, on: home.disk) else { return nil }
+      if !home.isReadOnly { try home.disk.makeDurableDirectories(directory) }
       let table = WideTable(manifest, in: directory, of: home, fileBytes: fileBytes)
       // The process that writes a read-only home may replace the table.
       if !home.isReadOnly { tables[directory] = table }
