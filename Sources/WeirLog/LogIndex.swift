@@ -16,14 +16,20 @@ final class LogIndex {
   private let file: any OpenFile
   /// Ascending.
   private var marks: [Mark] = []
+  /// The number of marks that were given to the file.
+  private var storedCount: Int
+  /// Whether new marks wait for `store`, and removed ones leave the disk at once.
+  private let isExact: Bool
 
   private static let markBytes = 24
   private static let distanceBytes = 64 << 10
 
   /// - Throws: `.io`
-  init(_ path: String, on disk: any Disk) throws {
+  init(_ path: String, on disk: any Disk, isExact: Bool) throws {
     file = try onDisk { try disk.open(path, .readWrite) }
     marks = try LogIndex.marks(in: path, on: disk)
+    storedCount = marks.count
+    self.isExact = isExact
   }
 
   /// Reads the marks of a file without opening it for writing.
@@ -80,18 +86,26 @@ final class LogIndex {
       let isNear = last.file == number && position.byteOffset - last.position.byteOffset < LogIndex.distanceBytes
       if isNear, !isFinal { return }
     }
-    let mark = Mark(offset: offset, file: number, position: position)
-    do { try file.write(LogIndex.encode(mark), at: marks.count * LogIndex.markBytes) } catch {}
-    marks.append(mark)
+    marks.append(Mark(offset: offset, file: number, position: position))
+    if !isExact { store() }
+  }
+
+  /// Writes the marks that the file lacks.
+  func store() {
+    guard storedCount < marks.count else { return }
+    do { try file.write(marks[storedCount...].flatMap(LogIndex.encode), at: storedCount * LogIndex.markBytes) } catch {}
+    storedCount = marks.count
   }
 
   func removeMarks(where isWrong: (Mark) -> Bool) {
     let left = marks.filter { !isWrong($0) }
     guard left.count < marks.count else { return }
+    storedCount = marks[..<storedCount].count { !isWrong($0) }
     marks = left
     do {
       try file.truncate(to: 0)
-      try file.write(left.flatMap(LogIndex.encode), at: 0)
+      try file.write(left[..<storedCount].flatMap(LogIndex.encode), at: 0)
+      if isExact { try file.sync() }
     } catch {}
   }
 }

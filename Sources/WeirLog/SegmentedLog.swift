@@ -44,14 +44,16 @@ package final class SegmentedLog: @unchecked Sendable {
   /// - Parameters:
   ///   - identity: the same each time; tells the log from others.
   ///   - segmentBytes: a file that has so many gets no more entries.
+  ///   - hasExactIndex: the index lists only synced entries, so that a power failure leaves no `missingOffsets`.
   /// - Throws: `.io` for a log that is damaged or another one.
   package init(
-    _ directory: String, on disk: any Disk, clock: any Clock, identity: UInt64, segmentBytes: Int = 1 << 30
+    _ directory: String, on disk: any Disk, clock: any Clock, identity: UInt64, segmentBytes: Int = 1 << 30,
+    hasExactIndex: Bool = false
   ) throws {
     (self.directory, host, self.identity, self.segmentBytes) = (directory, (disk, clock), identity, segmentBytes)
     try onDisk { try disk.makeDurableDirectories(directory) }
     let files = SegmentFiles(directory, disk, identity)
-    let index = try LogIndex(FilePath.join(directory, "index.log"), on: disk)
+    let index = try LogIndex(FilePath.join(directory, "index.log"), on: disk, isExact: hasExactIndex)
     let listed = index.offsets
     var segments = try files.segments()
     if segments.isEmpty { segments = [try files.make(0, startingAt: 0, clock.wallNanoseconds()).segment] }
@@ -114,15 +116,20 @@ package final class SegmentedLog: @unchecked Sendable {
 
   /// Returns when all entries have reached the disk.
   /// - Throws: `.io`; then nothing can be added any more.
-  package func sync() throws { try last.sync() }
+  package func sync() throws {
+    try last.sync()
+    index.store()
+  }
 
   /// Puts the last entry into the index, so that the next opening notices a file that was cut.
+  /// - Precondition: with an exact index, all entries are synced.
   package func markEnd() {
     if let mark = lastEntry { index.note(mark.offset, at: mark.position, in: mark.file, isFinal: true) }
+    index.store()
   }
 
   private func startSegment() throws {
-    try last.sync()
+    try sync()
     let number = segments[segments.count - 1].number + 1
     let (segment, log) = try files.make(number, startingAt: endOffset, host.clock.wallNanoseconds())
     segments.append(segment)

@@ -58,7 +58,7 @@ extension SeriesSite {
         }
         let meta = metaContext.map { metaMessages(of: effects[index], $0) } ?? []
         try apply(effects[index], &changes)
-        for (log, messages) in meta { log.add(messages, now: now) }
+        for (log, messages) in meta { log.add(messages, now: now, isReplayed: isRepeating) }
         count += 1
       }
     } catch {
@@ -73,7 +73,7 @@ extension SeriesSite {
       try announce(changes)
       throw error
     }
-    if changes.isEmpty { topicLogs.flush() } else { try announce(changes) }
+    if changes.isEmpty { writeMessages() } else { try announce(changes) }
     try followTags(after: effects)
   }
 

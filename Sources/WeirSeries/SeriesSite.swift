@@ -115,7 +115,10 @@ package final class SeriesSite: @unchecked Sendable {
       try openJournal()
       now = site.host.clock.wallNanoseconds()
       if network.nextWake <= now || (reads && network.isOwing) { try settle(reads: reads, for: scope) }
-      return try body()
+      let value = try body()
+      // The output of streams and replay add messages outside of any write.
+      try writeHeldMessages()
+      return value
     }
     // A handler of a subscription that the statement itself runs has to wait for its end.
     if hasFeeds { try deliveries.deliver() }

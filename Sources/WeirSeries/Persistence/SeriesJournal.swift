@@ -137,10 +137,10 @@ final class SeriesJournal {
     }
     let journal = SeriesJournal(directory, disk, log, number: number, imageBytes: imageBytes ?? 0)
     journal.mark = mark
-    // The last process may have ended between naming the file and syncing the name.
-    journal.isNameDurable = false
-    try journal.sync()
-    try onDisk { try journal.removeOthers() }
+    try onDisk {
+      try disk.makeDurableDirectories(directory)
+      try journal.removeOthers()
+    }
     return journal
   }
 
@@ -213,8 +213,11 @@ final class SeriesJournal {
   /// Whether the file may differ from the databases, because a write or a statement has failed.
   var needsRepair: Bool { log.isBroken || isOutdated }
 
-  /// Whether the file has exactly the effects that were applied, and no other file is about to replace it.
-  var isComplete: Bool { isWritable && queued.isEmpty && !isRenewing }
+  /// Whether the file has exactly the effects that were applied.
+  var hasAllRecords: Bool { !needsRepair && queued.isEmpty }
+
+  /// Whether it also takes records, and no other file is about to replace it.
+  var isComplete: Bool { isWritable && hasAllRecords && !isRenewing }
 
   /// Adds a record, which outlives the process.
   /// - Throws: `.io`; then nothing was added.

@@ -129,6 +129,7 @@ extension SeriesSite {
     do {
       if delay == 0 {
         try journal.sync()
+        try writeHeldMessages()
       } else {
         try syncing.ring(within: delay) { [weak self] in self?.syncJournal() }
       }
@@ -150,6 +151,9 @@ extension SeriesSite {
     try requireReadableDatabases()
     return try SeriesSite.whole {
       try settleStreams()
+      try writeHeldMessages()
+      // An image that repairs the journal ends the records from which replay would add the remaining messages.
+      topicLogs.flush()
       for log in topicLogs.logs { try log.flush(syncs: true) }
       return try SiteImage(self).snapshot()
     }

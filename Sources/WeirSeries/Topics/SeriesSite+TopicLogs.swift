@@ -3,19 +3,31 @@ import WeirRuntime
 import WeirStorage
 import WeirTables
 
-// The messages of a statement are written after its record of the journal, before it returns. Replay adds those of
-// records that are later than a log's last message, and an image waits until all logs are on the disk.
+// The messages of a statement are written after its record of the journal, before it returns; where each statement is
+// synced, after that sync. Replay adds those that a log lacks, and an image waits until all logs are on the disk.
 extension SeriesSite {
   var topicLogs: TopicLogs { network.topicLogs }
 
   /// The logs that still need the messages of the present statement or record.
   func openLogs(of database: String) -> [TopicLog] {
-    topicLogs.logs.filter { $0.scope.database == database && (!isRepeating || $0.lacks(recordAt: now)) }
+    topicLogs.logs.filter { $0.scope.database == database && (!isRepeating || $0.mayLack(recordAt: now)) }
+  }
+
+  /// Writes the messages that need not wait for a sync of the journal.
+  func writeMessages() {
+    topicLogs.flush { name in isRepeating || listedDatabases.contains { $0.name == name && $0.syncDelay == 0 } }
+  }
+
+  /// Syncs the journal if messages wait for that, and writes them. They stay while the journal lacks a record.
+  func writeHeldMessages() throws {
+    guard topicLogs.isHolding, !isRepeating, let journal, journal.hasAllRecords else { return }
+    try journal.sync()
+    topicLogs.flush()
   }
 
   /// Adds the new rows of some changes to the logs of their topics.
   func logRows(of changes: [SeriesChange]) throws {
-    defer { topicLogs.flush() }
+    defer { writeMessages() }
     for change in SeriesChange.joined(changes) where !change.inserted.isEmpty {
       let store = change.store
       let logs = openLogs(of: store.database).filter(\.scope.hasRows)
@@ -24,10 +36,10 @@ extension SeriesSite {
       for log in logs {
         if log.scope.table.isEmpty || log.scope.table == target.name {
           all = try all ?? Self.messages(of: Array(change.inserted), in: target)
-          log.add(all ?? [], now: now)
+          log.add(all ?? [], now: now, isReplayed: isRepeating)
         } else if let child = target.database.table(log.scope.table), child.store === store {
           let rows = change.inserted.filter { store.owners[$0] == child.ordinal }
-          log.add(try Self.messages(of: rows, in: target), now: now)
+          log.add(try Self.messages(of: rows, in: target), now: now, isReplayed: isRepeating)
         }
       }
     }
@@ -57,7 +69,7 @@ extension SeriesSite {
   func removeLogs(where isDropped: (SeriesTopic) -> Bool) {
     guard let home else { return }
     for topic in topics where isDropped(topic) {
-      do { try topicLogs.remove(of: topic, in: home) } catch {
+      do { try topicLogs.remove(of: topic, in: home, after: journal) } catch {
         tell("the messages of the topic `\(topic.name)` cannot be removed: \(ScriptError(error, at: .none).text)")
       }
     }
@@ -66,7 +78,7 @@ extension SeriesSite {
   /// The log of a topic. A new one begins with the rows that its tables have.
   /// - Precondition: the task has all databases.
   func log(of topic: SeriesTopic, _ scope: TopicScope) throws -> TopicLog {
-    guard try journalForWriting() != nil, let home else {
+    guard let journal = try journalForWriting(), let home else {
       throw KernelError.unsupported("consumers need a home directory")
     }
     if let known = try topicLogs.log(of: topic) { return known }
@@ -75,6 +87,8 @@ extension SeriesSite {
     let database = try databaseInUse(scope.database)
     let tables =
       scope.table.isEmpty ? database.storeOwners : found(SeriesPath(scope.database, scope.table)).map { [$0] }
+    // The new log is durable at once, so its rows have to be.
+    try journal.sync()
     try TopicLog.create(path, scope, now: now, on: home.disk, clock: clock) { add in
       for table in tables ?? [] where !table.isVirtual {
         if scope.hasMeta { try TopicMeta.creation(of: table).forEach(add) }

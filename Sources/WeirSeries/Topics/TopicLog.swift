@@ -24,12 +24,18 @@ final class TopicLog: @unchecked Sendable {
   private let monitor = Monitor()
   private let committing = Monitor()
   private let log: SegmentedLog
-  /// Messages that wait for the end of their statement, or for a disk that has refused them.
-  private var pending: [TopicMessage] = []
-  /// The time of the latest statement whose messages are in the log or pending, in nanoseconds since 1970.
+  /// Messages that wait for the end of their statement and for the journal, each with its stamp.
+  private var held: [(message: TopicMessage, stamp: Int64)] = []
+  /// Messages that may be written, or that the disk has refused.
+  private var pending: [(message: TopicMessage, stamp: Int64)] = []
+  /// The time of the latest statement that has added messages, in nanoseconds since 1970.
   private var stamp: Int64
+  /// The rows and meta messages with that stamp. A power failure can end the log among the messages of a statement.
+  private var stampedCount = Int.max
   /// The stamp when the journal's replay began. Later records of the journal have no messages yet.
   private var replayedStamp: Int64
+  /// The rows and meta messages with `replayedStamp` that the log has, and that replay has not passed yet.
+  private var unreplayedCount = Int.max
   /// The time at which the log began.
   private let startTime: Int64
   private var offsets: [String: Int]
@@ -55,19 +61,33 @@ final class TopicLog: @unchecked Sendable {
     if let missing = log.missingOffsets.first {
       throw FilePlace(directory).damaged("the messages \(missing.lowerBound) to \(missing.upperBound) are missing")
     }
-    var stamp = startTime
-    if log.endOffset > log.firstOffset {
-      try log.read(from: log.endOffset - 1) { entry in
-        stamp = try TopicMessage.decoded(entry.bytes, in: directory).stamp
+    stamp = startTime
+    replayedStamp = startTime
+    try findStamp()
+  }
+
+  /// Reads the messages of the last statement, from the end. The first messages of a log are written whole.
+  private func findStamp() throws {
+    var count = 0
+    for offset in (log.firstOffset..<log.endOffset).reversed() {
+      var found = startTime
+      try log.read(from: offset) { entry in
+        let (message, own) = try TopicMessage.decoded(entry.bytes, in: directory)
+        if count == 0 { stamp = own }
+        if own == stamp { count += message.weight }
+        found = own
         return false
       }
+      if stamp == startTime { return }
+      if found != stamp { return stampedCount = count }
     }
-    self.stamp = stamp
-    replayedStamp = stamp
+    // Earlier messages of the statement may have been in a file that has expired.
+    if log.firstOffset == 0, count > 0 { stampedCount = count }
   }
 
   private static func messages(in directory: String, on disk: any Disk, clock: any Clock) throws -> SegmentedLog {
-    try SegmentedLog(directory, on: disk, clock: clock, identity: identity, segmentBytes: segmentBytes)
+    try SegmentedLog(
+      directory, on: disk, clock: clock, identity: identity, segmentBytes: segmentBytes, hasExactIndex: true)
   }
 
   /// Makes the directory with its first messages, wholly or not at all.
@@ -133,15 +153,42 @@ final class TopicLog: @unchecked Sendable {
 
   // MARK: Writing
 
-  /// Whether a record of the journal is later than all messages. A process can end between the two writes.
-  func lacks(recordAt time: Int64) -> Bool { monitor.withLock { time > replayedStamp } }
+  /// Whether the log may lack messages of a record of the journal. A process can end between the two writes.
+  func mayLack(recordAt time: Int64) -> Bool { monitor.withLock { time >= replayedStamp } }
 
-  func beginReplay() { monitor.withLock { replayedStamp = stamp } }
-
-  func add(_ messages: [TopicMessage], now: Int64) {
+  func beginReplay() {
     monitor.withLock {
-      pending += messages
-      stamp = max(stamp, now)
+      replayedStamp = stamp
+      unreplayedCount = stampedCount
+    }
+  }
+
+  /// Adds messages, which wait for `release`.
+  /// - Parameter isReplayed: leaves out the messages that the log has already.
+  func add(_ messages: [TopicMessage], now: Int64, isReplayed: Bool) {
+    monitor.withLock {
+      for message in messages {
+        if isReplayed, now == replayedStamp, unreplayedCount > 0 {
+          unreplayedCount -= message.weight
+          continue
+        }
+        if now > stamp {
+          stamp = now
+          stampedCount = 0
+        }
+        if stampedCount < .max { stampedCount += message.weight }
+        held.append((message, stamp))
+      }
+    }
+  }
+
+  var isHolding: Bool { monitor.withLock { !held.isEmpty } }
+
+  /// Lets `flush` write the messages that were added.
+  func release() {
+    monitor.withLock {
+      pending += held
+      held = []
     }
   }
 
@@ -152,7 +199,7 @@ final class TopicLog: @unchecked Sendable {
       guard !isRemoved else { return }
       while !pending.isEmpty {
         let count = min(pending.count, RecordLog.recordsMax)
-        try log.append(pending[..<count].map { (1, $0.encoded(stamp: stamp)) }, syncs: false)
+        try log.append(pending[..<count].map { (1, $0.message.encoded(stamp: $0.stamp)) }, syncs: false)
         pending.removeFirst(count)
         try log.dropFiles(endedBefore: stamp - Self.retentionNanoseconds)
       }
@@ -160,7 +207,9 @@ final class TopicLog: @unchecked Sendable {
     }
   }
 
+  /// - Precondition: the journal is synced.
   func close() throws {
+    release()
     try flush(syncs: true)
     monitor.withLock { if !isRemoved { log.markEnd() } }
   }

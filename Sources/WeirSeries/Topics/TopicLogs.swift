@@ -17,6 +17,8 @@ final class TopicLogs {
   /// The tables of stores, as of a `SeriesSite.dropCount`.
   var targets: (dropCount: Int, byStore: [ObjectIdentifier: InsertPart.Target]) = (0, [:])
   var lastConsumerID = 0
+  /// Whether messages wait for a sync of the journal.
+  private(set) var isHolding = false
 
   static let draftSuffix = ".new"
 
@@ -66,7 +68,8 @@ final class TopicLogs {
   func log(of topic: SeriesTopic) throws -> TopicLog? { try entries[Self.name(of: topic)]?.get() }
 
   /// Removes the log of a topic that was dropped.
-  func remove(of topic: SeriesTopic, in home: DatabaseHome) throws {
+  /// - Parameter journal: has the record of the drop, which goes to the disk first; nil during replay.
+  func remove(of topic: SeriesTopic, in home: DatabaseHome, after journal: SeriesJournal?) throws {
     guard let entry = entries.removeValue(forKey: Self.name(of: topic)) else { return }
     if case .success(let log) = entry {
       log.markRemoved()
@@ -75,14 +78,21 @@ final class TopicLogs {
     targets.byStore = [:]
     // After a crash, a draft is removed, and a part of a log would be damage.
     let path = FilePath.join(Self.directory(in: home), Self.name(of: topic))
-    try onDisk { try home.disk.rename(path, to: path + Self.draftSuffix) }
+    try journal?.sync()
+    try onDisk {
+      try home.disk.rename(path, to: path + Self.draftSuffix)
+      try home.disk.syncDirectory(Self.directory(in: home))
+    }
     try Self.removeIfPresent(path + Self.draftSuffix, on: home.disk)
   }
 
   /// Writes the messages of a statement, and wakes the consumers.
-  func flush() {
+  /// - Parameter waits: whether the messages for a database have to wait for a sync of the journal.
+  func flush(waits: (_ database: String) -> Bool = { _ in false }) {
+    isHolding = false
     guard !logs.isEmpty else { return }
     for log in logs {
+      if !waits(log.scope.database) { log.release() } else if log.isHolding { isHolding = true }
       do { try log.flush() } catch {
         // The messages stay pending. The next poll or image tries again and reports the error.
       }

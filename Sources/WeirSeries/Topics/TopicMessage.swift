@@ -9,6 +9,9 @@ enum TopicMessage {
 
   private enum Kind: UInt8 { case rows = 1, meta }
 
+  /// The number of rows; 1 for meta. Its sum does not depend on how rows are cut into messages.
+  var weight: Int { if case .rows(let rows) = self { rows.count } else { 1 } }
+
   /// - Parameter stamp: see `TopicLog.stamp`.
   func encoded(stamp: Int64) -> [UInt8] {
     var encoder = ByteEncoder()
