@@ -102,4 +102,17 @@ import WeirHost
     )
     try reader.expect("\n300\r\nweir> ", withinSeconds: 60)
   }
+
+  @Test func aRestoreThatTheDiskRefusesKeepsTheRows() throws {
+    let sandbox = try Sandbox()
+    let filling = """
+      t = table(take(1 2 3, 300000) as day, rand(1.0, 300000) as price)
+      ticks = database("dfs://market", VALUE, 1..3).createPartitionedTable(t, `ticks, `day).append!(t)
+      n = backupTable("copy", "dfs://market", `ticks) + ticks.tableInsert(table(1 2 3 as day, 0.5 0.5 0.5 as price))
+      """
+    #expect(try sandbox.weir(filling) == "")
+    let error = try sandbox.weir(#"restore("copy", "dfs://market", `ticks, "%")"#, after: "ulimit -f 100;")
+    #expect(error.contains("File too large"), "\(error)")
+    #expect(try sandbox.weir(#"exec count(*) from loadTable("dfs://market", `ticks)"#) == "300003\n")
+  }
 }

@@ -91,6 +91,12 @@ import WeirHost
     #expect(try sandbox.weir(script, after: unpack) == "[9010,8109,24320,7882.25,4505,9010,8999]\n3010\n")
   }
 
+  @Test(arguments: ["", "--read-only"]) func aPendingVersionOfATableCounts(options: String) throws {
+    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/pending/home.tar.gz';"
+    let script = #"exec v from loadTable("dfs://d", `a); exec v from loadTable("dfs://d", `b)"#
+    #expect(try Sandbox().weir(script, options: options, after: unpack) == "[4,6]\n[4,6]\n")
+  }
+
   @Test func endMarksAndDroppedSegmentsAreRead() throws {
     let sandbox = try Sandbox()
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/marks/home.tar.gz';"

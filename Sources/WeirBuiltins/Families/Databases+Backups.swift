@@ -63,15 +63,19 @@ extension StandardCatalog {
       let output = try call.has(5) && !call[5].isVoid ? BackupCall.output(call, 5) : nil
       let (isOfQueries, removesOthers) = (try backup.isOfQueries(), try call.bool(7, default: false))
       if isOfQueries, removesOthers { throw call.invalid(7, "must be false for copies of a query's rows") }
-      let target = try output ?? backup.target(for: name, in: backup.directory, named: name, call.session.databases)
       let chosen = try BackupCall.partitions(of: name, backup, matching: pattern)
-      let paths =
-        try isOfQueries && output != nil
-        ? backup.append(chosen, of: name, to: target)
-        : backup.restore(
-          chosen, of: name, into: target, isForced: try call.bool(4, default: false),
-          removesOthers: pattern == "%" && removesOthers)
-      return .vector(try StringVector(paths.map { target.database.directory + "/" + $0 }))
+      try output?.check(.insert)
+      let directory = output?.database.directory ?? backup.directory
+      let part = DatabaseBackup.Restoration(
+        chosen, of: name, as: output?.name ?? name, isForced: try call.bool(4, default: false),
+        removesOthers: pattern == "%" && removesOthers)
+      let paths: [String]
+      if isOfQueries, let output {
+        paths = try backup.append(chosen, of: name, to: output)
+      } else {
+        paths = try backup.restore([part], into: directory, call.session.databases)
+      }
+      return .vector(try StringVector(paths.map { directory + "/" + $0 }))
     }.givingWay,
     Builtin(
       "restoreDB(backupDir, dbPath, [newDBPath], [keyPath])",
@@ -83,7 +87,7 @@ extension StandardCatalog {
       let backup = try BackupCall.copies(call)
       let target = try call.string(2, default: backup.directory)
       let names = try backup.tableNames()
-      for name in names { try BackupCall.restore(backup, name, target, name, call.session) }
+      try BackupCall.restore(backup, names.map { ($0, $0) }, target, call.session)
       return .table(try BackupCall.table(names.map { (target, $0) }))
     },
     Builtin(
@@ -96,7 +100,7 @@ extension StandardCatalog {
       let backup = try BackupCall.copies(call)
       let name = try call.string(2)
       let (target, newName) = (try call.string(3, default: backup.directory), try call.string(4, default: name))
-      try BackupCall.restore(backup, name, target, newName, call.session)
+      try BackupCall.restore(backup, [(name, newName)], target, call.session)
       return .table(try BackupCall.table([(target, newName)]))
     },
     Builtin(
@@ -286,10 +290,14 @@ private struct BackupCall {
   }
 
   static func restore(
-    _ backup: DatabaseBackup, _ name: String, _ directory: String, _ newName: String, _ session: SessionContext
+    _ backup: DatabaseBackup, _ tables: [(name: String, newName: String)], _ directory: String,
+    _ session: SessionContext
   ) throws {
-    let target = try backup.target(for: name, in: directory, named: newName, session.databases)
-    _ = try backup.restore(try backup.partitions(of: name), of: name, into: target, isForced: true, removesOthers: true)
+    let parts = try tables.map { name, newName in
+      DatabaseBackup.Restoration(
+        try backup.partitions(of: name), of: name, as: newName, isForced: true, removesOthers: true)
+    }
+    try backup.restore(parts, into: directory, session.databases)
   }
 
   static func table(_ tables: [(database: String, name: String)]) throws -> Table {
@@ -313,7 +321,7 @@ private struct BackupCall {
         let (target, newName) = (try call.string(3, default: directory), try call.string(4, default: name))
         tables.append((target, newName))
         do {
-          try restore(backup, name, target, newName, session)
+          try restore(backup, [(name, newName)], target, session)
           errors.append("")
         } catch let error as KernelError { errors.append(error.text) }
       }

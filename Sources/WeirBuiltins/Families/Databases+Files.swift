@@ -74,13 +74,18 @@ private enum DatabaseLoading {
     guard !name.isEmpty else { throw KernelError.arguments("`tableName` is needed for a database on disk") }
     let present = database.tableNames.contains(name) ? try call.session.databases.table(name, in: database) : nil
     let rows = try records(call, for: try present?.columnShape()).snapshot
-    let table = try present ?? made(call, database, name, columns, rows)
-    let values = ordered(rows, as: try table.columnShape().names)
-    if let count = database.sequenceCount {
-      try table.append(values, inParts: count)
-    } else {
-      try table.append(values)
+    func fill(_ table: DatabaseTable) throws -> DatabaseTable {
+      let values = ordered(rows, as: try table.columnShape().names)
+      if let count = database.sequenceCount {
+        try table.append(values, inParts: count)
+      } else {
+        try table.append(values)
+      }
+      return table
     }
+    if let present { return Cell(object: try fill(present), kind: .resource) }
+    let definition = try Self.definition(call, database, columns, rows)
+    let table = try call.session.databases.commit(in: database) { try fill(try $0.create(name, definition)) }
     return Cell(object: table, kind: .resource)
   }
 
@@ -102,17 +107,16 @@ private enum DatabaseLoading {
     return table
   }
 
-  private static func made(
-    _ call: borrowing Call, _ database: Database, _ name: String, _ columns: [String], _ shape: TableSnapshot
-  ) throws -> DatabaseTable {
+  private static func definition(
+    _ call: borrowing Call, _ database: Database, _ columns: [String], _ shape: TableSnapshot
+  ) throws -> TableDefinition {
     guard columns.isEmpty == database.levels.isEmpty else {
       throw call.invalid(2, "must name the partition columns of \(database.directory)")
     }
     let sortColumns = call.has(8) && !call[8].isVoid ? try call.strings(8) : []
     try DatabaseCreation.check(sortColumns, of: shape, call)
     let partitioning = try call.session.partitioning(columns, of: shape)
-    let definition = try TableDefinition(
+    return try TableDefinition(
       shape: shape, partitionColumns: partitioning.columns, functions: partitioning.functions, sortColumns: sortColumns)
-    return try call.session.databases.makeTable(name, definition, in: database)
   }
 }

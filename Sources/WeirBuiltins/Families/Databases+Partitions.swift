@@ -175,15 +175,17 @@ private enum PartitionDropping {
     if let short = paths.first(where: { $0.split(separator: "/").count < levels }) {
       throw call.invalid(1, "must name all \(levels) levels of a partition, got /\(short)")
     }
-    for table in tables { try table.dropPartitions(paths) }
-    guard try call.bool(4, default: false) else { return }
+    let databases = call.session.databases
+    guard try call.bool(4, default: false) else {
+      return try databases.dropPartitions(paths, of: tables, in: database, values: nil)
+    }
     guard database.tableNames.count == 1, let values = conditions?.first ?? nil,
       conditions?.dropFirst().allSatisfy({ $0 == nil }) ?? false
     else {
       throw KernelError.value(
         "dropPartition: `deleteSchema` is for a database of one table, and values of its first level")
     }
-    try database.removeValues(values)
+    try databases.dropPartitions(paths, of: tables, in: database, values: values)
   }
 
   /// Without the slash at its beginning.

@@ -88,7 +88,7 @@ package final class HomeCheck {
 
   private func checkDatabase(in path: String) throws {
     var tables: [Int] = []
-    try attempt { tables = try tableNumbers(in: path) }
+    try attempt { tables = try state(in: path)?.tables.values.sorted() ?? [] }
     for table in tables {
       var files: [String: ColumnFile.Identity] = [:]
       try attempt { files = try columnFiles(of: table, in: path) }
@@ -103,16 +103,14 @@ package final class HomeCheck {
     }
   }
 
-  private func tableNumbers(in path: String) throws -> [Int] {
-    guard try Database.hasManifest(in: path, on: disk) else { return [] }
-    return try DatabaseState(reading: FilePath.join(path, Database.manifestName), on: disk).tables.values.sorted()
+  private func state(in path: String) throws -> DatabaseState? {
+    guard try Database.hasManifest(in: path, on: disk) else { return nil }
+    return try DatabaseState(reading: FilePath.join(path, Database.manifestName), on: disk)
   }
 
   private func columnFiles(of table: Int, in path: String) throws -> [String: ColumnFile.Identity] {
-    guard try tableNumbers(in: path).contains(table) else { return [:] }
-    let version = try DatabaseTableVersion(reading: Database.manifestPath(of: table, in: path), on: disk) {
-      Database.filePath($0, table: table, column: $1, file: $2, in: path)
-    }
+    guard let state = try state(in: path), state.tables.values.contains(table) else { return [:] }
+    let version = try DatabaseTableVersion(of: table, state, in: path, on: disk)
     return Dictionary(version.files.map { ($0.path, $0.identity) }) { first, _ in first }
   }
 

@@ -8,18 +8,27 @@ extension Database {
   /// Must run before any write: no manifest lists its files yet.
   func recover() throws {
     guard !isReadOnly else { return }
-    let state = try DatabaseState(reading: FilePath.join(path, Database.manifestName), on: disk)
-    let numbers = Set(state.tables.values)
+    let numbers = Set(current.tables.values)
     var known: Set<String> = []
-    for number in numbers {
-      _ = try DatabaseTableVersion(reading: manifestPath(of: number), on: disk) { labels, column, file in
-        let path = filePath(labels, table: number, column: column, file: file)
-        known.insert(path)
-        return path
-      }
-    }
-    let sweep = Sweep(disk: disk, tables: numbers) { known.contains($0) }
+    for number in numbers { known.formUnion(try readVersion(of: number).files.map(\.path)) }
+    let sweep = Sweep(disk: disk, tables: numbers, database: self) { known.contains($0) }
     _ = try onDisk { try sweep.run(path, isTop: true) }
+    let pending = current.pending.keys.sorted()
+    if !pending.isEmpty { settle(pending) { try readVersion(of: $0) } }
+  }
+
+  /// Moves the pending versions of tables into their own manifests.
+  /// - Precondition: nobody publishes these tables meanwhile.
+  func settle(_ tables: [Int], version: (Int) throws -> DatabaseTableVersion) {
+    do {
+      try onDisk { try prepareForWriting() }
+      for table in tables where name(of: table) != nil {
+        try version(table).write(to: manifestPath(of: table), on: disk)
+      }
+      try change { state in for table in tables { state.pending[table] = nil } }
+    } catch {
+      // The versions are committed, and readers find them where they are. The next opening tries again.
+    }
   }
 
   /// Removes the manifests of a database that is gone, and the directories that its files have left.
@@ -68,6 +77,8 @@ private struct Sweep {
   let disk: any Disk
   /// Those that there are.
   let tables: Set<Int>
+  /// The database whose manifests decide what stays. They are made durable before a file is removed.
+  var database: Database?
   /// Whether a column's file stays.
   let keeps: (String) -> Bool
 
@@ -83,7 +94,7 @@ private struct Sweep {
         let isOurs = try holdsTables(path)
         let isLeft = isOurs ? try run(path, isTop: false) : false
         if isLeft { try disk.removeDirectory(path) } else { isEmpty = false }
-      case .file where isTop && isLeftover(name): try disk.remove(path)
+      case .file where isTop && isLeftover(name): try remove(path)
       default: isEmpty = false
       }
     }
@@ -106,15 +117,21 @@ private struct Sweep {
     var isEmpty = true
     for name in try disk.list(directory) {
       let path = FilePath.join(directory, name)
-      if keeps(path) || !name.hasPrefix("c") { isEmpty = false } else { try disk.remove(path) }
+      if keeps(path) || !name.hasPrefix("c") { isEmpty = false } else { try remove(path) }
     }
     return isEmpty
+  }
+
+  private func remove(_ path: String) throws(HostError) {
+    try database?.prepareForWriting()
+    try disk.remove(path)
   }
 
   /// A manifest of a table that there is not, or one that was being written.
   private func isLeftover(_ name: String) -> Bool {
     if let number = Sweep.number(name, before: ".manifest") { return !tables.contains(number) }
-    return name == Database.manifestName + ".tmp" || Sweep.number(name, before: ".manifest.tmp") != nil
+    return [Database.manifestName, Database.droppedName].contains { name == $0 + ".tmp" }
+      || Sweep.number(name, before: ".manifest.tmp") != nil
   }
 
   func highestTable(_ directory: String) throws(HostError) -> Int {

@@ -16,13 +16,22 @@ package final class Database: Sendable {
   private let state: Mutex<DatabaseState>
   /// Held while the manifest is made and written.
   private let changing = Monitor()
+  private let phase: Mutex<Phase>
+  private let hasDurablePath = Atomic(false)
   /// Runs the functions by which tables tell their partitions.
   var call: PartitionFunction.Caller { home.call }
   /// Of a local database; one under the home directory lives by that one's.
   private let lock: (any FileLock)?
   private let home: DatabaseHome
 
-  init(_ place: DatabasePlace, _ state: DatabaseState, home: DatabaseHome, lock: (any FileLock)?) {
+  enum Phase {
+    /// The database is being made. Its manifest is `droppedName`, so that a crash leaves the remains of a drop.
+    case draft
+    case present, dropped
+  }
+
+  init(_ place: DatabasePlace, _ state: DatabaseState, _ phase: Phase, home: DatabaseHome, lock: (any FileLock)?) {
+    self.phase = Mutex(phase)
     (directory, path, disk) = (place.directory, place.path, home.disk)
     (isReadOnly, newValues, self.home, self.lock) = (home.isReadOnly, home.newValues, home, lock)
     self.state = Mutex(state)
@@ -92,18 +101,49 @@ package final class Database: Sendable {
   }
 
   /// Writes a copy of the manifest.
-  func save(to path: String) throws { try state.withLock { $0 }.write(to: path, on: disk) }
+  func save(to path: String) throws {
+    var copy = current
+    copy.pending = [:]
+    try copy.write(to: path, on: disk)
+  }
+
+  var current: DatabaseState { state.withLock { $0 } }
+
+  /// Reads the newest version of a table from the disk.
+  func readVersion(of table: Int) throws -> DatabaseTableVersion {
+    try DatabaseTableVersion(of: table, current, in: path, on: disk)
+  }
+
+  /// Makes the names that earlier processes left durable. A process that only reads pays for no sync.
+  func prepareForWriting() throws(HostError) {
+    guard !hasDurablePath.load(ordering: .acquiring) else { return }
+    try disk.makeDurableDirectories(path)
+    hasDurablePath.store(true, ordering: .releasing)
+  }
+
+  /// Commits the creation or the drop of the database by renaming its manifest. The caller syncs the directory.
+  func enter(_ next: Phase) throws {
+    try changing.withLock {
+      let names = [Database.manifestName, Database.droppedName].map { FilePath.join(path, $0) }
+      try onDisk { try next == .present ? disk.rename(names[1], to: names[0]) : disk.rename(names[0], to: names[1]) }
+      phase.withLock { $0 = next }
+    }
+  }
 
   // MARK: Changing
 
   /// Makes the next state true, first on disk.
-  func change<Result>(_ change: (inout DatabaseState) throws -> Result) throws -> Result {
+  /// - Parameter inDoubt: called before an error whose outcome is unknown.
+  func change<Result>(_ change: (inout DatabaseState) throws -> Result, inDoubt: () -> Void = {}) throws -> Result {
     try requireWritable()
     return try changing.withLock {
+      let phase = phase.withLock { $0 }
+      guard phase != .dropped else { throw KernelError(.name, "The database \(directory) does not exist.") }
       var next = state.withLock { $0 }
       let result = try change(&next)
       next.number += 1
-      let manifest = FilePath.join(path, Database.manifestName)
+      try onDisk { try prepareForWriting() }
+      let manifest = FilePath.join(path, phase == .draft ? Database.droppedName : Database.manifestName)
       do {
         try next.write(to: manifest, on: disk)
       } catch {
@@ -112,10 +152,11 @@ package final class Database: Sendable {
         back.number = next.number + 1
         var isUndone = true
         do { try back.write(to: manifest, on: disk) } catch {
-          back = try DatabaseState(reading: manifest, on: disk)
+          do { back = try DatabaseState(reading: manifest, on: disk) } catch { back.number = next.number + 1 }
           isUndone = back.number < next.number
         }
         state.withLock { [back] in $0 = back }
+        if !isUndone { inDoubt() }
         throw isUndone ? error : KernelError.unknownOutcome(of: error)
       }
       state.withLock { $0 = next }

@@ -120,7 +120,7 @@ package struct DatabaseBackup {
       encoder.add(partition.time)
       encoder.add(UInt64(partition.file))
     }
-    try ManifestFile.replace(listPath(table), kind: DatabaseBackup.tableKind, with: encoder.bytes, on: disk)
+    try disk.commit(ManifestFile.framed(encoder.bytes, kind: DatabaseBackup.tableKind), to: listPath(table))
   }
 
   /// The copied partitions of a table, in the order of their paths.
@@ -199,7 +199,9 @@ package struct DatabaseBackup {
     }
     // The old files go once no list names them.
     try write(list, of: name)
-    try onDisk { for file in replaced { try disk.remove(rowsPath(name, file)) } }
+    do { for file in replaced { try disk.remove(rowsPath(name, file)) } } catch {
+      throw KernelError.unknownOutcome(of: error)
+    }
     return count
   }
 
@@ -235,25 +237,6 @@ package struct DatabaseBackup {
     return rows.snapshot
   }
 
-  /// The table that copies go back into; where it is missing it is made, and its database.
-  /// - Parameters:
-  ///   - target: the path of the database.
-  ///   - newName: of the table.
-  package func target(
-    for table: String, in target: String, named newName: String, _ databases: DatabaseCatalog
-  ) throws -> DatabaseTable {
-    let definition = try required(table).definition
-    if try !databases.exists(target) {
-      let state = try DatabaseState(reading: FilePath.join(folder, DatabaseBackup.databaseName), on: disk)
-      _ = try databases.make(
-        target, levels: state.levels.map(\.scheme), sequenceCount: state.sequenceCount, engine: state.engine,
-        atomicity: state.atomicity, granularity: state.granularity)
-    }
-    let database = try databases.database(target)
-    return try database.tableNames.contains(newName)
-      ? databases.table(newName, in: database) : databases.makeTable(newName, definition, in: database)
-  }
-
   /// Appends the rows of copies to a table: all or none.
   /// - Returns: the paths of their partitions.
   package func append(_ partitions: [Partition], of table: String, to target: DatabaseTable) throws -> [String] {
@@ -262,30 +245,80 @@ package struct DatabaseBackup {
     return partitions.map(\.path)
   }
 
-  /// Replaces partitions of a table by their copies.
-  /// - Parameters:
-  ///   - isForced: replaces also partitions that have the rows of their copies.
-  ///   - removesOthers: removes the partitions that are not among the copies.
+  /// The copies of one table that are to replace its partitions.
+  package struct Restoration {
+    let table: String
+    let newName: String
+    let partitions: [Partition]
+    let isForced: Bool
+    let removesOthers: Bool
+
+    /// - Parameters:
+    ///   - isForced: replaces also partitions that have the rows of their copies.
+    ///   - removesOthers: removes the partitions that are not among the copies.
+    package init(_ partitions: [Partition], of table: String, as newName: String, isForced: Bool, removesOthers: Bool) {
+      self.table = table
+      self.newName = newName
+      self.partitions = partitions
+      self.isForced = isForced
+      self.removesOthers = removesOthers
+    }
+  }
+
+  /// Restores tables in one commit. Tables that are missing are made, and so is their database.
+  /// - Parameter target: the path of the database.
   /// - Returns: the paths of the partitions that were replaced.
-  package func restore(
-    _ partitions: [Partition], of table: String, into target: DatabaseTable, isForced: Bool, removesOthers: Bool
+  @discardableResult
+  package func restore(_ tables: [Restoration], into target: String, _ databases: DatabaseCatalog) throws -> [String] {
+    var paths: [String] = []
+    func fill(_ database: Database) throws {
+      try databases.commit(in: database) { commit in
+        for part in tables {
+          let table =
+            try database.tableNames.contains(part.newName)
+            ? databases.table(part.newName, in: database) : commit.create(part.newName, required(part.table).definition)
+          try table.check(.insert)
+          try table.check(.delete)
+          commit.write(to: table) { paths += try restore(part, into: table, &$0) }
+        }
+      }
+    }
+    guard !tables.isEmpty else { return [] }
+    if try databases.exists(target) {
+      try fill(try databases.database(target))
+    } else {
+      let state = try DatabaseState(reading: FilePath.join(folder, DatabaseBackup.databaseName), on: disk)
+      _ = try databases.make(
+        target, levels: state.levels.map(\.scheme), sequenceCount: state.sequenceCount, engine: state.engine,
+        atomicity: state.atomicity, granularity: state.granularity, fill: fill)
+    }
+    return paths
+  }
+
+  private func restore(
+    _ part: Restoration, into table: DatabaseTable, _ write: inout PartitionWrite
   ) throws -> [String] {
-    try target.check(.insert)
-    try target.check(.delete)
-    // Read first: a damaged copy leaves the table as it is.
-    let pieces = try partitions.map { ($0.path, try rows(of: table, in: $0)) }.filter { path, rows in
-      if isForced { return true }
-      let present = try target.rows(in: [path])
-      return try SavedValue.encode(.table(Table(rows))) != SavedValue.encode(.table(Table(present)))
+    let replaced = try part.partitions.filter { partition in
+      try part.isForced
+        || SavedValue.encode(.table(Table(rows(of: part.table, in: partition))))
+          != SavedValue.encode(.table(Table(table.rows(in: [partition.path]))))
     }
-    if target.definition.partitionColumns.isEmpty, let rows = pieces.first?.1 {
-      try target.replaceRows(with: rows.columns)
-      return [""]
+    let isSequence = table.database.sequenceCount != nil
+    let isWhole = table.definition.partitionColumns.isEmpty && !isSequence && !replaced.isEmpty
+    let copied = Set(part.partitions.map(\.path))
+    write.removeRows(
+      in: table.current.partitions.all.map(\.path).filter { isWhole || part.removesOthers && !copied.contains($0) })
+    write.removeRows(in: replaced.map(\.path))
+    // One copy is in memory at a time.
+    for partition in replaced {
+      let columns = try rows(of: part.table, in: partition).columns
+      // No column tells the partitions of a SEQ database.
+      if isSequence, partition.rowCount > 0, !partition.path.isEmpty {
+        try write.append(try table.definition.converted(columns), to: [partition.path])
+      } else {
+        try write.appendRouted(columns)
+      }
     }
-    let copied = Set(partitions.map(\.path))
-    let others = removesOthers ? try target.listing(withBytes: false).map(\.path).filter { !copied.contains($0) } : []
-    try target.dropPartitions(others + pieces.map(\.0))
-    for (_, rows) in pieces { try target.append(rows.columns) }
-    return pieces.map(\.0)
+    return replaced.map(\.path)
   }
 }

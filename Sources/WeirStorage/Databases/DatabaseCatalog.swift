@@ -27,6 +27,8 @@ package final class DatabaseCatalog: Sendable {
     var databases: [String: Database] = [:]
     /// By the path of the manifest.
     var tables: [String: DatabaseTable] = [:]
+    /// The paths of the databases that are being made.
+    var drafts: Set<String> = []
   }
 
   package init(_ home: DatabaseHome) {
@@ -106,7 +108,7 @@ package final class DatabaseCatalog: Sendable {
     }
     let taken = try take(place)
     let state = try DatabaseState(reading: FilePath.join(place.path, Database.manifestName), on: home.disk)
-    let database = Database(place, state, home: home, lock: taken)
+    let database = Database(place, state, .present, home: home, lock: taken)
     try database.recover()
     self.state.withLock { $0.databases[place.path] = database }
     return database
@@ -139,10 +141,11 @@ package final class DatabaseCatalog: Sendable {
   ///   - levels: at least one for a database in the home directory.
   ///   - engine: nil for any.
   ///   - granularity: of a new one: whether its tables have partitions of their own.
+  ///   - fill: is given the database. A new one exists only after that, with all that it was given.
   /// - Throws: `.value` when a database exists that differs in levels, engine or atomicity.
   package func make(
     _ directory: String, levels: [PartitionScheme], sequenceCount: Int? = nil, engine: String? = nil,
-    atomicity: String? = nil, granularity: String? = nil
+    atomicity: String? = nil, granularity: String? = nil, fill: ((Database) throws -> Void)? = nil
   ) throws -> Database {
     let engine = try engine.map { try DatabaseCatalog.word($0, among: ["OLAP", "TSDB"], "engine") }
     for level in levels where level.type.isFloating || level.type.isDecimal || level.type == .bool {
@@ -152,7 +155,7 @@ package final class DatabaseCatalog: Sendable {
     let granularity = try granularity.map {
       try DatabaseCatalog.word($0, among: ["TABLE", "DATABASE"], "chunkGranularity")
     }
-    return try lock.withLock {
+    func make() throws -> (database: Database, isNew: Bool) {
       let place = try locate(directory)
       if try isThere(place) {
         let database = try opened(place)
@@ -162,7 +165,7 @@ package final class DatabaseCatalog: Sendable {
           throw KernelError.value(
             "The database \(place.directory) already exists with another partition scheme, engine or atomicity.")
         }
-        return database
+        return (database, false)
       }
       try AccessGate.require(.create, to: SecuredObject(.partitioned, database: place.directory))
       try TableTransaction.refuse(changesOf: place.directory)
@@ -177,22 +180,81 @@ package final class DatabaseCatalog: Sendable {
         }
         _ = try home.open()
       }
-      let taken = try take(place)
-      try onDisk { try home.disk.makeDurableDirectories(place.path) }
-      if try onDisk({ try home.disk.exists(FilePath.join(place.path, Database.droppedName)) }) {
-        try Database.finishDrop(in: place.path, on: home.disk)
-      }
       var state = DatabaseState(
         place.directory, levels: levels.map { DatabaseLevel($0) }, sequenceCount: sequenceCount,
         engine: engine ?? "OLAP", atomicity: atomicity ?? "TRANS")
       if let granularity { state.granularity = granularity }
-      // An earlier database in this directory was dropped, but its tables may still have readers.
-      state.nextTable = try Database.highestTable(in: place.path, on: home.disk) + 1
-      try state.write(to: FilePath.join(place.path, Database.manifestName), on: home.disk)
-      let database = Database(place, state, home: home, lock: taken)
-      self.state.withLock { $0.databases[place.path] = database }
+      return (try draft(place, state), true)
+    }
+    guard let fill else {
+      return try lock.withLock {
+        let (database, isNew) = try make()
+        if isNew { try finish(database) { _ in } }
+        return database
+      }
+    }
+    // Other databases can be opened while this one is filled.
+    let (database, isNew) = try lock.withLock { try make() }
+    if isNew { try finish(database, fill) } else { try fill(database) }
+    return database
+  }
+
+  /// Makes the files of a database that does not exist until `finish`.
+  private func draft(_ place: DatabasePlace, _ first: DatabaseState) throws -> Database {
+    guard !state.withLock({ $0.drafts.contains(place.path) }) else {
+      throw KernelError.value("The database \(place.directory) is being made by another statement.")
+    }
+    try schemas.forget(place.directory)
+    let taken = try take(place)
+    try onDisk { try home.disk.makeDirectories(place.path) }
+    let manifest = FilePath.join(place.path, Database.droppedName)
+    if try onDisk({ try home.disk.exists(manifest) }) { try Database.finishDrop(in: place.path, on: home.disk) }
+    var first = first
+    // An earlier database in this directory was dropped, but its tables may still have readers.
+    first.nextTable = try Database.highestTable(in: place.path, on: home.disk) + 1
+    let database = Database(place, first, .draft, home: home, lock: taken)
+    try onDisk { try database.prepareForWriting() }
+    try first.write(to: manifest, on: home.disk)
+    state.withLock { _ = $0.drafts.insert(place.path) }
+    return database
+  }
+
+  /// Fills the draft of a database and commits it, or removes it.
+  private func finish(_ database: Database, _ fill: (Database) throws -> Void) throws {
+    defer { state.withLock { _ = $0.drafts.remove(database.path) } }
+    do {
       try AccessGate.noteCreation(of: database.secured())
-      return database
+      try fill(database)
+      try lock.withLock {
+        try database.enter(.present)
+        state.withLock { $0.databases[database.path] = database }
+        schemas.reload()
+      }
+    } catch {
+      removeRemains(of: database, forget(database))
+      throw error
+    }
+    try home.disk.syncCommit(in: database.path)
+  }
+
+  /// Lets go of a database that does not exist, and returns its tables.
+  private func forget(_ database: Database) -> [DatabaseTable] {
+    schemas.reload()
+    return state.withLock { state in
+      state.databases[database.path] = nil
+      let tables = state.tables.values.filter { $0.database === database }.sorted { $0.number < $1.number }
+      state.tables = state.tables.filter { $0.value.database !== database }
+      return tables
+    }
+  }
+
+  private func removeRemains(of database: Database, _ tables: [DatabaseTable]) {
+    for table in tables { table.drop() }
+    do {
+      try Database.finishDrop(in: database.path, on: home.disk)
+      try removeIfEmpty(database)
+    } catch {
+      // The files count for nothing. The next database in this directory removes them.
     }
   }
 
@@ -225,23 +287,23 @@ package final class DatabaseCatalog: Sendable {
       let database = try database(directory)
       try AccessGate.require(.drop, to: database.secured())
       try database.requireWritable()
-      try schemas.forget(database.directory)
-      let tables = try database.tableNames.map { try table($0, in: database) }
-      let disk = home.disk
-      try onDisk {
-        try disk.rename(
-          FilePath.join(database.path, Database.manifestName), to: FilePath.join(database.path, Database.droppedName))
-        try disk.syncDirectory(database.path)
+      for name in database.tableNames { _ = try table(name, in: database) }
+      // Only the databases of the home lose their names in catalogs by themselves.
+      if try !locate(directory).isInHome { try schemas.forget(database.directory) }
+      try database.enter(.dropped)
+      let tables = forget(database)
+      do { try home.disk.syncCommit(in: database.path) } catch {
+        for table in tables { table.close() }
+        throw error
       }
-      state.withLock { state in
-        state.databases[database.path] = nil
-        for table in tables { state.tables[database.manifestPath(of: table.number)] = nil }
-      }
-      for table in tables { table.drop() }
-      try Database.finishDrop(in: database.path, on: disk)
-      try removeIfEmpty(database)
-      try AccessGate.noteRemoval(of: database.secured())
+      removeRemains(of: database, tables)
+      try afterCommit { try AccessGate.noteRemoval(of: database.secured()) }
     }
+  }
+
+  /// Runs a step whose failure cannot undo the statement.
+  func afterCommit(_ step: () throws -> Void) throws {
+    do { try step() } catch { throw KernelError.unknownOutcome(of: error) }
   }
 
   private func removeIfEmpty(_ database: Database) throws {
@@ -270,22 +332,39 @@ package final class DatabaseCatalog: Sendable {
 
   /// - Throws: `.name` when the name is taken or invalid, `.value` for a definition that does not fit the database.
   package func makeTable(_ name: String, _ definition: TableDefinition, in database: Database) throws -> DatabaseTable {
-    try AccessGate.require(.create, to: database.secured(table: name))
-    try database.requireWritable()
-    try DatabaseCatalog.requireTableName(name)
-    try database.check(definition)
-    return try lock.withLock {
-      guard database.tableNumber(name) == nil else { throw DatabaseCatalog.taken(name, database) }
+    try lock.withLock { try commit(in: database) { try $0.create(name, definition) } }
+  }
+
+  /// Makes the files of a table that the database does not name yet, and reserves its name.
+  func draft(
+    _ name: String, _ definition: TableDefinition, replacing old: DatabaseTable?, in database: Database
+  ) throws -> DatabaseTable {
+    try lock.withLock {
+      guard database.tableNumber(name) == old?.number, !hasDraft(name, in: database) else {
+        throw DatabaseCatalog.taken(name, database)
+      }
       let number = try database.change { state in
         defer { state.nextTable += 1 }
         return state.nextTable
       }
-      // The table is there once the database names it.
       let table = try DatabaseTable(making: definition, number: number, in: database)
-      try database.change { $0.tables[name] = number }
+      table.draftName.withLock { $0 = name }
       state.withLock { $0.tables[database.manifestPath(of: number)] = table }
-      try AccessGate.noteCreation(of: table.secured)
       return table
+    }
+  }
+
+  private func hasDraft(_ name: String, in database: Database) -> Bool {
+    state.withLock { $0.tables.values.contains { $0.database === database && $0.draftName.withLock { $0 == name } } }
+  }
+
+  /// Removes the files of a table that the database does not name.
+  func discard(_ table: DatabaseTable) {
+    let manifest = table.database.manifestPath(of: table.number)
+    lock.withLock { state.withLock { if $0.tables[manifest] === table { $0.tables[manifest] = nil } } }
+    table.drop()
+    do { try home.disk.remove(manifest) } catch {
+      // The file counts for nothing. The next opening of the database removes it.
     }
   }
 
@@ -297,11 +376,8 @@ package final class DatabaseCatalog: Sendable {
       try lock.withLock {
         try table.requireThere()
         try database.change { $0.tables[name] = nil }
-        let manifest = database.manifestPath(of: table.number)
-        state.withLock { $0.tables[manifest] = nil }
-        table.drop()
-        try onDisk { try home.disk.remove(manifest) }
-        try AccessGate.noteRemoval(of: database.secured(table: name))
+        discard(table)
+        try afterCommit { try AccessGate.noteRemoval(of: database.secured(table: name)) }
       }
     }
   }
@@ -311,12 +387,14 @@ package final class DatabaseCatalog: Sendable {
     try DatabaseCatalog.requireTableName(newName)
     return try lock.withLock {
       let table = try table(name, in: database)
-      guard database.tableNumber(newName) == nil else { throw DatabaseCatalog.taken(newName, database) }
+      guard database.tableNumber(newName) == nil, !hasDraft(newName, in: database) else {
+        throw DatabaseCatalog.taken(newName, database)
+      }
       try database.change { state in
         state.tables[name] = nil
         state.tables[newName] = table.number
       }
-      try AccessGate.noteRenaming(of: database.secured(table: name), to: table.secured)
+      try afterCommit { try AccessGate.noteRenaming(of: database.secured(table: name), to: table.secured) }
       return table
     }
   }

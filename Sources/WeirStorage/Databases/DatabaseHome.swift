@@ -63,7 +63,7 @@ package final class DatabaseHome: Sendable {
 
   static func take(_ directory: String, _ disk: any Disk) throws -> any FileLock {
     try onDisk {
-      try disk.makeDurableDirectories(directory)
+      try disk.makeDirectories(directory)
       let path = FilePath.join(directory, "lock")
       var attempt = try disk.lock(path)
       // A thread of a workspace that has just ended may still be releasing its tables.

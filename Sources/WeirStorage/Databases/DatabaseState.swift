@@ -18,7 +18,10 @@ struct DatabaseState: Sendable {
   /// Numbers by name.
   var tables: [String: Int] = [:]
   var nextTable = 1
+  /// The encoded versions of tables that were committed together, by number, until their own manifests have them.
+  var pending: [Int: [UInt8]] = [:]
 
+  private static let pendingMark: FormatMark = "weirpnd1"
   private static let kind: FormatMark = "weirdb01"
   private static let defaultGranularity = "TABLE"
 
@@ -55,7 +58,13 @@ struct DatabaseState: Sendable {
       encoder.add(name)
       encoder.add(UInt32(number))
     }
-    if granularity != DatabaseState.defaultGranularity { encoder.add(granularity) }
+    if granularity != DatabaseState.defaultGranularity || !pending.isEmpty { encoder.add(granularity) }
+    if !pending.isEmpty { encoder.add(DatabaseState.pendingMark.bytes) }
+    for (table, bytes) in pending.sorted(by: { $0.key < $1.key }) {
+      encoder.add(UInt32(table))
+      encoder.add(UInt64(bytes.count))
+      encoder.add(bytes)
+    }
     try ManifestFile.replace(path, kind: DatabaseState.kind, with: encoder.bytes, on: disk)
   }
 
@@ -85,6 +94,16 @@ struct DatabaseState: Sendable {
         state.tables[name] = Int(try decoder.number(UInt32.self))
       }
       if !decoder.isAtEnd { state.granularity = try decoder.text() }
+      guard !decoder.isAtEnd else { return state }
+      let (place, markBytes) = (decoder.next, DatabaseState.pendingMark.bytes.count)
+      var rest = ByteDecoder(try decoder.rest(), at: place)
+      guard decoder.next.offset - place.offset > markBytes,
+        try DatabaseState.pendingMark.matches(try rest.run(markBytes), in: path)
+      else { throw place.newer("unknown fields at its end") }
+      while !rest.isAtEnd {
+        let table = Int(try rest.number(UInt32.self))
+        state.pending[table] = Array(try rest.run(try rest.count()))
+      }
       return state
     }
   }

@@ -98,12 +98,16 @@ extension DatabaseTable {
     try change(nil) { try publish { $0.partitions = PartitionMap() } }
   }
 
-  /// Removes the rows of some partitions.
-  /// - Parameter paths: of the partitions, such as `20180801/Key0`.
-  package func dropPartitions(_ paths: [String]) throws {
+  func checkDropOfPartitions() throws {
     try database.requireWritable()
     try requireThere()
     if try !AccessGate.permits(.alter, to: database.secured()) { try require(.delete) }
+  }
+
+  /// Removes the rows of some partitions.
+  /// - Parameter paths: of the partitions, such as `20180801/Key0`.
+  package func dropPartitions(_ paths: [String]) throws {
+    try checkDropOfPartitions()
     let present = current.partitions
     let touched = paths.filter { present[$0] != nil }
     guard !touched.isEmpty else { return }

@@ -53,19 +53,34 @@ extension Database {
     }
     return paths
   }
+}
 
-  /// Removes values of the first level, whose partitions are empty.
-  /// - Throws: `.value` unless that is a VALUE level.
-  package func removeValues(_ values: Vector) throws {
-    try requireManagement()
-    guard let first = levels.first, first.scheme.kind == .value else {
-      throw KernelError.value("only values of a VALUE scheme at the first level can be removed from \(directory)")
-    }
-    try change { state in
-      let scheme = state.levels[0].scheme
-      let places = Set(try scheme.partitions(of: values).filter { $0 >= 0 })
-      guard places.count < scheme.count else { throw KernelError.value("\(directory) must keep at least one value") }
-      if !places.isEmpty { state.levels[0] = DatabaseLevel(try scheme.removing(places)) }
+extension DatabaseCatalog {
+  /// Removes the rows of some partitions from tables, and values from the first level, in one commit.
+  /// - Throws: `.value` for values unless that is a VALUE level.
+  package func dropPartitions(
+    _ paths: [String], of tables: [DatabaseTable], in database: Database, values: Vector?
+  ) throws {
+    if tables.count == 1, values == nil { return try tables[0].dropPartitions(paths) }
+    try commit(in: database) { commit in
+      for table in tables {
+        try table.checkDropOfPartitions()
+        commit.write(to: table) { $0.removeRows(in: paths) }
+      }
+      guard let values else { return }
+      try database.requireManagement()
+      guard database.levels.first?.scheme.kind == .value else {
+        throw KernelError.value(
+          "only values of a VALUE scheme at the first level can be removed from \(database.directory)")
+      }
+      commit.change { state in
+        let scheme = state.levels[0].scheme
+        let places = Set(try scheme.partitions(of: values).filter { $0 >= 0 })
+        guard places.count < scheme.count else {
+          throw KernelError.value("\(database.directory) must keep at least one value")
+        }
+        if !places.isEmpty { state.levels[0] = DatabaseLevel(try scheme.removing(places)) }
+      }
     }
   }
 }

@@ -43,11 +43,13 @@ extension DatabaseTable {
 extension DatabaseCatalog {
   /// Saves rows as a table without partitions: appends to an existing table, or replaces it.
   package func save(_ rows: TableSnapshot, as name: String, in database: Database, appends: Bool) throws {
-    guard database.tableNames.contains(name) else {
-      let table = try makeTable(name, try TableDefinition(shape: rows, partitionColumns: []), in: database)
-      try table.append(rows.columns)
-      return
+    func make(replacing old: DatabaseTable?) throws {
+      _ = try commit(in: database) { commit in
+        try commit.create(name, try TableDefinition(shape: rows, partitionColumns: []), replacing: old)
+          .append(rows.columns)
+      }
     }
+    guard database.tableNames.contains(name) else { return try make(replacing: nil) }
     let table = try table(name, in: database)
     guard table.definition.partitionColumns.isEmpty else {
       throw KernelError.value("saveTable: the table \(name) of \(database.directory) is partitioned, use append!")
@@ -63,8 +65,6 @@ extension DatabaseCatalog {
         $0.type == $1.type && $0.storage == $1.storage && $0.scale == $1.scale
       }
     if isSame { return try table.replaceRows(with: rows.columns) }
-    try AccessGate.require(.create, to: table.secured)
-    try dropTable(name, in: database)
-    try makeTable(name, try TableDefinition(shape: rows, partitionColumns: []), in: database).append(rows.columns)
+    try make(replacing: table)
   }
 }

@@ -51,13 +51,7 @@ extension DatabaseTable: SegmentedTable {
     let add = { (merges: Bool) throws in
       try self.write(routed.pieces.map(\.labels)) { write in
         try write.requireColumns(of: definition)
-        if definition.acceptsOlderRows, columns.count == definition.columns.count { write.noteNewShape() }
-        for piece in routed.pieces {
-          let isAll = piece.rows.count == rows.first?.count ?? 0
-          try write.append(
-            isAll ? rows : try rows.map { try $0.gather(piece.rows) }, to: piece.labels, given: columns.count,
-            merges: merges)
-        }
+        try write.append(rows, routed, given: columns.count, merges: merges)
       }
     }
     // Merging writes old rows once more, for which a disk may have no room when it has for the new ones.

@@ -17,6 +17,8 @@ package final class DatabaseTable: HeapObject, Sendable {
   let publishing = Monitor()
   let participants = TableParticipants()
   private let isDropped = Atomic(false)
+  /// The name that a new table is to get, until the database names it.
+  let draftName = Mutex<String?>(nil)
   private let nextFile: Atomic<Int>
   private let views = Mutex<DatabaseTableView?>(nil)
 
@@ -25,9 +27,7 @@ package final class DatabaseTable: HeapObject, Sendable {
   package init(opening number: Int, in database: Database) throws {
     self.database = database
     self.number = number
-    let there = try DatabaseTableVersion(reading: database.manifestPath(of: number), on: database.disk) {
-      database.filePath($0, table: number, column: $1, file: $2)
-    }
+    let there = try database.readVersion(of: number)
     nextFile = Atomic(there.nextFile)
     version = Mutex(there)
   }
@@ -50,7 +50,7 @@ package final class DatabaseTable: HeapObject, Sendable {
   var current: DatabaseTableVersion { version.withLock { $0 } }
   /// The name; nil after the table was dropped.
   package var name: String? { database.name(of: number) }
-  package var secured: SecuredObject { database.secured(table: name ?? "") }
+  package var secured: SecuredObject { database.secured(table: name ?? draftName.withLock { $0 } ?? "") }
 
   // MARK: Reading
 
@@ -69,9 +69,7 @@ package final class DatabaseTable: HeapObject, Sendable {
   private func refresh() throws {
     guard database.isReadOnly else { return }
     try database.refresh()
-    let next = try DatabaseTableVersion(reading: database.manifestPath(of: number), on: database.disk) {
-      self.database.filePath($0, table: self.number, column: $1, file: $2)
-    }
+    let next = try database.readVersion(of: number)
     version.withLock { if next.number > $0.number { $0 = next } }
   }
 
@@ -88,28 +86,53 @@ package final class DatabaseTable: HeapObject, Sendable {
   /// - Parameter change: makes the next version from the present one, which may have changed since the caller read it.
   /// - Throws: `.io`; the table then has the version of the manifest on disk.
   func publish(_ change: (inout DatabaseTableVersion) throws -> Void) throws {
-    try requireThere()
     try publishing.withLock {
-      let before = current
-      var next = before
-      try change(&next)
-      next.number += 1
-      next.nextFile = nextFile.load(ordering: .relaxed)
-      let changed = next.partitions.changes(from: before.partitions)
-      let (added, removed) = DatabaseTableVersion.files(of: changed)
-      let changes = try changes(changed, from: before, to: next)
-      for file in added { file.keep() }
+      let step = try prepare(change)
+      for file in step.added { file.keep() }
       do {
-        try next.write(to: database.manifestPath(of: number), on: database.disk)
+        try step.next.write(to: database.manifestPath(of: number), on: database.disk)
       } catch {
-        throw takeBack(next.number, to: before, without: added) ? error : KernelError.unknownOutcome(of: error)
+        let isUndone = takeBack(step.next.number, to: step.before, without: step.added)
+        throw isUndone ? error : KernelError.unknownOutcome(of: error)
       }
-      for file in removed { file.drop() }
-      version.withLock { $0 = next }
-      let levels = database.levels
-      views.withLock { if $0?.advance(to: next, by: changed, levels, database.call) != true { $0 = nil } }
-      if !changes.isEmpty { participants.tell(changes) {} }
+      for file in step.removed { file.drop() }
+      adopt(step)
     }
+  }
+
+  /// The step from one version to the next.
+  struct Step {
+    let before: DatabaseTableVersion
+    let next: DatabaseTableVersion
+    let changed: [PartitionMap.Change]
+    let added: [DatabaseFile]
+    let removed: [DatabaseFile]
+    let changes: [RowChanges]
+  }
+
+  /// Makes the next version, and changes nothing.
+  /// - Precondition: `publishing` is held until the step is adopted.
+  func prepare(_ change: (inout DatabaseTableVersion) throws -> Void) throws -> Step {
+    try requireThere()
+    try onDisk { try database.prepareForWriting() }
+    let before = current
+    var next = before
+    try change(&next)
+    next.number += 1
+    next.nextFile = nextFile.load(ordering: .relaxed)
+    let changed = next.partitions.changes(from: before.partitions)
+    let (added, removed) = DatabaseTableVersion.files(of: changed)
+    return Step(
+      before: before, next: next, changed: changed, added: added, removed: removed,
+      changes: try changes(changed, from: before, to: next))
+  }
+
+  /// Shows readers and observers a version that is on the disk.
+  func adopt(_ step: Step) {
+    version.withLock { $0 = step.next }
+    let levels = database.levels
+    views.withLock { if $0?.advance(to: step.next, by: step.changed, levels, database.call) != true { $0 = nil } }
+    if !step.changes.isEmpty { participants.tell(step.changes) {} }
   }
 
   /// After a manifest that may or may not have been replaced: the one before is put in its place. Where that fails too,
@@ -124,9 +147,7 @@ package final class DatabaseTable: HeapObject, Sendable {
       version.withLock { $0 = back }
       for file in added { file.drop() }
     } catch {
-      let there = try? DatabaseTableVersion(reading: database.manifestPath(of: number), on: database.disk) {
-        self.database.filePath($0, table: self.number, column: $1, file: $2)
-      }
+      let there = try? database.readVersion(of: number)
       guard there?.number == before.number else {
         if let there { version.withLock { $0 = there } }
         return false
@@ -140,9 +161,12 @@ package final class DatabaseTable: HeapObject, Sendable {
   /// The number of a new file.
   func takeFileNumber() -> Int { nextFile.wrappingAdd(1, ordering: .relaxed).oldValue }
 
+  /// Refuses all further use, and keeps the files.
+  func close() { isDropped.store(true, ordering: .releasing) }
+
   /// The files are deleted after their last reader.
   func drop() {
-    isDropped.store(true, ordering: .releasing)
+    close()
     version.withLock { version in
       for file in version.files { file.drop() }
       version.partitions = PartitionMap()

@@ -23,12 +23,16 @@ struct DatabaseTableVersion: Sendable {
   }
 
   func write(to path: String, on disk: any Disk) throws {
+    try ManifestFile.replace(path, kind: DatabaseTableVersion.kind, with: encoded, on: disk)
+  }
+
+  var encoded: [UInt8] {
     var encoder = ByteEncoder()
     encoder.add(UInt64(number))
     encoder.add(UInt64(nextFile))
     definition.encode(into: &encoder)
     partitions.encode(into: &encoder)
-    try ManifestFile.replace(path, kind: DatabaseTableVersion.kind, with: encoder.bytes, on: disk)
+    return encoder.bytes
   }
 
   /// The entry of a partition in the manifest.
@@ -53,32 +57,40 @@ struct DatabaseTableVersion: Sendable {
 
   init(_ definition: TableDefinition) { self.definition = definition }
 
-  /// - Parameter place: where a file of a partition is, by its labels, the column and its number.
+  /// Reads the newest version of a table: that of its manifest, or a later one that is pending in the database's.
+  /// - Parameter directory: of the database.
   /// - Throws: `.io` for a manifest that is missing or damaged.
-  init(
-    reading path: String, on disk: any Disk, place: (_ labels: [String], _ column: Int, _ number: Int) -> String
-  ) throws {
-    self = try ManifestFile.read(path, kind: DatabaseTableVersion.kind, on: disk) { decoder in
-      let number = try decoder.count()
-      let nextFile = try decoder.count()
-      var version = DatabaseTableVersion(try TableDefinition(&decoder))
-      (version.number, version.nextFile) = (number, nextFile)
-      var partitions: [DatabasePartition] = []
-      for _ in 0..<(try decoder.number(UInt32.self)) {
-        let labels = try decoder.names()
-        let writes = try decoder.count()
-        var segments: [DatabaseSegment] = []
-        for _ in 0..<(try decoder.number(UInt32.self)) {
-          segments.append(
-            try DatabaseTableVersion.segment(&decoder) {
-              DatabaseFile(number: $1, identity: $2, path: place(labels, $0, $1), on: disk)
-            })
-        }
-        partitions.append(DatabasePartition(labels: labels, segments: segments, version: writes))
-      }
-      version.partitions = PartitionMap(partitions)
-      return version
+  init(of table: Int, _ state: DatabaseState, in directory: String, on disk: any Disk) throws {
+    let path = Database.manifestPath(of: table, in: directory)
+    self = try ManifestFile.read(path, kind: DatabaseTableVersion.kind, on: disk) {
+      try DatabaseTableVersion(&$0, of: table, in: directory, on: disk)
     }
+    let pending = try state.pending[table]?.withUnsafeBytes { bytes in
+      var decoder = ByteDecoder(bytes, at: FilePlace(FilePath.join(directory, Database.manifestName)))
+      return try DatabaseTableVersion(&decoder, of: table, in: directory, on: disk)
+    }
+    if let pending, pending.number > number { self = pending }
+  }
+
+  private init(_ decoder: inout ByteDecoder, of table: Int, in directory: String, on disk: any Disk) throws {
+    number = try decoder.count()
+    nextFile = try decoder.count()
+    definition = try TableDefinition(&decoder)
+    var all: [DatabasePartition] = []
+    for _ in 0..<(try decoder.number(UInt32.self)) {
+      let labels = try decoder.names()
+      let writes = try decoder.count()
+      var segments: [DatabaseSegment] = []
+      for _ in 0..<(try decoder.number(UInt32.self)) {
+        segments.append(
+          try DatabaseTableVersion.segment(&decoder) { column, file, identity in
+            let path = Database.filePath(labels, table: table, column: column, file: file, in: directory)
+            return DatabaseFile(number: file, identity: identity, path: path, on: disk)
+          })
+      }
+      all.append(DatabasePartition(labels: labels, segments: segments, version: writes))
+    }
+    partitions = PartitionMap(all)
   }
 
   private static func segment(

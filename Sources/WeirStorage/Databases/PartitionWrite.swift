@@ -9,7 +9,7 @@ struct PartitionWrite {
   private let levels: [DatabaseLevel]
   /// By path; nil for a partition that is left without rows.
   private var changed: [String: DatabasePartition?] = [:]
-  private var files: [String] = []
+  private var files: [DatabaseFile] = []
   /// Those in which something is new.
   private var directories: Set<String> = []
   /// Directories that are known to exist.
@@ -24,6 +24,9 @@ struct PartitionWrite {
   }
 
   var definition: TableDefinition { before.definition }
+
+  /// The version that a partition has after this write.
+  private func nextVersion(of path: String) -> Int { (before.partitions[path]?.version ?? 0) + 1 }
 
   /// - Throws: `.value` when the columns have changed since the rows were prepared.
   func requireColumns(of earlier: TableDefinition) throws {
@@ -46,7 +49,7 @@ struct PartitionWrite {
   /// - Throws: `.shape` when the partition has rows with more columns, unless those are newer than the rows.
   mutating func append(_ columns: [Vector], to labels: [String], given: Int? = nil, merges: Bool = true) throws {
     let path = labels.joined(separator: "/")
-    let present = before.partitions[path]
+    let present = changed[path] ?? before.partitions[path]
     let given = given ?? columns.count
     if given < columns.count, definition.olderCount == nil,
       present?.segments.contains(where: { self.width(of: $0) > given }) == true
@@ -76,7 +79,7 @@ struct PartitionWrite {
       }
     }
     segments.append(try segment(of: try sorted(rows), labels, width: width))
-    changed[path] = DatabasePartition(labels: labels, segments: segments, version: (present?.version ?? 0) + 1)
+    changed[path] = DatabasePartition(labels: labels, segments: segments, version: nextVersion(of: path))
   }
 
   /// How many columns the rows of a segment came with.
@@ -94,6 +97,27 @@ struct PartitionWrite {
   }
 
   mutating func removeRows(of partition: DatabasePartition) { changed[partition.path] = .some(nil) }
+
+  /// Leaves out the paths of partitions without rows.
+  mutating func removeRows(in paths: [String]) {
+    for path in paths where before.partitions[path] != nil { changed[path] = .some(nil) }
+  }
+
+  /// Routes rows to their partitions, and adds them.
+  /// - Parameter columns: may lack the columns that are newer than the rows.
+  mutating func appendRouted(_ columns: [Vector]) throws {
+    let rows = try definition.converted(try definition.completed(columns))
+    try append(rows, try table.route(rows), given: columns.count, merges: false)
+  }
+
+  mutating func append(_ rows: [Vector], _ routed: RoutedRows, given: Int, merges: Bool) throws {
+    if definition.acceptsOlderRows, given == definition.columns.count { noteNewShape() }
+    for piece in routed.pieces {
+      let isAll = piece.rows.count == rows.first?.count ?? 0
+      let own = isAll ? rows : try rows.map { try $0.gather(piece.rows) }
+      try append(own, to: piece.labels, given: given, merges: merges)
+    }
+  }
 
   /// Other values for some columns; the files of the others stay, where the partition has one of each.
   /// - Parameter values: nil for a column that stays.
@@ -197,19 +221,17 @@ struct PartitionWrite {
     let (database, number) = (table.database, table.takeFileNumber())
     let path = database.filePath(labels, table: table.number, column: column.number, file: number)
     let directory = FilePath.parent(of: path)
-    try onDisk { try make(directory, on: database.disk) }
-    directories.insert(directory)
-    files.append(path)
-    return try DatabaseFile(writing: try column.own(values), number: number, path: path, on: database.disk)
-  }
-
-  /// Makes a directory and its parents. They are durable after the directories that contain them are synced.
-  private mutating func make(_ directory: String, on disk: any Disk) throws(HostError) {
-    guard made.insert(directory).inserted, try !disk.exists(directory) else { return }
-    let parent = FilePath.parent(of: directory)
-    try make(parent, on: disk)
-    try disk.makeDirectories(directory)
-    directories.insert(parent)
+    if made.insert(directory).inserted {
+      try onDisk { try database.disk.makeDirectories(directory) }
+      directories.insert(directory)
+      // The directories of a partition without rows may be those of a write that has failed, or that still runs.
+      if before.partitions[labels.joined(separator: "/")] == nil {
+        for count in 0...labels.count { directories.insert(database.partitionPath(Array(labels[..<count]))) }
+      }
+    }
+    let file = try DatabaseFile(writing: try column.own(values), number: number, path: path, on: database.disk)
+    files.append(file)
+    return file
   }
 
   /// The rows in the order of the sort columns, without those whose duplicates are to be left out.
@@ -230,17 +252,24 @@ struct PartitionWrite {
 
   // MARK: Publishing
 
+  var isEmpty: Bool { changed.isEmpty && newDefinition == nil }
+
   func publish() throws {
-    guard !changed.isEmpty || newDefinition != nil else { return }
+    guard !isEmpty else { return }
+    try sync()
+    try table.publish(apply(to:))
+  }
+
+  func sync() throws {
     try Interruption.check()
-    let disk = table.database.disk
     // All files are written before the first is synced: what one sync brings to the disk, the others do not have to.
-    try onDisk { try disk.sync(files + directories.sorted()) }
-    try table.publish { version in
-      if let newDefinition { version.definition = newDefinition }
-      if hasNewShape { version.definition.acceptsOlderRows = false }
-      for (path, partition) in changed { version.partitions[path] = partition }
-    }
+    try onDisk { try table.database.disk.sync(files.map(\.path) + directories.sorted()) }
+  }
+
+  func apply(to version: inout DatabaseTableVersion) {
+    if let newDefinition { version.definition = newDefinition }
+    if hasNewShape { version.definition.acceptsOlderRows = false }
+    for (path, partition) in changed { version.partitions[path] = partition }
   }
 }
 

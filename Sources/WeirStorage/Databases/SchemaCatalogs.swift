@@ -4,6 +4,8 @@ import WeirLog
 import WeirTables
 
 /// The catalogs of a home directory: names, `catalog.schema`, of its databases. They are kept in one file.
+///
+/// The name of a `dfs://` database counts only while the database exists, so its creation and its drop commit both.
 package final class SchemaCatalogs: Sendable {
   private static let kind: FormatMark = "weircat1"
 
@@ -19,10 +21,22 @@ package final class SchemaCatalogs: Sendable {
 
   private func read() throws -> [String: [String: String]] {
     if !home.isReadOnly, let known = known.withLock({ $0 }) { return known }
-    let catalogs = try load()
+    let catalogs = try load().mapValues { try $0.filter { try isPresent($0.value) } }
     known.withLock { $0 = catalogs }
     return catalogs
   }
+
+  private func isPresent(_ directory: String) throws -> Bool {
+    let place = try DatabasePlace(directory, home: home)
+    guard place.isInHome else { return true }
+    do { return try Database.hasManifest(in: place.path, on: home.disk) } catch {
+      // A damaged database keeps its name. Opening it reports the damage.
+      return true
+    }
+  }
+
+  /// Makes the next access read the file again, after a database has come or gone.
+  func reload() { known.withLock { $0 = nil } }
 
   private func load() throws -> [String: [String: String]] {
     guard try onDisk({ try home.disk.exists(path) }) else { return [:] }
@@ -86,7 +100,7 @@ package final class SchemaCatalogs: Sendable {
     guard !home.isReadOnly else {
       throw KernelError(.immutable, "catalogs cannot be changed: the home directory is only read (--read-only)")
     }
-    _ = try home.open()
+    try onDisk { try home.disk.makeDurableDirectories(try home.open()) }
     var encoder = ByteEncoder()
     encoder.add(UInt32(catalogs.count))
     for (catalog, schemas) in catalogs.sorted(by: { $0.key < $1.key }) {
@@ -97,10 +111,9 @@ package final class SchemaCatalogs: Sendable {
         encoder.add(directory)
       }
     }
-    do { try ManifestFile.replace(path, kind: SchemaCatalogs.kind, with: encoder.bytes, on: home.disk) } catch {
-      // The file may have been replaced before its directory failed to sync.
-      known.withLock { $0 = nil }
-      throw try read() == catalogs ? KernelError.unknownOutcome(of: error) : error
+    do { try home.disk.commit(ManifestFile.framed(encoder.bytes, kind: SchemaCatalogs.kind), to: path) } catch {
+      reload()
+      throw error
     }
     known.withLock { $0 = catalogs }
   }
@@ -191,9 +204,9 @@ package final class SchemaCatalogs: Sendable {
     }
   }
 
-  /// Removes the names of a database that is dropped.
+  /// Removes the names of a database from the file, before a new database at its path could get them.
   func forget(_ directory: String) throws {
-    guard try read().values.contains(where: { $0.values.contains(directory) }) else { return }
+    guard try load().values.contains(where: { $0.values.contains(directory) }) else { return }
     try change { catalogs in
       for catalog in catalogs.keys { catalogs[catalog] = catalogs[catalog]?.filter { $0.value != directory } }
     }

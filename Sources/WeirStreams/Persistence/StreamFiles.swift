@@ -32,14 +32,26 @@ final class StreamFiles: @unchecked Sendable {
     let disk = host.disk
     try onDisk { try disk.makeDurableDirectories(directory) }
     lock = try StreamFiles.lock(directory, name, on: disk)
-    if try StreamFiles.hasTable(directory, on: disk) {
-      try StreamSchema.requireSame(table, as: name, in: directory, on: disk)
-    } else {
-      // Somebody began to remove a table, or to make one.
-      try StreamFiles.removeContents(directory, on: disk)
-      try StreamSchema(table).write(to: directory, on: disk)
+    log = try StreamFiles.changing(directory, on: disk) { hasTable in
+      if hasTable {
+        try StreamSchema.requireSame(table, as: name, in: directory, on: disk)
+      } else {
+        // Somebody began to remove a table, or to make one.
+        try StreamFiles.removeContents(directory, on: disk)
+        try StreamSchema(table).write(to: directory, on: disk)
+      }
+      return try SegmentedLog(directory, on: disk, clock: host.clock, identity: 0, segmentBytes: fileBytes)
     }
-    log = try SegmentedLog(directory, on: disk, clock: host.clock, identity: 0, segmentBytes: fileBytes)
+  }
+
+  /// Runs steps that may make or remove a table. An error after the table has come or gone has an unknown outcome.
+  private static func changing<Value>(
+    _ directory: String, on disk: any Disk, _ steps: (_ hasTable: Bool) throws -> Value
+  ) throws -> Value {
+    let hadTable = try hasTable(directory, on: disk)
+    do { return try steps(hadTable) } catch {
+      throw try hasTable(directory, on: disk) == hadTable ? error : KernelError.unknownOutcome(of: error)
+    }
   }
 
   /// Whether a directory has a schema, or rows that have lost theirs.
@@ -207,8 +219,10 @@ final class StreamFiles: @unchecked Sendable {
   }
 
   private static func removeDirectory(_ directory: String, on disk: any Disk) throws {
-    try removeContents(directory, on: disk)
-    try onDisk { try disk.removeTree(directory) }
+    try changing(directory, on: disk) { _ in
+      try removeContents(directory, on: disk)
+      try onDisk { try disk.removeTree(directory) }
+    }
   }
 
   /// The schema is renamed first and removed last: what a crash leaves beside it is no table.

@@ -48,11 +48,12 @@ final class CreateDatabaseAction: CatalogAction {
     let milliseconds = frame.session.host.clock.wallNanoseconds() / 1_000_000
     var directory = "dfs://\(catalog)_\(schema)_\(milliseconds)"
     while try databases.exists(directory) { directory += "_" }
-    try make(directory, frame, databases)
-    try databases.schemas.add(schema, of: directory, to: catalog)
+    try make(directory, frame, databases) { _ in try databases.schemas.add(schema, of: directory, to: catalog) }
   }
 
-  private func make(_ directory: String, _ frame: Frame, _ databases: DatabaseCatalog) throws {
+  private func make(
+    _ directory: String, _ frame: Frame, _ databases: DatabaseCatalog, fill: ((Database) throws -> Void)? = nil
+  ) throws {
     let schemes = try levels.map { level in
       let value = try level.scheme.eval(frame)
       guard let scheme = value.vector else {
@@ -63,7 +64,8 @@ final class CreateDatabaseAction: CatalogAction {
     }
     _ = try databases.make(
       directory, levels: schemes, engine: try options.text("engine", frame),
-      atomicity: try options.text("atomic", frame), granularity: try options.text("chunkGranularity", frame))
+      atomicity: try options.text("atomic", frame), granularity: try options.text("chunkGranularity", frame),
+      fill: fill)
   }
 }
 
