@@ -174,6 +174,8 @@ package struct DatabaseBackup {
     try require(query == nil ? .dbPath : .sqlObj)
     try table.database.save(to: FilePath.join(folder, DatabaseBackup.databaseName))
     var list = try list(name) ?? TableList(definition: table.definition)
+    // A dropped column changes no version, and the copies that have it cannot be restored.
+    let hasColumnsOfCopies = table.definition.columns.map(\.number).starts(with: list.definition.columns.map(\.number))
     list.definition = table.definition
     let present = Dictionary(
       try table.listing(withBytes: false).map { ($0.path, $0.version) }, uniquingKeysWith: { first, _ in first })
@@ -181,7 +183,11 @@ package struct DatabaseBackup {
     var count = 0
     for (path, rows) in try pieces(table, query, present.keys.filter { paths?.contains($0) ?? true }.sorted()) {
       let version = present[path] ?? 0
-      if !isForced, let known = list.partitions[path], known.version == version { continue }
+      if !isForced, hasColumnsOfCopies, let known = list.partitions[path], known.version == version,
+        try isCurrent(rowsPath(name, known.file), of: path, in: table, rows)
+      {
+        continue
+      }
       let columns = try rows()
       let copy = Partition(
         path: path, rowCount: columns.rowCount, version: version, time: time, file: list.nextFile)
@@ -203,6 +209,20 @@ package struct DatabaseBackup {
       throw KernelError.unknownOutcome(of: error)
     }
     return count
+  }
+
+  /// Whether the file of a copy has the rows of a partition with its version. A partition that was emptied counts its
+  /// versions anew, so one with files that are not older than the copy is compared with it.
+  private func isCurrent(
+    _ copy: String, of partition: String, in table: DatabaseTable, _ rows: () throws -> TableSnapshot
+  ) throws -> Bool {
+    try onDisk {
+      guard let time = try disk.status(of: copy)?.modified else { return false }
+      let files = table.current.partitions[partition]?.files ?? []
+      let times = try files.map { try table.database.disk.status(of: $0.path)?.modified ?? time }
+      if !times.isEmpty, times.allSatisfy({ $0 < time }) { return true }
+      return try disk.contents(of: copy) == SavedValue.encode(.table(Table(rows())))
+    }
   }
 
   /// The rows of each partition, read when they are asked for.
