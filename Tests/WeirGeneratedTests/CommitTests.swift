@@ -5,8 +5,9 @@ import WeirHost
 /// stored data is then the old or the new.
 @Suite struct CommitTests {
   enum Fault: CaseIterable, Sendable {
-    /// One change fails, and the process goes on.
+    /// One change fails, and the process goes on to its end.
     case error
+    case errorAndPowerLoss
     case powerLoss
     /// The process is killed. The next one writes, and then the power fails.
     case kill
@@ -70,8 +71,8 @@ import WeirHost
           allowed = [try goOn(from: allowed, on: disk)]
         }
         if example.isLazy { allowed.append(before) }
-        context += ", after a power loss"
-        disk.losePower(seed: fault == .kill ? nil : Scale.seed &* 1000 &+ UInt64(change))
+        context += ", in the last process"
+        if fault != .error { disk.losePower(seed: fault == .kill ? nil : Scale.seed &* 1000 &+ UInt64(change)) }
         try require(example.store.contents(in: try StoredLife(disk)), among: allowed)
         return true
       } catch {
@@ -84,13 +85,14 @@ import WeirHost
     private func interrupt(
       by fault: Fault, at change: Int, on disk: MemoryDisk, _ context: inout String
     ) throws -> [[String]]? {
-      let life = try StoredLife(disk)
+      let life = try StoredLife(UnreadableDisk(disk, holdsLocks: fault != .kill))
       try life.run(example.store.opening)
-      disk.inject(fault == .error ? DiskFaults(failingChange: change) : DiskFaults(lastChange: change))
+      let stops = fault == .powerLoss || fault == .kill
+      disk.inject(stops ? DiskFaults(lastChange: change) : DiskFaults(failingChange: change))
       let failure = life.failure(of: example.script)
       guard disk.changeCount >= change else { return nil }
       context += " (\(failure ?? "no error"))"
-      guard fault == .error else { return failure == nil ? [after] : [before, after] }
+      if stops { return failure == nil ? [after] : [before, after] }
       disk.inject(DiskFaults())
       let allowed = failure.map { $0.contains("the outcome is unknown") ? [before, after] : [before] } ?? [after]
       try require(example.store.contents(in: life), among: allowed)

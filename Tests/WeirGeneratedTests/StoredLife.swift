@@ -84,8 +84,13 @@ final class UnreadableDisk: Disk {
   private let base: MemoryDisk
   /// The calls up to the one that fails; negative when none is to fail.
   private let remaining = Atomic(-1)
+  private let holdsLocks: Bool
 
-  init(_ base: MemoryDisk) { self.base = base }
+  /// - Parameter holdsLocks: false for a process that is to be killed, which ends its locks.
+  init(_ base: MemoryDisk, holdsLocks: Bool = true) {
+    self.base = base
+    self.holdsLocks = holdsLocks
+  }
 
   /// - Parameter number: calls are counted from 1.
   func fail(call number: Int) { remaining.store(number, ordering: .relaxed) }
@@ -119,8 +124,11 @@ final class UnreadableDisk: Disk {
 
   func lock(_ path: String) throws(HostError) -> LockAttempt {
     try count("lock", path)
-    return try base.lock(path)
+    let attempt = try base.lock(path)
+    return holdsLocks ? attempt : .taken(NoLock())
   }
+
+  private final class NoLock: FileLock {}
 
   func openShared(_ path: String) throws(HostError) -> any OpenFile { try open(path, .existing) }
   func setModified(_ time: Int64, of path: String) throws(HostError) { try base.setModified(time, of: path) }

@@ -83,7 +83,7 @@ struct WideManifest {
     encoder.add(UInt8(changelog.hours))
     encoder.add(changelog.startTime)
     encoder.add(changelog.keptFrom)
-    try ManifestFile.replace(Self.path(in: directory), kind: "weirwid1", with: encoder.bytes, on: disk)
+    try disk.commit(ManifestFile.framed(encoder.bytes, kind: "weirwid1"), to: Self.path(in: directory))
   }
 
   /// Nil when there is no table in the directory.

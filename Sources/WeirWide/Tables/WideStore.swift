@@ -64,11 +64,7 @@ final class WideStore: @unchecked Sendable {
       // A drop that was cut short may have left files.
       try WideManifest.files(in: directory, on: home.disk).remove()
       try home.disk.makeDurableDirectories(directory)
-      do { try manifest.write(in: directory, on: home.disk) } catch {
-        // The file may have got its name all the same.
-        let isAbsent = (try? home.disk.exists(WideManifest.path(in: directory))) == false
-        throw isAbsent ? error : KernelError.unknownOutcome(of: error)
-      }
+      try manifest.write(in: directory, on: home.disk)
       let table = WideTable(manifest, in: directory, of: home, fileBytes: fileBytes)
       tables[directory] = table
       try AccessGate.noteCreation(of: schema.secured)

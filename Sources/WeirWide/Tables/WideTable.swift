@@ -244,7 +244,7 @@ final class WideTable: @unchecked Sendable {
         if hours == 0 { for shard in shards { try shard.writeSnapshot(schema) } }
         try dropExpiredFiles(of: shards, WideSite.of(session))
       }
-      try close()
+      do { try close() } catch { throw KernelError.unknownOutcome(of: error) }
     }
   }
 
