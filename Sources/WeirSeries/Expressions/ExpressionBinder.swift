@@ -46,7 +46,7 @@ struct ExpressionBinder {
   var caller: ScriptCaller?
   /// Whether a number that is compared with a FLOAT is rounded to a FLOAT first.
   var comparesFloatsAsStored = true
-  /// See `QueryOwner.joinsStrings`.
+  /// Whether `+` joins two strings, and does not add their numbers: see `asksToJoin` and `QueryOwner.joinsStrings`.
   var joinsStrings = false
   /// Whether numbers that count ticks are refused: a statement changes a table, and counts finer than that does.
   var refusesTicks = false
@@ -200,6 +200,11 @@ struct ExpressionBinder {
     if operation.kernel.isComparison {
       return try comparison(operation, bindKeepingKind(left), bindKeepingKind(right))
     }
+    if operation == .add, !joinsStrings, try asksToJoin(right) || asksToJoin(left) {
+      var joining = self
+      joining.joinsStrings = true
+      return try joining.bindBinary(operation, left, right)
+    }
     if operation == .subtract { try refuseSubtraction(from: left.lastOperand) }
     let (first, second) = (try bind(left), try bind(right))
     switch operation {
@@ -219,6 +224,25 @@ struct ExpressionBinder {
       return .arithmetic(operation.kernel, operands[0], operands[1], .bigint)
     default: throw KernelError.unsupported("there is no operator `\(operation.rawValue)` for time-series tables")
     }
+  }
+
+  /// Whether an operand of `+` shows that strings are to be joined: a string that is no number, or a value of the
+  /// script. TDengine has no such values, and would take such a string for 0.
+  private func asksToJoin(_ operand: Expression) throws -> Bool {
+    switch operand.kind {
+    case .binary(.add, let left, let right): return try asksToJoin(right) || asksToJoin(left)
+    case .constant(.string(let literal)) where literal.style == .single || literal.style == .double:
+      return Double(literal.text) == nil
+    case .constant(.string(let literal)): return try literal.style == .word && !isColumn(operand)
+    case .name(let name): return try variables[name.text] != nil && !isColumn(operand)
+    case .member(let base, _): return base.seriesName.map { variables[$0.text] != nil } ?? true
+    case .embedded: return true
+    default: return operand.isScript
+    }
+  }
+
+  private func isColumn(_ word: Expression) throws -> Bool {
+    try scope.whole(word) != nil || word.seriesName.flatMap { try scope.column($0, of: nil) } != nil
   }
 
   /// - Throws: for `abs -x`, which the script language reads as a call.
