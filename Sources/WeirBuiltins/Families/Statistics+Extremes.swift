@@ -19,7 +19,7 @@ extension StandardCatalog {
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.minimum.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.minimum.byRange(columns, ranges) : nil },
       merge: .minimum, operation: .minimum, rowwiseFrom: 2
-    ) { call in try extreme(call, .minimum, .minimumOrNull) },
+    ) { call in try extreme(call, .minimum, pairsByKey(call) ? .minimum : .minimumOrNull) },
     Builtin(
       "maxIgnoreNull(X, Y)", summary: "The larger of two, element by element; a null gives way to the other.",
       example: Example("maxIgnoreNull(1 NULL 5, 3)", gives: "[3,3,5]")
@@ -133,5 +133,13 @@ extension StandardCatalog {
       return column.cell(at: row)
     }
     return .null(column.type, scale: column.scale)
+  }
+
+  /// Whether two arguments are matched by keys or labels. A key that one of them lacks is no null, and keeps its value.
+  private static func pairsByKey(_ call: borrowing Call) -> Bool {
+    guard call.has(1) else { return false }
+    if call[0].dictionary != nil { return call[1].dictionary != nil }
+    guard let left = call[0].matrix, let right = call[1].matrix else { return false }
+    return left.isIndexed && right.isIndexed && !left.values.hasNull && !right.values.hasNull
   }
 }
