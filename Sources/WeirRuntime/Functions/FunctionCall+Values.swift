@@ -7,7 +7,11 @@ extension FunctionCall {
   package static func applyValue(
     _ value: borrowing Cell, _ arguments: UnsafeMutablePointer<Cell>, count: Int, session: SessionContext
   ) throws -> Cell {
-    if let function = session.function(meantBy: value) { return try session.call(function, arguments, count: count) }
+    if let function = value.function { return try session.call(function, arguments, count: count) }
+    // A table that is shared under the name of a built-in still gives a column for its name.
+    if let function = session.function(meantBy: value), count != 1 || !names(arguments[0], columnOf: value) {
+      return try session.call(function, arguments, count: count)
+    }
     guard value.form != .scalar else {
       let reason = value.isNull ? ": a dictionary gives null for a key that it does not have" : ""
       throw KernelError.type("\(ValueDescription.short(value)) cannot be called\(reason)")
@@ -40,6 +44,11 @@ extension FunctionCall {
       return try Indexing.read(value, indexes: UnsafePointer(indexes), count: count)
     }
     return try Indexing.read(value, try mask(value, condition, session))
+  }
+
+  private static func names(_ index: borrowing Cell, columnOf table: borrowing Cell) -> Bool {
+    guard let name = index.stringValue else { return false }
+    return table.table?.snapshot.columnIndex(name) != nil
   }
 
   /// The functions of a non-empty vector that holds nothing else.

@@ -296,7 +296,10 @@ final class DynamicCallNode: Node {
     let call: Node
     do {
       guard let function = value.function else {
-        guard let meant = fallback ?? frame.session.function(meantBy: value) else { return try callValue(value, frame) }
+        let hasKeyword = arguments.contains { $0.keyword != nil }
+        guard let meant = fallback ?? (hasKeyword ? frame.session.function(meantBy: value) : nil) else {
+          return try callValue(value, frame)
+        }
         return try boundCall(meant).eval(frame)
       }
       call = try boundCall(function)
