@@ -40,6 +40,8 @@ import WeirHost
     let fresh = "use d; create view fresh as select a + b as s, abs (v) - 5 as n from t;"
     #expect(try sandbox.weir(fresh) == "")
     #expect(try sandbox.weir("[exec s from d.fresh, exec n from d.fresh]") == "([42,9],[-4,-2])\n")
+    #expect(try sandbox.weir("def isNew(v) { return not v in [0, 1] }; addFunctionView(isNew)") == "")
+    #expect(try sandbox.weir("isNew(0 1 2)") == "[false,false,true]\n")
   }
 
   @Test func heldStreamsAndHorizonsOpen() throws {

@@ -18,6 +18,8 @@ package struct FunctionView: Sendable {
   package let text: String
   /// Whether a remote session wrote it. Its file then has `RemoteCode.mark` before the text.
   fileprivate let isRemote: Bool
+  /// Whether its file lacks `StoredCode.mark` as its last line.
+  fileprivate var isOfFormat4 = false
 }
 
 /// The function views of a process. Each is a text file in the home directory, so that they survive the process.
@@ -111,10 +113,12 @@ extension FunctionView {
     let kind = isModule ? "module" + (chosen.map { ":" + $0.sorted().joined(separator: ",") } ?? "") : "function"
     let mark = String(decoding: FunctionView.mark.bytes, as: UTF8.self)
     return "\(mark) \(name) \(kind) \(created) \(owner)\n\(isRemote ? RemoteCode.mark : "")\(text)\n"
+      + (isOfFormat4 ? "" : StoredCode.mark)
   }
 
   fileprivate init?(fileText: String) {
-    let parts = fileText.split(separator: "\n", maxSplits: 1)
+    let hasMark = fileText.hasSuffix(StoredCode.mark)
+    let parts = fileText.dropLast(hasMark ? StoredCode.mark.count : 0).split(separator: "\n", maxSplits: 1)
     guard parts.count == 2 else { return nil }
     let words = parts[0].dropFirst(FunctionView.mark.bytes.count).split(separator: " ", maxSplits: 3)
     guard words.count == 4, let created = Int64(words[2]) else { return nil }
@@ -125,7 +129,7 @@ extension FunctionView {
       chosen: kind.count > 1 ? Set(kind[1].split(separator: ",").map(String.init)) : nil, owner: String(words[3]),
       created: created,
       text: String(decoding: parts[1].utf8.dropFirst(isRemote ? RemoteCode.mark.utf8.count : 0), as: UTF8.self),
-      isRemote: isRemote)
+      isRemote: isRemote, isOfFormat4: !hasMark)
   }
 }
 
@@ -215,8 +219,7 @@ extension SessionContext {
 
   /// The functions in the text of a view; of a module those that are views.
   private func definitions(in view: FunctionView) -> [FunctionDefinition] {
-    let source = sources.add(view.text, name: view.sourceName, isRemote: view.isRemote)
-    return parseUnit(source, options: parserOptions()).unit.statements.compactMap { statement in
+    parseUnit(source(of: view), options: parserOptions()).unit.statements.compactMap { statement in
       guard case .function(let definition) = statement.kind, let name = definition.name?.text else { return nil }
       return view.chosen?.contains(name) ?? true ? definition : nil
     }
@@ -246,7 +249,11 @@ extension SessionContext {
   /// The text of a module that was kept for all sessions.
   func moduleView(named name: String) -> SourceText? {
     guard let view = keptView(name), view.isModule else { return nil }
-    return sources.add(view.text, name: view.sourceName, isRemote: view.isRemote)
+    return source(of: view)
+  }
+
+  private func source(of view: FunctionView) -> SourceText {
+    sources.add(view.text, name: view.sourceName, isRemote: view.isRemote, isOfFormat4: view.isOfFormat4)
   }
 
   /// Nil also where the home directory cannot be read: a name that is not known is then the error to tell.

@@ -26,6 +26,8 @@ enum PartitionCalls {
   ) throws -> (Function, SessionContext) {
     let session = SessionFactory.isolatedHelper(of: running, output: running.output)
     session.measureStack()
+    // Rows lie where the function put them, so it has to keep its meaning.
+    session.readsFormat4Text = function.definitions.last != StoredCode.mark
     session.receive(
       definitions: function.definitions.joined(separator: "\n"), of: Set(function.definedNames), calledAs: function.call)
     return (try session.function(of: [function.column], giving: try session.partitionCall(function.call)), session)
@@ -60,7 +62,8 @@ extension SessionContext {
       }
       let definitions = definitions(namedIn: text)
       let function = PartitionFunction(
-        call: text, column: column, definedNames: definitions.map(\.name), definitions: definitions.map(\.text))
+        call: text, column: column, definedNames: definitions.map(\.name),
+        definitions: definitions.map(\.text) + [StoredCode.mark])
       _ = try PartitionCalls.lowered(function, beside: self)
       columns.append(column)
       functions.append(function)

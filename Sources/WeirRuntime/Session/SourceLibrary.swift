@@ -65,9 +65,11 @@ package final class SourceLibrary: Sendable {
     span != .none && state.withLock { $0.entries[span.file]?.isRemote == true }
   }
 
-  func add(_ text: String, name: String, linesBefore: Int = 0, isRemote: Bool = false) -> SourceText {
+  func add(
+    _ text: String, name: String, linesBefore: Int = 0, isRemote: Bool = false, isOfFormat4: Bool = false
+  ) -> SourceText {
     let file = state.withLock { $0.takeNumber() }
-    let source = SourceText(name: name, text: text, file: file, linesBefore: linesBefore)
+    let source = SourceText(name: name, text: text, file: file, linesBefore: linesBefore, isOfFormat4: isOfFormat4)
     state.withLock { $0.keep(source, isRemote: isRemote) }
     return source
   }

@@ -9,7 +9,8 @@ package struct PartitionFunction: Sendable {
   package let call: String
   /// What `call` names the column.
   package let column: String
-  /// The functions of scripts that it needs, by their names, and their texts in the same order.
+  /// The functions of scripts that it needs, by their names, and their texts in the same order. A version mark may
+  /// follow the texts.
   package let definedNames: [String]
   package let definitions: [String]
 

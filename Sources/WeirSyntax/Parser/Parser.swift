@@ -30,6 +30,8 @@ struct Parser {
   var statementNamesMark = 0
   /// The location of a `--` in the innermost SQL statement that is no comment.
   var twoMinuses: SourceSpan?
+  /// For each tight comment, the offset of the innermost SQL statement around it.
+  var commentOwners: [UInt32: UInt32] = [:]
   /// The offset of a tight comment that ended a query before its `from`: the rest of that query may cause errors.
   var cuttingComment: UInt32?
   /// See `Ambiguity.Choices.readings`; empty when a text is first read.
@@ -59,6 +61,8 @@ struct Parser {
     var reading: SQLReading?
     /// Within the definition of a stream, view or topic.
     var isStored = false
+    /// Within metacode, whose tables may not exist yet.
+    var isQuoted = false
     /// Directly in the name of a table, after which a list of columns may follow.
     var isTable = false
 
@@ -72,6 +76,8 @@ struct Parser {
     self.source = source
     self.tokens = tokens
     self.tightComments = tightComments
+    var options = options
+    if source.isOfFormat4 { options.readsFormat4Text = true }
     self.options = options
     guard options.recoversInBlocks else { return }
     missingBraces = tokens.reduce(0) { $0 + ($1.kind == .leftBrace ? 1 : $1.kind == .rightBrace ? -1 : 0) }

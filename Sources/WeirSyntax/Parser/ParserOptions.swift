@@ -19,7 +19,7 @@ package struct ParserOptions: Sendable {
   /// Reads the text by the rules of the release that wrote time-series journals of format 2. The statements are marked
   /// (`Statement.isFormat2`), so that they also run by those rules.
   package var readsFormat2Statements = false
-  /// Reads the text of a stream or view of format 4 or earlier, or of one of its functions, as it was read when it was
+  /// Reads a stream, view or function that was stored in format 4 or earlier as it was read when it was
   /// stored: `count (*)` among the items takes all to its right, `all` is a function, `not` binds before `in`, and a
   /// member does not hide a function before a minus.
   package var readsFormat4Text = false
