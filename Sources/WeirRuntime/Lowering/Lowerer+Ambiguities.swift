@@ -5,20 +5,25 @@ import WeirTables
 // the one place that decides between a call, a vector and a subtraction. It runs before any other look at a statement.
 extension Lowerer {
   /// The statement as it reads with the names of `scope`.
-  /// - Parameter checksNames: false for metacode that runs, whose names got their shapes where it was written.
-  func resolved(_ statement: Statement, _ scope: Scope, checksNames: Bool = true) -> Statement {
-    guard let ambiguity = statement.ambiguity, let choices = corrections(of: ambiguity, scope, checksNames) else {
+  /// - Parameter isRunningCode: for metacode that runs. Its names got their shapes where it was written, but its tables
+  ///   are found now.
+  func resolved(_ statement: Statement, _ scope: Scope, isRunningCode: Bool = false) -> Statement {
+    guard let ambiguity = statement.ambiguity, let choices = corrections(of: ambiguity, scope, isRunningCode) else {
       return statement
     }
     return readAgain(scope) { try ambiguity.statement(choices, $0) } ?? statement
   }
 
   /// - Parameter scope: of the function, with its parameters.
-  func resolvedBody(of definition: FunctionDefinition, _ scope: Scope) -> FunctionBody {
-    guard let ambiguity = definition.ambiguity, let choices = corrections(of: ambiguity, scope) else {
-      return definition.body
-    }
-    return readAgain(scope) { try ambiguity.body(choices, $0) } ?? definition.body
+  func resolved(_ written: FunctionDefinition, _ scope: Scope) -> FunctionDefinition {
+    guard let ambiguity = written.ambiguity, let choices = corrections(of: ambiguity, scope),
+      let again = readAgain(scope, { try ambiguity.function(choices, $0) })
+    else { return written }
+    var definition = written
+    // A method has `self` before the parameters of its text.
+    definition.parameters = written.parameters.dropLast(again.parameters.count) + again.parameters
+    definition.body = again.body
+    return definition
   }
 
   func resolved(_ item: SelectItem, _ ambiguity: Ambiguity?, _ scope: Scope) -> SelectItem {
@@ -39,9 +44,11 @@ extension Lowerer {
   }
 
   /// Nil if all assumptions were right.
-  private func corrections(of ambiguity: Ambiguity, _ scope: Scope, _ checksNames: Bool = true) -> Ambiguity.Choices? {
+  private func corrections(
+    of ambiguity: Ambiguity, _ scope: Scope, _ isRunningCode: Bool = false
+  ) -> Ambiguity.Choices? {
     var choices = Ambiguity.Choices()
-    for name in ambiguity.names where checksNames {
+    for name in ambiguity.names where !isRunningCode {
       // A column may have the name of a function; `QueryColumns.refuseMinus` tells once the columns are known.
       let isWrong = name.isFunction ? isVariable(name.text, scope) : !name.mayBeColumn && isFunction(name.text, scope)
       if isWrong { choices.isFunction[name.text] = !name.isFunction }
@@ -51,7 +58,7 @@ extension Lowerer {
     // A query without a table follows the statement around it, so the outer ones come first.
     for query in ambiguity.queries.reversed() {
       while let outer = around.last, outer.span.start > query.statement.span.start { around.removeLast() }
-      let tables = QueryTables(query, within: around.last, self, scope)
+      let tables = QueryTables(query, within: around.last, isLater: query.isQuoted && !isRunningCode, self, scope)
       around.append(tables)
       let reading = tables.reading ?? (ambiguity.isInSQLFile || session.prefersTimeSeries ? .timeSeries : .script)
       choices.readings[query.statement.span.start] = reading

@@ -30,15 +30,14 @@ extension Lowerer {
       if operation == .and, let condition = left.outsideRange(to: right) { return lower(condition, scope) }
       guard operation.level == .comparison else {
         let known = errors.count
-        let nodes = (lowerOperand(left, scope), lowerOperand(right, scope, mayBeType: operation == .cast))
+        let nodes = (lowerOperand(left, scope), lowerOperand(right, scope))
         if operation == .join, left.plainName != nil {
           explain(errorsFrom: known, within: left.span, "`=` gives a variable its value")
         }
         return lowerBinary(operation, nodes.0, nodes.1, at: span)
       }
       return besideText(left, right, scope) {
-        let givesType = scope.columns?.outer != nil && ["type", "form"].contains(PlainCall(left)?.name)
-        let nodes = (lowerOperand(left, scope), lowerOperand(right, scope, mayBeType: givesType))
+        let nodes = (lowerOperand(left, scope), lowerOperand(right, scope))
         return TypeComparisonNode.make(operation, (left, nodes.0), (right, nodes.1), span: span)
           ?? lowerBinary(operation, nodes.0, nodes.1, at: span)
       }
@@ -64,8 +63,8 @@ extension Lowerer {
   }
 
   /// A query that an operator computes with is a null when it finds nothing.
-  private func lowerOperand(_ expression: Expression, _ scope: Scope, mayBeType: Bool = false) -> Node {
-    let node = mayBeType ? lowerOption(expression, scope) : lower(expression, scope)
+  private func lowerOperand(_ expression: Expression, _ scope: Scope) -> Node {
+    let node = lower(expression, scope)
     return (node as? SubqueryValueNode)?.as(.single) ?? node
   }
 

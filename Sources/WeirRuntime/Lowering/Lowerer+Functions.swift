@@ -78,8 +78,9 @@ extension Lowerer {
     checkParameters(definition)
     for parameter in definition.parameters { scope.addParameter(parameter.name.text, isMutable: parameter.isMutable) }
     if let recorder { observeParameters(of: definition, scope, recorder) }
-    code.defaults = defaults(definition, scope)
-    switch resolvedBody(of: definition, scope) {
+    let resolved = resolved(definition, scope)
+    code.defaults = defaults(resolved, scope)
+    switch resolved.body {
     case .expression(let expression): code.body = ReturnAction(lower(expression, scope), span: expression.span)
     case .block(let statements): code.body = block(statements, scope, at: definition.span)
     case .none: break

@@ -34,15 +34,25 @@ extension Lowerer {
     }
   }
 
+  /// The content of metacode that runs, read for the tables that its names mean now.
+  func resolvedContent(of code: CodeObject, _ scope: Scope) -> Metacode {
+    guard case .statement(let written) = code.template?.content ?? code.content, written.ambiguity != nil else {
+      return code.content
+    }
+    let content = Metacode.statement(resolved(written, scope, isRunningCode: true))
+    do { return try code.template?.macros.expand(content) ?? content } catch {
+      report(ScriptError(error, at: written.span))
+      return code.content
+    }
+  }
+
   /// What metacode holds, ready to run.
   func lowerContent(_ content: Metacode, _ scope: Scope) -> RunnableCode {
     switch content {
     case .expression(let expression): return .value(lower(expression, scope))
     case .item(let item): return .value(lower(item.expression, scope))
     case .list(let items): return .list(items.map { lower($0.expression, scope) })
-    case .statement(let written):
-      // Its tables may be of another kind than where it was written.
-      let statement = resolved(written, scope, checksNames: false)
+    case .statement(let statement):
       if case .expression(let expression) = statement.kind { return .value(lower(expression, scope)) }
       return .statement(lower(resolved: statement, scope))
     }

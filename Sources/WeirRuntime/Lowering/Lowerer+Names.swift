@@ -24,12 +24,15 @@ extension Lowerer {
       return isHidden ? LateNameNode(name: name.text, span: span) : function
     }
     if let constant = ReservedConstants.value(name.text) {
-      if let column = outerColumn(scope, at: span, { $0.index(of: name.text) }) { return column }
+      // Columns such as `date` are usual, and so are types in subqueries.
+      if ElementType(named: name.text) == nil, let column = outerColumn(scope, at: span, { $0.index(of: name.text) }) {
+        return column
+      }
       return ConstantNode(constant, span: span)
     }
     if let table = lowerKnownTimeSeriesTable(name.text, scope, at: span) { return table }
     if allowsLateNames || isShared() { return LateNameNode(name: name.text, span: span) }
-    // In another case, a column of the query around does not hide a function.
+    // In another case, a column of the query around does not hide a function or a type.
     if let column = outerColumn(scope, at: span, { $0.index(of: name.text) }) { return column }
     // A node stands for its name: `server=NODE2`.
     if name.text == session.site.alias || session.site.network?.nodeNames.contains(name.text) == true {
@@ -38,7 +41,7 @@ extension Lowerer {
     return unknownFunction(name.text, scope, at: span)
   }
 
-  /// Lowers a value that may be an option or a type, such as `DATE` of `cast(x, DATE)`. A column `date` of the query
+  /// Lowers a value that may be an option, such as `LAST` of `isDuplicated(x, LAST)`. A column `last` of the query
   /// around does not hide that constant.
   func lowerOption(_ expression: Expression, _ scope: Scope) -> Node {
     guard scope.columns?.outer != nil, let name = expression.plainName, name == name.uppercased(),

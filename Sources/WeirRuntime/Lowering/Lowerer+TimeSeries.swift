@@ -135,10 +135,13 @@ extension Lowerer {
 
   /// A word that names nothing else, and a table of the database in use.
   func lowerKnownTimeSeriesTable(_ name: String, _ scope: Scope, at span: SourceSpan) -> Node? {
-    guard usesTimeSeries, let series = session.timeSeries,
-      unitTables.contains(name.lowercased()) || series.hasTable(name, in: session)
-    else { return nil }
-    return lowerTimeSeriesTable(Expression(.name(Name(name)), span: span), scope)
+    knowsTimeSeriesTable(name) ? lowerTimeSeriesTable(Expression(.name(Name(name)), span: span), scope) : nil
+  }
+
+  /// Whether the database in use has a table of this name, or an earlier statement of the unit makes it.
+  func knowsTimeSeriesTable(_ name: String) -> Bool {
+    guard usesTimeSeries, let series = session.timeSeries else { return false }
+    return unitTables.contains(name.lowercased()) || series.hasTable(name, in: session)
   }
 
   /// `d.t` where a table is expected, and nothing is called `d`; nil for any other expression.

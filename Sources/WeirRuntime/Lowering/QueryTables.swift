@@ -16,10 +16,13 @@ struct QueryTables {
   /// The tables of `with` that the statement and its subqueries see.
   private var commonTables: [String: Kinds]
   private let variables: Set<String>
+  /// Whether the statement runs later, so that a name which means nothing yet may become any table.
+  private let isLater: Bool
   private let lowerer: Lowerer
   private let scope: Scope
 
-  init(_ query: Ambiguity.Query, within outer: QueryTables?, _ lowerer: Lowerer, _ scope: Scope) {
+  init(_ query: Ambiguity.Query, within outer: QueryTables?, isLater: Bool, _ lowerer: Lowerer, _ scope: Scope) {
+    self.isLater = isLater
     span = query.statement.span
     commonTables = outer?.commonTables ?? [:]
     variables = query.variables
@@ -83,7 +86,7 @@ struct QueryTables {
     case .select(let query): return kinds(of: query)
     case .name(let name):
       if let common = commonTables[name.text] { return common }
-      if variables.contains(name.text) { return .script }
+      if variables.contains(name.text) || isLater && !lowerer.knowsTimeSeriesTable(name.text) { return .script }
     case .member(let base, _): if base.plainName.map(variables.contains) == true { return .script }
     case .call(let function, let arguments) where function.plainName.flatMap(JoinMethod.init(rawValue:)) != nil:
       var all: Kinds = []

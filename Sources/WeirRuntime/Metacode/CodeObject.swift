@@ -12,8 +12,19 @@ package final class CodeObject: HeapObject, TextRepresentable, @unchecked Sendab
   let depth: Int
   /// The `< … >` that made this code; nil for code that functions or macros have assembled.
   package let literal: CodeLiteral?
+  /// The code before its macros were expanded, so that it can be read again; nil for code without macros.
+  let template: (content: Metacode, macros: MacroExpansion)?
+
+  init(expanding content: Metacode, _ macros: MacroExpansion, variables: CapturedVariables) throws {
+    self.content = try macros.expand(content)
+    self.variables = variables
+    depth = 0
+    literal = nil
+    template = (content, macros)
+  }
 
   package init(_ content: Metacode, variables: CapturedVariables = [:], depth: Int = 0, literal: CodeLiteral? = nil) {
+    template = nil
     self.literal = literal
     self.content = content
     self.variables = variables

@@ -40,11 +40,12 @@ final class MetacodeNode: Node {
     for (name, place) in captured where !place.cell(frame).pointee.isMissing {
       variables[name] = EmbeddedValue(place.cell(frame).pointee.copy())
     }
-    return .code(CodeObject(try expanded(frame), variables: variables, literal: literal))
+    guard !macros.isEmpty else { return .code(CodeObject(content, variables: variables, literal: literal)) }
+    let macros = try expansion(frame)
+    do { return .code(try CodeObject(expanding: content, macros, variables: variables)) } catch { throw placed(error) }
   }
 
-  private func expanded(_ frame: Frame) throws -> Metacode {
-    guard !macros.isEmpty else { return content }
+  private func expansion(_ frame: Frame) throws -> MacroExpansion {
     var values: [String: [String]] = [:]
     for (name, node) in macros {
       let value = try node.eval(frame)
@@ -55,7 +56,7 @@ final class MetacodeNode: Node {
       }
       values[name] = names
     }
-    do { return try MacroExpansion(values: values).expand(content) } catch { throw placed(error) }
+    return MacroExpansion(values: values)
   }
 }
 

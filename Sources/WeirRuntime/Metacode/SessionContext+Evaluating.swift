@@ -7,7 +7,9 @@ extension SessionContext {
   ///
   /// Names refer to the captured variables of the code, then to those of the session.
   package func evaluate(_ code: CodeObject) throws -> Cell {
-    try run(code, lowered: { $0.lowerContent(code.content, $1) }) { runnable, frame, _ in try runnable.run(frame) }
+    try run(code, lowered: { $0.lowerContent($0.resolvedContent(of: code, $1), $1) }) { runnable, frame, _ in
+      try runnable.run(frame)
+    }
   }
 
   /// Lowers an expression once, as the body of a function with these parameters.

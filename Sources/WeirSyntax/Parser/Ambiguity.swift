@@ -32,6 +32,8 @@ package final class Ambiguity: Sendable {
     /// The parameters and variables that the surrounding statement binds before it.
     package let variables: Set<String>
     package let guess: LexicalGuess?
+    /// Whether it stands in metacode.
+    package let isQuoted: Bool
   }
 
   /// A place at which the lexer had to guess the dialect. The other dialect has other tokens there.
@@ -113,9 +115,9 @@ package final class Ambiguity: Sendable {
     }
   }
 
-  /// Reads the body of a function again.
-  package func body(_ choices: Choices, _ options: ParserOptions) throws(SyntaxError) -> FunctionBody {
-    try read(choices, options) { parser throws(SyntaxError) in try parser.parseFunction(annotations: []).body }
+  /// Reads a function again, without its annotations.
+  package func function(_ choices: Choices, _ options: ParserOptions) throws(SyntaxError) -> FunctionDefinition {
+    try read(choices, options) { parser throws(SyntaxError) in try parser.parseFunction(annotations: []) }
   }
 
   /// Reads the text of `parseExpressionText` again.

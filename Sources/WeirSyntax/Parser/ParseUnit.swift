@@ -55,6 +55,7 @@ package func parseExpressionText(
   var parser = Parser(source: source, tokens: tokens, tightComments, options: options)
   parser.mode.newlinesEnd = false
   parser.mode.equalsCompares = true
+  parser.mode.isQuoted = true
   let mark = parser.beginAmbiguity()
   let item: SelectItem
   do { item = try parser.parseSelectItem(bareAlias: false) } catch { throw parser.hintingAtComment(error, from: 0) }

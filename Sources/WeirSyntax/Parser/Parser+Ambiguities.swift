@@ -44,7 +44,6 @@ extension Parser {
   /// The state of the records at the first token of an SQL statement.
   struct SQLMark {
     fileprivate let start: UInt32
-    fileprivate let queryCount: Int
     fileprivate let placeCount: Int
     fileprivate let outerMinuses: SourceSpan?
   }
@@ -54,9 +53,7 @@ extension Parser {
     mode.reading = mode.isStored ? .timeSeries : readings[current.start] ?? .script
     mode.isTable = false
     defer { twoMinuses = nil }
-    return SQLMark(
-      start: current.start, queryCount: ambiguousQueries.count, placeCount: ambiguousPlaceCount,
-      outerMinuses: twoMinuses)
+    return SQLMark(start: current.start, placeCount: ambiguousPlaceCount, outerMinuses: twoMinuses)
   }
 
   /// Records the statement if its dialect matters for how it is read.
@@ -74,7 +71,8 @@ extension Parser {
     }
     ambiguousQueries.append(
       Ambiguity.Query(
-        statement: statement, reading: reading, variables: names.defined(since: statementNamesMark), guess: guess))
+        statement: statement, reading: reading, variables: names.defined(since: statementNamesMark), guess: guess,
+        isQuoted: mode.isQuoted))
   }
 
   /// The text of a stream, view or topic is stored, so it reads the same in every session.
@@ -91,13 +89,16 @@ extension Parser {
     return reading
   }
 
-  private func lexicalGuess(since mark: SQLMark) -> Ambiguity.LexicalGuess? {
-    let nested = ambiguousQueries[mark.queryCount...]
+  private mutating func lexicalGuess(since mark: SQLMark) -> Ambiguity.LexicalGuess? {
+    var own: UInt32?
     for offset in tightComments[firstTightComment(after: mark.start)...] {
       guard offset < current.start else { break }
-      if nested.contains(where: { $0.statement.span.start < offset && offset <= commentsEnd(of: $0) }) { continue }
-      return guess(ofCommentAt: offset)
+      // The innermost query ends first.
+      let owner = commentOwners[offset] ?? mark.start
+      commentOwners[offset] = owner
+      if owner == mark.start, own == nil { own = offset }
     }
+    if let own { return guess(ofCommentAt: own) }
     guard index > 0, !tokens[index - 1].flags.contains(.timeSeries) else { return nil }
     if let twoMinuses { return .init(kind: .twoMinuses, span: twoMinuses) }
     return isAt(.subtract) && endsLine(current) ? .init(kind: .nextStatement, span: span(current)) : nil
@@ -119,11 +120,6 @@ extension Parser {
     error.notes.append(.init(message: "this opens a comment", span: guess(ofCommentAt: offset).span))
     error.hint = "`--` is ambiguous after an operand: write `a - -b` to subtract, or `//` for a comment"
     return error
-  }
-
-  /// The end of a query, with a tight comment after its last token.
-  private func commentsEnd(of query: Ambiguity.Query) -> UInt32 {
-    max(query.statement.span.end, query.guess?.span.start ?? 0)
   }
 
   private func firstTightComment(after offset: UInt32) -> Int {

@@ -35,7 +35,10 @@ extension Parser {
   /// grammar: distinctOperand
   private mutating func parseDistinctOperand() throws(SyntaxError) -> Expression {
     let word = advance()
-    let function = Expression(.name(Name(text(word))), span: span(word))
+    var name = Name(text(word))
+    // Beside a column or variable of this name, the sign may be an operator.
+    name.isCalledWithMinus = current.kind == .add || current.kind == .subtract
+    let function = Expression(.name(name), span: span(word))
     return Expression(.prefix(function: function, try parseNested(.or)), span: span(from: word.start))
   }
 

@@ -17,6 +17,7 @@ extension Parser {
     mode.isCase = false
     mode.isArgument = false
     mode.reading = nil
+    mode.isQuoted = true
     defer { mode = saved }
     let content = try parseMetacodeContent(opening)
     try expectMetacodeEnd(opening)

@@ -6,8 +6,7 @@ extension Parser {
     switch current.kind {
     case .subtract where !isOperatorFunction() && !startsConstant(): return try parseUnary(.negate)
     case .add where isAdjacent(peek(1)) && peek(1).kind == .number: advance()
-    case .add where !isOperatorFunction() && (mode.isQuery || index != firstOfStatement && peek(1).kind != .add):
-      return try parsePlus()
+    case .add where startsPlus(): return try parsePlus()
     case .bang where !isOperatorFunction(): return try parseUnary(.not)
     case .identifier where current.keyword == .not && startsNotOperand(): return try parseNot()
     default: break
@@ -24,7 +23,15 @@ extension Parser {
     return Expression(.unary(operation, operand), span: span(token).through(operand.span))
   }
 
-  /// `+x` is `x`. No statement begins with it, or a line that continues a sum would pass for one.
+  /// No statement begins with `+x`, or a line that continues a sum would pass for one. Scripts have no `++`.
+  private func startsPlus() -> Bool {
+    guard !isOperatorFunction() else { return false }
+    guard !mode.isQuery else { return true }
+    guard index != firstOfStatement, peek(1).kind != .add else { return false }
+    return current.hasBlankBefore || tokens[index - 1].kind != .add
+  }
+
+  /// `+x` is `x`.
   ///
   /// grammar: plus
   private mutating func parsePlus() throws(SyntaxError) -> Expression {

@@ -11,7 +11,7 @@ package struct FunctionDefinition: Sendable {
   package var span: SourceSpan
   /// The source text that contains `span`; kept as long as the function, for its errors.
   package var source: SourceText
-  /// The ambiguity of a named function whose body is an expression. Otherwise a statement has it.
+  /// The ambiguity of a named function outside of its statements: in its defaults, or a body that is an expression.
   package var ambiguity: Ambiguity?
 
   package init(
