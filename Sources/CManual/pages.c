@@ -50,6 +50,9 @@ static const WeirManualPage pages[] = {
   {"tdengine", (const unsigned char[]){
 #embed "../../docs/tdengine.md" suffix(, 0)
   }},
+  {"portable", (const unsigned char[]){
+#embed "../../docs/portable.md" suffix(, 0)
+  }},
   {"serve-tdengine", (const unsigned char[]){
 #embed "../../docs/serve-tdengine.md" suffix(, 0)
   }},

@@ -27,6 +27,12 @@ extension LanguageCatalog {
     saveChart scriptDirectory
     """.split(whereSeparator: \.isWhitespace).map(String.init))
 
+  /// The names among `ownNames` that DolphinDB's clients and tools send, so its server has them.
+  static let clientNames: Set<String> = [
+    "generateTextFromTable", "getClusterLiveDataNodes", "getDataNodeConfig", "getRequiredAPIVersion",
+    "getStreamTableTimestamp", "isNodeInitialized", "uploadModule",
+  ]
+
   /// The functions that DolphinDB's clients, models or tutorials name, and its reference does not list.
   static let undocumentedNames = Set(
     """

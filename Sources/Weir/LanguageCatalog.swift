@@ -34,6 +34,7 @@ package enum LanguageCatalog {
   package static let functions = FunctionCatalog(
     declarations, unbuilt: StandardCatalog.unbuilt, foreignNames: { StandardCatalog.foreignNames },
     isUnlisted: { ownNames.contains($0) || undocumentedNames.contains($0) },
+    isWeirOnly: { ownNames.contains($0) && !clientNames.contains($0) },
     files: { try FileSources.open($0, in: $1) },
     timeSeries: { SeriesSite.of($0) }, wideFeed: { try WideSite.of($1).feed(named: $0) })
 }

@@ -161,4 +161,4 @@ def test_portable(tmp_path):
     expected = (0, [("a.dos", 2, "warning"), ("a.dos", 3, "warning")])
     assert check(tmp_path, "--portable", "--check", "a.dos") == expected
     assert check(tmp_path, "--check", "a.dos", "--portable") == expected
-    assert check(tmp_path, "--portable", "a.dos") == (2, [])
+    assert check(tmp_path, "--strict", "a.dos") == (2, [])

@@ -11,6 +11,8 @@ enum GeneratedText {
     case "own functions": ownFunctions()
     case "not built": unbuiltFunctions()
     case "time-series functions": seriesFunctions()
+    case "limits of TDengine":
+      ["| rule | limit |", "|---|---|"] + PortabilityRule.all.map { "| \($0.name) | \($0.limit) |" }
     case "settings": settings()
     case "fixed settings": fixedSettings()
     default: throw PageError(description: "there is no generated text `\(name)`")

@@ -54,7 +54,7 @@ package struct CommandOption: Sendable {
       summary: "parse only: report the errors and warnings of files and folders; with --json as one record each"),
     CommandOption(
       kind: .portable, names: ["--portable"], operand: .none,
-      summary: "with --check or lsp: warn of functions, arguments and SQL that only Weir has"),
+      summary: "refuse what the servers of DolphinDB and TDengine refuse; with --check or lsp, warn of it"),
     CommandOption(
       kind: .strict, names: ["--strict"], operand: .none,
       summary: "with --check: fail on unknown names, wrong calls and the warnings of --portable"),

@@ -44,13 +44,11 @@ extension Invocation {
     }
   }
 
-  /// - Throws: for `--portable` or `--strict` beside a script that would run unchecked.
-  func requireChecking(isStrict: Bool) throws(UsageError) {
+  /// - Throws: for `--strict` beside a script that would run unchecked.
+  func requireChecking() throws(UsageError) {
     switch self {
     case .check, .help: return
-    case _ where isStrict: throw UsageError(description: "'--strict' goes with '--check'")
-    case .subcommand("lsp", _): return
-    default: throw UsageError(description: "'--portable' goes with '--check' or 'lsp'")
+    default: throw UsageError(description: "'--strict' goes with '--check'")
     }
   }
 

@@ -5,7 +5,7 @@ package struct RunSettings: Equatable, Sendable {
   /// The directory of databases; nil for the default.
   package var home: String?
   package var isReadOnly = false
-  /// Whether checks warn of functions that only Weir has.
+  /// Whether runs refuse, and checks warn of, what the vendors' servers refuse.
   package var isPortable = false
   /// Whether `--check` fails on notes, and on the warnings of `--portable`.
   package var isStrict = false

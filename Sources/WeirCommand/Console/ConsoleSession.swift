@@ -60,6 +60,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     remote = link.server.makeSession(for: link.client, output: results)
     remote.context.notices.keepPrints()
     watcher = link.server.makeSession(for: link.client, output: watchOutput)
+    watcher.context.ignoresPortability = true
     let makeLane = { [resources = link.server.resources] in WorkLane { try resources.run($0) } }
     inbox = makeLane()
     sessionLane = makeLane()

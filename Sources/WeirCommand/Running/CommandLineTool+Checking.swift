@@ -15,7 +15,8 @@ extension CommandLineTool {
       do throws(ScriptReadError) {
         let unit = try reader.read(source)
         let directories = folder.flatMap { moduleDirectories(of: unit, in: $0) }
-        let findings = engine.check(unit, CheckOptions(isPortable: settings.isPortable, moduleDirectories: directories))
+        let options = CheckOptions(isPortable: site.configuration.isPortable, moduleDirectories: directories)
+        let findings = engine.check(unit, options)
         for finding in findings {
           if format == .json { records.report(finding, in: source.name) } else { streams.report(finding.failure) }
         }

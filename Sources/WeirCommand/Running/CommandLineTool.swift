@@ -38,9 +38,7 @@ package struct CommandLineTool: Sendable {
         tool.host = tool.simulatedHost(seed: tool.settings.simulationSeed ?? RunSettings.usualSeed)
       }
       let invocation = try Invocation(parsing: rest, isScript: isScript)
-      if tool.settings.isPortable || tool.settings.isStrict {
-        try invocation.requireChecking(isStrict: tool.settings.isStrict)
-      }
+      if tool.settings.isStrict { try invocation.requireChecking() }
       if let failure = tool.readConfiguration() { status = failure } else { status = try tool.run(invocation) }
     } catch {
       streams.report("weir: \(error)\nTry 'weir --help'.")
@@ -64,6 +62,7 @@ package struct CommandLineTool: Sendable {
     if let zone = SystemProcess.environment("TZ"), TimeZone.described(by: zone, on: LocalDisk()) == nil {
       streams.report("weir: TZ=\(zone) is no time zone that this machine knows, so local time is UTC")
     }
+    site.configuration.isPortable = settings.isPortable
     guard let path = settings.configurationPath else { return nil }
     do {
       site.configuration = try configuration(at: path)
@@ -80,7 +79,8 @@ package struct CommandLineTool: Sendable {
 
   /// Reads a configuration file, and reports its warnings.
   func configuration(at path: String) throws -> Configuration {
-    let configuration = try Configuration(try host.disk.text(of: path), path: path)
+    var configuration = try Configuration(try host.disk.text(of: path), path: path)
+    if settings.isPortable { configuration.isPortable = true }
     for warning in configuration.warnings { streams.report("weir: \(warning)") }
     return configuration
   }

@@ -3,7 +3,7 @@ extension Subcommand {
     Subcommand(
       word: "test",
       usage: "weir test [--filter TEXT]... [--junit FILE] [--json] [--time-limit SECONDS] [--isolate] "
-        + "[--simulate[=SEED]] PATH...",
+        + "[--simulate[=SEED]] [--portable] PATH...",
       summary: "runs the `@testing` cases of files and folders, with their subfolders.",
       details: "Runs the `@testing` cases of files and folders. The exit status is 1 when a case fails.",
       options: [
@@ -12,7 +12,7 @@ extension Subcommand {
         SubcommandOption("--json", "write one JSON record per line"),
         SubcommandOption("--time-limit SECONDS", "fail a case that takes longer"),
         SubcommandOption("--isolate", "give each file a temporary home"),
-        SubcommandOption("--simulate[=SEED]", "run in simulated time"), .home, .moduleDirectory,
+        SubcommandOption("--simulate[=SEED]", "run in simulated time"), .portable, .home, .moduleDirectory,
       ]
     ) { tool, arguments throws(UsageError) in
       TestRun(tool: tool, request: try TestRequest(arguments)).run()

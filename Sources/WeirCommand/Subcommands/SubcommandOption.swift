@@ -26,11 +26,12 @@ struct SubcommandOption: Sendable {
 
   static let home = SubcommandOption("--home DIR", "keep databases in DIR")
   static let moduleDirectory = SubcommandOption("--module-dir DIR", "look for modules in DIR; may be repeated")
+  static let portable = SubcommandOption("--portable", "refuse what the servers of DolphinDB and TDengine refuse")
 
   /// The options that a subcommand shares with a script, beside its home.
   static let ofScripts = [
     SubcommandOption("--read-only", "change no database"), moduleDirectory,
-    SubcommandOption("--config FILE", "read lines name=value from FILE"),
+    SubcommandOption("--config FILE", "read lines name=value from FILE"), portable,
   ]
 }
 
@@ -107,6 +108,7 @@ extension RunSettings {
     switch option.name {
     case "--home": home = option.value
     case "--read-only": isReadOnly = true
+    case "--portable": isPortable = true
     case "--module-dir": moduleDirectories.append(option.value)
     case "--config": configurationPath = option.value
     case "--cluster": clusterPath = option.value

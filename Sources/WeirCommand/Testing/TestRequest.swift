@@ -9,7 +9,7 @@ struct TestRequest {
   private(set) var limitSeconds: Double?
   /// Whether each file gets a temporary home.
   private(set) var isolates = false
-  /// `--simulate`, `--home` and `--module-dir`, which may also follow the word `test`.
+  /// `--simulate`, `--portable`, `--home` and `--module-dir`, which may also follow the word `test`.
   private(set) var settings = RunSettings()
 
   /// The endings of the files that are searched for cases.
@@ -28,6 +28,7 @@ struct TestRequest {
         }
         limitSeconds = seconds
       case "--isolate": isolates = true
+      case "--portable": runOptions.append(option.name)
       case "--json": format = .json
       case "--simulate": runOptions.append(option.value.isEmpty ? option.name : "--simulate=" + option.value)
       default: runOptions += [option.name, try option.nonemptyValue()]

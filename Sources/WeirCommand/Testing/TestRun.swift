@@ -100,6 +100,7 @@ struct TestRun {
     }
     var site = tool.site
     site.home = after.home ?? site.home
+    if after.isPortable { site.configuration.isPortable = true }
     var directories = before.moduleDirectories + after.moduleDirectories
     if directories.isEmpty {
       let folders = [FilePath.parent(of: unit.name)] + (root == unit.name ? [] : [root]) + ["."]

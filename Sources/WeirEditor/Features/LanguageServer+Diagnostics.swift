@@ -75,12 +75,14 @@ extension ScriptAnalysis {
     return left
   }
 
-  /// A warning for each function, argument and form of SQL that DolphinDB does not have.
+  /// A warning for each function, argument and form of SQL that DolphinDB does not have, and for each limit of
+  /// TDengine.
   package var portabilityWarnings: [AnalysisFinding] {
     ownFunctionWarnings
       + ownForms.sorted { ($0.key.start, $0.key.end) < ($1.key.start, $1.key.end) }.map { span, form in
         AnalysisFinding(severity: .warning, error: ScriptError(.unsupported, "only Weir has \(form)", at: span))
       }
+      + seriesRefusals.sorted { $0.span.start < $1.span.start }.map { AnalysisFinding(severity: .warning, error: $0) }
   }
 
   private var ownFunctionWarnings: [AnalysisFinding] {

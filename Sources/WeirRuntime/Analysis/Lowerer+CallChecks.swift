@@ -1,17 +1,14 @@
 import WeirSyntax
 import WeirTables
 
-// Finds calls that fail when they run, and the arguments and forms of SQL that DolphinDB does not have.
+// Finds calls that fail when they run.
 extension Lowerer {
-  /// The parameters that Weir adds to DolphinDB's functions.
-  private static let ownParameters = [
-    "loadText": ["encoding"], "saveText": ["spreadsheet"], "subscribeTable": ["changes"],
-  ]
-
   func checkCall(in expression: Expression, _ scope: Scope, _ late: LateBinding?, _ recorder: SymbolRecorder) {
+    if let form = expression.ownForm(isScript: late?.isScriptQuery != false) {
+      recorder.ownForms[expression.span] = form
+    }
     switch expression.kind {
     case .over(let call, _): recorder.analyticCalls.insert(call.span)
-    case .filtered: recorder.ownForms[expression.span] = "`filter (where …)`"
     case .call(let callee, let arguments):
       guard case .name(let name) = callee.kind else { return }
       check(name, arguments, at: expression.span, scope, late, recorder)
@@ -38,10 +35,7 @@ extension Lowerer {
     do {
       let bound = try ArgumentBinding.bind(nodes, to: parameters, name: function.name)
       try session.checkArgumentCount(function, bound.count)
-      for own in Self.ownParameters[function.name] ?? [] where function is BuiltinFunction {
-        guard let index = parameters.index(of: own), index < bound.count, let node = bound[index] else { continue }
-        recorder.ownForms[node.span] = "the argument `\(own)` of `\(function.name)`"
-      }
+      for (span, form) in function.ownArguments(among: arguments) { recorder.ownForms[span] = form }
       // `f(1,)` gives a function of a script the value Nothing.
       guard function is BuiltinFunction || arguments.allSatisfy({ $0.value != nil }) else { return }
       for (parameter, node) in zip(parameters.list, bound)
@@ -50,28 +44,6 @@ extension Lowerer {
       }
     } catch {
       recorder.wrongCalls[span] = ScriptError(error, at: span)
-    }
-  }
-
-  /// - Source: DolphinDB's tutorial on standard SQL, which lists what it lacks.
-  func noteOwnForms(of query: SelectStatement, _ recorder: SymbolRecorder) {
-    for clause in query.grouping where !clause.sets.isEmpty {
-      recorder.ownForms[clause.span] = "`rollup`, `cube` and `grouping sets`"
-    }
-    for operation in query.setOperations where operation.kind != .union {
-      recorder.ownForms[operation.query.span] = "`\(operation.kind.rawValue)`"
-    }
-    var sources = query.source.map { [$0] } ?? []
-    while let source = sources.popLast() {
-      switch source.kind {
-      case .table(let table):
-        if case .constant(.string) = table.kind { recorder.ownForms[table.span] = "files after `from`" }
-      case .join(_, let left, let right, _, let names):
-        if source.isNatural { recorder.ownForms[source.span] = "`natural join`" }
-        if let first = names.first { recorder.ownForms[first.span] = "`join … using`" }
-        sources += [left, right]
-      case .product(let left, let right): sources += [left, right]
-      }
     }
   }
 }

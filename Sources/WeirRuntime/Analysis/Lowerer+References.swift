@@ -114,7 +114,6 @@ extension Lowerer {
   // MARK: Queries and metacode
 
   func observe(_ query: SelectStatement, _ scope: Scope, _ outer: LateBinding?, _ recorder: SymbolRecorder) {
-    noteOwnForms(of: query, recorder)
     var rest = query
     (rest.commonTables, rest.setOperations) = ([], [])
     for other in query.commonTables.map(\.query) + query.setOperations.map(\.query) {
@@ -123,6 +122,7 @@ extension Lowerer {
     var late = binding(of: query.source?.tableExpressions ?? [], scope, recorder)
     late.columns += aliasedColumns(of: query, recorder) + (outer?.columns ?? [])
     late.isScriptQuery = late.isScriptQuery && outer?.isScriptQuery != false
+    for (span, form) in query.ownForms(isScript: late.isScriptQuery) { recorder.ownForms[span] = form }
     // The walk does not reach the clauses of time-series tables, and the tables have had theirs.
     let more = query.partition.map(\.expression) + (query.window?.expressions ?? []) + (query.source?.conditions ?? [])
     rest.source = nil

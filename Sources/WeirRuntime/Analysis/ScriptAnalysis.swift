@@ -78,6 +78,14 @@ package final class ScriptAnalysis {
   /// The arguments and forms of SQL in the text that DolphinDB does not have, in no order.
   package var ownForms: [SourceSpan: String] { recorder.ownForms.filter { $0.key.file == source.file } }
 
+  /// The limits of TDengine that statements of the text exceed, in no order.
+  package var seriesRefusals: [ScriptError] {
+    let session = lowerer.session
+    return recorder.seriesStatements.values.filter { $0.span.file == source.file }.flatMap {
+      session.timeSeries?.refusals(of: $0, in: session) ?? []
+    }
+  }
+
   /// The definitions at the top level of the text, in order.
   package var outline: [ScriptSymbol] { recorder.outline.filter { $0.span.file == source.file } }
 

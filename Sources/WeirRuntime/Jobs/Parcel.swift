@@ -195,7 +195,7 @@ extension SessionContext {
   func receivedFunction(named name: String) -> Function? {
     if let definition = receivedClasses.removeValue(forKey: name) { return receivedClass(definition) }
     guard let definition = received.removeValue(forKey: name) else { return nil }
-    let lowerer = Lowerer(session: self)
+    let lowerer = Lowerer(session: self, isReceived: true)
     let function = ScriptFunction(
       name: name, parameters: lowerer.parameters(definition), code: FunctionCode(definition, module: nil))
     // Known before its body is lowered, because it may call itself.
@@ -210,7 +210,7 @@ extension SessionContext {
   }
 
   private func receivedClass(_ definition: ClassDefinition) -> Function? {
-    let lowerer = Lowerer(session: self)
+    let lowerer = Lowerer(session: self, isReceived: true)
     // Its methods may name tables that are shared later, and methods of classes that are not lowered yet.
     lowerer.allowsLateNames = true
     for other in receivedClasses.values { lowerer.announce(other) }
@@ -232,7 +232,7 @@ extension SessionContext {
       return known
     }
     let home = module.flatMap { modules.module($0) }
-    let lowerer = Lowerer(session: self, module: home)
+    let lowerer = Lowerer(session: self, module: home, isReceived: true)
     lowerer.allowsLateNames = true
     let code = FunctionCode(definition, module: module)
     // Replaces the surrounding function: it has the captured variables.

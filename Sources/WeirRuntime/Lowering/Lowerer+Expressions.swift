@@ -9,6 +9,7 @@ extension Lowerer {
     }
     if let recorder { observe(expression, scope, nil, recorder) }
     if recorder == nil { reportHabits(in: expression, scope.columns) }
+    if isPortable, recorder == nil { refuseOwnForms(in: expression, scope) }
     switch expression.kind {
     case .constant(let constant): return lowerConstant(constant, at: span)
     case .constants(let constants): return lowerConstants(constants, at: span)

@@ -247,8 +247,7 @@ extension Lowerer {
   }
 
   /// The columns of the query around a subquery that it names: `t.price` where `t` is no table of its own.
-  private func outerColumns(of statement: SelectStatement, _ collector: NameCollector, _ columns: QueryColumns) -> [Int]
-  {
+  func outerColumns(of statement: SelectStatement, _ collector: NameCollector, _ columns: QueryColumns) -> [Int] {
     let found = collector.members.compactMap { table, column -> Int? in
       let isOwn = statement.source?.hasTable(named: table, unlessIn: columns.qualifiers) ?? false
       return isOwn ? nil : columns.qualifiers.index(of: column, in: table)
@@ -263,6 +262,7 @@ extension Lowerer {
       if let node = lowerTimeSeries(written, scope, at: span) { return node }
       if let node = lowerDivided(written, scope, at: span) { return node }
     }
+    if isPortable, recorder == nil { refuseOwnForms(of: written) }
     guard !written.readsTags else {
       return failed(.unsupported, "`select tags` reads a super table of a time-series database", at: span)
     }

@@ -14,6 +14,7 @@ extension Lowerer {
     }
     guard isTimeSeries(statement, scope), let series = session.timeSeries else { return nil }
     noteDatabases(of: statement)
+    recorder?.seriesStatements[statement.span] = statement
     return TimeSeriesAction(statement, series, capturedNodes(scope) { $0.visit(statement) })
   }
 
@@ -32,6 +33,7 @@ extension Lowerer {
   /// Nil for a query on other tables.
   func lowerTimeSeries(_ query: SelectStatement, _ scope: Scope, at span: SourceSpan) -> Node? {
     guard isTimeSeries(query, scope), let series = session.timeSeries, series.understands(query) else { return nil }
+    recorder?.seriesStatements[span] = query.statement
     var tables: [(name: String, node: Node)] = []
     let rest = takingOrdinaryTables(of: query, scope, into: &tables)
     let variables = capturedNodes(scope) { $0.visit(rest) }
@@ -46,6 +48,10 @@ extension Lowerer {
     var names = NameCollector()
     names.visit(query)
     guard !names.hasColumnRange, query.commonTables.isEmpty else { return nil }
+    recorder?.seriesStatements[span] = query.statement
+    if isPortable, recorder == nil, let refusal = series.refusals(of: query.statement, in: session).first {
+      return failed(refusal)
+    }
     do {
       let divided = try series.divided(query, in: session) { self.isVariable($0, scope) }
       return ComputedColumnsNode(lowerSelect(divided, scope, outer: nil, at: span))
@@ -343,6 +349,11 @@ extension Lowerer {
     }
     return TimeSeriesInsertAction(rows, into: name, columns: target.columns.map(\.text), series, span: span)
   }
+}
+
+extension SelectStatement {
+  /// The query as a statement of its own.
+  package var statement: Statement { Statement(.expression(Expression(.select(self), span: span)), span: span) }
 }
 
 extension TableSource {

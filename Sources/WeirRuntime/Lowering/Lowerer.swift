@@ -45,10 +45,14 @@ final class Lowerer {
   var isBesideText = false
   /// Gets the symbols and references of a text that is analysed; nil for one that runs.
   var recorder: SymbolRecorder?
+  /// Whether functions and SQL that DolphinDB does not have are errors.
+  let isPortable: Bool
   /// See `probing`.
   private(set) var isProbing = false
 
-  init(session: SessionContext, module: Module? = nil) {
+  /// - Parameter isReceived: whether the code was stored or sent by another session, which has checked it.
+  init(session: SessionContext, module: Module? = nil, isReceived: Bool = false) {
+    isPortable = session.isPortable && !isReceived
     self.session = session
     self.module = module
     imports = module?.imports ?? session.modules.imported

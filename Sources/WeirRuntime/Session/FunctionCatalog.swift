@@ -20,6 +20,8 @@ package final class FunctionCatalog: Sendable {
   private let foreign: @Sendable () -> [ForeignName]
   /// Whether DolphinDB's manual lacks a built-in; asked only when a script defines a function of its name.
   private let isUnlisted: @Sendable (String) -> Bool
+  /// Whether DolphinDB's server lacks a built-in; asked only under the setting `portable`.
+  let isWeirOnly: @Sendable (String) -> Bool
   /// Where the declaration of a name or alias stands.
   private let positions: BuiltinIndex
   /// The functions made so far, by the position of their declaration.
@@ -31,6 +33,7 @@ package final class FunctionCatalog: Sendable {
     _ declarations: [Builtin], unbuilt: UnbuiltNames = UnbuiltNames(),
     foreignNames: @escaping @Sendable () -> [ForeignName] = { [] },
     isUnlisted: @escaping @Sendable (String) -> Bool = { _ in false },
+    isWeirOnly: @escaping @Sendable (String) -> Bool = { _ in false },
     files: (@Sendable (String, SessionContext) throws -> Cell)? = nil,
     timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)? = nil,
     wideFeed: (@Sendable (String, SessionContext) throws -> Table?)? = nil
@@ -41,6 +44,7 @@ package final class FunctionCatalog: Sendable {
     self.timeSeries = timeSeries
     self.wideFeed = wideFeed
     self.isUnlisted = isUnlisted
+    self.isWeirOnly = isWeirOnly
     foreign = foreignNames
     positions = BuiltinIndex(declarations)
     made = Mutex(Array(repeating: nil, count: declarations.count))

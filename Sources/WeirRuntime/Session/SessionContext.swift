@@ -53,6 +53,10 @@ package final class SessionContext: TableReader {
   package var prefersTimeSeries = false
   /// Set in a session that binds a stream or view of format 4 or earlier: see `ParserOptions.readsFormat4Text`.
   package var readsFormat4Text = false
+  /// Set in a session that runs stored code or Weir's own scripts, to which the setting `portable` does not apply.
+  package var ignoresPortability = false
+  /// Whether statements are refused that the vendor's server would refuse.
+  package var isPortable: Bool { site.settings.configuration.isPortable && !ignoresPortability }
   /// The zone that `set timezone` has named: for time-series tables, and for zoned times from files and frames.
   package var timeSeriesZone: TimeZone?
   /// The catalog whose databases are found by their schemas alone; empty for none.

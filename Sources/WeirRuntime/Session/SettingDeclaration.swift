@@ -27,6 +27,7 @@ package struct SettingDeclaration: Sendable {
     Self("decimalRoundingMode", "round", "With `trunc`, numbers that become DECIMAL are cut, in the whole process."),
     Self("nullAsMinValueForComparison", "true", "With `false`, `<`, `>`, `between` and `max` of a null give null."),
     Self("enableNullSafeJoin", "false", "Whether null keys match each other in joins."),
+    Self("portable", "false", "Whether to [refuse what the vendors' servers refuse](portable.md)."),
     Self("enableQueryPlanner", "true", "With `false`, joins and subqueries run as they are written."),
     Self("newValuePartitionPolicy", "add", "For a row whose value has no VALUE partition: `add`, `skip` or `fail`."),
   ]

@@ -79,6 +79,8 @@ package struct Configuration: Sendable {
   package private(set) var nullsJoin = false
   /// Whether a day after the last year of a trading calendar is an error: `strictTradingCalendars`.
   package private(set) var hasStrictCalendars = false
+  /// Whether statements are refused that the vendor's server would refuse: `portable`, or the option `--portable`.
+  package var isPortable = false
   /// The time that the end of a workspace waits for a job or handler: `closeWaitSeconds`.
   package private(set) var closeWaitMilliseconds = 10_000
   /// Whether the rules of the planner rewrite queries: `enableQueryPlanner`.
@@ -135,6 +137,7 @@ package struct Configuration: Sendable {
         }
         localSite = (String(words[0]), Int(port), String(words[2]))
       case "nullAsMinValueForComparison": isNullLowest = try flag()
+      case "portable": isPortable = try flag()
       case "enableNullSafeJoin": nullsJoin = try flag()
       case "strictTradingCalendars": hasStrictCalendars = try flag()
       case "decimalRoundingMode":

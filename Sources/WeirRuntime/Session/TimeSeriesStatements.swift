@@ -27,6 +27,9 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
     _ query: SelectStatement, in session: SessionContext, isVariable: @escaping (String) -> Bool
   ) throws -> SelectStatement
 
+  /// The limits of TDengine that the text of a statement exceeds, whatever its tables are.
+  func refusals(of statement: Statement, in session: SessionContext) -> [ScriptError]
+
   /// - Parameter variables: of the script, as far as the statement names them. A column hides a variable.
   /// - Returns: what the statement shows; `.missing` for most.
   func run(_ statement: Statement, _ variables: CapturedVariables, in session: SessionContext) throws -> Cell

@@ -196,6 +196,7 @@ extension SeriesSite {
     }
     let session = SessionFactory(catalog: catalog).makeSession(at: site)
     session.readsFormat4Text = recorded.rules < 5
+    session.ignoresPortability = true
     let variables = try recorded.scriptVariables()
     var options = session.parserOptions(knowing: recorded.defineFunctions(in: session))
     options.readsFormat2Statements = recorded.rules == 2

@@ -137,6 +137,7 @@ private final class StreamSession {
     make = { [unowned site = author.site] in
       let session = factory.makeSession(at: site, output: output)
       session.timeSeriesZone = zone
+      session.ignoresPortability = true
       return session
     }
   }

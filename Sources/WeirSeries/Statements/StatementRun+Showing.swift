@@ -14,7 +14,11 @@ extension StatementRun {
         if drop.ifExists { return nil }
         throw KernelError(missing: .database, "Database not exist: \(name.last.text)")
       }
+      let topics = site.topics.filter { topic in databases.contains { $0.name == topic.database } }
       try site.commit(databases.map { .dropDatabase($0.name) })
+      if !topics.isEmpty, !site.isRepeating {
+        site.tell("`drop database` has also dropped its topics: " + topics.map(\.name).joined(separator: ", "))
+      }
       if databases.contains(where: { $0.name == session.timeSeriesDatabase }) { session.timeSeriesDatabase = nil }
     case .stream: try dropStreams(drop)
     case .index: break

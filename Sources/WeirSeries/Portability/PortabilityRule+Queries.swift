@@ -1,0 +1,126 @@
+import WeirRuntime
+import WeirSyntax
+
+// The limits on the clauses of a query.
+extension PortabilityRule {
+  static let queries: [PortabilityRule] = [
+    Self(
+      "script-clause", "a query has no `top`, `context by`, `cgroup by`, `pivot by`, `rollup` or `cube`",
+      .query { query in
+        query.select.top?.count.span ?? query.select.grouping.first { $0.kind != .group || !$0.sets.isEmpty }?.span
+      }),
+    Self(
+      "key-number", "a number in `group by` or `partition by` is the position of an item",
+      .query { query in
+        guard !query.select.items.contains(where: \.expression.isWildcard) else { return nil }
+        return query.keys.first { key in
+          guard case .constant(.number) = key.expression.kind else { return false }
+          return !query.select.items.indices.contains(max(key.expression.wholeNumber ?? 0, 0) - 1)
+        }?.expression.span
+      }),
+    Self(
+      "distinct-order", "after `select distinct`, `order by` names only items",
+      .query { query in
+        let items = query.select.items.map(\.expression)
+        guard query.select.isDistinct, !items.contains(where: \.isWildcard) else { return nil }
+        let names = items.flatMap(\.sqlParts).compactMap { $0.columnReference?.name }
+        return query.select.order.map(\.expression).first { key in
+          query.column(key).map { !names.contains($0.name) } ?? false
+        }?.span
+      }),
+    Self(
+      "fill-range", "a query with `interval` and `fill` limits its time in `where`",
+      .query { query in
+        guard case .interval = query.select.window, let fill = query.select.fill, fill.mode != FillClause.Mode.none,
+          !query.isOfStream, case .table(let table) = query.select.source?.kind, table.subquery == nil
+        else { return nil }
+        let named = query.select.conditions.flatMap(\.sqlParts).filter { $0.columnReference != nil }
+        guard named.allSatisfy({ query.column($0)?.mayBeKey == false }) else { return nil }
+        return query.select.clauses.first { $0.word == .fill }?.span
+      }),
+    Self(
+      "interp-fill", "`interp` needs `fill`",
+      .query { query in query.select.fill == nil ? query.parts.first { $0.call?.name == "interp" }?.span : nil }),
+    Self(
+      "row-function-mix", "`diff` stands beside no other function of its kind, and `tail` and `unique` stand alone",
+      .query { query in
+        let kinds: Set = ["diff", "csum", "mavg", "derivative", "statecount", "stateduration", "tail", "unique"]
+        let calls = query.select.items.flatMap(\.expression.sqlParts).filter { $0.isCall(among: kinds) }
+        let hasOthers = calls.contains { $0.call?.name != "diff" }
+        return calls.count > 1 && hasOthers ? calls.first { $0.isCall(among: ["diff", "tail", "unique"]) }?.span : nil
+      }),
+    Self(
+      "system-table-function", "functions that follow the time of rows do not read `information_schema`",
+      .expression { part, query in
+        guard case .table(let table) = query.select.source?.kind,
+          let database = table.tableName?.qualifiers.first, InformationSchema.names.contains(database.seriesText)
+        else { return false }
+        return part.isCall(among: FunctionSignature.alongTime)
+      }),
+    Self(
+      "ambiguous-column", "a column of a subquery that has its name twice cannot be named",
+      .expression { part, query in query.joins.isEmpty && query.columns(named: part).count > 1 }),
+    Self(
+      "ungrouped-column", "beside aggregates a column is a key, or stands beside exactly one function such as `max`",
+      .query(ungroupedColumn)),
+    Self(
+      "multi-row-function", "`top`, `bottom`, `sample` and `histogram` stand among the items, without other aggregates",
+      .query { query in
+        let inHaving = query.select.having?.sqlParts ?? []
+        let calls = (query.select.items.flatMap(\.expression.sqlParts) + inHaving).filter(\.isAggregateCall)
+        let misplaced = inHaving.first { $0.isCall(among: FunctionSignature.multiRow) }
+        return (misplaced ?? (calls.count > 1 ? calls.first { $0.isCall(among: FunctionSignature.multiRow) } : nil))?
+          .span
+      }),
+    Self(
+      "row-function-group", "functions such as `diff` and `csum` go with `partition by`, not with `group by`",
+      .expression { part, query in
+        !query.select.grouping.isEmpty && part.isCall(among: SequenceFunction.names) && !part.isAggregateCall
+      }),
+    Self(
+      "sliding", "an interval is at most 100 times as long as its `sliding`",
+      .query { query in
+        guard case .interval(let length, _, let sliding?) = query.select.window, length.isDuration, sliding.isDuration,
+          let whole = length.ticks(.nanoseconds), let step = sliding.ticks(.nanoseconds), step > 0
+        else { return nil }
+        return whole / step > 100 ? sliding.span : nil
+      }),
+  ]
+
+  private static func ungroupedColumn(_ query: CheckedQuery) -> SourceSpan? {
+    let select = query.select
+    let computed = select.computedExpressions
+    let calls = computed.flatMap(\.sqlParts).filter(\.isAggregateCall)
+    let selectors = Set(calls.filter { $0.isCall(among: FunctionSignature.selectors) }.map(\.canonicalText))
+    guard !calls.isEmpty || !select.grouping.isEmpty, selectors.count != 1, query.joins.isEmpty, !select.calls("cols"),
+      !select.callsSequenceFunction
+    else { return nil }
+    // A key may stand for an item, by its number or alias.
+    let keys =
+      query.keys.map { key in
+        let item = key.expression.wholeNumber.flatMap { select.items.dropFirst(max($0, 1) - 1).first?.expression }
+        return item ?? key.expression.seriesName.flatMap { select.aliases[$0.seriesText] } ?? key.expression
+      } + query.keys.map(\.expression) + (select.window?.expressions ?? [])
+    let names = Set(keys.flatMap(\.sqlParts).compactMap { $0.columnReference?.name })
+    let hasOneTable = !query.isOnSuperTable || names.contains(SeriesSource.tableName)
+    var pending = computed
+    while let part = pending.popLast() {
+      if let column = query.column(part), !names.contains(column.name), !(column.isTag && hasOneTable) {
+        return part.span
+      }
+      if !part.isAggregateCall { pending += part.sqlOperands }
+    }
+    return nil
+  }
+}
+
+extension Expression {
+  fileprivate var isWildcard: Bool {
+    switch kind {
+    case .star, .starOf: true
+    default: false
+    }
+  }
+
+  fileprivate var isAggregateCall: Bool { isCall(among: AggregateFunction.names) || call?.name == "sample" }
+}

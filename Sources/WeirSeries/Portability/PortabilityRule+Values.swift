@@ -1,0 +1,42 @@
+import WeirRuntime
+import WeirSyntax
+
+// The limits on the values of `insert`, `tags (…)` and `set tag`. A variable of the script counts as a constant.
+extension PortabilityRule {
+  static let values: [PortabilityRule] = [
+    Self(
+      "value-expression", "a value is a constant, `now` or `today`, perhaps plus or minus one length of time",
+      .value { value, _ in
+        guard case .binary(let operation, let left, let right) = value.kind else { return !value.isLiteral }
+        return !([.add, .subtract].contains(operation) && left.isLiteral && !left.isDuration && right.isDuration)
+      }),
+    Self(
+      "value-type", "a constant has the type of its column: only a timestamp takes a length of time",
+      .value { value, type in type.map { !value.fits($0) } ?? false }),
+  ]
+}
+
+extension Expression {
+  fileprivate var isLiteral: Bool {
+    switch kind {
+    case .constant, .name, .embedded: true
+    case .unary(.negate, let operand): operand.isLiteral
+    default: isClock
+    }
+  }
+
+  private var isClock: Bool { ["now", "today"].contains(call?.name ?? seriesName?.seriesText) }
+
+  fileprivate func fits(_ type: DataType) -> Bool {
+    if case .unary(.negate, let operand) = kind { return operand.fits(type) }
+    if type != .timestamp, sqlParts.contains(where: \.isDuration) { return false }
+    switch (kind, type.kind) {
+    case (.constant(.number(let literal)), .timestamp): return literal.bigint != nil || isDuration
+    case (.constant(.number(let literal)), .float):
+      return Double(literal.text).map { $0 <= Double(Float.greatestFiniteMagnitude) } ?? true
+    case (.constant(.number), .varbinary), (.constant(.bool), .varbinary), (.constant(.bool), .timestamp): return false
+    case (_, .bool), (_, .varbinary): return !isClock
+    default: return true
+    }
+  }
+}
