@@ -72,7 +72,7 @@ import WeirTables
     /// Everything that a script can see of the databases. The order of tables that streams make depends on who reads.
     func everything() throws -> [String] {
       shown.texts = []
-      try run("show databases")
+      try run("show user databases")
       guard shown.texts[0].contains("d"), shown.texts[0].split(separator: "\n").count > 2 else { return [] }
       try run("use d; show tables; show streams; show stables;")
       for name in ["st", "plain", "o1", "o2", "o3", "o4", "o5", "o6", "o7", "o8"] {

@@ -164,7 +164,9 @@ export class Streams {
       table: rowsScript({ name, rowCount }),
       subscription: "getStreamingStat(`subWorkers)",
       engine: "getStreamEngineStat()",
-      stream: "select * from information_schema.ins_streams",
+      stream:
+        "select stream_name, db_name, status, message, late_rows, target_db, target_table, `trigger`, `watermark`, " +
+        "create_time, sql from information_schema.ins_streams",
     };
     const card = html("button", { class: `node ${kind}`, "data-name": name, click: () => this.show(scripts[kind]) });
     Object.assign(card.style, { left: `${x}px`, top: `${y}px`, width: `${box.width}px`, height: `${box.height}px` });

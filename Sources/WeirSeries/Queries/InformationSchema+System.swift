@@ -4,10 +4,9 @@ import WeirTables
 
 // What there is to say about the server that a script expects: one process, which is its only node.
 extension InformationSchema {
-  /// - Throws: `.name` for a table that there is not.
+  /// - Returns: no columns and rows for a table about things that Weir has none of.
   func system(_ table: String) throws -> Content {
     try requireSystemAccess(to: table)
-    if let columns = InformationSchema.emptyTables[table] { return (columns.map(text), []) }
     let start = moment(site.databases.map(\.created).min() ?? site.now)
     switch table {
     case "ins_dnodes":
@@ -37,7 +36,7 @@ extension InformationSchema {
       return (
         [number("vgroup_id"), text("db_name"), number("tables"), text("v1_status")],
         site.databases.enumerated().map { index, database in
-          [.integer(Int64(index + 1)), .text(database.name), .integer(Int64(database.tables.count)), .text("leader")]
+          [vgroup(ofDatabase: index), .text(database.name), .integer(Int64(database.tables.count)), .text("leader")]
         }
       )
     case "ins_subscriptions": return subscriptions
@@ -50,7 +49,7 @@ extension InformationSchema {
         [[.text("timezone"), .text(context.clock.zone.name)], [.text("version"), .text(SystemFunctions.version)]]
       )
     case "perf_connections": return connections
-    default: throw KernelError(missing: .table, "Table does not exist: \(InformationSchema.name).\(table)")
+    default: return ([], [])
     }
   }
 
@@ -74,14 +73,4 @@ extension InformationSchema {
   }
 
   private var endpoint: Scalar { .text("localhost:6030") }
-
-  /// Tables about things that Weir has none of.
-  private static let emptyTables: [String: [String]] = [
-    "ins_qnodes": ["id", "endpoint", "create_time"],
-    "ins_functions": ["name", "comment", "aggregate", "output_type", "create_time", "code_len", "bufsize"],
-    "ins_indexes": ["db_name", "table_name", "index_name", "column_name", "index_type", "index_extensions"],
-    "ins_tsmas": ["tsma_name", "db_name", "table_name", "stream_name"],
-    "perf_apps": ["app_id", "ip", "pid", "name", "start_time"],
-    "perf_trans": ["id", "create_time", "stage", "db", "last_error"],
-  ]
 }

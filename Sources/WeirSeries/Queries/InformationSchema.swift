@@ -32,13 +32,21 @@ struct InformationSchema {
 
   typealias Content = (columns: [SeriesColumn], rows: [[Scalar]])
 
-  private func content(_ table: String) throws -> Content {
+  private func content(_ table: String) throws -> Content { try Self.arranged(try known(table), as: table) }
+
+  /// The columns of a table that Weir has values for.
+  private func known(_ table: String) throws -> Content {
     switch table {
     case "ins_virtual_tables_referencing": references(of: site.databases.flatMap(\.tables))
     case "ins_databases": databases
     case "ins_stables": superTables
     case "ins_tables": tables
-    case "ins_tags": try tags()
+    case "ins_tags":
+      tags(
+        of: try site.databases.flatMap(\.tables).filter { table in
+          try table.family != nil
+            && AccessGate.permits(.read, to: SeriesSite.Found.table(table).secured, for: context.owner.principal)
+        })
     case "ins_columns": columns
     case "ins_streams": streams
     case "ins_views": views
@@ -47,6 +55,16 @@ struct InformationSchema {
     default: try system(table)
     }
   }
+
+  /// The rows as the result of a `show`.
+  func shown(_ content: Content) throws -> Table {
+    let (columns, rows) = content
+    let values = try columns.indices.map { index in try Vector.of(rows.map { $0[index] }, columns[index].type.form) }
+    return try SeriesResult(columns: columns, values: values, count: rows.count, partitions: []).table(context.clock)
+  }
+
+  /// The id of the only vgroup of the database at an index. TDengine's begin with 2.
+  func vgroup(ofDatabase index: Int) -> Scalar { .integer(Int64(index + 2)) }
 
   func text(_ name: String) -> SeriesColumn { SeriesColumn(name: name, type: .text) }
   func number(_ name: String) -> SeriesColumn { SeriesColumn(name: name, type: .bigint) }
@@ -61,16 +79,24 @@ struct InformationSchema {
     let columns = [
       text("name"), time("create_time"), number("ntables"), text("precision"), number("vgroups"), number("replica"),
       text("status"), number("wal_level"), text("duration"), text("keep"), text("cachemodel"),
+      number("wal_fsync_period"),
     ]
+    let system = Self.names.sorted().map { name -> [Scalar] in
+      let known: [Scalar] = [.text(name), .null, .integer(Int64(Self.tableNames(in: name).count)), .text("ms")]
+      return known + [.null, .null, .text("ready")] + [Scalar](repeating: .null, count: 5)
+    }
     let rows = site.databases.map { database -> [Scalar] in
-      [
+      // TDengine has a `keep` for each of three tiers of storage.
+      let keep = database.retention.keepMilliseconds.map { [String](repeating: Retention.text($0), count: 3) }
+      return [
         .text(database.name), moment(database.created), .integer(Int64(database.tables.count)),
         .text(database.precision.rawValue), .integer(1), .integer(1), .text("ready"),
         .integer(database.syncDelay == nil ? 1 : 2), .text(Retention.text(database.retention.spanMilliseconds)),
-        database.retention.keepMilliseconds.map { .text(Retention.text($0)) } ?? .null, .text("none"),
+        keep.map { .text($0.joined(separator: ",")) } ?? .null, .text("none"),
+        database.syncDelay.map { .integer($0 / 1_000_000) } ?? .null,
       ]
     }
-    return (columns, rows)
+    return (columns, system + rows)
   }
 
   private var superTables: Content {
@@ -94,31 +120,42 @@ struct InformationSchema {
       text("table_name"), text("db_name"), time("create_time"), number("columns"), text("stable_name"), number("uid"),
       number("vgroup_id"), number("ttl"), text("table_comment"), text("type"),
     ]
-    let tables = site.databases.flatMap(\.tables)
-    let rows = tables.enumerated().map { index, table -> [Scalar] in
-      [
+    let tables = site.databases.enumerated().flatMap { index, database in
+      database.tables.map { ($0, vgroup(ofDatabase: index)) }
+    }
+    let rows = tables.enumerated().map { index, entry -> [Scalar] in
+      let (table, vgroup) = entry
+      return [
         .text(table.name), .text(table.database.name), moment(table.created), .integer(Int64(table.columns.count)),
-        table.family.map { .text($0.name) } ?? .null, .integer(Int64(index + 1)), .integer(1),
+        table.family.map { .text($0.name) } ?? .null, .integer(Int64(index + 1)), vgroup,
         .integer(table.options.ttlDays), table.options.shownComment, .text(table.typeName),
       ]
     }
     return (columns, rows)
   }
 
-  private func tags() throws -> Content {
+  /// `ins_tags` and `show tags`: a row for each tag of some tables.
+  func tags(of tables: [SeriesTable]) -> Content {
     let columns = ["table_name", "db_name", "stable_name", "tag_name", "tag_type", "tag_value"].map(text)
-    let rows = try site.databases.flatMap(\.tables).flatMap { table -> [[Scalar]] in
-      guard let family = table.family,
-        try AccessGate.permits(.read, to: SeriesSite.Found.table(table).secured, for: context.owner.principal)
-      else { return [] }
-      return zip(family.tags, table.tags).map { tag, value in
+    let rows = tables.flatMap { table -> [[Scalar]] in
+      zip(table.tagColumns, table.tags).map { tag, value -> [Scalar] in
         [
-          .text(table.name), .text(table.database.name), .text(family.name), .text(tag.name),
-          .text(tag.type.declaration), value.converted(to: .text, context.clock),
+          .text(table.name), .text(table.database.name), table.family.map { .text($0.name) } ?? .null, .text(tag.name),
+          .text(tag.type.declaration), written(value, as: tag.type),
         ]
       }
     }
     return (columns, rows)
+  }
+
+  /// The string of a tag's value, with TDengine's numbers of decimals.
+  private func written(_ value: Scalar, as type: DataType) -> Scalar {
+    switch (type.kind, value) {
+    case (.bool, .integer(let flag)): .text(String(flag != 0))
+    case (.float, .real(let number)): .text(NumberText.fixed(Double(Float(number)), digits: 5))
+    case (.double, .real(let number)): .text(NumberText.fixed(number, digits: 9))
+    default: value.converted(to: .text, context.clock)
+    }
   }
 
   private var columns: Content {

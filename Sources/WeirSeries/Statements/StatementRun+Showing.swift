@@ -117,9 +117,11 @@ extension StatementRun {
   // MARK: Show
 
   func show(_ show: ShowStatement) throws -> Cell {
+    if let shown = try showInSystemDatabase(show) { return shown }
     if let shown = try showVirtual(show) { return shown }
     switch show.words {
-    case ["databases"], ["user", "databases"]: return try list("name", site.databases.map(\.name), show)
+    case ["databases"]: return try list("name", InformationSchema.names.sorted() + site.databases.map(\.name), show)
+    case ["user", "databases"]: return try list("name", site.databases.map(\.name), show)
     case ["system", "databases"]: return try list("name", InformationSchema.names.sorted(), show)
     case ["create", "database"]:
       guard let name = show.names.first, let database = site.database(name.last.seriesText) else { break }
@@ -130,7 +132,7 @@ extension StatementRun {
     case ["alive"], ["cluster", "alive"]:
       return .table(try Table(names: ["status"], columns: [try ValueForm.integer.vector([1], TextPool())]))
     case ["table", "tags"]:
-      guard let name = show.names.first else { break }
+      guard let name = show.table else { break }
       return try tagTable(of: name)
     case ["streams"]:
       let database = show.names.isEmpty ? nil : try shownDatabase(show).name
@@ -153,18 +155,33 @@ extension StatementRun {
       return try declaration(name)
     case ["views"]: return try list("view_name", try shownDatabase(show).views.map(\.name), show)
     case ["create", "view"]:
-      guard let name = show.names.first, let view = try site.database(of: name, in: session).view(name.last.seriesText)
-      else { break }
+      guard let name = show.names.first else { break }
+      guard let view = try site.database(of: name, in: session).view(name.last.seriesText) else {
+        throw KernelError(.name, "View not exist: \(name.last.text)")
+      }
       try site.require(.read, to: view.secured)
       return try declared(view.name, view.definition.text)
     case ["tags"]:
-      guard let name = show.names.first else { break }
+      guard let name = show.table else { break }
       return try tags(of: name)
     default:
       if let table = StatementRun.systemTables[show.words.joined(separator: " ")] { return try system(table) }
       throw KernelError.unsupported("Weir does not have TDengine's `show \(show.words.joined(separator: " "))`")
     }
     throw KernelError.unsupported("`show \(show.words.joined(separator: " "))` has nothing to show here")
+  }
+
+  /// The tables, super tables or views of `information_schema` or `performance_schema`; nil for any other statement.
+  private func showInSystemDatabase(_ show: ShowStatement) throws -> Cell? {
+    guard let database = show.names.first?.last.seriesText ?? session.timeSeriesDatabase,
+      InformationSchema.names.contains(database)
+    else { return nil }
+    switch show.words {
+    case ["tables"]: return try list("table_name", InformationSchema.tableNames(in: database), show)
+    case ["stables"]: return try list("stable_name", [], show)
+    case ["views"]: return try list("view_name", [], show)
+    default: return nil
+    }
   }
 
   /// What `show` gives from the tables of `information_schema`.
@@ -187,15 +204,18 @@ extension StatementRun {
     return .table(try QueryRun(context: context).run(query).table(context.clock))
   }
 
-  /// The names and tags of all children of a super table.
+  /// The name and tags of a child table, or of all children of a super table.
   private func tagTable(of name: QualifiedName) throws -> Cell {
-    guard case .family(let family) = try site.tableOrFamily(name, in: session) else {
-      throw KernelError.value("only a super table has children with tags")
-    }
-    let context = context(family.database.precision)
+    let (tags, database): ([SeriesColumn], SeriesDatabase) =
+      switch try site.tableOrFamily(name, in: session) {
+      case .family(let family): (family.tags, family.database)
+      case .table(let table): (table.tagColumns, table.database)
+      }
+    guard !tags.isEmpty else { throw KernelError.value("only super tables and child tables have tags") }
+    let context = context(database.precision)
     var query = SelectStatement()
     query.readsTags = true
-    query.items = ([SeriesSource.tableName] + family.tags.map(\.name)).map {
+    query.items = ([SeriesSource.tableName] + tags.map(\.name)).map {
       SelectItem(expression: Expression(.quotedColumn($0)))
     }
     query.source = TableSource(.table(name.expression), span: .none)
@@ -225,17 +245,8 @@ extension StatementRun {
     guard case .table(let table) = try site.tableOrFamily(name, in: session), !table.tagColumns.isEmpty else {
       throw KernelError.value("only a child table has values of tags")
     }
-    let clock = context(table.database.precision).clock
-    let values = table.tags.map { value -> String in
-      if case .text(let text) = value.converted(to: .text, clock) { text } else { "" }
-    }
-    return .table(
-      try Table(
-        names: ["tag_name", "tag_type", "tag_value"],
-        columns: [
-          try StringVector(table.tagColumns.map(\.name)), try StringVector(table.tagColumns.map(\.type.declaration)),
-          try StringVector(values),
-        ]))
+    let schema = InformationSchema(context(table.database.precision))
+    return .table(try schema.shown(schema.tags(of: [table])))
   }
 
   private func declaration(_ name: QualifiedName) throws -> Cell {
@@ -267,5 +278,12 @@ extension StatementRun {
       try Table(
         names: isDatabase ? ["database", "create_database"] : ["table", "create_table"],
         columns: [try StringVector([name]), try StringVector([statement])]))
+  }
+}
+
+extension ShowStatement {
+  /// The table of `from t`, `from db.t` or `from t from db`.
+  fileprivate var table: QualifiedName? {
+    names.count == 2 ? QualifiedName(parts: [names[1].last, names[0].last]) : names.first
   }
 }

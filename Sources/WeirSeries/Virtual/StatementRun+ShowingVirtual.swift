@@ -15,11 +15,8 @@ extension StatementRun {
       let table = try virtualTable(show)
       return try declared(table.name, declaration(ofVirtual: table))
     case ["vtable", "validate"]:
-      let context = context(.milliseconds)
-      let (columns, rows) = InformationSchema(context).references(of: [try virtualTable(show)])
-      let values = try columns.indices.map { index in try Vector.of(rows.map { $0[index] }, columns[index].type.form) }
-      let result = SeriesResult(columns: columns, values: values, count: rows.count, partitions: [])
-      return .table(try result.table(context.clock))
+      let schema = InformationSchema(context(.milliseconds))
+      return .table(try schema.shown(schema.references(of: [try virtualTable(show)])))
     default: return nil
     }
   }

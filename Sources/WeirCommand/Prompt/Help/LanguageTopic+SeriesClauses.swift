@@ -24,7 +24,7 @@ extension LanguageTopic {
       form: "create database [if not exists] NAME [precision 'ms'|'us'|'ns'] [keep DAYS]",
       summary: "Makes a time-series database, whose SQL is that of TDengine: see `.manual tdengine`. It is kept on "
         + "disk only with `--home` or WEIR_HOME. Partitioned `dfs://` databases are in `.manual storage`.",
-      example: Example(database + "show databases;", gives: "name\n-----\npower")),
+      example: Example(database + "show user databases;", gives: "name\n-----\npower")),
     LanguageTopic(
       name: "use", otherNames: [], form: "use DATABASE",
       summary: "Chooses the time-series database whose tables need no prefix. `DATABASE.TABLE` works without it.",
