@@ -177,6 +177,9 @@ final class InterpolationScope: ExpressionScope {
     case "_isfilled": return value(.isFilled, .bool)
     default:
       if let tag = try tag(wanted) { return tag }
+      // `now` and variables are no columns.
+      let column = try rows.scope.column(name, of: table)
+      guard column?.isConstant == false else { return column }
       throw KernelError(.name, "`\(wanted)` is neither interpolated nor an expression of `partition by`")
     }
   }

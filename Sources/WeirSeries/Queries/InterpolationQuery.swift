@@ -25,9 +25,6 @@ struct InterpolationQuery {
     self.binding = binding
     let (statement, context) = (binding.statement, binding.context)
     guard !statement.range.isEmpty else { throw KernelError.value("`interp` in a query needs `range(…)`") }
-    if case .family = binding.source.kind, !binding.keys.contains(where: { $0.column == SeriesSource.tableName }) {
-      throw KernelError.value("`interp` over a super table needs `partition by tbname`")
-    }
     items = try InterpolationItems(binding)
     let ends = try statement.range.map { try context.tick($0) }
     let limit = context.clock.precision.ticksMax

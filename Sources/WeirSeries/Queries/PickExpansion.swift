@@ -13,24 +13,42 @@ extension SeriesSource {
     statement.items = statement.items.flatMap { item -> [SelectItem] in
       if let members = item.pickedColumns { return members }
       if picksRow, item.expression.isStar {
-        return columns.filter(\.isListed).map { SelectItem(expression: $0.expression(at: item.span), span: item.span) }
+        return columns.filter(\.isListed).map { SelectItem(expression: reference(to: $0, item.span), span: item.span) }
       }
       guard case .call(let function, let arguments) = item.expression.kind,
         let name = function.seriesName?.text.lowercased(), ["first", "last", "last_row"].contains(name),
-        arguments.count > 1 || arguments.first?.value?.isStar == true
+        arguments.count > 1 || arguments.first?.value.flatMap(valueColumns) != nil
       else { return [item] }
-      let picked = arguments.operands.flatMap { argument -> [Expression] in
-        argument.isStar ? columns[..<valueCount].filter(\.isListed).map { $0.expression(at: item.span) } : [argument]
+      let picked = arguments.operands.flatMap { argument -> [(name: String, value: Expression)] in
+        valueColumns(of: argument)?.map { ($0.name, reference(to: $0, item.span)) }
+          ?? [(argument.canonicalText, argument)]
       }
-      // Without a table, the call stays and reports that it needs a column.
-      guard !picked.isEmpty else { return [item] }
-      return picked.map { argument in
+      return picked.map { column, value in
         SelectItem(
-          expression: Expression(.call(function, [Argument(value: argument)]), span: item.span),
-          aliases: [Identifier("\(name)(\(argument.canonicalText))", span: item.span, isQuoted: true)], span: item.span)
+          expression: Expression(.call(function, [Argument(value: value)]), span: item.span),
+          aliases: [Identifier("\(name)(\(column))", span: item.span, isQuoted: true)], span: item.span)
       }
     }
     return statement
+  }
+
+  /// The columns of `*` or `t.*` without the tags; nil for any other expression, and where there are none.
+  private func valueColumns(of expression: Expression) -> [Column]? {
+    var found = columns.filter { $0.isListed && !$0.isTag }
+    if case .starOf(let table) = expression.kind {
+      found = found.filter { $0.table == table.seriesName?.seriesText }
+    } else if !expression.isStar {
+      return nil
+    }
+    return found.isEmpty ? nil : found
+  }
+
+  /// The name of a column, after its table where another table has that name too.
+  private func reference(to column: Column, _ span: SourceSpan) -> Expression {
+    guard let table = column.table, columns.contains(where: { $0.name == column.name && $0.table != table }) else {
+      return Expression(.quotedColumn(column.name), span: span)
+    }
+    return Expression(.member(Expression(.name(Name(table)), span: span), .string(column.name)), span: span)
   }
 
   /// `count(t.*)` as the count of the rows of one table, which are those with a value in its first column.
@@ -56,10 +74,6 @@ extension SeriesSource {
     }
     return statement
   }
-}
-
-extension SeriesSource.Column {
-  fileprivate func expression(at span: SourceSpan) -> Expression { Expression(.quotedColumn(name), span: span) }
 }
 
 extension SelectItem {

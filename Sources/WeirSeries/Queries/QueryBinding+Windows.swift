@@ -8,7 +8,8 @@ extension QueryBinding {
   func windowed(hidden: [Expression] = []) throws -> WindowedQuery {
     let scope = WindowScope(binder, keys: keys, hasWindow: statement.window != nil)
     let rule = try statement.window.map { try self.rule($0, scope) } ?? .whole
-    if statement.fill != nil { scope.fixedTags = fixedTags }
+    let isBare = statement.window != nil && !statement.computedExpressions.contains(where: binder.hasAggregate)
+    if statement.fill != nil || isBare { scope.fixedTags = fixedTags }
     let items = givingValuesToTags(try windowItems(scope, hidden))
     guard statement.window == nil || scope.hasAggregates || !readsRows(items) else {
       throw KernelError.value("a query over windows needs an aggregate among its items")
@@ -179,9 +180,7 @@ extension QueryBinding {
       } catch { throw ScriptError(error, at: (sliding ?? offset ?? length).span) }
     case .session(let column, let tolerance):
       let span = try TickSpan(tolerance, precision)
-      guard let name = column.seriesName?.seriesText, let time = source.timeColumn,
-        name == source.columns[time].name || name == "_rowts" || name == "_c0"
-      else { throw KernelError.value("`session` takes the column of timestamps") }
+      guard try isTime(column) else { throw KernelError.value("`session` takes the column of timestamps") }
       guard !span.isCalendar, span.ticks > 0 else {
         throw KernelError.value("the tolerance of `session` is a length of time without months and years")
       }
@@ -192,11 +191,18 @@ extension QueryBinding {
     case .count(let size, let step, _):
       let rows = try context.count(size, "the size of `count_window`") ?? 0
       let sliding = try context.count(step, "the step of `count_window`") ?? rows
-      guard rows >= (context.findsEvents ? 1 : 2), rows < Int(Int32.max), sliding >= 1, sliding <= rows else {
+      guard rows >= (context.findsEvents ? 1 : 2), rows <= Int(Int32.max), sliding >= 1, sliding <= rows else {
         throw KernelError.value("`count_window` takes 2 rows or more, and a step of 1 up to as many")
       }
       return .count(size: rows, step: sliding)
     }
+  }
+
+  /// Whether an expression names the timestamps by which rows are ordered.
+  private func isTime(_ column: Expression) throws -> Bool {
+    guard let time = source.timeColumn, let name = column.tableName else { return false }
+    if name.qualifiers.isEmpty { return [source.columns[time].name, "_rowts", "_c0"].contains(name.last.seriesText) }
+    return try binder.bind(column).column.map { $0 == time || source.equalTimeColumns.contains($0) } ?? false
   }
 
   private func fill(_ items: ArraySlice<WindowItem>, isInterval: Bool) throws -> GapFill? {

@@ -28,7 +28,7 @@ extension QueryRun {
       else {
         throw ScriptError(.unsupported, "time-series tables are joined by `join … on`", at: written.span)
       }
-      return try SeriesJoin(kind, left, right, on: on.map { [$0] } ?? [], written.reach, context)
+      return try SeriesJoin(kind, left, right, on: on.map { [$0] } ?? [], filters: conditions, written.reach, context)
         .source(where: conditions)
     case .product(let left, let right):
       let (left, right, context) = try sides(left, right, statement)

@@ -17,6 +17,8 @@ struct SeriesJoin {
     let left: VectorExpression
     let right: VectorExpression
     let isOfTimes: Bool
+    /// The index of the right column, if the first timestamps of the left side are compared with a plain column.
+    let timeColumn: Int?
   }
 
   /// The times around a driving row whose rows it is joined with.
@@ -43,10 +45,12 @@ struct SeriesJoin {
     (self.left, self.right) = (RowScope(left, hasWindow: false), RowScope(right, hasWindow: false))
   }
 
-  /// - Parameter isWhere: whether the query applies the conditions, too.
+  /// - Parameters:
+  ///   - isWhere: whether the query applies the conditions, too.
+  ///   - filters: the conditions of `where`, in which an inner join may have its equal timestamps.
   init(
     _ kind: JoinKind, _ left: SeriesSource, _ right: SeriesSource, on conditions: [Expression], isWhere: Bool = false,
-    _ reach: JoinReach? = nil, _ context: QueryContext
+    filters: [Expression] = [], _ reach: JoinReach? = nil, _ context: QueryContext
   ) throws {
     self.init(kind, left, right, context)
     let parts = conditions.flatMap(\.conjuncts)
@@ -55,8 +59,13 @@ struct SeriesJoin {
       return
     }
     equalities = parts.compactMap(comparison).filter { $0.operation == .equal }
+    let hasResidual = !isWhere && equalities.count < parts.count
+    if kind == .inner, lacksTimes {
+      let comparisons = filters.flatMap(\.conjuncts).compactMap(comparison)
+      equalities += comparisons.filter { $0.operation == .equal && $0.isOfTimes }
+    }
     try requireTimes()
-    guard !isWhere, equalities.count < parts.count else { return }
+    guard hasResidual else { return }
     let scope = RowScope(source(), hasWindow: false)
     let binder = context.binder(scope)
     residual = (binder.joined(try conditions.map { binder.condition(try binder.bind($0)) }, by: .and), scope.named)
@@ -82,8 +91,12 @@ struct SeriesJoin {
     try requireTimes()
   }
 
+  private var lacksTimes: Bool {
+    !left.source.isOfSession && !right.source.isOfSession && !equalities.contains(where: \.isOfTimes)
+  }
+
   private func requireTimes() throws {
-    guard left.source.isOfSession || right.source.isOfSession || equalities.contains(where: \.isOfTimes) else {
+    if lacksTimes {
       throw KernelError.value("time-series tables are joined by their timestamps: `on a.ts = b.ts`")
     }
   }
@@ -107,7 +120,8 @@ struct SeriesJoin {
   private func comparison(_ kind: BinaryOperation, _ one: VectorExpression, _ other: VectorExpression) -> Comparison {
     let sides = SeriesFunctions.unified([one, other], context.clock)
     let isOfTimes = one.type.form == .time && other.type.form == .time
-    return Comparison(operation: kind, left: sides[0], right: sides[1], isOfTimes: isOfTimes)
+    let timeColumn = isOfTimes && one.column == left.source.timeColumn ? other.column : nil
+    return Comparison(operation: kind, left: sides[0], right: sides[1], isOfTimes: isOfTimes, timeColumn: timeColumn)
   }
 
   private mutating func bindNearness(_ conditions: [Expression], _ reach: JoinReach) throws {
@@ -153,6 +167,10 @@ struct SeriesJoin {
   func source(where conditions: [Expression] = []) -> SeriesSource {
     var source = SeriesSource(columns, left.source.precision) { try rows($0, where: conditions) }
     source.isOfSession = left.source.isOfSession && right.source.isOfSession
+    if kind == .inner {
+      let equal = equalities.compactMap(\.timeColumn).map { left.source.columns.count + $0 }
+      source.equalTimeColumns = left.source.equalTimeColumns.union(equal)
+    }
     return source
   }
 

@@ -10,6 +10,7 @@ struct SeriesSource {
     var type: DataType
     /// `*` gives it.
     var isListed = true
+    var isTag = false
   }
 
   enum Kind {
@@ -32,6 +33,8 @@ struct SeriesSource {
 
   /// The first column of the type TIMESTAMP; nil without one.
   var timeColumn: Int? { columns.firstIndex { $0.type.form == .time } }
+  /// The columns that an inner join has made equal to `timeColumn`.
+  var equalTimeColumns: Set<Int> = []
   /// Whether the second column belongs to the key.
   var hasSecondKey: Bool { store?.hasSecondKey ?? false }
 
@@ -97,7 +100,7 @@ struct SeriesSource {
     _ columns: [SeriesColumn], _ tags: [SeriesColumn], _ table: String, listsTags: Bool
   ) -> [Column] {
     columns.map { Column(name: $0.name, table: table, type: $0.type) }
-      + tags.map { Column(name: $0.name, table: table, type: $0.type, isListed: listsTags) }
+      + tags.map { Column(name: $0.name, table: table, type: $0.type, isListed: listsTags, isTag: true) }
       + [Column(name: tableName, table: table, type: .text, isListed: false)]
   }
 

@@ -154,6 +154,13 @@ struct StreamBuilder {
     var create = create
     if let place = timePlace, place < create.columns.count {
       create.columns.insert(create.columns.remove(at: place), at: 0)
+    } else if query.window != nil || query.every != nil, var time = create.columns.first,
+      create.columns.count == query.items.count
+    {
+      // The list names only the items of the query.
+      time.name = Identifier(query.window == nil ? "_irowts" : "_wstart", span: time.name.span)
+      time.isKey = false
+      create.columns.insert(time, at: 0)
     }
     return create
   }

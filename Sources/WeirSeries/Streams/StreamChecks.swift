@@ -71,7 +71,9 @@ struct StreamChecks {
   static func unsupported(_ text: String) -> KernelError { .unsupported("Unsupported stream query: \(text)") }
 
   func check() throws {
-    if let name = functions.intersection(StreamChecks.refusedFunctions).min() {
+    // A window that the clock closes is computed once.
+    let refused = StreamChecks.refusedFunctions.subtracting(options.trigger == .forceWindowClose ? ["elapsed"] : [])
+    if let name = functions.intersection(refused).min() {
       throw unsupported("`\(name)` cannot be kept up to date", atCall: name)
     }
     let hasAggregate = query.items.contains { $0.expression.hasAggregate }
@@ -133,6 +135,9 @@ struct StreamChecks {
     switch query.window {
     case nil: break
     case .interval(_, _, nil): break
+    case .interval(let length, _, let step?)
+    where try TickSpan(length, source.precision) == TickSpan(step, source.precision):
+      break
     default: throw StreamChecks.unsupported("`force_window_close` goes with `interval`, without `sliding`")
     }
     if let mode = query.fill?.mode, [.next, .linear, .near].contains(mode) {

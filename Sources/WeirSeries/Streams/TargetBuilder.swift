@@ -169,7 +169,8 @@ struct TargetBuilder {
     }
     var tags = [StreamTarget.Tag](repeating: .null, count: family.tags.count)
     for (index, tag) in written.enumerated() {
-      guard let place = family.tags.index(of: tag.name) else {
+      let number = StreamTarget.isGroupNumber(tag.name.seriesText) ? StreamTarget.groupNumberName : nil
+      guard let place = family.tags.index(of: tag.name) ?? family.tags.firstIndex(where: { $0.name == number }) else {
         throw ScriptError(.name, "the target has no tag `\(tag.name.text)`", at: tag.name.span)
       }
       tags[place] = tag.value == nil ? source(of: tag.name.seriesText) : .computed(index)
