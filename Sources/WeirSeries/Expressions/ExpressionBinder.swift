@@ -131,7 +131,9 @@ struct ExpressionBinder {
 
   private func ticks(_ expression: Expression) throws -> Int64 {
     let span = try TickSpan(expression, clock.precision)
-    guard !span.isCalendar else { throw KernelError.value("months and years are lengths of windows only") }
+    guard !span.isCalendar else {
+      throw KernelError.value("months and years are lengths of windows, or are added to a timestamp")
+    }
     return span.ticks
   }
 
@@ -206,6 +208,7 @@ struct ExpressionBinder {
       return try joining.bindBinary(operation, left, right)
     }
     if operation == .subtract { try refuseSubtraction(from: left.lastOperand) }
+    if let shifted = try shiftedByMonths(operation, left, right) { return shifted }
     let (first, second) = (try bind(left), try bind(right))
     switch operation {
     case .and, .or, .orSign: return joined([condition(first), condition(second)], by: operation)
@@ -243,6 +246,19 @@ struct ExpressionBinder {
 
   private func isColumn(_ word: Expression) throws -> Bool {
     try scope.whole(word) != nil || word.seriesName.flatMap { try scope.column($0, of: nil) } != nil
+  }
+
+  /// `now - 1y`, `1n + ts`; nil for any other operation.
+  private func shiftedByMonths(
+    _ operation: BinaryOperator, _ left: Expression, _ right: Expression
+  ) throws -> VectorExpression? {
+    let (time, length) = operation == .add && !right.isDuration ? (right, left) : (left, right)
+    guard operation == .add || operation == .subtract, length.isDuration, !time.isDuration else { return nil }
+    let months = try TickSpan(length, clock.precision).months * (operation == .add ? 1 : -1)
+    guard months != 0 else { return nil }
+    return .integers([try moment(bind(time))], .timestamp) { [clock] in
+      try clock.adding(months: months, to: $0[0])
+    }
   }
 
   /// - Throws: for `abs -x`, which the script language reads as a call.

@@ -116,6 +116,18 @@ struct SeriesClock: Sendable {
     return zone.utcSeconds(ofLocal: seconds) &* precision.ticksPerSecond &+ local &- seconds &* precision.ticksPerSecond
   }
 
+  /// The same day and time in the zone some months later; the last day of a month that is too short.
+  /// - Throws: `.range` where a time lies beyond the clock.
+  func adding(months: Int64, to tick: Int64) throws -> Int64 {
+    let (perDay, limit) = (precision.ticksPerDay, precision.ticksMax)
+    let beyond = KernelError.range("the time is later or earlier than the clock reaches")
+    guard tick.magnitude <= limit else { throw beyond }
+    let local = tick &+ offset(atTick: tick)
+    let day = TemporalShift.addMonths(TemporalConversion.floorDivide(local, perDay), months)
+    guard day.magnitude < limit / perDay else { throw beyond }
+    return self.tick(ofLocal: day * perDay + TemporalConversion.floorModulo(local, perDay))
+  }
+
   /// The last midnight in the zone, or the moment itself.
   func midnight(before tick: Int64) -> Int64 {
     let local = tick &+ offset(atTick: tick)

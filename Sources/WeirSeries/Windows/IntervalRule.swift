@@ -1,3 +1,4 @@
+import WeirHost
 import WeirSyntax
 import WeirTables
 
@@ -17,18 +18,26 @@ struct IntervalRule {
   init(length: TickSpan, offset: TickSpan?, step: TickSpan?, allowsGaps: Bool = false, _ clock: SeriesClock) throws {
     let step = step ?? length
     let isCalendar = length.isCalendar
-    guard isCalendar ? length.months > 0 : length.ticks >= clock.precision.ticksPerSecond / 100 else {
-      throw KernelError.value("an interval has 10 ms at least")
+    guard isCalendar ? length.months > 0 : length.ticks > 0 else {
+      throw KernelError.value("an interval has 1 \(clock.precision.rawValue) at least")
     }
-    guard step.isCalendar == isCalendar, isCalendar ? step.months > 0 : step.ticks > 0,
-      allowsGaps || (step.months <= length.months && step.ticks <= length.ticks)
-    else { throw KernelError.value("`sliding` takes a length up to that of the interval, of the same kind") }
+    let day = clock.precision.ticksPerDay
+    if isCalendar, !step.isCalendar, !allowsGaps {
+      // With a shorter step, a later window could end before an earlier one.
+      guard step.ticks > 0, step.ticks % day == 0, step.ticks / day <= length.months * 28 else {
+        throw KernelError.value("an interval of months slides by months, or by up to 28 whole days for each month")
+      }
+    } else {
+      guard step.isCalendar == isCalendar, isCalendar ? step.months > 0 : step.ticks > 0,
+        allowsGaps || (step.months <= length.months && step.ticks <= length.ticks)
+      else { throw KernelError.value("`sliding` takes a length up to that of the interval, of the same kind") }
+    }
     guard isCalendar || length.ticks / step.ticks <= IntervalRule.windowsPerRowMax else {
       throw KernelError.value("a row can be in \(IntervalRule.windowsPerRowMax) windows at most")
     }
     var shift = offset?.ticks ?? 0
     if let offset, offset.isCalendar {
-      guard isCalendar, offset.months < length.months else { throw IntervalRule.tooFar }
+      guard step.isCalendar, offset.months < length.months else { throw IntervalRule.tooFar }
       shift = 0
     }
     let shortest = isCalendar ? length.months * 28 * clock.precision.ticksPerDay : max(length.ticks, step.ticks)
@@ -58,6 +67,7 @@ struct IntervalRule {
   private init(slicesOf rule: IntervalRule) {
     var length = TickSpan(ticks: greatestDivisor(rule.length.ticks, rule.step.ticks))
     length.months = greatestDivisor(rule.length.months, rule.step.months)
+    if rule.length.isCalendar, !rule.step.isCalendar { length = TickSpan(ticks: rule.clock.precision.ticksPerDay) }
     (self.length, step, offset, clock) = (length, length, rule.offset, rule.clock)
     (isLocal, monthOffset, hasLocalTime) = (rule.isLocal, rule.monthOffset, rule.hasLocalTime)
   }
@@ -70,16 +80,16 @@ struct IntervalRule {
   /// The start of the last window that begins at a moment or before it.
   @inline(__always)
   func start(before tick: Int64) -> Int64 {
-    if !hasLocalTime, !length.isCalendar { return grid.start(before: tick) }
+    if !hasLocalTime, !step.isCalendar { return grid.start(before: tick) }
     return start(beforeLocal: tick &+ clock.offset(atTick: tick))
   }
 
-  /// The starts of the windows in UTC or in local time, where the length is no number of months.
+  /// The starts of the windows in UTC or in local time, where the step is no number of months.
   private var grid: TimeGrid { TimeGrid(origin: offset, step: step.ticks) }
 
   /// As `start(before:)` for a local time, where windows follow the zone or the calendar.
   func start(beforeLocal local: Int64) -> Int64 {
-    guard length.isCalendar else { return clock.tick(ofLocal: grid.start(before: local)) }
+    guard step.isCalendar else { return clock.tick(ofLocal: grid.start(before: local)) }
     let day = TemporalConversion.floorDivide(local &- offset, clock.precision.ticksPerDay)
     let month = TemporalConversion.month(ofDay: day) - IntervalRule.firstMonth - monthOffset
     return moment(ofMonth: TimeGrid(step: step.months).start(before: month))
@@ -102,12 +112,17 @@ struct IntervalRule {
   func previous(before start: Int64) -> Int64 { self.start(before: start &- 1) }
 
   private func moved(_ start: Int64, by span: TickSpan) -> Int64 {
-    guard hasLocalTime || length.isCalendar else {
+    guard hasLocalTime || span.isCalendar else {
       let (moved, isOver) = start.addingReportingOverflow(span.ticks)
       return isOver ? .max : moved
     }
     let local = start &+ clock.offset(atTick: start)
-    guard length.isCalendar else { return clock.tick(ofLocal: local &+ span.ticks) }
+    guard span.isCalendar else { return clock.tick(ofLocal: local &+ span.ticks) }
+    guard step.isCalendar else {
+      let perDay = clock.precision.ticksPerDay
+      let day = TemporalShift.addMonths(TemporalConversion.floorDivide(local &- offset % perDay, perDay), span.months)
+      return clock.tick(ofLocal: day.clampedProduct(perDay).clampedSum(offset % perDay))
+    }
     let day = TemporalConversion.floorDivide(local &- offset, clock.precision.ticksPerDay)
     let month = TemporalConversion.month(ofDay: day) - IntervalRule.firstMonth - monthOffset
     return moment(ofMonth: month + span.months)
