@@ -231,7 +231,7 @@ final class SessionEngine: Engine, @unchecked Sendable {
 }
 
 /// Passes the output of a session to the output of the running unit.
-private final class UnitSink: OutputSink {
+private final class UnitSink: ShellOutput {
   /// A cell where only copyable values can be.
   final class Shown {
     let cell: Cell
@@ -241,6 +241,8 @@ private final class UnitSink: OutputSink {
   var output: (any UnitOutput)?
   /// The value that was displayed last.
   private(set) var last: Shown?
+  var isVertical = false
+  var cellWidth: Int?
 
   func show(_ value: borrowing Cell, in session: SessionContext) throws {
     guard let output else { return }
@@ -248,7 +250,14 @@ private final class UnitSink: OutputSink {
     switch output.format {
     case .json: output.show(JSONDisplay.value(value))
     case .console:
-      let view = output.view
+      var view = output.view
+      view.cellWidth = cellWidth ?? view.cellWidth
+      // The modes for programs keep their layout.
+      if isVertical, [.console, .box].contains(view.mode) {
+        view.mode = .vertical
+        view.showsSeriesCells = true
+        if view.sizeNote == nil { view.rows = .all }
+      }
       output.show(try ValueView.text(value, view))
       if let size = view.omittedRows(of: value) { output.noteOmittedRows(size) }
     }
@@ -257,6 +266,10 @@ private final class UnitSink: OutputSink {
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) {
     let held = value.copy()
     output?.print(text, jsonValue: JSONDisplay.value(held))
+  }
+
+  func noteChangedRows(_ count: Int, _ verb: String) {
+    output?.noteChangedRows("\(count) \(count == 1 ? "row" : "rows") \(verb)")
   }
 
   func endStatement() { output?.endStatement() }

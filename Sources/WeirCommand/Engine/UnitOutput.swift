@@ -20,6 +20,9 @@ package protocol UnitOutput: AnyObject, Sendable {
   /// The table that was just shown lacks rows, and has no line with its size.
   func noteOmittedRows(_ size: String)
 
+  /// A statement has changed rows of time-series tables, such as "2 rows inserted".
+  func noteChangedRows(_ count: String)
+
   /// A statement at the top level is done.
   func endStatement()
 }
@@ -28,5 +31,6 @@ extension UnitOutput {
   package var view: ValueView { .standard }
   package var keepsLast: Bool { false }
   package func noteOmittedRows(_ size: String) {}
+  package func noteChangedRows(_ count: String) {}
   package func endStatement() {}
 }

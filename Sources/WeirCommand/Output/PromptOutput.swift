@@ -44,7 +44,9 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
     }
     let width = showsAll && pager != nil ? .max : screen.columns
     let rows = showsAll ? .all : state.rows ?? .lines(screen.rows - Self.linesAroundResult)
-    return ValueView(mode: state.mode, rows: rows, width: width, sizeNote: Self.sizeNote)
+    var view = ValueView(mode: state.mode, rows: rows, width: width, sizeNote: Self.sizeNote)
+    view.showsSeriesCells = true
+    return view
   }
 
   /// Runs `body`, which shows a value, with nothing left out.
@@ -94,6 +96,12 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
   }
 
   package func noteOmittedRows(_ size: String) { tool.streams.report("weir: \(size); `.maxrows all` shows all") }
+
+  package func noteChangedRows(_ count: String) {
+    guard tool.streams.output.isTerminal else { return }
+    progress?.erase()
+    tool.streams.output.writeLine(count)
+  }
 
   /// Shows a text, in a pager when it is larger than the screen.
   func page(_ text: String) {

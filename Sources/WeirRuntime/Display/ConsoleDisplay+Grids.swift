@@ -5,8 +5,12 @@ extension ConsoleDisplay {
     let snapshot = table.snapshot
     guard !snapshot.columns.isEmpty else { return "" }
     let shown = ShownRows(count: snapshot.rowCount, most: options.rowsMax, withEnd: options.sizeNote != nil)
+    let isSeries = options.showsSeriesCells && snapshot.isTimeSeries
     let columns = zip(snapshot.names, snapshot.shownColumns).map { name, column in
-      TextGrid.Column(header: gridText(name), cells: shown.indices.map { gridCell(column.cell(at: $0), options) })
+      let cells = shown.indices.map { row in
+        (isSeries ? seriesCell(column, at: row) : nil) ?? gridCell(column.cell(at: row), options)
+      }
+      return TextGrid.Column(header: gridText(name), cells: cells)
     }
     return TextGrid(columns: columns, rowCount: snapshot.rowCount, gap: shown.gap).text(options)
   }
@@ -25,6 +29,15 @@ extension ConsoleDisplay {
 
   private static func gridCell(_ value: borrowing Cell, _ options: DisplayOptions) -> String {
     TextWidth.cut(ControlCharacters.escaped(cellText(value, options: options)), to: options.cellWidth)
+  }
+
+  /// `NULL`, which differs from an empty string, and a FLOAT with the digits that it was written with.
+  /// - Returns: nil for any other cell of a time-series result.
+  package static func seriesCell(_ column: Vector, at row: Int) -> String? {
+    if column is StringVector { return column.pointer(UInt64.self)[row] == 0 ? "NULL" : nil }
+    let cell = column.cell(at: row)
+    if cell.isNull { return "NULL" }
+    return column.type == .float ? NumberText.shortest(Float(cell.rawDouble)) : nil
   }
 
   /// A string as a cell or a header shows it: in one line, with control characters escaped.

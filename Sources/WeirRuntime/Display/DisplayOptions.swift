@@ -11,6 +11,8 @@ package struct DisplayOptions: Sendable {
   /// For the interactive prompt: a long table also shows its last rows, and a line below with its size, followed by
   /// this text when rows or columns are omitted. Nil for the plain display.
   package var sizeNote: String?
+  /// Whether results of time-series queries show their cells by `ConsoleDisplay.seriesCell`.
+  package var showsSeriesCells = false
   /// The value stands inside another one, which has no line for its size.
   var isInside = false
 

@@ -214,12 +214,12 @@ extension Lowerer {
     }
   }
 
-  private var usesTimeSeries: Bool {
+  var usesTimeSeries: Bool {
     unitUsesDatabase || session.timeSeriesDatabase != nil || session.prefersTimeSeries
   }
 
   /// Whether a variable, shared object or table of `with` has the name.
-  private func hidesTable(_ name: String, _ scope: Scope) -> Bool {
+  func hidesTable(_ name: String, _ scope: Scope) -> Bool {
     isVariable(name, scope) || scope.commonTable(name) != nil || sharedNames.contains(name)
       || session.shared.value(name) != nil
   }

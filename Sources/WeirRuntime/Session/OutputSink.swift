@@ -17,3 +17,14 @@ extension OutputSink {
   package func endStatement() {}
   package var takesHandles: Bool { false }
 }
+
+/// The output of the command, which follows the habits of TDengine's shell.
+package protocol ShellOutput: OutputSink {
+  /// Whether the running statement ends with `\G`.
+  var isVertical: Bool { get set }
+  /// The value of `set max_binary_display_width`; nil before it.
+  var cellWidth: Int? { get set }
+  /// A statement at the top level has changed rows of time-series tables.
+  /// - Parameter verb: "inserted" or "deleted".
+  func noteChangedRows(_ count: Int, _ verb: String)
+}

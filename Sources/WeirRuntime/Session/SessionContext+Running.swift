@@ -147,8 +147,14 @@ extension Lowerer {
   /// A statement of the script itself: the value of an expression is shown.
   func lowerTopLevel(_ written: Statement, _ scope: Scope) -> Action {
     let statement = resolved(written, scope)
-    guard case .expression(let expression) = statement.kind else { return lower(resolved: statement, scope) }
-    return ShowAction(lower(expression, scope))
+    if let action = lowerShellStatement(statement, scope) { return action }
+    let action: Action =
+      if case .expression(let expression) = statement.kind {
+        ShowAction(lower(expression, scope))
+      } else {
+        lower(resolved: statement, scope)
+      }
+    return reportingToShell(action, of: written)
   }
 }
 

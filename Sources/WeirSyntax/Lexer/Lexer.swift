@@ -84,9 +84,23 @@ struct Lexer {
     case UInt8(ascii: "_") where byte(1) == UInt8(ascii: "\""): scanQuotedColumn()
     case UInt8(ascii: "_") where byte(1) == UInt8(ascii: "$"): scanMacro()
     case UInt8(ascii: ".") where isDigit(byte(1)) && !followsOperand(): scanNumber()
+    case UInt8(ascii: "\\") where isVerticalMark():
+      position += 2
+      append(.semicolon, from: position - 2)
     case _ where isNameStart(first): scanWord()
     default: scanSign()
     }
+  }
+
+  /// Whether `\G` stands at the end of a line or before a `;`, and ends a time-series statement, a `show` or a
+  /// `describe`. Anywhere else it divides by `G`.
+  private func isVerticalMark() -> Bool {
+    guard byte(1) == UInt8(ascii: "G"), let sql, !sql.isVariable("G") else { return false }
+    let next = bytes[(position + 2)...].first { !isBlank($0) } ?? UInt8(ascii: ";")
+    guard ";\r\n".utf8.contains(next) else { return false }
+    if sql.kind != nil { return sql.isTimeSeries && sql.kind != .storedDefinition }
+    let first = tokens.indices.last { tokens[$0].hasNewlineBefore || $0 > 0 && tokens[$0 - 1].kind == .semicolon }
+    return first.map { [.show, .describe, .desc].contains(tokens[$0].keyword) } ?? false
   }
 
   /// Whether the token before stands directly in front and ends an operand, so that a `.` here is a member's.

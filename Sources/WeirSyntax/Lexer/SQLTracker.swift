@@ -86,8 +86,7 @@ struct SQLTracker {
 
   /// An `update` of any other table keeps the rules of the script language.
   private mutating func beginUpdate(of name: String, isQualifier: Bool) {
-    guard !variables.contains(name), !names.isVariable(name), isQualifier ? isDatabase(name) : names.isDatabaseInUse
-    else { return }
+    guard !isVariable(name), isQualifier ? isDatabase(name) : names.isDatabaseInUse else { return }
     kind = .query
     firstWord = .update
     statementDepth = bracketDepth
@@ -101,7 +100,7 @@ struct SQLTracker {
     case .database, .exists, .from, .into, .table: hasTable = keyword != .exists || kind == .definition
     default: return
     }
-    if token.kind == .doubleQuoted || variables.contains(name) || names.isVariable(name) {
+    if token.kind == .doubleQuoted || isVariable(name) {
       isTimeSeries = false
     } else if isQualifier {
       isTimeSeries = isDatabase(name)
@@ -109,6 +108,8 @@ struct SQLTracker {
       databases.insert(name.lowercased())
     }
   }
+
+  func isVariable(_ name: String) -> Bool { variables.contains(name) || names.isVariable(name) }
 
   private func isDatabase(_ name: String) -> Bool { databases.contains(name.lowercased()) || names.isDatabase(name) }
 

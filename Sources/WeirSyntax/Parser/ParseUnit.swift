@@ -25,7 +25,8 @@ package enum OpenEnd: Sendable {
   case source([SelectItem])
   /// `where` behind a `delete` or `update` of all rows.
   case condition
-  /// Any clause or operator after a time-series statement that is stored, deletes rows, or has several lines.
+  /// Any clause or operator after a time-series statement that is stored, selects or deletes rows, or has several
+  /// lines.
   case clause
 }
 

@@ -61,6 +61,20 @@ extension Parser {
     return .setTimeZone(try parseIdentifier("the name of a time zone in quotes"))
   }
 
+  func startsDisplayWidth() -> Bool {
+    peek(1).kind == .identifier && peek(2).kind == .number && !endsLine(peek(1)) && !endsLine(peek(2))
+      && text(peek(1)).lowercased() == "max_binary_display_width"
+  }
+
+  /// `set max_binary_display_width 60`
+  ///
+  /// grammar: displayWidth
+  mutating func parseDisplayWidth() -> Statement.Kind {
+    advance()
+    advance()
+    return .setDisplayWidth(text(advance()))
+  }
+
   /// `reset query cache`
   ///
   /// grammar: cacheReset
@@ -135,6 +149,9 @@ extension Parser {
     switch statement.kind {
     case .createStream, .delete: return true
     case .createNamed(let create): return create.query != nil
+    case .expression(let expression):
+      if case .select(let query) = expression.kind, !query.isExec, query.source != nil { return true }
+      fallthrough
     default: return source.bytes[statement.span.range].contains(UInt8(ascii: "\n"))
     }
   }

@@ -12,6 +12,7 @@ extension Parser {
     var statement = Statement(kind, span: span(from: start))
     statement.ambiguity = endAmbiguity(mark)
     statement.isFormat2 = options.readsFormat2Statements
+    statement.isVertical = isAt(.semicolon) && current.end - current.start > 1
     if isAt(.endOfText), openEnd == nil, awaitsSemicolon(statement) { noteOpenEnd(.clause) }
     return statement
   }
@@ -109,6 +110,7 @@ extension Parser {
     case .use where isNextTable() && endsLine(peek(2)): return .use(try parseUse())
     case .none where startsKill(): return .expression(parseKill())
     case .source where startsSource(): return .expression(parseSource())
+    case .set where startsDisplayWidth(): return parseDisplayWidth()
     case .set where isNext(.timezone) && !endsLine(peek(2)) && startsConstant(2): return try parseTimeZone()
     default: return nil
     }

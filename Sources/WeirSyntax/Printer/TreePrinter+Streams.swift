@@ -13,6 +13,7 @@ extension TreePrinter {
     case .account(let account): accountText(account)
     case .placeNode(let isCreated): "\(isCreated ? "create" : "drop") snode on dnode 1"
     case .resetQueryCache: "reset query cache"
+    case .setDisplayWidth(let width): "set max_binary_display_width \(width)"
     case .setTimeZone(let name): "set timezone \(quoted(name.text))"
     default: ""
     }

@@ -4,6 +4,8 @@ package struct Statement: Sendable {
   package var span: SourceSpan
   /// See `ParserOptions.readsFormat2Statements`.
   package var isFormat2 = false
+  /// Whether it ends with `\G`, which shows each row as lines of names and values.
+  package var isVertical = false
   /// Nil if the statement has one reading. A statement that is made from the parts of another one has none.
   package var ambiguity: Ambiguity?
 
@@ -76,6 +78,8 @@ package struct Statement: Sendable {
     case resetQueryCache
     /// `set timezone 'Asia/Shanghai'`.
     case setTimeZone(Identifier)
+    /// `set max_binary_display_width 60`, with the number as it is written.
+    case setDisplayWidth(String)
   }
 }
 

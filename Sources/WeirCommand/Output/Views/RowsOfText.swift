@@ -23,8 +23,13 @@ struct RowsOfText {
     isNumeric = columns.vectors.map {
       $0.storage != .array && ($0.type.isNumeric || $0.type.isDecimal) && $0.type != .bool
     }
+    let isSeries = value.table?.snapshot.isTimeSeries == true && view.showsSeriesCells
     rows = try (0..<shown.indices.count).mapRows { place in
-      columns.vectors.map { ControlCharacters.escaped(ConsoleDisplay.cellText($0.cell(at: shown.indices[place]))) }
+      let row = shown.indices[place]
+      return columns.vectors.map { column in
+        (isSeries ? ConsoleDisplay.seriesCell(column, at: row) : nil)
+          ?? ControlCharacters.escaped(ConsoleDisplay.cellText(column.cell(at: row)))
+      }
     }
     size = TableSize(
       rows: columns.rowCount, columns: headers.count, shownRows: shown.indices.count, shownColumns: headers.count)

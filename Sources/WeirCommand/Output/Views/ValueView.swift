@@ -29,6 +29,10 @@ package struct ValueView: Sendable {
   package var width: Int
   /// As of `DisplayOptions`.
   package var sizeNote: String?
+  /// As of `DisplayOptions`.
+  var showsSeriesCells = false
+  /// The characters after which a cell of the mode `console` is cut.
+  var cellWidth = DisplayOptions.standard.cellWidth
 
   package init(mode: Mode = .console, rows: Rows = .most(30), width: Int = 100, sizeNote: String? = nil) {
     self.mode = mode
@@ -83,7 +87,8 @@ package struct ValueView: Sendable {
   private func console(_ value: borrowing Cell) -> String {
     var options = DisplayOptions(rowsMax: rowsMax(columnCount: 1), columnsWidth: width, sizeNote: sizeNote)
     // A cell that is wider than the screen would break every line.
-    options.cellWidth = min(options.cellWidth, max(8, width - 4))
+    options.cellWidth = min(cellWidth, max(8, width - 4))
+    options.showsSeriesCells = showsSeriesCells
     switch rows {
     case .all: options.elementsMax = .max
     case .most(let count): options.elementsMax = count
