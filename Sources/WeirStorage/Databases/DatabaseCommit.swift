@@ -67,7 +67,9 @@ package final class DatabaseCommit {
     // All commits lock their tables in one order.
     writes.sort { $0.table.number < $1.table.number }
     let tables = (writes.map(\.table) + drafts.compactMap(\.replaced)).sorted { $0.number < $1.number }
-    try Self.nest(tables[...], in: { try $0.locks.holdAll(in: $0.database.chunkPath, $1) }, publishWrites)
+    // The partitions of a write are known only once its rows are routed. Writers of other partitions must not fail.
+    try Self.nest(
+      tables[...], in: { try $0.locks.holdAll(in: $0.database.chunkPath, isAwaited: true, $1) }, publishWrites)
     for table in tables { for observer in table.participants.observers { observer.catchUp() } }
     for draft in drafts where draft.replaced != nil {
       try catalog.afterCommit { try AccessGate.noteCreation(of: draft.table.secured) }

@@ -9,6 +9,8 @@ final class PartitionLocks: @unchecked Sendable {
     let task: TaskID
     /// As users see it.
     let write: Int
+    /// Whether all other writes wait for it, also those that do not wait for each other.
+    var isAwaited = false
   }
 
   private let monitor = Monitor()
@@ -41,12 +43,13 @@ final class PartitionLocks: @unchecked Sendable {
   }
 
   /// Runs `body` with all partitions locked; waits for their writers.
-  func holdAll<Result>(in directory: String, _ body: () throws -> Result) throws -> Result {
+  /// - Parameter isAwaited: whether writes that come meanwhile wait, also where they would fail.
+  func holdAll<Result>(in directory: String, isAwaited: Bool = false, _ body: () throws -> Result) throws -> Result {
     try take(
       waits: true,
       busy: { self.whole.map { ("", $0) } ?? self.held.sorted { $0.key < $1.key }.first.map { ($0.key, $0.value) } },
       in: directory
-    ) { whole = $0 }
+    ) { whole = Holder(task: $0.task, write: $0.write, isAwaited: isAwaited) }
     defer { release { whole = nil } }
     return try body()
   }
@@ -61,7 +64,7 @@ final class PartitionLocks: @unchecked Sendable {
         guard holder.task != task else {
           throw KernelError.value("a table cannot be changed by the statement that is changing it")
         }
-        guard waits, !deadline.isOver else {
+        guard waits || holder.isAwaited, !deadline.isOver else {
           let chunk = directory + (path.isEmpty ? "" : "/" + path)
           throw KernelError.value(
             "<ChunkInTransaction>The openChunks operation failed because the chunk '\(chunk)' is currently locked and in use by transaction \(holder.write). RefId:S00002"
