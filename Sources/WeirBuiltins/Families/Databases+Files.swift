@@ -72,9 +72,8 @@ private enum DatabaseLoading {
     }
     let database = try DatabasePaths.database(call, 0)
     guard !name.isEmpty else { throw KernelError.arguments("`tableName` is needed for a database on disk") }
-    let present = database.tableNames.contains(name) ? try call.session.databases.table(name, in: database) : nil
-    let rows = try records(call, for: try present?.columnShape()).snapshot
-    func fill(_ table: DatabaseTable) throws -> DatabaseTable {
+    let databases = call.session.databases
+    func fill(_ table: DatabaseTable, _ rows: TableSnapshot) throws -> DatabaseTable {
       let values = ordered(rows, as: try table.columnShape().names)
       if let count = database.sequenceCount {
         try table.append(values, inParts: count)
@@ -83,9 +82,16 @@ private enum DatabaseLoading {
       }
       return table
     }
-    if let present { return Cell(object: try fill(present), kind: .resource) }
-    let definition = try Self.definition(call, database, columns, rows)
-    let table = try call.session.databases.commit(in: database) { try fill(try $0.create(name, definition)) }
+    let made = try databases.reserving(database.tableNames.contains(name) ? [] : [name], in: database) {
+      () -> DatabaseTable? in
+      guard !database.tableNames.contains(name) else { return nil }
+      let rows = try records(call, for: nil).snapshot
+      let definition = try Self.definition(call, database, columns, rows)
+      return try databases.commit(in: database) { try fill(try $0.create(name, definition), rows) }
+    }
+    if let made { return Cell(object: made, kind: .resource) }
+    let present = try databases.table(name, in: database)
+    let table = try fill(present, try records(call, for: try present.columnShape()).snapshot)
     return Cell(object: table, kind: .resource)
   }
 

@@ -292,6 +292,10 @@ package struct DatabaseBackup {
   package func restore(_ tables: [Restoration], into target: String, _ databases: DatabaseCatalog) throws -> [String] {
     var paths: [String] = []
     func fill(_ database: Database) throws {
+      let missing = tables.map(\.newName).filter { database.tableNumber($0) == nil }
+      try databases.reserving(missing, in: database) { try commit(in: database) }
+    }
+    func commit(in database: Database) throws {
       try databases.commit(in: database) { commit in
         for part in tables {
           let table =

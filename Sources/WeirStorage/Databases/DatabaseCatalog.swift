@@ -16,6 +16,8 @@ package final class DatabaseCatalog: Sendable {
 
   private final class SharedState: Sendable {
     private let state = Mutex(State())
+    /// The paths of the databases and tables that are being made. Taken before the catalog's lock.
+    let reservations = PartitionLocks(givesUp: false)
 
     func withLock<Value: Sendable>(_ body: (inout State) throws -> Value) rethrows -> Value {
       try state.withLock { try body(&$0) }
@@ -27,8 +29,6 @@ package final class DatabaseCatalog: Sendable {
     var databases: [String: Database] = [:]
     /// By the path of the manifest.
     var tables: [String: DatabaseTable] = [:]
-    /// The paths of the databases that are being made.
-    var drafts: Set<String> = []
   }
 
   package init(_ home: DatabaseHome) {
@@ -186,24 +186,19 @@ package final class DatabaseCatalog: Sendable {
       if let granularity { state.granularity = granularity }
       return (try draft(place, state), true)
     }
-    guard let fill else {
-      return try lock.withLock {
-        let (database, isNew) = try make()
-        if isNew { try finish(database) { _ in } }
-        return database
-      }
+    let path = try locate(directory).path
+    let (database, isNew) = try state.reservations.hold([path], waits: true, in: directory) {
+      // Other databases can be opened while this one is filled.
+      let made = try lock.withLock { try make() }
+      if made.isNew { try finish(made.database) { try fill?($0) } }
+      return made
     }
-    // Other databases can be opened while this one is filled.
-    let (database, isNew) = try lock.withLock { try make() }
-    if isNew { try finish(database, fill) } else { try fill(database) }
+    if !isNew { try fill?(database) }
     return database
   }
 
   /// Makes the files of a database that does not exist until `finish`.
   private func draft(_ place: DatabasePlace, _ first: DatabaseState) throws -> Database {
-    guard !state.withLock({ $0.drafts.contains(place.path) }) else {
-      throw KernelError.value("The database \(place.directory) is being made by another statement.")
-    }
     try schemas.forget(place.directory)
     let taken = try take(place)
     try onDisk { try home.disk.makeDirectories(place.path) }
@@ -215,13 +210,11 @@ package final class DatabaseCatalog: Sendable {
     let database = Database(place, first, .draft, home: home, lock: taken)
     try onDisk { try database.prepareForWriting() }
     try first.write(to: manifest, on: home.disk)
-    state.withLock { _ = $0.drafts.insert(place.path) }
     return database
   }
 
   /// Fills the draft of a database and commits it, or removes it.
   private func finish(_ database: Database, _ fill: (Database) throws -> Void) throws {
-    defer { state.withLock { _ = $0.drafts.remove(database.path) } }
     do {
       try AccessGate.noteCreation(of: database.secured())
       try fill(database)
@@ -332,7 +325,16 @@ package final class DatabaseCatalog: Sendable {
 
   /// - Throws: `.name` when the name is taken or invalid, `.value` for a definition that does not fit the database.
   package func makeTable(_ name: String, _ definition: TableDefinition, in database: Database) throws -> DatabaseTable {
-    try lock.withLock { try commit(in: database) { try $0.create(name, definition) } }
+    try reserving([name], in: database) {
+      try lock.withLock { try commit(in: database) { try $0.create(name, definition) } }
+    }
+  }
+
+  /// Runs `body` as the only statement that makes tables with these names. It waits for the others, so `body` has to
+  /// look which of the tables exist.
+  /// - Throws: `.interrupted` while it waits.
+  package func reserving<Value>(_ names: [String], in database: Database, _ body: () throws -> Value) throws -> Value {
+    try state.reservations.hold(names.map { database.path + "\0" + $0 }, waits: true, in: database.directory, body)
   }
 
   /// Makes the files of a table that the database does not name yet, and reserves its name.

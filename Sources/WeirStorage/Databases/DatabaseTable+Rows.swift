@@ -43,6 +43,11 @@ extension DatabaseTable {
 extension DatabaseCatalog {
   /// Saves rows as a table without partitions: appends to an existing table, or replaces it.
   package func save(_ rows: TableSnapshot, as name: String, in database: Database, appends: Bool) throws {
+    let names = appends && database.tableNumber(name) != nil ? [] : [name]
+    try reserving(names, in: database) { try saveReserved(rows, as: name, in: database, appends: appends) }
+  }
+
+  private func saveReserved(_ rows: TableSnapshot, as name: String, in database: Database, appends: Bool) throws {
     func make(replacing old: DatabaseTable?) throws {
       _ = try commit(in: database) { commit in
         try commit.create(name, try TableDefinition(shape: rows, partitionColumns: []), replacing: old)

@@ -19,8 +19,12 @@ final class PartitionLocks: @unchecked Sendable {
   private var whole: Holder?
   private var writeCount = 0
 
-  /// A write that waits gives up some time.
+  private let givesUp: Bool
+
   private static let waitMilliseconds = 180_000
+
+  /// - Parameter givesUp: whether a write that waits fails after some time.
+  init(givesUp: Bool = true) { self.givesUp = givesUp }
 
   /// Runs `body` as the only writer of some partitions.
   ///
@@ -58,7 +62,7 @@ final class PartitionLocks: @unchecked Sendable {
     waits: Bool, busy: () -> (path: String, holder: Holder)?, in directory: String, _ enter: (Holder) -> Void
   ) throws {
     let task = TaskID.current
-    let deadline = Deadline(milliseconds: PartitionLocks.waitMilliseconds)
+    let deadline = givesUp ? Deadline(milliseconds: PartitionLocks.waitMilliseconds) : .never
     try monitor.withLock {
       while let (path, holder) = busy() {
         guard holder.task != task else {
