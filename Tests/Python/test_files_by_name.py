@@ -201,6 +201,9 @@ def write_keys(key: str, texts: list[str]) -> None:
             (texts, "SYMBOL")
             for texts in [["1.1", "1.10"], ["1", "01"], ["1", "1.0"], ["true", "TRUE"], ["0.0", "-0.0"]]
         ],
+        (["3.9", "3.10", "3.11"], "SYMBOL"),
+        (["2024.09", "2024.10"], "SYMBOL"),
+        (["9.5", "100.0"], "DOUBLE"),
         *[(["1.5", text], "SYMBOL") for text in ["007.5", "12e3", "0x1p3", "nan", "1.2.3", "12345678901234567890"]],
     ],
 )
@@ -237,6 +240,25 @@ def test_keys_compare_with_values_and_with_their_texts(s: weir.Session) -> None:
     assert s.run('rows = select * from "d"; exec sum(v) from rows where call = "true"') == 5
     assert s.run('exec max(strike) from "d"') == 100
     assert "1 of 3 partitions" in s.run('explain select * from "d" where strike = "9.5"')
+
+
+def test_functions_of_text_get_keys_as_their_folders_spell_them(s: weir.Session) -> None:
+    write_keys("c", ["True/v2=2.0/ts=2024-01-02 10%3A00%3A00", "False/v2=9.5/ts=2024-01-03 10%3A00%3A00"])
+    sums = {
+        'ts like "2024-01-03%"': 2,
+        'ts not like "2024-01-03%"': 1,
+        'string(ts) like "2024-01-03%"': 2,
+        'ts = "2024-01-02 10:00:00"': 1,
+        'v2 like "%.0"': 1,
+        'string(v2) = "2.0"': 1,
+        'string(c) = "True"': 1,
+        'lower(c) = "false"': 2,
+    }
+    assert {test: s.run(f'exec sum(v) from "d" where {test}') for test in sums} == sums
+    assert s.run('exec sum(v) from (select sum(v) as v from "d" group by v2 having v2 like "9%")') == 2
+    s.run('rows = select * from "d"')
+    sums = {'c = "True"': 1, 'c != "TRUE"': 2, 'c in ["False", "other"]': 2, 'c not in ("false", "other")': 1}
+    assert {test: s.run(f"exec sum(v) from rows where {test}") for test in sums} == sums
 
 
 def test_parquet_files_with_other_columns(s: weir.Session) -> None:

@@ -74,7 +74,7 @@ final class FileTable: SegmentedTable, PartitionView {
     keys = own.map(\.values)
     shape = try TableSnapshot(
       names: files.shape.names + own.map(\.name),
-      columns: files.shape.columns + keys.map(KeyComparisons.emptyColumn))
+      columns: files.shape.columns + own.map { try KeyComparisons.emptyColumn(for: $0.values, $0.texts) })
   }
 
   private init(_ table: FileTable, for query: QueryNeeds) {

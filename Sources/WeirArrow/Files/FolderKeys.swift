@@ -7,7 +7,7 @@ enum FolderKeys {
   private static let nullValues: Set = ["__HIVE_DEFAULT_PARTITION__", "NULL", ""]
 
   /// For each key a vector with its value in each path; null where a path lacks it.
-  static func columns(of paths: [String]) throws -> [(name: String, values: Vector)] {
+  static func columns(of paths: [String]) throws -> [(name: String, values: Vector, texts: [String])] {
     var names: [String] = []
     var texts: [String: [String]] = [:]
     for (index, path) in paths.enumerated() {
@@ -19,7 +19,7 @@ enum FolderKeys {
           nullValues.contains(String(value)) ? "" : decoded(value)
       }
     }
-    return try names.map { ($0, try typed(texts[$0] ?? [])) }
+    return try names.map { ($0, try typed(texts[$0] ?? []), texts[$0] ?? []) }
   }
 
   /// The values in the first type that all of them have, or else as strings. They also stay strings if two of them
@@ -60,7 +60,7 @@ enum FolderKeys {
   }
 
   /// A number as programs print it: `25`, `9.5`, `1e-07`, `1.0E10`. Nil for codes such as `007.5`, `12e3` and `0x1F`,
-  /// and for more digits than a DOUBLE has.
+  /// for zeros at the end as in `3.10`, which no program prints but in `25.0`, and for more digits than a DOUBLE has.
   private static func fraction(_ text: String) -> Double? {
     guard let number = Double(text), number.isFinite else { return nil }
     let unsigned = text.dropFirst(text.hasPrefix("-") ? 1 : 0)
@@ -68,6 +68,8 @@ enum FolderKeys {
     let rest = unsigned.dropFirst(whole.count).lowercased()
     guard whole == "0" || whole.first ?? "0" != "0" else { return nil }
     guard !rest.isEmpty else { return whole.count <= 15 ? number : nil }
+    let decimals = rest.hasPrefix(".") ? rest.dropFirst().prefix(while: \.isNumber) : ""
+    guard decimals.count < 2 || decimals.last != "0" else { return nil }
     let digits = unsigned.prefix { $0.isNumber || $0 == "." }.filter(\.isNumber).drop { $0 == "0" }
     return [".", "e-", "e+"].contains(where: rest.hasPrefix) && rest != "." && digits.count <= 17 ? number : nil
   }

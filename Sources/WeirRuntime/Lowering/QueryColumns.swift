@@ -11,6 +11,8 @@ final class QueryColumns {
   let lists: [Int]
   /// The columns that `KeyComparisons` is for.
   let folderKeys: [Int]
+  /// By column: the label with the texts of a key.
+  let keyLabels: [Int: ColumnLabel]
   /// The columns that some expression has named since they were last asked for.
   var used: Set<Int> = []
   /// The subqueries that were lowered since then, and the columns that they may read.
@@ -30,7 +32,7 @@ final class QueryColumns {
 
   init(
     names: [String], qualifiers: TableQualifiers = TableQualifiers(), renamedTables: [String: [String]] = [:],
-    texts: [Int] = [], lists: [Int] = [], folderKeys: [Int] = []
+    texts: [Int] = [], lists: [Int] = [], folderKeys: [Int] = [], keyLabels: [Int: ColumnLabel] = [:]
   ) {
     self.names = names
     finder = ColumnFinder(names)
@@ -38,6 +40,7 @@ final class QueryColumns {
     self.texts = texts
     self.lists = lists
     self.folderKeys = folderKeys
+    self.keyLabels = keyLabels
     self.qualifiers = qualifiers
   }
 
@@ -45,7 +48,7 @@ final class QueryColumns {
   var joiningOuter: QueryColumns {
     let joined = QueryColumns(
       names: names, qualifiers: qualifiers, renamedTables: renamedTables, texts: texts, lists: lists,
-      folderKeys: folderKeys)
+      folderKeys: folderKeys, keyLabels: keyLabels)
     joined.outer = outer
     joined.subqueryResults = subqueryResults
     joined.joinsOuter = true

@@ -233,7 +233,8 @@ final class GroupExecution {
     let sources = plan.keys.map { query.binder.column($0.value.expression) ?? -1 }
     let columns = QueryColumns(
       names: names, texts: keys.indices.filter { keys[$0].type.isLiteral },
-      folderKeys: sources.indices.filter { query.plan.columns.folderKeys.contains(sources[$0]) })
+      folderKeys: sources.indices.filter { query.plan.columns.folderKeys.contains(sources[$0]) },
+      keyLabels: sources.indices.reduce(into: [:]) { $0[$1] = query.plan.columns.keyLabels[sources[$1]] })
     let binder = QueryBinder(session: query.session, scope: query.plan.scope, columns: columns)
     let bound = try binder.bind(try rewriter.rewrite(expression.expression))
     let cells = ArgumentList(capacity: keys.count)

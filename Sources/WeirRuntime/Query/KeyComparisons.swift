@@ -2,22 +2,47 @@ import WeirSyntax
 import WeirTables
 
 /// Lets a query compare a key from the names of folders with its text: `strike = "9.5"` finds `strike=9.5/`, though the
-/// column is a DOUBLE. Dates need no help, because all of them can be compared with strings.
+/// column is a DOUBLE. Dates need no help, because all of them can be compared with strings. Functions of text,
+/// such as `like`, get the key as its folder spells it.
 package struct KeyComparisons {
   let columns: QueryColumns
 
-  /// The label of such a column in the shape of its source.
-  private static let mark = ColumnLabel("")
   private static let functions: Set = ["eq", "ne", "lt", "le", "gt", "ge", "in", "notIn", "between", "notBetween"]
+  /// The functions whose first argument is a text.
+  private static let textFunctions: Set = [
+    "like", "ilike", "notLike", "string", "symbol", "lower", "upper", "strlen", "substr", "left", "right", "split",
+    "startsWith", "endsWith", "strpos", "strReplace", "regexFind", "regexCount", "regexReplace",
+  ]
 
   /// The column without rows that stands for these keys in the shape of a source.
-  package static func emptyColumn(for keys: Vector) throws -> Vector {
+  /// - Parameter texts: the keys as their folders spell them.
+  package static func emptyColumn(for keys: Vector, _ texts: [String]) throws -> Vector {
     let column = try keys.emptyLike(capacity: 0)
-    if keys.type.isNumeric { column.label = mark }
+    guard !keys.type.isLiteral, keys.type != .date else { return column }
+    var spellings: [Int64: String] = [:]
+    // The text of a whole number is its digits, also for the month `01`.
+    if keys.type != .int, keys.type != .long {
+      for (row, text) in texts.enumerated() { spellings[KeySpelling.bits(of: keys, at: row)] = text }
+    }
+    column.label = ColumnLabel("", spellings: spellings)
     return column
   }
 
-  static func isKey(_ column: Vector) -> Bool { column.label === mark }
+  /// Whether a column is a key that is compared as a number.
+  static func isKey(_ column: Vector) -> Bool { column.label?.spellings != nil && column.type.isNumeric }
+
+  /// The label of a key whose values may print otherwise than its folders.
+  static func spelledLabel(of column: Vector) -> ColumnLabel? {
+    column.label?.spellings?.isEmpty == false ? column.label : nil
+  }
+
+  /// The function that gives the text of the call's first argument; nil unless that is a key, and needed as text.
+  private func spelling(for call: PlainCall) -> KeySpelling? {
+    guard !columns.keyLabels.isEmpty, Self.textFunctions.contains(call.name), let first = call.arguments.first,
+      let column = columns.index(of: first), let spellings = columns.keyLabels[column]?.spellings
+    else { return nil }
+    return KeySpelling(spellings)
+  }
 
   /// The expression with a call of `numbers` around everything that a key is compared with.
   func rewrite(_ expression: Expression) throws -> Expression {
@@ -33,6 +58,10 @@ package struct KeyComparisons {
 
   /// The same for an operator or call whose operands have been lowered one by one.
   func reading(_ operands: [Node], of expression: Expression) -> [Node] {
+    if let call = PlainCall(expression), let spelling = spelling(for: call), let key = operands.first {
+      let text: Node = CallNode(spelling, [key], names: nil, span: key.span)
+      return [text] + operands.dropFirst()
+    }
     var compared: [Expression] = []
     if case .binary(let operation, let left, let right) = expression.kind, operation.level == .comparison {
       compared = [left, right]
@@ -62,12 +91,18 @@ package struct KeyComparisons {
       cases.otherwise = try cases.otherwise.map(rewrite)
       return .caseWhen(cases)
     default:
-      guard let call = PlainCall(Expression(kind)), Self.functions.contains(call.name),
-        let all = try operands(call.arguments)
-      else { return nil }
+      guard let call = PlainCall(Expression(kind)), let all = try arguments(of: call) else { return nil }
       if case .infix(_, let function, _) = kind { return .infix(all[0], function: function, all[1]) }
       return .call(Expression(.name(Name(call.name))), all.map { Argument(value: $0) })
     }
+  }
+
+  /// Nil for a call that needs no help with a key.
+  private func arguments(of call: PlainCall) throws -> [Expression]? {
+    guard let spelling = spelling(for: call) else {
+      return Self.functions.contains(call.name) ? try operands(call.arguments) : nil
+    }
+    return try [Self.reading(call.arguments[0], by: spelling)] + call.arguments.dropFirst().map(rewrite)
   }
 
   private func isKey(_ expression: Expression) -> Bool {
@@ -88,8 +123,8 @@ package struct KeyComparisons {
     }
   }
 
-  private static func reading(_ expression: Expression) -> Expression {
-    let function = Expression(.embedded(EmbeddedValue(.function(KeyReading()))), span: expression.span)
+  private static func reading(_ expression: Expression, by reader: Function = KeyReading()) -> Expression {
+    let function = Expression(.embedded(EmbeddedValue(.function(reader))), span: expression.span)
     return Expression(.call(function, [Argument(value: expression)]), span: expression.span)
   }
 
@@ -118,6 +153,27 @@ extension SelectStatement {
   fileprivate var isPlainColumn: Bool {
     items.count == 1 && items[0].expression.plainName != nil && grouping.isEmpty && order.isEmpty
       && setOperations.isEmpty
+  }
+}
+
+/// Gives keys as their folders spell them.
+private final class KeySpelling: Function, @unchecked Sendable {
+  // Unchecked: it does not change.
+  private let spellings: [Int64: String]
+
+  init(_ spellings: [Int64: String]) {
+    self.spellings = spellings
+    super.init(name: "key", parameters: .anything, isAggregate: false)
+  }
+
+  static func bits(of keys: Vector, at row: Int) -> Int64 {
+    keys.type == .double ? Int64(bitPattern: keys.cell(at: row).rawDouble.bitPattern) : keys.cell(at: row).rawInteger
+  }
+
+  override func invoke(_ call: borrowing Call) throws -> Cell {
+    let keys = try call[0].vector ?? Vector.repeating(call[0], count: 1)
+    let texts = try StringVector((0..<keys.count).map { spellings[Self.bits(of: keys, at: $0)] ?? keys.text(at: $0) })
+    return call[0].isScalar ? texts.cell(at: 0) : .vector(texts)
   }
 }
 

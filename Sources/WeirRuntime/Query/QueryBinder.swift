@@ -33,7 +33,8 @@ final class QueryBinder {
     scope.isSealed = true
     (columns.used, columns.usedBySubqueries, columns.subqueries) = ([], [], [])
     defer { (scope.columns, scope.isSealed) = outer }
-    let expression = columns.folderKeys.isEmpty ? expression : try KeyComparisons(columns: columns).rewrite(expression)
+    let hasKeys = !columns.folderKeys.isEmpty || !columns.keyLabels.isEmpty
+    let expression = hasKeys ? try KeyComparisons(columns: columns).rewrite(expression) : expression
     let node = lowerer.lower(expression, scope)
     if let error = lowerer.errors.first { throw error }
     let own = columns.used.sorted()

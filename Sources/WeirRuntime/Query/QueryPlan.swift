@@ -122,7 +122,9 @@ final class QueryPlan {
       hidden == source.hidden, columns.qualifiers == source.qualifiers
     else { return false }
     for (index, column) in source.columns.enumerated() {
-      guard types[index] == column.type, column.isFolderKey == columns.folderKeys.contains(index) else { return false }
+      guard types[index] == column.type, column.isFolderKey == columns.folderKeys.contains(index),
+        column.keyLabel === columns.keyLabels[index]
+      else { return false }
     }
     return true
   }

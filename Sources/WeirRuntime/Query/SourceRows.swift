@@ -15,6 +15,7 @@ struct SourceColumn {
   let hasLists: Bool
   /// See `KeyComparisons`.
   let isFolderKey: Bool
+  let keyLabel: ColumnLabel?
   /// Index into the lists of rows; all columns of one table share theirs, however often tables are joined.
   var part: Int
 
@@ -23,6 +24,7 @@ struct SourceColumn {
     type = vector.type
     hasLists = vector.storage == .array
     isFolderKey = KeyComparisons.isKey(vector)
+    keyLabel = KeyComparisons.spelledLabel(of: vector)
     self.part = part
   }
 
@@ -31,6 +33,7 @@ struct SourceColumn {
     self.type = type
     hasLists = false
     isFolderKey = column.stored.map { KeyComparisons.isKey($0.rows.shape.columns[$0.index]) } ?? false
+    keyLabel = column.stored.flatMap { KeyComparisons.spelledLabel(of: $0.rows.shape.columns[$0.index]) }
     self.part = part
   }
 
@@ -162,7 +165,8 @@ struct SourceRows {
     QueryColumns(
       names: names, qualifiers: qualifiers, texts: columns.indices.filter { columns[$0].type.isLiteral },
       lists: columns.indices.filter { columns[$0].hasLists },
-      folderKeys: columns.indices.filter { columns[$0].isFolderKey })
+      folderKeys: columns.indices.filter { columns[$0].isFolderKey },
+      keyLabels: columns.indices.reduce(into: [:]) { $0[$1] = columns[$1].keyLabel })
   }
 
   /// The visible columns as a table.

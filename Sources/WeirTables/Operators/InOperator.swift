@@ -197,6 +197,20 @@ package enum InOperator {
     if types.1.isLiteral, types.0.isTemporal || types.0.category == .wide {
       return (values, try keys.read(as: types.0))
     }
+    if types.0 == .bool && types.1.isLiteral || types.0.isLiteral && types.1 == .bool {
+      // A BOOL equals its word, as with `==`.
+      func codes(_ side: Vector) throws -> Vector {
+        guard side.type.isLiteral else { return try side.cast(to: .int) }
+        let codes = try Vector.empty(.int, capacity: side.count)
+        for row in 0..<side.count {
+          let text = side.text(at: row).lowercased()
+          guard Double(text) == nil else { throw incomparable(types.0, types.1) }
+          try codes.append(text.isEmpty ? .void : .integer(text == "true" ? 1 : text == "false" ? 0 : 2, .int))
+        }
+        return codes
+      }
+      return (try codes(values), try codes(keys))
+    }
     if types.0.isTemporal, types.1.isTemporal {
       guard let common = TemporalOperators.commonType(types.0, types.1) else { throw incomparable(types.0, types.1) }
       return (try TemporalAlignment.convert(values, to: common), try TemporalAlignment.convert(keys, to: common))

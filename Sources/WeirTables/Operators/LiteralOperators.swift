@@ -37,7 +37,7 @@ enum LiteralOperators {
     return try compare(operation, left, right, count)
   }
 
-  /// A string differs from a number, unless both are null. A BOOL equals its word, `"true"` or `"false"`.
+  /// A string differs from a number, unless both are null. A BOOL equals its word, in any case.
   /// - Returns: nil when a string spells the number it is compared with: "600000" and 600000 are meant to be equal.
   private static func compare(
     _ operation: BinaryOperation, texts: FlatOperand, numbers: FlatOperand, _ count: Int
@@ -48,7 +48,8 @@ enum LiteralOperators {
       try Interruption.check(atRow: row)
       let (text, number) = (texts.vector.text(at: texts.index(row)), doubles.cell(at: numbers.index(row)).rawDouble)
       if Double(text) == number { return nil }
-      let isEqual = number.isNull ? text.isEmpty : numbers.type == .bool && text == (number == 0 ? "false" : "true")
+      let word = number == 0 ? "false" : "true"
+      let isEqual = number.isNull ? text.isEmpty : numbers.type == .bool && text.lowercased() == word
       result.pointer(Int8.self)[row] = isEqual == (operation == .equal) ? 1 : 0
     }
     return result

@@ -94,8 +94,13 @@ package class Vector: HeapObject, @unchecked Sendable {
 /// A name given by `rename!`. A class, so that a vector without a name stores only a pointer.
 package final class ColumnLabel: Sendable {
   package let text: String
+  /// For a key from the names of folders: the text of each value there, by its bits. Nil for other columns.
+  package let spellings: [Int64: String]?
 
-  package init(_ text: String) { self.text = text }
+  package init(_ text: String, spellings: [Int64: String]? = nil) {
+    self.text = text
+    self.spellings = spellings
+  }
 }
 
 extension Vector {
