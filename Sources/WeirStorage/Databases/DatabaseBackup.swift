@@ -24,6 +24,7 @@ package struct DatabaseBackup {
   }
 
   private static let tableKind: FormatMark = "weirbkt1"
+  private static let stampsKind: FormatMark = "weirbks1"
   private static let databaseName = "database.backup"
   /// The file that says how the copies of a directory are made.
   private static let methodName = "method.backup"
@@ -174,27 +175,31 @@ package struct DatabaseBackup {
     try require(query == nil ? .dbPath : .sqlObj)
     try table.database.save(to: FilePath.join(folder, DatabaseBackup.databaseName))
     var list = try list(name) ?? TableList(definition: table.definition)
-    // A dropped column changes no version, and the copies that have it cannot be restored.
-    let hasColumnsOfCopies = table.definition.columns.map(\.number).starts(with: list.definition.columns.map(\.number))
-    list.definition = table.definition
+    let (earlier, firstFile, source) = (list.definition, list.nextFile, table.current)
+    list.definition = source.definition
+    var stamps = try self.stamps(of: name)
     let present = Dictionary(
       try table.listing(withBytes: false).map { ($0.path, $0.version) }, uniquingKeysWith: { first, _ in first })
     var replaced: [Int] = []
     var count = 0
-    for (path, rows) in try pieces(table, query, present.keys.filter { paths?.contains($0) ?? true }.sorted()) {
-      let version = present[path] ?? 0
-      if !isForced, hasColumnsOfCopies, let known = list.partitions[path], known.version == version,
-        try isCurrent(rowsPath(name, known.file), of: path, in: table, rows)
-      {
-        continue
-      }
-      let columns = try rows()
-      let copy = Partition(
-        path: path, rowCount: columns.rowCount, version: version, time: time, file: list.nextFile)
-      let bytes = try SavedValue.encode(.table(Table(columns)))
+    func store(_ rows: TableSnapshot, _ path: String, version: Int, time: Int64) throws {
+      let copy = Partition(path: path, rowCount: rows.rowCount, version: version, time: time, file: list.nextFile)
+      let bytes = try SavedValue.encode(.table(Table(rows)))
       try onDisk { try disk.replace(rowsPath(name, copy.file), with: bytes) }
       if let known = list.partitions.updateValue(copy, forKey: path) { replaced.append(known.file) }
       list.nextFile += 1
+    }
+    for (path, rows) in try pieces(table, query, present.keys.filter { paths?.contains($0) ?? true }.sorted()) {
+      let version = present[path] ?? 0
+      if !isForced, let known = list.partitions[path], known.version == version {
+        let stamp = Self.stamp(of: known, from: source)
+        if try isCurrent(rowsPath(name, known.file), hasStamp: stamps[path] == stamp, rows) {
+          stamps[path] = stamp
+          continue
+        }
+      }
+      try store(try rows(), path, version: version, time: time)
+      stamps[path] = list.partitions[path].map { Self.stamp(of: $0, from: source) }
       count += 1
     }
     if removesOthers {
@@ -203,6 +208,22 @@ package struct DatabaseBackup {
         replaced.append(partition.file)
       }
     }
+    // The columns of each copy are the first ones of the list, also where its partition is not copied this time.
+    if !list.definition.columns.map(\.number).starts(with: earlier.columns.map(\.number)) {
+      for copy in list.partitions.values.sorted(by: { $0.path < $1.path })
+      where copy.file < firstFile && stamps[copy.path] != Self.stamp(of: copy, from: source) {
+        let old = try rows(of: name, in: copy, widenedTo: earlier)
+        let columns = try list.definition.columns.map { column in
+          let place =
+            earlier.columns.firstIndex { $0.number == column.number }
+            ?? earlier.columns.firstIndex { $0.name == column.name }
+          return try place.map { old.columns[$0] } ?? column.nulls(old.rowCount)
+        }
+        let moved = try TableSnapshot(names: list.definition.columns.map(\.name), columns: columns)
+        try store(moved, copy.path, version: copy.version, time: copy.time)
+      }
+    }
+    try write(stamps: stamps.filter { list.partitions[$0.key] != nil }, of: name)
     // The old files go once no list names them.
     try write(list, of: name)
     do { for file in replaced { try disk.remove(rowsPath(name, file)) } } catch {
@@ -211,18 +232,54 @@ package struct DatabaseBackup {
     return count
   }
 
-  /// Whether the file of a copy has the rows of a partition with its version. A partition that was emptied counts its
-  /// versions anew, so one with files that are not older than the copy is compared with it.
-  private func isCurrent(
-    _ copy: String, of partition: String, in table: DatabaseTable, _ rows: () throws -> TableSnapshot
-  ) throws -> Bool {
+  /// Whether the file of a copy has the rows of its partition. Versions do not tell: an emptied partition and another
+  /// table with the same name count them anew. So a copy without the partition's stamp is compared with it.
+  private func isCurrent(_ copy: String, hasStamp: Bool, _ rows: () throws -> TableSnapshot) throws -> Bool {
     try onDisk {
-      guard let time = try disk.status(of: copy)?.modified else { return false }
-      let files = table.current.partitions[partition]?.files ?? []
-      let times = try files.map { try table.database.disk.status(of: $0.path)?.modified ?? time }
-      if !times.isEmpty, times.allSatisfy({ $0 < time }) { return true }
-      return try disk.contents(of: copy) == SavedValue.encode(.table(Table(rows())))
+      guard try disk.exists(copy) else { return false }
+      return try hasStamp || disk.contents(of: copy) == SavedValue.encode(.table(Table(rows())))
     }
+  }
+
+  /// The bytes that tie a copy to the columns of a table, and to the checksums of its partition's files.
+  private static func stamp(of copy: Partition, from source: DatabaseTableVersion) -> [UInt8] {
+    var (columns, encoder) = (ByteEncoder(), ByteEncoder())
+    for column in source.definition.columns { column.encode(into: &columns) }
+    encoder.add(Checksum.of(columns.bytes))
+    encoder.add(UInt64(copy.file))
+    encoder.add(copy.time)
+    let segments = source.partitions[copy.path]?.segments ?? []
+    return encoder.bytes + DatabaseTableVersion.encode([], segments, version: copy.version)
+  }
+
+  private func stampsPath(_ table: String) -> String { FilePath.join(folder, PathWord.encoded(table) + ".stamps") }
+
+  /// The stamps of copies, by path. They only spare reading, so a backup is whole without them.
+  private func stamps(of table: String) throws -> [String: [UInt8]] {
+    guard try onDisk({ try disk.exists(stampsPath(table)) }) else { return [:] }
+    do {
+      return try ManifestFile.read(stampsPath(table), kind: DatabaseBackup.stampsKind, on: disk) { decoder in
+        var stamps: [String: [UInt8]] = [:]
+        while !decoder.isAtEnd {
+          let path = try decoder.text()
+          stamps[path] = Array(try decoder.run(try decoder.count()))
+        }
+        return stamps
+      }
+    } catch let error as KernelError where error.kind == .io {
+      // All copies are compared then, and the file is written anew.
+      return [:]
+    }
+  }
+
+  private func write(stamps: [String: [UInt8]], of table: String) throws {
+    var encoder = ByteEncoder()
+    for (path, stamp) in stamps.sorted(by: { $0.key < $1.key }) {
+      encoder.add(path)
+      encoder.add(UInt64(stamp.count))
+      encoder.add(stamp)
+    }
+    try ManifestFile.replace(stampsPath(table), kind: DatabaseBackup.stampsKind, with: encoder.bytes, on: disk)
   }
 
   /// The rows of each partition, read when they are asked for.
@@ -257,11 +314,29 @@ package struct DatabaseBackup {
     return rows.snapshot
   }
 
+  /// The same with nulls in the columns that a table has got since.
+  /// - Parameter width: the number of columns that are needed; nil for all.
+  private func rows(
+    of table: String, in partition: Partition, widenedTo definition: TableDefinition, width: Int? = nil
+  ) throws -> TableSnapshot {
+    let copy = try rows(of: table, in: partition)
+    let given = copy.columns.count
+    let added = definition.columns.prefix(width ?? .max).dropFirst(given)
+    guard !added.isEmpty else { return copy }
+    guard !added.contains(where: { definition.partitionColumns.contains($0.name) }) else {
+      throw TableDefinition.fewerColumns
+    }
+    return try TableSnapshot(
+      names: definition.columns.prefix(given + added.count).map(\.name),
+      columns: copy.columns + added.map { try $0.nulls(copy.rowCount) })
+  }
+
   /// Appends the rows of copies to a table: all or none.
   /// - Returns: the paths of their partitions.
   package func append(_ partitions: [Partition], of table: String, to target: DatabaseTable) throws -> [String] {
-    let pieces = try partitions.map { try rows(of: table, in: $0) }
-    try target.append(try DatabaseTable.joined(pieces, try columns(of: table)).columns)
+    let definition = try required(table).definition
+    let pieces = try partitions.map { try rows(of: table, in: $0, widenedTo: definition) }
+    try target.append(try DatabaseTable.joined(pieces, try definition.shape()).columns)
     return partitions.map(\.path)
   }
 
@@ -333,9 +408,11 @@ package struct DatabaseBackup {
     write.removeRows(
       in: table.current.partitions.all.map(\.path).filter { isWhole || part.removesOthers && !copied.contains($0) })
     write.removeRows(in: replaced.map(\.path))
+    // A table that still takes rows without its new columns goes on doing so.
+    let width = table.definition.acceptsOlderRows && !isSequence ? table.definition.olderCount : nil
     // One copy is in memory at a time.
     for partition in replaced {
-      let columns = try rows(of: part.table, in: partition).columns
+      let columns = try rows(of: part.table, in: partition, widenedTo: table.definition, width: width).columns
       // No column tells the partitions of a SEQ database.
       if isSequence, partition.rowCount > 0, !partition.path.isEmpty {
         try write.append(try table.definition.converted(columns), to: [partition.path])
