@@ -413,6 +413,20 @@ def test_a_damaged_node_stays_down_until_it_is_rebuilt(cluster: Cluster) -> None
     assert subprocess.run([BINARY, "verify", cluster.home], capture_output=True).returncode == 0
 
 
+def test_damaged_tables_of_a_majority_stop_the_start(cluster: Cluster) -> None:
+    cluster.configuration.write_text(GROUP + SLOW_DISK)
+    cluster.start("--home", cluster.home).on_leader(TABLE)
+    cluster.on_leader("insert into trades values (0..99)")
+    for node in ["NODE1", "NODE2"]:
+        cluster.client(node).run("raftReadBarrier(11)")
+    assert cluster.stop() == 0
+    for node in ["NODE1", "NODE2"]:
+        (path,) = (cluster.home / "cluster" / node).glob("persistence/raftGroup11/*/*/schema")
+        flip_a_bit(path)
+    status, errors = cluster.refusal("--home", cluster.home)
+    assert status == 3 and "no majority" in errors and "backup" in errors
+
+
 def test_the_sample_home_opens_whole(cluster: Cluster) -> None:
     with tarfile.open(SAMPLE / "home.tar.gz") as archive:
         archive.extractall(cluster.home)

@@ -136,10 +136,7 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
   func openLogs(in home: ClusterHome, areNew: Bool) throws {
     self.home = home
     for node in nodes { if areNew { try readLog(of: node.id, isNew: true) } else { checkLog(of: node.id) } }
-    let failures = damage.compactMap { $0?.text }
-    guard failures.isEmpty || hasIntactMajority() else {
-      throw KernelError(.io, "raft group \(id) has no majority without damage: \(failures.joined(separator: "; "))")
-    }
+    try requireIntactMajority()
     isRestored = servers.contains { $0.disk.durable.hardState.term > 0 }
     invariants.knowsHistory = !isRestored
     digestBase = servers.compactMap { $0.disk.durable.snapshot?.lastIndex }.max() ?? 0
@@ -169,6 +166,15 @@ final class ReplicationGroup: SimulatedGroup, @unchecked Sendable {
     damage[id] = error as? KernelError ?? KernelError(.io, "\(error)")
     loop.note("group \(self.id): \(nodes[id].alias) cannot read its files: \(error)")
     reportDiskError(on: id)
+  }
+
+  /// - Throws: `.io` when damage leaves the group without a majority.
+  func requireIntactMajority() throws {
+    let failures = damage.compactMap { $0?.text }
+    guard !failures.isEmpty, !hasIntactMajority() else { return }
+    throw KernelError(
+      .io, "raft group \(id) has no majority without damage: \(failures.joined(separator: "; "))",
+      hint: "restore the home from a backup, or choose another --home")
   }
 
   /// Whether the servers that may vote are a majority: those without damage that have caught up after any loss.

@@ -51,6 +51,8 @@ package struct ClusterPlan {
     site.network = ClusterLink(cluster, client: session)
     for group in cluster.groups {
       _ = try cluster.loop.wait(for: "the leader of raft group \(group.id)", atMost: group.patience) { () -> Bool? in
+        // Damage to the files of tables shows only when a node applies its log.
+        try group.requireIntactMajority()
         guard let leader = group.activeLeader else { return nil }
         let isCurrent = { !group.servers[$0].isUp || group.appliedIndex(of: $0) >= group.appliedIndex(of: leader) }
         return group.membership.members.allSatisfy(isCurrent) ? true : nil
