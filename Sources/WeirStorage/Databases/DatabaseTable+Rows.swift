@@ -49,10 +49,19 @@ extension DatabaseCatalog {
 
   private func saveReserved(_ rows: TableSnapshot, as name: String, in database: Database, appends: Bool) throws {
     func make(replacing old: DatabaseTable?) throws {
-      _ = try commit(in: database) { commit in
-        try commit.create(name, try TableDefinition(shape: rows, partitionColumns: []), replacing: old)
-          .append(rows.columns)
+      try commit(in: database) { commit in
+        let table = try commit.create(name, try TableDefinition(shape: rows, partitionColumns: []), replacing: old)
+        guard old != nil else {
+          try table.append(rows.columns)
+          return
+        }
+        // The caller fills it as its owner, but is recorded as that only after the commit.
+        var owned = table.secured
+        owned.sharer = Principal.current?.identity.name
+        try AccessGate.require(.insert, to: owned)
+        commit.write(to: table) { try $0.appendRouted(rows.columns) }
       }
+      if old != nil { WrittenRows.dfs.add(rows.rowCount) }
     }
     guard database.tableNames.contains(name) else { return try make(replacing: nil) }
     let table = try table(name, in: database)
