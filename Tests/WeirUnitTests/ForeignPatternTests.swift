@@ -39,6 +39,12 @@ import WeirHost
     #expect(try matches(pattern, .java, matched) && !matches(pattern, .java, other))
   }
 
+  @Test func plainCharactersBecomeNoClasses() throws {
+    #expect(try ForeignPattern.translate(#"a\.b:9|上"#, from: .promQL) == #"^(?:a\.b:9|上)$"#)
+    #expect(try matches(#"\Q\^$.|?*+()[]{}-\E上+"#, .promQL, #"\^$.|?*+()[]{}-上上"#))
+    #expect(try matches(#"(a)\1\Q0\E"#, .java, "aa0"))
+  }
+
   @Test(arguments: [
     #"\y"#, #"\p{Klingon}"#, "a)|(b", "(a", "[a", "a*+", "*", "(?<=a)b", "(?>a)", "(?x)a", "[b-a]", "a{2,1}", "\\",
     #"(a)?\1"#, #"\x{110000}"#, "((a{1000}){1000}){1000}", String(repeating: "(", count: 10_000),

@@ -74,7 +74,11 @@ package struct ForeignPattern {
     var canRepeat = false
     while let next = rest.first, next != ")" {
       guard output.utf8.count < Self.bytesMax else { throw problem("too many characters") }
-      if let quantifier = try quantifier() {
+      if RegexNeighbor(next.value) == .word {
+        rest.removeFirst()
+        add(cased([next.value...next.value]))
+        canRepeat = true
+      } else if let quantifier = try quantifier() {
         guard canRepeat else { throw problem("a repetition of nothing or of a repetition") }
         output += quantifier
         _ = accept("?")
@@ -169,7 +173,7 @@ package struct ForeignPattern {
       guard matchedGroups.contains(digit), groupCount < 10, !flags.contains("i") else {
         throw problem("a reference to an optional or inner group, or one that ignores case")
       }
-      return output += "\\\(digit)"
+      return output += "(?:\\\(digit))"
     }
     add(try namedClass() ?? cased([try character()].map { $0...$0 }))
   }
@@ -187,8 +191,14 @@ package struct ForeignPattern {
     return isJava ? #"(?=(?:\r\n|"# + Self.javaLineEnds + ")?$)" : flags.contains("m") ? #"(?=\n|$)"# : "$"
   }
 
-  /// Writes a set of characters in brackets, with an escape for each one that could be syntax.
+  /// Writes one printable character as it is, and other sets in brackets. All that could be syntax is escaped.
   private mutating func add(_ ranges: Ranges) {
+    if ranges.count == 1, case let value = ranges[0].lowerBound, value == ranges[0].upperBound,
+      value >= 32 && value < 127 || value > 0xA0, let scalar = Unicode.Scalar(value)
+    {
+      if RegexNeighbor(value) != .word, #"\^$.|?*+()[]{}"#.unicodeScalars.contains(scalar) { output += "\\" }
+      return output.unicodeScalars.append(scalar)
+    }
     func text(_ value: UInt32) -> String {
       if value > 0xFFFF, let scalar = Unicode.Scalar(value) { return String(scalar) }
       return #"\u"# + String(0x10000 + value, radix: 16).dropFirst()

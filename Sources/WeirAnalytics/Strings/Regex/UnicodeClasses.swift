@@ -15,6 +15,12 @@ enum UnicodeClasses {
   /// The characters together with their other cases.
   /// - Parameter isASCII: whether only the letters of ASCII have cases.
   static func withCases(_ ranges: Ranges, isASCII: Bool) -> Ranges {
+    if ranges.count == 1, ranges[0].count == 1 {
+      let character = ranges[0].lowerBound
+      let other = character ^ 32
+      if isASCII { return (97...122).contains(character | 32) ? ranges + [other...other] : ranges }
+      return casesByCharacter[character]?.map { $0...$0 } ?? ranges
+    }
     let sets = isASCII ? (UInt32(65)...90).map { [$0, $0 + 32] } : cases
     let found = sets.filter { set in set.contains { character in ranges.contains { $0.contains(character) } } }
     return ranges + found.joined().map { $0...$0 }
@@ -23,6 +29,9 @@ enum UnicodeClasses {
   static func complement(_ ranges: Ranges) -> Ranges {
     CharacterClass(ranges, isNegated: true).ranges.filter { $0.lowerBound <= last }.map { $0.clamped(to: 0...last) }
   }
+
+  private static let casesByCharacter: [UInt32: [UInt32]] = Dictionary(
+    uniqueKeysWithValues: cases.flatMap { set in set.map { ($0, set) } })
 
   /// The sets of characters that differ only in case.
   private static let cases: [[UInt32]] = {
