@@ -70,6 +70,7 @@ def test_an_expected_error_is_no_typo(tmp_path: Path) -> None:
     failing = ["vwpa(1 2)", "mavg(1 2 3, (0", "select vwpa(v) from t", "createGPLearnEngine(1)", "1"]
     failing += ['mysql::connect("h")', "each(mysql::load, 1 2)", "f = kafka::producer; f(1)", 'loadPlugin("mysql")']
     failing += ["select mysql::load(v) from t", "select other::load(v) from t", "other::load(1)", "t.v.hdf5::ls()"]
+    failing.append('getJobReturn(submitJob("a", "a", loadPlugin, "mysql"), true)')
     failing.append('throw "no"\n@tesing: case="sum"\nassert 1, false')
     cases = [("exception", code, "passed") for code in passing] + [("exception", code, "failed") for code in failing]
     cases += [("syntaxError", "vwpa(1)", "passed"), ("syntaxError", 'throw "no"', "failed")]

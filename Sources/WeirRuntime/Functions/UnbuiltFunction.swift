@@ -19,8 +19,8 @@ package final class UnbuiltFunction: Function, @unchecked Sendable {
   /// Whether an error comes from a function or plug-in that Weir lacks, in whichever way it was called.
   static func isCause(of error: ScriptError) -> Bool {
     let text = error.text.utf8
-    return error.kind == .unsupported
-      && [status, noPlugIns].contains { words in text.indices.contains { text[$0...].starts(with: words.utf8) } }
+    // The error of a job keeps its text, but not its kind.
+    return [status, noPlugIns].contains { words in text.indices.contains { text[$0...].starts(with: words.utf8) } }
   }
 
   /// The text for help and errors.
