@@ -18,8 +18,14 @@ extension Lowerer {
     return TimeSeriesAction(statement, series, capturedNodes(scope) { $0.visit(statement) })
   }
 
-  /// `insert into log (ts, v)`: the parser reads a call where a time-series table has the name of a function.
+  /// `insert into log (ts, v)`: the parser reads a call where a time-series table has the name of a function, and a
+  /// string in `insert into 'log'`.
   func withColumnList(_ target: InsertStatement.Target, _ scope: Scope) -> InsertStatement.Target {
+    if case .constant(.string(let literal)) = target.table.kind, literal.style == .single || literal.style == .double {
+      let table = Expression(.name(Name(literal.text)), span: target.table.span)
+      guard timeSeriesTable(table, scope) != nil else { return target }
+      return InsertStatement.Target(table: table, subtable: target.subtable, columns: target.columns, rows: target.rows)
+    }
     guard target.columns.isEmpty, case .call(let table, let arguments) = target.table.kind,
       let name = timeSeriesTable(table, scope)?.last.text,
       target.subtable != nil || unitTables.contains(name.lowercased())

@@ -71,7 +71,7 @@ extension ExpressionBinder {
       }
     }
     let isFloat = comparesAsFloat(value)
-    func rounded(_ number: Scalar) -> Scalar { number.number.map { .real(Double(Float($0))) } ?? number }
+    func rounded(_ number: Scalar) -> Scalar { number.number.map { .real(Double(Float($0).apartFromNull)) } ?? number }
     tests += try lookups.map { type, known in
       let own = compared(value, as: type)
       guard isFloat, type.form == .real else { return try own.isMember(of: known) }

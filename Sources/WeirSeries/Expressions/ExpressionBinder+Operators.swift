@@ -9,6 +9,9 @@ extension ExpressionBinder {
   func comparison(
     _ operation: BinaryOperator, _ left: VectorExpression, _ right: VectorExpression
   ) throws -> VectorExpression {
+    if !isFormat4, [left.known, right.known].contains(.integer(.min)) {
+      return try comparisonWithSmallest(operation, left, right)
+    }
     if left.type == .jsonMember || right.type == .jsonMember { return .jsonComparison(operation, left, right) }
     if let result = try sessionComparison(operation, left, right) { return result }
     let forms = [left.isNull ? right.type.form : left.type.form, right.isNull ? left.type.form : right.type.form]
@@ -34,6 +37,19 @@ extension ExpressionBinder {
       return .condition(operation.kernel, first, second)
     }
     return .condition(operation.kernel, first.roundedToFloat, second.roundedToFloat)
+  }
+
+  /// A comparison with the literal -2^63, which a vector of integers can hold only as null.
+  private func comparisonWithSmallest(
+    _ operation: BinaryOperator, _ left: VectorExpression, _ right: VectorExpression
+  ) throws -> VectorExpression {
+    let operands = [left, right].map { operand -> VectorExpression in
+      if operand.known == .integer(.min) { return .constant(.real(-0x1p63), .double) }
+      guard !operand.isNull, operand.type.form == .integer || operand.type.form == .time else { return operand }
+      // Every other integer is greater, also one that a DOUBLE would round to -2^63.
+      return .reals([operand.converted(to: .bigint, clock)], .double) { _ in 0 }
+    }
+    return try comparison(operation, operands[0], operands[1])
   }
 
   /// Whether numbers are rounded to FLOAT before they are compared with an operand, so that `current = 10.3` finds the
@@ -113,7 +129,7 @@ extension ExpressionBinder {
     if left.type.sessionElement != nil || right.type.sessionElement != nil {
       return try scripted(operation, left, right)
     }
-    if joinsStrings, operation == .add, left.type.form == .text, right.type.form == .text, !left.isNull, !right.isNull {
+    if isFormat4 || joinsStrings, operation == .add, left.type.form == .text, right.type.form == .text, !left.isNull, !right.isNull {
       return try SeriesFunctions.call("concat", [left, right], clock)
     }
     let times = [left, right].filter { $0.type.form == .time }.count
@@ -131,11 +147,16 @@ extension ExpressionBinder {
 extension VectorExpression {
   /// DOUBLE values with the digits of a FLOAT.
   var roundedToFloat: VectorExpression {
-    if let number = known?.number { return .constant(.real(Double(Float(number))), .double) }
+    if let number = known?.number { return .constant(.real(Double(Float(number).apartFromNull)), .double) }
     return mapped(to: .double) { values in
       try values.transformed(to: .double) { (value: Double) -> Double in value.isNull ? .null : Double(Float(value)) }
     }
   }
+}
+
+extension BinaryFloatingPoint {
+  /// The number itself, or its neighbour for the most negative finite number, which vectors use as null.
+  var apartFromNull: Self { self == -.greatestFiniteMagnitude ? nextUp : self }
 }
 
 extension BinaryOperator {

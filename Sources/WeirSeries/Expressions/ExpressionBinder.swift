@@ -46,8 +46,10 @@ struct ExpressionBinder {
   var caller: ScriptCaller?
   /// Whether a number that is compared with a FLOAT is rounded to a FLOAT first.
   var comparesFloatsAsStored = true
-  /// Whether `+` joins two strings, and does not add their numbers: see `asksToJoin` and `QueryOwner.joinsStrings`.
+  /// Whether `+` joins two strings, and does not add their numbers: see `asksToJoin`.
   var joinsStrings = false
+  /// See `QueryOwner.isFormat4`.
+  var isFormat4 = false
   /// Whether numbers that count ticks are refused: a statement changes a table, and counts finer than that does.
   var refusesTicks = false
   /// The places of the expressions whose values an integer column gets.
@@ -114,7 +116,7 @@ struct ExpressionBinder {
       guard let value = Double((literal.isNegative ? "-" : "") + literal.text) else {
         throw KernelError.value("`\(literal.text)` is no number")
       }
-      return .constant(.real(value), .double)
+      return .constant(.real(isFormat4 ? value : value.apartFromNull), .double)
     case .string(let literal):
       guard literal.style == .closedWord || literal.style == .word else { return .constant(.text(literal.text), .text) }
       let name = Identifier(literal.text, span: expression.span, isQuoted: true)

@@ -75,7 +75,7 @@ struct QueryContext {
     return ExpressionBinder(
       clock: clock, variables: variables, scope: scope, placeholders: moment?.values ?? [:],
       random: { entropy.makeRandom(for: "time-series rand") }, system: SystemFunctions(owner: owner), caller: caller,
-      comparesFloatsAsStored: !owner.isFormat2, joinsStrings: owner.joinsStrings, refusesTicks: refusesTicks,
+      comparesFloatsAsStored: !owner.isFormat2, isFormat4: owner.isFormat4, refusesTicks: refusesTicks,
       storedIntegers: storedIntegers)
   }
 
@@ -155,12 +155,12 @@ struct QueryOwner {
   private let sources: SourceLibrary
   /// The statement comes from a journal of format 2, and keeps the meaning that it had there.
   var isFormat2 = false
-  /// The statement is a stream or view of format 4 or earlier, in which `+` joins two strings.
-  let joinsStrings: Bool
+  /// The statement was stored in format 4 or earlier, and keeps the meaning that it had there.
+  let isFormat4: Bool
 
   init(_ session: SessionContext, database: String?) {
     (self.database, principal, sources) = (database, session.principal.copy(), session.sources)
-    joinsStrings = session.readsFormat4Text
+    isFormat4 = session.readsFormat4Text
   }
 
   func text(of span: SourceSpan) -> String { sources[span]?.text(span) ?? "" }

@@ -18,6 +18,9 @@ struct ValueReader {
 
   /// Plain constants need no binding. A decimal takes all digits that are written.
   private func written(_ expression: Expression, for column: SeriesColumn) throws -> Scalar {
+    if column.type.kind == .varchar || column.type.kind == .nchar, let word = unquotedText(expression) {
+      return .text(word)
+    }
     if case .constant(let constant) = expression.kind {
       switch constant {
       case .null: return .null
@@ -32,6 +35,24 @@ struct ValueReader {
       }
     }
     return try context.constants.bind(expression).scalar(now: context.now)
+  }
+
+  /// The string that a column gets for a number, a truth value, `now` or `today`: its spelling in small letters.
+  private func unquotedText(_ expression: Expression) -> String? {
+    guard !context.owner.isFormat4 else { return nil }
+    switch expression.kind {
+    case .constant(.bool(let value)): return String(value)
+    case .constant(.number(let literal)) where literal.bigint != nil || Double(literal.text) != nil:
+      // The tree does not have a plus sign.
+      let start = expression.span.start
+      let before = context.owner.text(of: SourceSpan(start: max(start, 1) - 1, end: start, file: expression.span.file))
+      let sign = literal.isNegative ? "-" : before == "+" ? "+" : ""
+      return sign + literal.text.lowercased()
+    case .name(let name) where context.variables[name.text] == nil:
+      let word = name.text.lowercased()
+      return ["true", "false", "now", "today"].contains(word) ? word : nil
+    default: return nil
+    }
   }
 }
 
