@@ -22,16 +22,23 @@ struct GapFill {
   ///   - isEmpty: for each row whether its window has no rows.
   ///   - times: of each row.
   ///   - parts: rows of one partition each, in the order of their time.
+  ///   - fillsNulls: whether the null of a window with rows is a gap too. `linear` leaves it in any case.
   func apply(
     to columns: inout [Vector], _ items: [(type: DataType, isFilled: Bool)], isEmpty: [Bool], times: [Int64],
-    parts: [Range<Int>], _ clock: SeriesClock
+    parts: [Range<Int>], fillsNulls: Bool = false, _ clock: SeriesClock
   ) throws {
-    guard isEmpty.contains(true) else { return }
+    let fillsNulls = fillsNulls && ![.none, .null, .forcedNull, .linear].contains(mode)
+    guard fillsNulls || isEmpty.contains(true) else { return }
     let filler = try GapFiller(count: isEmpty.count, series: parts) { isEmpty[$0] }
     let rows = rows(filler, times, given: isEmpty.count)
     for (position, index) in items.indices.filter({ items[$0].isFilled }).enumerated() {
-      let form = items[index].type.form
-      let column = try Vector.concatenated([columns[index], .of([value(position, as: form, clock)], form)]).gather(rows)
+      let (form, own) = (items[index].type.form, columns[index])
+      var rows = rows
+      if fillsNulls, own.hasNull {
+        let gaps = try GapFiller(count: isEmpty.count, series: parts) { isEmpty[$0] || own.isNull(at: $0) }
+        rows = self.rows(gaps, times, given: isEmpty.count)
+      }
+      let column = try Vector.concatenated([own, .of([value(position, as: form, clock)], form)]).gather(rows)
       columns[index] = mode == .linear ? try interpolated(column, filler, times, form, clock) : column
     }
   }

@@ -7,6 +7,8 @@ struct OrderClause {
   /// For each key its index among the columns that are listed, then hidden.
   private let targets: [(item: OrderItem, place: (_ listed: ArraySlice<SeriesColumn>) -> Int?)]
   let expressions: [Expression]
+  /// Whether null is the least value where a key has no `nulls first` or `nulls last`. In format 4 it is the greatest.
+  private let isNullLeast: Bool
 
   init(_ statement: SelectStatement, _ context: QueryContext) {
     var hidden: [Expression] = []
@@ -25,6 +27,7 @@ struct OrderClause {
       return (item, { [index = hidden.count - 1] in $0.count + index })
     }
     expressions = hidden
+    isNullLeast = !context.owner.isFormat4
   }
 
   /// - Parameter result: with the hidden columns of `expressions` behind the others.
@@ -46,7 +49,7 @@ struct OrderClause {
   func key(_ index: Int, among columns: [SeriesColumn], hiddenCount: Int) -> Key? {
     guard index < targets.count, let place = targets[index].place(columns.dropLast(hiddenCount)) else { return nil }
     let item = targets[index].item
-    return (place, item.isDescending, item.nulls.map { $0 == .first } ?? item.isDescending)
+    return (place, item.isDescending, item.nulls.map { $0 == .first } ?? (item.isDescending != isNullLeast))
   }
 }
 

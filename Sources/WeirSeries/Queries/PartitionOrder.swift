@@ -88,3 +88,26 @@ extension [Int] {
     partitionPoint(where: { $0 < rows.lowerBound })..<partitionPoint(where: { $0 < rows.upperBound })
   }
 }
+
+/// Chooses one row of each timestamp for functions over time, where a second column belongs to the key.
+struct TimestampChoice {
+  let times: Vector
+  let seconds: Vector
+  /// The table of a row, for statements of format 4, which choose within each table; nil for others.
+  let table: ((_ row: Int) -> Word)?
+
+  /// The rows with the smallest second key of their timestamp.
+  /// - Parameter rows: a partition in the order of time.
+  func chosen(among rows: Range<Int>) -> [Int] {
+    var chosen: [Int] = []
+    for row in rows {
+      guard let rival = chosen.last, times.integer(at: rival) == times.integer(at: row), table?(rival) == table?(row)
+      else {
+        chosen.append(row)
+        continue
+      }
+      if ScalarOrder.precedes(Scalar(seconds, at: row), Scalar(seconds, at: rival)) { chosen[chosen.count - 1] = row }
+    }
+    return chosen
+  }
+}

@@ -81,13 +81,10 @@ struct ProjectionQuery {
     var (rows, ranges) = (rows, order.partitions)
     if let arranged = order.rows { try rows.keep(arranged) }
     if ticks != nil, binding.source.hasSecondKey, sequences.contains(where: \.function.readsOneRowAtATime) {
-      let ticks = try times(rows)
-      let kept = ranges.flatMap { range in
-        range.filter { row in
-          row == range.lowerBound || ticks.integer(at: row) != ticks.integer(at: row - 1)
-            || rows.tables[row] != rows.tables[row - 1]
-        }
-      }
+      let tables = rows.tables
+      let choice = TimestampChoice(
+        times: try times(rows), seconds: rows.columns[1], table: binding.context.owner.isFormat4 ? { tables[$0] } : nil)
+      let kept = ranges.flatMap(choice.chosen)
       ranges = ranges.map(kept.positions)
       try rows.keep(kept)
     }

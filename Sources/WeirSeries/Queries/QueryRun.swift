@@ -60,6 +60,7 @@ struct QueryRun {
   private func rows(_ statement: SelectStatement, of source: SeriesSource) throws -> SeriesResult {
     var statement = try source.naming(source.expandingPicks(of: source.countingRows(of: statement)))
       .withSurroundedRange
+    let limitsGroups = !statement.grouping.isEmpty && !statement.isDistinct && !context.owner.isFormat4
     if source.columns.last?.name == SeriesJoin.driverColumn,
       try statement.computedExpressions.contains(where: context.namesAggregate)
     {
@@ -67,7 +68,7 @@ struct QueryRun {
       statement.grouping.insert(GroupingClause(kind: .group, keys: [driver], span: statement.span), at: 0)
     }
     var result = try unorderedRows(statement, of: source)
-    try finish(&result, statement)
+    try finish(&result, statement, limitsEach: limitsGroups || !statement.partition.isEmpty)
     return result
   }
 
@@ -151,12 +152,12 @@ struct QueryRun {
     if query.fill != nil, let function = query.program.aggregates.lazy.compactMap(\.choosing).first {
       throw KernelError.value("`\(function.kind.rawValue)` does not go with `fill`")
     }
-    let table = try binding.addingSilentPartitions(to: try binding.windows(of: query), of: query)
+    let table = try binding.settlingEmptyInput(of: query, in: try binding.windows(of: query))
     let listed = try WindowList(query, table, binding.bounds)
     var values = try listed.columns(now: context.now)
     try query.fill?.apply(
       to: &values, query.items.map { ($0.expression.type, $0.isFilled) }, isEmpty: listed.windows.map { $0 < 0 },
-      times: listed.starts, parts: listed.parts.map(\.rows), context.clock)
+      times: listed.starts, parts: listed.parts.map(\.rows), fillsNulls: !context.owner.isFormat4, context.clock)
     var result = SeriesResult(query.items, of: statement, values, try partitions(of: listed, table, statement))
     try result.spreadBins(
       in: statement.items.indices.filter { statement.items[$0].expression.calledFunctions.contains("histogram") })
@@ -182,7 +183,8 @@ struct QueryRun {
 
   // MARK: Order and limits
 
-  private func finish(_ result: inout SeriesResult, _ statement: SelectStatement) throws {
+  /// - Parameter limitsEach: whether `limit` counts the rows of each partition or group.
+  private func finish(_ result: inout SeriesResult, _ statement: SelectStatement, limitsEach: Bool) throws {
     let threads = context.site.site.host.threads
     if statement.isDistinct {
       try result.keep(
@@ -206,7 +208,7 @@ struct QueryRun {
     }
     if let top = statement.top { try result.keep(Array(try range(top.limit, result.count))) }
     guard let limit = statement.limit else { return }
-    if statement.partition.isEmpty { return try result.keep(Array(try range(limit, result.count))) }
+    if !limitsEach { return try result.keep(Array(try range(limit, result.count))) }
     var seen = [Int](repeating: 0, count: (result.partitions.max() ?? 0) + 1)
     let range = try self.range(limit, .max)
     try result.keep(

@@ -29,7 +29,7 @@ enum SequenceFunction: String, CaseIterable {
     }
   }
 
-  /// Whether only one row of a table counts at each moment: that with the smallest second column of the key.
+  /// Whether only one row counts at each moment: that with the smallest second column of the key.
   var readsOneRowAtATime: Bool { self == .diff || self == .derivative }
 
   func accepts(_ type: DataType) -> Bool {

@@ -2,11 +2,45 @@ import WeirSyntax
 import WeirTables
 
 extension QueryBinding {
+  /// Applies the rules for aggregates that find no row or no value, in a query without windows.
+  func settlingEmptyInput(of query: WindowedQuery, in found: WindowTable) throws -> WindowTable {
+    guard statement.window == nil, keys.isEmpty, found.starts.count == 1, !context.owner.isFormat4 else {
+      return try addingSilentPartitions(to: found, of: query)
+    }
+    var table = found
+    if findsNoValue(query, found) {
+      try table.repeatWindows([0])
+    } else if case .table = source.kind, let snapshot = source.snapshot, snapshot.tables.count == 1 {
+      // A table has its tags also where it has no row.
+      for (index, wanted) in query.values.enumerated() {
+        guard let tag = tagColumn(wanted.value, query) else { continue }
+        table.values[index] = try snapshot.childRows(snapshot.tables, now: context.now).columns[tag]
+      }
+    }
+    return table
+  }
+
+  /// Whether the query asks only for `first` and `last`, and all of them are null. It has no row then.
+  private func findsNoValue(_ query: WindowedQuery, _ table: WindowTable) -> Bool {
+    !query.values.isEmpty
+      && zip(query.values, table.values).allSatisfy { wanted, known in
+        guard case .aggregate(let index) = wanted.value else { return false }
+        let kind = query.program.aggregates[index].kind
+        return (kind == .first || kind == .last) && known?.isNull(at: 0) == true
+      }
+  }
+
+  /// The column of the source that a value shows, if that is a tag or `tbname`.
+  private func tagColumn(_ value: WindowValue, _ query: WindowedQuery) -> Int? {
+    guard case .column(let input, _) = value, let column = query.encoder.inputs[input].column else { return nil }
+    return column >= source.valueCount ? column : nil
+  }
+
   /// Adds the partitions whose tables have no matching rows, with a count of 0, after the others.
   ///
   /// That holds for a query with a count and without windows, whose keys are tags or `tbname`.
   /// - Source: TDengine, `tests/system-test/2-query/group_partition.py`.
-  func addingSilentPartitions(to found: WindowTable, of query: WindowedQuery) throws -> WindowTable {
+  private func addingSilentPartitions(to found: WindowTable, of query: WindowedQuery) throws -> WindowTable {
     guard statement.window == nil, !context.owner.isFormat2, let snapshot = source.snapshot,
       found.partitionCount < snapshot.tables.count, !keyColumns.isEmpty,
       source.areTags(keyColumns), query.program.aggregates.contains(where: \.function.isCount)
@@ -32,9 +66,7 @@ extension QueryBinding {
       if case .aggregate(let index) = wanted.value, query.program.aggregates[index].function.isCount {
         return try Vector.concatenated([known, FixedVector(words: zeros)])
       }
-      if case .column(let input, _) = wanted.value, let tag = query.encoder.inputs[input].column,
-        tag >= source.valueCount
-      {
+      if let tag = tagColumn(wanted.value, query) {
         return try Vector.concatenated([known, children.columns[tag].gather(silent)])
       }
       return try padded(known)

@@ -83,14 +83,15 @@ struct SortedAggregation {
     of function: WholeFunction, _ input: Int, _ sorted: SortedRows, _ windows: WindowRanges
   ) throws -> [Scalar] {
     var (times, values) = (sorted.values.times, sorted.values.inputs[input])
-    let skipsRepeats = function.readsOneRowAtATime && sorted.values.seconds != nil
+    var choice: TimestampChoice?
+    if function.readsOneRowAtATime, let seconds = sorted.values.seconds {
+      choice = TimestampChoice(
+        times: times, seconds: seconds, table: binding.context.owner.isFormat4 ? { sorted.table(at: $0) } : nil)
+    }
     var counted: [Int]?
-    if skipsRepeats || values.hasNull {
-      let kept = sorted.partitions.flatMap { partition in
-        partition.filter { row in
-          let repeats = skipsRepeats && row > partition.lowerBound && sorted.table(at: row) == sorted.table(at: row - 1)
-          return !values.isNull(at: row) && !(repeats && times.integer(at: row) == times.integer(at: row - 1))
-        }
+    if choice != nil || values.hasNull {
+      let kept = sorted.partitions.flatMap { partition -> [Int] in
+        (choice?.chosen(among: partition) ?? Array(partition)).filter { !values.isNull(at: $0) }
       }
       (counted, times, values) = (kept, try times.gather(kept), try values.gather(kept))
     }

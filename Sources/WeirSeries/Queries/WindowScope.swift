@@ -190,6 +190,7 @@ final class WindowScope: ExpressionScope {
     }
     // A rate is one per second.
     if name == "irate", parameters.isEmpty { parameters = [.integer(rows.clock.precision.ticksPerSecond)] }
+    if name == "irate" { parameters.append(rows.isFormat4 ? .null : .real(0)) }
     let isCountOfAll = first.isStar || (name == "count" && first.isConstantValue)
     guard let function = try AggregateFunction(name, parameters: parameters, isStar: isCountOfAll) else {
       throw KernelError(.name, "there is no aggregate `\(name)`")

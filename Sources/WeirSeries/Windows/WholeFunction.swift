@@ -21,10 +21,10 @@ struct WholeFunction: Hashable {
     let counts: ClosedRange<Int> =
       switch kind {
       case .percentile: 1...10
-      case .irate, .top, .bottom: 1...1
+      case .top, .bottom: 1...1
       case .apercentile: 1...2
       case .elapsed: 0...1
-      case .leastsquares: 2...2
+      case .leastsquares, .irate: 2...2
       case .histogram: 2...3
       case .groupConcat: 0...1
       default: 0...0
@@ -78,7 +78,7 @@ struct WholeFunction: Hashable {
   /// Whether the line between the rows counts up to the borders of an interval.
   var readsBorders: Bool { kind == .twa || kind == .elapsed }
 
-  /// Whether only one row of a table counts at each moment: that with the smallest second column of the key.
+  /// Whether only one row counts at each moment: that with the smallest second column of the key.
   var readsOneRowAtATime: Bool { kind == .twa || kind == .irate }
 
   /// Whether the order of the rows shows in the result.
@@ -171,9 +171,10 @@ struct WholeFunction: Hashable {
     return .text("{slop:\(NumberText.fixed(slope, digits: 6)), intercept:\(NumberText.fixed(intercept, digits: 6))}")
   }
 
-  /// The last difference per second, counted from 0 when the value has gone down.
+  /// The last difference per second, counted from 0 when the value has gone down. The parameters are the ticks
+  /// of a second and the result for a single row.
   private func rate(_ times: [Int64], _ numbers: [Double]) -> Scalar {
-    guard numbers.count > 1 else { return .null }
+    guard numbers.count > 1 else { return parameters[1] }
     let (last, before) = (numbers[numbers.count - 1], numbers[numbers.count - 2])
     let ticks = Double(times[times.count - 1] - times[times.count - 2])
     let ticksPerSecond = Double(parameters[0].tick)
