@@ -171,8 +171,11 @@ struct EventBuilder {
     bound.program.closesWithLastRow =
       switch window {
       case .event, .count: true
+      // The row with the next state may have the timestamp of the last row.
+      case .state: options.windows.watermark == 0 && !context.owner.isFormat4
       default: false
       }
+    bound.program.outputsEqualStarts = !bound.program.rule.isInterval && !context.owner.isFormat4
     return bound
   }
 

@@ -110,6 +110,12 @@ extension WindowStreamCore {
       case .hidden: if written[partition].remove(start) { draft.removed.append(start) }
       case .unchanged: break
       }
+      guard query.program.outputsEqualStarts, let place else { continue }
+      for later in place + 1..<book.place(of: start + 1, in: partition)
+      where visibility(later, partition, limit, due) == .shown {
+        written[partition].insert(start)
+        draft.lines.append(Line(row: row(later, partition), isWritten: true))
+      }
     }
     return draft
   }

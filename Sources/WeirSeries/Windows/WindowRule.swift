@@ -45,6 +45,8 @@ struct PartitionProgram {
   let pool: TextPool
   /// Whether the row that ends an event window, or fills a count window, also closes it; otherwise a later one does.
   var closesWithLastRow = false
+  /// Whether all windows with one start are output, as the events of a trigger are; otherwise only the first is.
+  var outputsEqualStarts = false
   /// Of windows that count; nil for all.
   var minimum: WindowMinimum?
 
