@@ -279,6 +279,9 @@ extension SeriesSite {
     guard let stream = network.stream(numbered: number) else { return }
     switch command {
     case .drop: return network.remove(stream)
+    case .claim(let owners):
+      stream.target.owners?.restore(owners)
+      return
     case .pause: stream.pause()
     case .resume(let ignoresUntreated): stream.resume(ignoresUntreated: ignoresUntreated)
     case .recalculate(let ticks): stream.replayRecalculation(ticks, now: now)

@@ -44,6 +44,28 @@ import WeirHost
     #expect(try sandbox.weir("isNew(0 1 2)") == "[false,false,true]\n")
   }
 
+  @Test func storedQueriesKeepTheirResults() throws {
+    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/meaning-queries'")
+    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    for _ in 1...2 {
+      #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
+      #expect(try sandbox.weir("flush database d") == "")
+    }
+  }
+
+  /// The first start reads the owner from the journal, and the second from the image.
+  @Test func aPartitionKeepsItsSubtable() throws {
+    let sandbox = try Sandbox()
+    #expect(try sandbox.run("mkdir home; tar -C home -xzf '\(Self.samples)/subtables/home.tar.gz'") == "")
+    for start in 1...2 {
+      let script = """
+        use d; insert into t values (\(start)100, 1\(start), 100); insert into t values (\(start)200, 1, 1);
+        flush database d; [exec sum(v) from same, exec sum(v) from one]
+        """
+      #expect(try sandbox.weir(script) == "[\(1 + start),\(1 + 101 * start)]\n")
+    }
+  }
+
   @Test func heldStreamsAndHorizonsOpen() throws {
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/streams/home.tar.gz';"
     let script = """

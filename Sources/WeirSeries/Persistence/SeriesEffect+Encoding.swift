@@ -176,7 +176,7 @@ extension KeyRange: SavedState {
 }
 
 extension StreamCommand: SavedState {
-  private enum Kind: UInt8 { case drop = 1, pause, resume, recalculate, published, checkpoint, suspend }
+  private enum Kind: UInt8 { case drop = 1, pause, resume, recalculate, published, checkpoint, suspend, claim }
 
   func save(_ encoder: inout ByteEncoder) {
     switch self {
@@ -196,6 +196,13 @@ extension StreamCommand: SavedState {
       encoder.add(Kind.suspend.rawValue)
       encoder.add(reason)
       encoder.add(unwrittenFrom)
+    case .claim(let owners):
+      encoder.add(Kind.claim.rawValue)
+      encoder.add(UInt64(owners.count))
+      for (name, number) in owners.sorted(by: { $0.key < $1.key }) {
+        encoder.add(name)
+        encoder.add(number)
+      }
     }
   }
 
@@ -209,6 +216,13 @@ extension StreamCommand: SavedState {
     case .published: self = .published
     case .checkpoint: self = .checkpoint(try decoder.countedBytes())
     case .suspend: self = .suspend(try decoder.text(), unwrittenFrom: try decoder.number())
+    case .claim:
+      var owners: [String: Int64] = [:]
+      for _ in 0..<(try decoder.count()) {
+        let name = try decoder.text()
+        owners[name] = try decoder.number(Int64.self)
+      }
+      self = .claim(owners)
     case nil: throw place.damaged("there is no such change of a stream")
     }
   }

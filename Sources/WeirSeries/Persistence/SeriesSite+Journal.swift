@@ -80,6 +80,7 @@ extension SeriesSite {
   /// - Parameter childCount: the members of the target before it.
   func recordOutput(of stream: SeriesStream, _ changes: [SeriesChange], childCount: Int) {
     if reading.hasBegun, !changes.isEmpty { locallyWritten.insert(ObjectIdentifier(stream.target.store)) }
+    let claims = stream.target.owners?.takeUnrecorded() ?? [:]
     func effects() -> [SeriesEffect] {
       let path = SeriesPath(stream.targetDatabase, stream.targetName)
       var effects: [SeriesEffect] = stream.isWritten ? [.stream(stream.number, .published)] : []
@@ -87,6 +88,7 @@ extension SeriesSite {
         let children = family.members[childCount...].compactMap { $0 }
         effects.append(.createChildren(path, children.map { InsertPart.NewChild(name: $0.name, tags: $0.tags) }))
       }
+      if !claims.isEmpty { effects.append(.stream(stream.number, .claim(claims))) }
       return effects + changes.flatMap { $0.effects(in: path) }
     }
     recordApplied(effects())

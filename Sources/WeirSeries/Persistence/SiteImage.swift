@@ -25,6 +25,7 @@ struct SiteImage {
   /// - Precondition: streams have written everything that they owe.
   func snapshot() throws -> ImageSnapshot {
     let limits: [[UInt8]] = site.streams.filter(\.hasLimits).map(limitsRecord)
+    let claims: [[UInt8]] = site.streams.compactMap(claimsRecord)
     let stores = site.databases.flatMap { database in
       database.members.compactMap { member in
         member.ownStore.map { store in
@@ -39,7 +40,7 @@ struct SiteImage {
       segmentNumbers: site.segmentNumbers,
       others: try site.databases.flatMap(segmentRecords) + site.streams.map(record)
         + site.databases.flatMap(\.views).map(record)
-        + site.lostStreams.map(record) + site.topics.map(record) + limits)
+        + site.lostStreams.map(record) + site.topics.map(record) + limits + claims)
   }
 
   private static func encoder(_ part: Part) -> ByteEncoder {
@@ -113,6 +114,14 @@ struct SiteImage {
   private func optionsRecord() -> [UInt8] {
     var encoder = SiteImage.encoder(.options)
     encoder.add(site.databases.flatMap(\.optionEffects))
+    return encoder.bytes
+  }
+
+  /// The owners of a stream's subtables, as an effect like the options of tables; nil without any.
+  private func claimsRecord(of stream: SeriesStream) -> [UInt8]? {
+    guard let owners = stream.target.owners?.numbers, !owners.isEmpty else { return nil }
+    var encoder = SiteImage.encoder(.options)
+    encoder.add([SeriesEffect.stream(stream.number, .claim(owners))])
     return encoder.bytes
   }
 

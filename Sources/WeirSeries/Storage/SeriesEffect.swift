@@ -87,6 +87,8 @@ enum StreamCommand {
   case checkpoint([UInt8])
   /// The stream has dropped its state, for this reason. Its output is missing from a tick on.
   case suspend(String, unwrittenFrom: Int64)
+  /// Partitions have taken children of the target: see `SubtableOwners.numbers`.
+  case claim([String: Int64])
 }
 
 extension RowStore {

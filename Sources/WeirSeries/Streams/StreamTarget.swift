@@ -45,6 +45,8 @@ final class StreamTarget {
   /// Tells of a value that was written as null, because its column cannot hold it, or of a partition that has no table;
   /// nil where there was none.
   var loss: String?
+  /// The owners of the names that `subtable` gives; nil where partitions with one name share its table.
+  var owners: SubtableOwners?
 
   /// Computes a value from the key of a partition.
   typealias KeyValue = ([Scalar]) throws -> Scalar
@@ -205,9 +207,11 @@ final class StreamTarget {
 
   /// The name that a partition's child has or will get.
   func name(ofPartition key: [Scalar]) throws -> String {
-    guard case .family = destination else { return self.name }
+    guard case .family(let family) = destination else { return self.name }
     let name = try childName?(key).letters.map { String($0.prefix(SeriesDatabase.nameLengthMax)) }
-    return name ?? automaticName(key.isEmpty ? 0 : StreamTarget.groupNumber(key))
+    let number = key.isEmpty ? 0 : StreamTarget.groupNumber(key)
+    guard let name else { return automaticName(number) }
+    return owners?.name(name, for: number, in: family) ?? name
   }
 
   /// Whether a child has a name that the stream may have given to a partition. `subtable` can give any.
@@ -246,6 +250,9 @@ final class StreamTarget {
       table = family.addChild(name, tags: values, created: now)
       family.database.add(table)
     }
+    if !part.rows.isEmpty { owners?.claim(name, for: number) }
+    // A partition that has written nothing has no claim on the table yet.
+    guard owners?.isOwner(number, of: name) != false else { return table }
     children[part.partition] = table
     return table
   }

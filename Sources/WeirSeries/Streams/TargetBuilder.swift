@@ -34,11 +34,14 @@ struct TargetBuilder {
     _ destination: StreamTarget.Destination, _ sources: [Int?], _ tags: [StreamTarget.Tag]
   ) throws -> StreamTarget {
     guard sources.compactMap({ $0 }).allSatisfy(output.indices.contains) else { throw wrongColumnCount(sources.count) }
-    return StreamTarget(
+    let target = StreamTarget(
       destination, sources: sources, types: output.map(\.type), tags: tags,
       tagValues: try (create.tags ?? []).map { tag in
         try tag.value.map(keyValue) ?? { _ in .null }
       }, from: context.clock, childName: try childName())
+    // The newer form lets partitions share a table.
+    if create.subtable != nil, create.event == nil, !context.owner.isFormat4 { target.owners = SubtableOwners() }
+    return target
   }
 
   // MARK: A normal table
