@@ -129,7 +129,7 @@ extension ExpressionBinder {
     if left.type.sessionElement != nil || right.type.sessionElement != nil {
       return try scripted(operation, left, right)
     }
-    if isFormat4 || joinsStrings, operation == .add, left.type.form == .text, right.type.form == .text, !left.isNull, !right.isNull {
+    if joinsStrings, operation == .add, left.type.form == .text, right.type.form == .text, !left.isNull, !right.isNull {
       return try SeriesFunctions.call("concat", [left, right], clock)
     }
     let times = [left, right].filter { $0.type.form == .time }.count

@@ -75,8 +75,8 @@ struct QueryContext {
     return ExpressionBinder(
       clock: clock, variables: variables, scope: scope, placeholders: moment?.values ?? [:],
       random: { entropy.makeRandom(for: "time-series rand") }, system: SystemFunctions(owner: owner), caller: caller,
-      comparesFloatsAsStored: !owner.isFormat2, isFormat4: owner.isFormat4, refusesTicks: refusesTicks,
-      storedIntegers: storedIntegers)
+      comparesFloatsAsStored: !owner.isFormat2, joinsStrings: owner.isFormat4, isFormat4: owner.isFormat4,
+      refusesTicks: refusesTicks, storedIntegers: storedIntegers)
   }
 
   /// The value of an expression without columns, as a timestamp; nil for null.
