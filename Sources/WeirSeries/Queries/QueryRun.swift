@@ -61,14 +61,18 @@ struct QueryRun {
     var statement = try source.naming(source.expandingPicks(of: source.countingRows(of: statement)))
       .withSurroundedRange
     let limitsGroups = !statement.grouping.isEmpty && !statement.isDistinct && !context.owner.isFormat4
-    if source.columns.last?.name == SeriesJoin.driverColumn,
-      try statement.computedExpressions.contains(where: context.namesAggregate)
-    {
+    let limitsEach = limitsGroups || !statement.partition.isEmpty
+    if source.columns.last?.name == SeriesJoin.driverColumn {
+      // Functions of several rows see the window of one driving row at a time.
       let driver = SelectItem(expression: Expression(.quotedColumn(SeriesJoin.driverColumn)))
-      statement.grouping.insert(GroupingClause(kind: .group, keys: [driver], span: statement.span), at: 0)
+      if try statement.computedExpressions.contains(where: context.namesAggregate) {
+        statement.grouping.insert(GroupingClause(kind: .group, keys: [driver], span: statement.span), at: 0)
+      } else if statement.callsSequenceFunction, statement.partition.isEmpty, !context.owner.isFormat4 {
+        statement.partition = [driver]
+      }
     }
     var result = try unorderedRows(statement, of: source)
-    try finish(&result, statement, limitsEach: limitsGroups || !statement.partition.isEmpty)
+    try finish(&result, statement, limitsEach: limitsEach)
     return result
   }
 

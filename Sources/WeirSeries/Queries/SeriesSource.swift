@@ -31,8 +31,10 @@ struct SeriesSource {
   /// The rows and tags of a table that a query reads. Streams have none: they follow the table.
   var snapshot: SeriesSnapshot?
 
-  /// The first column of the type TIMESTAMP; nil without one.
-  var timeColumn: Int? { columns.firstIndex { $0.type.form == .time } }
+  /// The timestamps of the right table in a join whose left ones can be null.
+  var drivingTimeColumn: Int?
+  /// The timestamps that order the rows: by default the first column of the type TIMESTAMP; nil without one.
+  var timeColumn: Int? { drivingTimeColumn ?? columns.firstIndex { $0.type.form == .time } }
   /// The columns that an inner join has made equal to `timeColumn`.
   var equalTimeColumns: Set<Int> = []
   /// Whether the second column belongs to the key.
