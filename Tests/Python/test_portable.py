@@ -36,6 +36,10 @@ RULES = {
         "create table f (ts timestamp, k tinyint primary key, v int)",
         "create table f (ts timestamp, k int primary key, v int)",
     ),
+    "column-option": (
+        "create table j (ts timestamp, v int primarykey)",
+        "create table j (ts timestamp, v int compress 'lz4')",
+    ),
     "topic-first": ("drop database side", "drop database if exists other"),
     "type-name": ("create table g (ts timestamp, v nchar)", "create table g (ts timestamp, v nchar(4))"),
     "json-tag": (
@@ -45,6 +49,11 @@ RULES = {
     "row-size": (f"create table i ({WIDE} nchar(9000))", f"create table i ({WIDE} varchar(9000))"),
     "tags-size": ("alter stable pumps add tag far nchar(4095)", "alter stable pumps add tag far nchar(4094)"),
     "super-table-change": ("alter table pumps ttl 3", "alter table ovens ttl 3"),
+    "stable-word": ("create stable p3 using pumps (hall) tags (3)", "create table p3 using pumps (hall) tags (3)"),
+    "modify-column": (
+        "alter table pumps modify column note varchar(30), raw varbinary(9)",
+        "alter table pumps modify column note varchar(30)",
+    ),
     "set-tag": ("alter table p2 set tag hall = 3, hall = 4", "alter table p2 set tag hall = 3"),
     "update": ("update p1 set rpm = 1", "select rpm from p1"),
     "value-expression": ("insert into ovens values (now, 1 + 2)", "insert into ovens values (now - 1s, -3)"),
@@ -61,6 +70,7 @@ RULES = {
         "select interp(bar) from p1 range('2099-01-01', '2099-01-02') every(1d) fill(prev)",
     ),
     "row-function-mix": ("select diff(rpm), csum(rpm) from p1", "select diff(rpm), diff(bar) from p1"),
+    "percentile": ("select percentile(rpm, 50) from pumps", "select percentile(rpm, 50) from p1"),
     "system-table-function": (
         "select last(table_name) from information_schema.ins_tables",
         "select count(table_name) from information_schema.ins_tables",
@@ -75,6 +85,7 @@ RULES = {
     "sliding": (f"{STREAM} p1 interval(101s) sliding(1s)", f"{STREAM} p1 interval(100s) sliding(1s)"),
     "script-function": ("select hertz(rpm) from p1", "select rpm / 60 from p1 where rpm not in (1, 2)"),
     "argument-type": ("select abs(is_on) from p1", "select abs(cast(is_on as int)) from p1"),
+    "argument-count": ("select abs(rpm,) from p1", "select abs(rpm) from p1"),
     "constant-argument": ("select csum(null) from p1", "select sum(null) from p1"),
     "time-unit": ("select timediff(ts, now, 2h) from p1", "select timediff(ts, now, 1h) from p1"),
     "pattern-operand": ("select rpm from p1 where rpm like '9%'", "select rpm from p1 where note not like '9%'"),
@@ -90,8 +101,12 @@ RULES = {
         f"{JOIN} left join p2 b on a.ts = b.ts and a.rpm = b.rpm",
     ),
     "join-nesting": (
+        f"{JOIN} join p2 b on a.ts = b.ts left join ovens c on a.ts = c.ts",
         f"{JOIN} left join p2 b on a.ts = b.ts join ovens c on a.ts = c.ts",
-        f"{JOIN} join p2 b on a.ts = b.ts join ovens c on a.ts = c.ts",
+    ),
+    "window-offset": (
+        f"{JOIN} left window join p2 b window_offset(-1u, 1s)",
+        f"{JOIN} left window join p2 b window_offset(-1a, 1s)",
     ),
     "join-order": (
         f"{JOIN} join (select ts from p2 union all select ts from ovens) b on a.ts = b.ts",

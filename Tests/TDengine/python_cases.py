@@ -157,6 +157,7 @@ class Sql:
 
     def getColNameList(self, sql: str) -> list[str]:
         self.execute(sql)
+        self.kinds = [column[1] for column in self.session.columns]
         return [column[0] for column in self.session.columns]
 
     def getVariable(self, name: str) -> Any:
@@ -170,7 +171,7 @@ class Sql:
         return self.queryResult[row][col] if row < self.queryRows and col < self.queryCols else None
 
     def istype(self, col: int, kind: str) -> bool:
-        return col < len(self.kinds) and self.kinds[col] == kind.upper().replace("BINARY", "VARCHAR")
+        return col < len(self.kinds) and self.kinds[col] == {"BINARY": "VARCHAR"}.get(kind.upper(), kind.upper())
 
     def get_times(self, length: str, precision: str = "ms") -> int:
         return int(length[:-1]) * NANOSECONDS[length[-1]] // NANOSECONDS[TICK_UNITS[precision]]

@@ -51,7 +51,7 @@ struct CheckedQuery {
     case .join(_, let left, let right, _, _), .product(let left, let right):
       add(left, check)
       add(right, check)
-      joins.append(CheckedJoin(source, left, right))
+      joins.append(CheckedJoin(source, left, right, check))
     }
   }
 
@@ -112,10 +112,17 @@ struct CheckedQuery {
 struct CheckedJoin {
   let source: TableSource
   let sides: [TableSource]
+  /// The sides that are subqueries.
+  let subqueries: [CheckedQuery]
+  /// The precisions of the sides that are known tables.
+  let precisions: [TimePrecision]
 
-  init(_ source: TableSource, _ left: TableSource, _ right: TableSource) {
+  init(_ source: TableSource, _ left: TableSource, _ right: TableSource, _ check: PortabilityCheck) {
     self.source = source
     sides = [left, right]
+    let tables = sides.compactMap(\.expression)
+    subqueries = tables.compactMap(\.subquery).map { CheckedQuery($0, check) }
+    precisions = tables.compactMap(\.tableName).compactMap { check.database(of: $0)?.precision }
   }
 
   var kind: JoinKind { if case .join(let kind, _, _, _, _) = source.kind { kind } else { .inner } }
@@ -137,6 +144,15 @@ extension Expression {
   var subquery: SelectStatement? {
     switch kind {
     case .select(let query), .exists(let query), .quantified(_, let query): query
+    default: nil
+    }
+  }
+
+  /// `10s`, `1h`
+  var duration: DurationLiteral? {
+    switch kind {
+    case .constant(.duration(let literal)): literal
+    case .constant(.number(let literal)) where literal.bigint == nil: literal.duration
     default: nil
     }
   }

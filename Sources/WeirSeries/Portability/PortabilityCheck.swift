@@ -45,9 +45,13 @@ struct PortabilityCheck {
 
   /// Nil for a view and for a missing table, which the statement reports when it runs.
   func table(_ name: QualifiedName) -> SeriesSite.Found? {
-    guard let database = database(name.qualifiers.first?.seriesText ?? session.timeSeriesDatabase) else { return nil }
+    guard let database = database(of: name) else { return nil }
     let wanted = name.last.seriesText
     return database.table(wanted).map { .table($0) } ?? database.superTable(wanted).map { .family($0) }
+  }
+
+  func database(of table: QualifiedName) -> SeriesDatabase? {
+    database(table.qualifiers.first?.seriesText ?? session.timeSeriesDatabase)
   }
 
   func database(_ name: String?) -> SeriesDatabase? { name.flatMap { site?.database($0) } }

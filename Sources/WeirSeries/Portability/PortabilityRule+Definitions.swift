@@ -8,9 +8,10 @@ extension PortabilityRule {
       "keep", "`keep` has one to three ascending lengths, each at least a day and three times `duration`",
       .statement(invalidKeep)),
     Self(
-      "database-option", "options such as `replica`, `vgroups` and `buffer` have a range",
+      "database-option", "options such as `replica` have a range, and those of TDengine 2, such as `days`, are gone",
       .statement { statement, _ in
         statement.databaseOptions.first { option in
+          if ["day", "days", "blocks", "cache", "cachelast", "quorum", "fsync"].contains(option.word) { return true }
           guard let range = optionRanges[option.word], let number = option.value?.wholeNumber else { return false }
           return !range.contains(number)
         }?.keyword?.span
@@ -39,6 +40,12 @@ extension PortabilityRule {
         let types = ["timestamp", "int", "integer", "bigint", "varchar", "binary"]
         let key = columns.first { $0.isKey && !types.contains($0.type.words.first?.lowercased() ?? "") }
         return (key ?? tags.first(where: \.isKey))?.name.span
+      }),
+    Self(
+      "column-option", "an option of a column has a value, as in `compress 'lz4'`",
+      .statement { statement, _ in
+        let options = statement.definitions.columns.flatMap(\.options)
+        return options.first { $0.value == nil && !["not", "null"].contains($0.word) }?.keyword?.span
       }),
     Self(
       "topic-first", "Topic must be dropped first, then its database",
@@ -86,6 +93,26 @@ extension PortabilityRule {
           default: nil
           }
         }.first
+      }),
+    Self(
+      "stable-word", "`create stable` and `alter stable` name a super table",
+      .statement { statement, check in
+        switch statement.kind {
+        case .createSubtables: break
+        case .alterTable(let alter): guard case .table = check.table(alter.table) else { return nil }
+        default: return nil
+        }
+        let text = check.session.sources[statement.span]?.text(statement.span) ?? ""
+        let words = text.split(maxSplits: 2, whereSeparator: \.isWhitespace)
+        return words.count > 1 && words[1].lowercased() == "stable" ? statement.span : nil
+      }),
+    Self(
+      "modify-column", "`alter table` modifies one column at a time",
+      .statement { statement, _ in
+        guard case .alterTable(let alter) = statement.kind, alter.changes.count > 1,
+          case .modifyColumn = alter.changes[0]
+        else { return nil }
+        return statement.span
       }),
     Self(
       "set-tag", "`set tag` names each tag once",

@@ -20,6 +20,12 @@ extension PortabilityRule {
         }
       }),
     Self(
+      "argument-count", "no argument is left out, and `histogram` has four",
+      .expression { part, _ in
+        guard let call = part.call else { return false }
+        return call.arguments.contains { $0.value == nil } || (call.name == "histogram" && call.arguments.count != 4)
+      }),
+    Self(
       "constant-argument",
       "functions that follow the time of rows take no NULL, `interp` and `unique` no constant, `elapsed` only the key",
       .expression { part, query in
@@ -35,11 +41,7 @@ extension PortabilityRule {
         guard let call = part.call, let index = ["timediff": 2, "elapsed": 1, "stateduration": 3][call.name],
           let unit = call.arguments.operands.dropFirst(index).first
         else { return false }
-        switch unit.kind {
-        case .constant(.duration(let length)): return length.count != 1
-        case .constant(.number(let literal)): return literal.duration?.count != 1
-        default: return false
-        }
+        return unit.duration.map { $0.count != 1 } ?? (unit.wholeNumber != nil)
       }),
     Self(
       "pattern-operand", "`like`, `match` and `nmatch` test strings",
@@ -67,12 +69,13 @@ extension PortabilityRule {
         }
       }),
     Self(
-      "case-types", "`case` does not mix JSON, VARBINARY or GEOMETRY with other types",
+      "case-types", "`case` mixes JSON and GEOMETRY with no other type, and VARBINARY only with strings",
       .expression { part, query in
         guard case .caseWhen(let cases) = part.kind else { return false }
         let results = cases.branches.map(\.value) + [cases.otherwise].compactMap(\.self)
         let kinds = Set(results.compactMap { query.type(of: $0)?.kind })
         return kinds.count > 1 && !kinds.isDisjoint(with: [.json, .varbinary, .geometry])
+          && !kinds.isSubset(of: [.varchar, .nchar, .varbinary])
       }),
   ]
 }

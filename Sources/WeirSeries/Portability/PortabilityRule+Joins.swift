@@ -21,14 +21,14 @@ extension PortabilityRule {
         return !conditions.flatMap(\.conjuncts).contains { query.comparison(ofKeys: $0) == .equal }
       }),
     Self(
-      "join-nesting", "only inner joins have more than two sides",
-      .join { join, query in join.kind != .inner && query.joins.count > 1 }),
+      "join-nesting", "only an inner join has a side that is a join, or a subquery with one",
+      .join { join, _ in join.kind != .inner && join.sides.contains(where: \.hasJoin) }),
     Self(
-      "join-order", "a `union` is ordered by time before it is joined",
-      .join { join, _ in join.sides.contains { $0.expression?.subquery?.setOperations.isEmpty == false } }),
+      "join-order", "a subquery with `union`, `partition by` or `order by` is ordered by time before it is joined",
+      .join { join, _ in join.subqueries.contains(where: \.isOutOfTimeOrder) }),
     Self(
       "near-join-source", "an `asof` or `window` join reads tables, not subqueries",
-      .join { join, _ in join.kind.isByNearness && join.sides.contains { $0.expression?.subquery != nil } }),
+      .join { join, _ in join.kind.isByNearness && !join.subqueries.isEmpty }),
     Self(
       "near-join-condition",
       "`on` of an `asof` or `window` join equates columns of both sides; `asof` also compares their timestamps once",
@@ -44,7 +44,20 @@ extension PortabilityRule {
         join.kind.isByWindow && (!query.keys.isEmpty || query.select.window != nil || query.select.calls("interp"))
       }),
     Self(
-      "jlimit", "`jlimit` is at most 1,024", .join { join, _ in join.source.reach.limit?.wholeNumber ?? 0 > 1024 }),
+      "jlimit", "`jlimit` belongs to `asof` and `window` joins, and is at most 1,024",
+      .join { join, _ in
+        join.source.reach.limit.map { !join.kind.isByNearness || $0.wholeNumber ?? 0 > 1024 } ?? false
+      }),
+    Self(
+      "window-offset", "`window_offset` belongs to `window` joins of one precision, and has no finer unit",
+      .join { join, _ in
+        let offsets = join.source.reach.offsets
+        guard join.kind.isByWindow else { return !offsets.isEmpty }
+        guard let precision = join.precisions.first else { return false }
+        let finer = precision == .milliseconds ? ["b", "u"] : precision == .microseconds ? ["b"] : []
+        return join.precisions.contains { $0 != precision }
+          || offsets.flatMap(\.sqlParts).contains { finer.contains($0.duration?.unit.lowercased() ?? "") }
+      }),
   ]
 }
 
@@ -53,10 +66,23 @@ extension Identifier {
 }
 
 extension TableSource {
-  fileprivate var expression: Expression? { if case .table(let expression) = kind { expression } else { nil } }
+  var expression: Expression? { if case .table(let expression) = kind { expression } else { nil } }
+
+  fileprivate var hasJoin: Bool { expression.map { $0.subquery?.hasJoin == true } ?? true }
+}
+
+extension SelectStatement {
+  fileprivate var hasJoin: Bool { source?.hasJoin == true || setOperations.contains(where: \.query.hasJoin) }
 }
 
 extension CheckedQuery {
+  /// Whether its rows are known not to be in the order of time.
+  fileprivate var isOutOfTimeOrder: Bool {
+    guard select.setOperations.isEmpty else { return true }
+    guard let first = select.order.first else { return !select.partition.isEmpty && table != nil }
+    return table != nil && column(first.expression)?.mayBeKey == false
+  }
+
   /// The operator of a condition that may compare the keys of two tables, perhaps truncated.
   fileprivate func comparison(ofKeys condition: Expression) -> BinaryOperator? {
     guard case .binary(let operation, let left, let right) = condition.kind, operation.level == .comparison else {
@@ -69,6 +95,8 @@ extension CheckedQuery {
   /// Whether a condition may be an equality of two columns that are no keys.
   fileprivate func equatesColumns(_ condition: Expression) -> Bool {
     guard case .binary(.equal, let left, let right) = condition.kind else { return false }
+    if case .lambda = left.kind { return true }  // A member of a JSON tag.
+    if case .lambda = right.kind { return true }
     return areOfTwoTables([left, right]) && [left, right].allSatisfy { column($0)?.mayBeKey != true }
   }
 

@@ -10,12 +10,11 @@ extension PortabilityRule {
         query.select.top?.count.span ?? query.select.grouping.first { $0.kind != .group || !$0.sets.isEmpty }?.span
       }),
     Self(
-      "key-number", "a number in `group by` or `partition by` is the position of an item",
+      "key-number", "a whole number in `group by` or `partition by` is the position of an item",
       .query { query in
         guard !query.select.items.contains(where: \.expression.isWildcard) else { return nil }
         return query.keys.first { key in
-          guard case .constant(.number) = key.expression.kind else { return false }
-          return !query.select.items.indices.contains(max(key.expression.wholeNumber ?? 0, 0) - 1)
+          key.expression.wholeNumber.map { $0 < 1 || $0 > query.select.items.count } ?? false
         }?.expression.span
       }),
     Self(
@@ -50,6 +49,9 @@ extension PortabilityRule {
         return calls.count > 1 && hasOthers ? calls.first { $0.isCall(among: ["diff", "tail", "unique"]) }?.span : nil
       }),
     Self(
+      "percentile", "`percentile` reads one table; `apercentile` also reads a super table",
+      .expression { part, query in query.isOnSuperTable && part.call?.name == "percentile" }),
+    Self(
       "system-table-function", "functions that follow the time of rows do not read `information_schema`",
       .expression { part, query in
         guard case .table(let table) = query.select.source?.kind,
@@ -61,7 +63,7 @@ extension PortabilityRule {
       "ambiguous-column", "a column of a subquery that has its name twice cannot be named",
       .expression { part, query in query.joins.isEmpty && query.columns(named: part).count > 1 }),
     Self(
-      "ungrouped-column", "beside aggregates a column is a key, or stands beside exactly one function such as `max`",
+      "ungrouped-column", "a column beside aggregates is a key, unless the only aggregate chooses a row, as `max`",
       .query(ungroupedColumn)),
     Self(
       "multi-row-function", "`top`, `bottom`, `sample` and `histogram` stand among the items, without other aggregates",
@@ -78,10 +80,13 @@ extension PortabilityRule {
         !query.select.grouping.isEmpty && part.isCall(among: SequenceFunction.names) && !part.isAggregateCall
       }),
     Self(
-      "sliding", "an interval is at most 100 times as long as its `sliding`",
+      "sliding", "`sliding` is at least a hundredth of its interval, and has no months or years",
       .query { query in
-        guard case .interval(let length, _, let sliding?) = query.select.window, length.isDuration, sliding.isDuration,
-          let whole = length.ticks(.nanoseconds), let step = sliding.ticks(.nanoseconds), step > 0
+        guard case .interval(let length, _, let sliding?) = query.select.window, let unit = sliding.duration?.unit
+        else { return nil }
+        if ["n", "y"].contains(unit.lowercased()) { return sliding.span }
+        guard length.isDuration, let whole = length.ticks(.nanoseconds), let step = sliding.ticks(.nanoseconds),
+          step > 0
         else { return nil }
         return whole / step > 100 ? sliding.span : nil
       }),
@@ -91,8 +96,9 @@ extension PortabilityRule {
     let select = query.select
     let computed = select.computedExpressions
     let calls = computed.flatMap(\.sqlParts).filter(\.isAggregateCall)
-    let selectors = Set(calls.filter { $0.isCall(among: FunctionSignature.selectors) }.map(\.canonicalText))
-    guard !calls.isEmpty || !select.grouping.isEmpty, selectors.count != 1, query.joins.isEmpty, !select.calls("cols"),
+    let choosesRow =
+      Set(calls.map(\.canonicalText)).count == 1 && calls.allSatisfy { $0.isCall(among: FunctionSignature.selectors) }
+    guard !calls.isEmpty || !select.grouping.isEmpty, !choosesRow, query.joins.isEmpty, !select.calls("cols"),
       !select.callsSequenceFunction
     else { return nil }
     // A key may stand for an item, by its number or alias.
@@ -102,7 +108,7 @@ extension PortabilityRule {
         return item ?? key.expression.seriesName.flatMap { select.aliases[$0.seriesText] } ?? key.expression
       } + query.keys.map(\.expression) + (select.window?.expressions ?? [])
     let names = Set(keys.flatMap(\.sqlParts).compactMap { $0.columnReference?.name })
-    let hasOneTable = !query.isOnSuperTable || names.contains(SeriesSource.tableName)
+    let hasOneTable = (!query.isOnSuperTable && select.grouping.isEmpty) || names.contains(SeriesSource.tableName)
     var pending = computed
     while let part = pending.popLast() {
       if let column = query.column(part), !names.contains(column.name), !(column.isTag && hasOneTable) {

@@ -1,8 +1,8 @@
 import WeirRuntime
 import WeirSyntax
 
-// The limits on streams of the older form.
-// Source: `checkStreamQuery` in TDengine 3.3.5, source/libs/parser/src/parTranslater.c.
+// The limits on streams.
+// Source, for the older form: `checkStreamQuery` in TDengine 3.3.5, source/libs/parser/src/parTranslater.c.
 extension PortabilityRule {
   static let streams: [PortabilityRule] = [
     Self(
