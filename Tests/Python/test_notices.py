@@ -53,3 +53,14 @@ def test_a_write_under_an_earlier_clock_gives_one_notice(tmp_path: Path) -> None
     assert weir(tmp_path, again, "--simulate-at", "2024.03.02T09:59:30").stderr == ""
     run = weir(tmp_path, again, "--simulate-at", "2024.03.01T10:00:00")
     assert run.returncode == 0 and run.stderr.count("is behind the change log of `shop.users`") == 1
+
+
+def test_set_without_tag_gives_a_notice(tmp_path: Path) -> None:
+    script = SERIES + "create stable s (ts timestamp, v int) tags (g int); create table c using s tags (1);"
+    assert "write `set tag" in weir(tmp_path, script + "alter table c set g = 2").stderr
+    assert weir(tmp_path, "alter table d.c set tag g = 2").stderr == ""
+
+
+def test_months_are_no_portable_value(tmp_path: Path) -> None:
+    assert "fixed length" in weir(tmp_path, SERIES + "insert into m values (now + 1n, 1)", "--portable").stderr
+    assert weir(tmp_path, "select * from d.m where ts > now - 1n", "--portable").returncode == 0

@@ -93,3 +93,10 @@ def test_the_prompt_waits_for_a_clause_and_counts_rows(tmp_path: Path) -> None:
         process.wait()
         os.close(ours)
         os.close(theirs)
+
+
+def test_show_views_has_the_columns_of_its_system_table(tmp_path: Path) -> None:
+    script = FARM + "create view wet as select * from s; create view dry as select ts from s; show views like 'w%';"
+    header, row = (line.split(",") for line in piped(tmp_path, script, "--mode", "csv").stdout.splitlines())
+    assert header[:6] == ["view_name", "db_name", "effective_user", "create_time", "type", "query_sql"]
+    assert (row[:2], row[4]) == (["wet", "farm"], "NORMAL")

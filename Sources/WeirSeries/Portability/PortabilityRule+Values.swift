@@ -5,10 +5,11 @@ import WeirSyntax
 extension PortabilityRule {
   static let values: [PortabilityRule] = [
     Self(
-      "value-expression", "a value is a constant, `now` or `today`, perhaps plus or minus one length of time",
+      "value-expression", "a value is a constant, `now` or `today`, perhaps plus or minus one fixed length of time",
       .value { value, _ in
         guard case .binary(let operation, let left, let right) = value.kind else { return !value.isLiteral }
-        return !([.add, .subtract].contains(operation) && left.isLiteral && !left.isDuration && right.isDuration)
+        let isFixed = right.isDuration && right.milliseconds != nil
+        return !([.add, .subtract].contains(operation) && left.isLiteral && !left.isDuration && isFixed)
       }),
     Self(
       "value-type", "a constant has the type of its column: only a timestamp takes a length of time",

@@ -49,7 +49,7 @@ struct InformationSchema {
         })
     case "ins_columns": columns
     case "ins_streams": streams
-    case "ins_views": views
+    case "ins_views": views(site.databases.flatMap(\.views))
     case "ins_topics": topics
     case "perf_queries": try queries()
     default: try system(table)
@@ -179,13 +179,13 @@ struct InformationSchema {
     )
   }
 
-  private var views: Content {
+  /// `ins_views` and `show views`.
+  func views(_ views: [SeriesView]) -> Content {
     (
-      [text("view_name"), text("db_name"), time("create_time"), text("query_sql")],
-      site.databases.flatMap { database in
-        database.views.map {
-          [.text($0.name), .text(database.name), moment($0.definition.now), .text($0.definition.text)]
-        }
+      ["view_name", "db_name", "effective_user", "type", "query_sql"].map(text) + [time("create_time")],
+      views.map { view -> [Scalar] in
+        let words = [view.name, view.owner.database ?? "", view.owner.user, "NORMAL", view.definition.text]
+        return words.map { .text($0) } + [moment(view.definition.now)]
       }
     )
   }

@@ -25,6 +25,7 @@ extension StatementRun {
           throw ScriptError(.value, "`virtual 0` and `virtual 1` belong to `create stable`", at: word.span)
         }
         options.isVirtual = flag == 1
+      case "set": site.tell("`set` without `tag` changes nothing: write `set tag name = value`")
       default: continue
       }
     }

@@ -153,7 +153,7 @@ extension StatementRun {
     case ["create", "table"], ["create", "stable"]:
       guard let name = show.names.first else { break }
       return try declaration(name)
-    case ["views"]: return try list("view_name", try shownDatabase(show).views.map(\.name), show)
+    case ["views"]: return try views(try shownDatabase(show).views, show)
     case ["create", "view"]:
       guard let name = show.names.first else { break }
       guard let view = try site.database(of: name, in: session).view(name.last.seriesText) else {
@@ -179,7 +179,7 @@ extension StatementRun {
     switch show.words {
     case ["tables"]: return try list("table_name", InformationSchema.tableNames(in: database), show)
     case ["stables"]: return try list("stable_name", [], show)
-    case ["views"]: return try list("view_name", [], show)
+    case ["views"]: return try views([], show)
     default: return nil
     }
   }
@@ -231,14 +231,21 @@ extension StatementRun {
   }
 
   func list(_ column: String, _ names: [String], _ show: ShowStatement) throws -> Cell {
-    var names = names
-    if let pattern = show.pattern,
+    .table(try Table(names: [column], columns: [try StringVector(names.filter(try matcher(of: show)))]))
+  }
+
+  /// Whether a name fits the `like` of a statement.
+  private func matcher(of show: ShowStatement) throws -> (String) -> Bool {
+    guard let pattern = show.pattern,
       case .text(let text) = try context(.milliseconds).constants.bind(pattern).scalar(now: 0)
-    {
-      let matcher = WildcardPattern(like: text)
-      names = names.filter(matcher.matches(lowering:))
-    }
-    return .table(try Table(names: [column], columns: [try StringVector(names)]))
+    else { return { _ in true } }
+    return WildcardPattern(like: text).matches(lowering:)
+  }
+
+  private func views(_ views: [SeriesView], _ show: ShowStatement) throws -> Cell {
+    let (schema, matches) = (InformationSchema(context(.milliseconds)), try matcher(of: show))
+    let content = schema.views(views.filter { matches($0.name) })
+    return .table(try schema.shown(InformationSchema.arranged(content, as: "ins_views")))
   }
 
   private func tags(of name: QualifiedName) throws -> Cell {
