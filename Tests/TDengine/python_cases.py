@@ -104,6 +104,8 @@ class Sql:
     def judge(self, right: bool, got: Any, wanted: Any) -> bool:
         self.locate()
         self.session.check(right, "" if right else f"wanted {wanted!r} <- {got!r}")
+        if not right and self.session.location.startswith("common.py"):
+            raise AssertionError("the vendor's helpers would repeat this check for ever")
         return True
 
     # Statements
