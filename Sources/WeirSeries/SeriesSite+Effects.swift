@@ -217,6 +217,9 @@ extension SeriesSite {
   private func alter(_ found: Found, _ change: SchemaChange) throws {
     let (index, column) = (change.index, change.column)
     moveSources(of: found, for: change)
+    if change.operation == .drop {
+      for stream in streams where stream.target.store === found.ownStore { stream.target.note(drop: change) }
+    }
     if change.isTag, case .family(let family) = found {
       switch change.operation {
       case .add: family.addTag(column)

@@ -50,6 +50,7 @@ struct FlinkStreamQuery {
     if query.window != nil || !query.partition.isEmpty || !query.grouping.isEmpty || !query.order.isEmpty {
       refusals.add("a query with windows, groups or an order of its own after a trigger", at: query.span)
     }
+    if let outer = event.layers.first { refusals.add("a trigger with nested windows", at: outer.span) }
     let conditions = try ownConditions(event)
     let rewriter = TreeRewriter { Self.placeholder($0, event.partition) }
     for index in query.items.indices {

@@ -140,6 +140,7 @@ struct ExpressionBinder {
   }
 
   private func bindName(_ name: Identifier, of table: String?) throws -> VectorExpression {
+    if let table, !placeholders.isEmpty, let value = placeholders["\(table).\(name.text)".lowercased()] { return value }
     if let column = try scope.column(name, of: table) { return column }
     if table == nil, !name.isQuoted {
       if let value = placeholders[name.text.lowercased()] { return value }

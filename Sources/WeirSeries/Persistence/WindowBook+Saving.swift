@@ -188,6 +188,7 @@ extension EventStreamCore {
       encoder.add(isTrue: group.hasRows)
       encoder.add(group.rows)
       group.windows?.save(&encoder)
+      group.nested?.save(&encoder)
     }
   }
 
@@ -202,6 +203,7 @@ extension EventStreamCore {
       group.hasRows = try decoder.truth()
       group.rows = try decoder.states()
       try group.windows?.restore(&decoder)
+      try group.nested?.restore(&decoder)
     }
   }
 }

@@ -98,7 +98,7 @@ extension StatementRun {
         default: []
         }
       if let store = found.ownStore, case .dropColumns = change,
-        let stream = site.network.streams.first(where: { $0.writes(to: store) })
+        let stream = site.network.streams.first(where: { $0.writes(to: store) && !($0.core is EventStreamCore) })
       {
         throw KernelError.value("Stream must be dropped first: `\(stream.name)` writes to \(alter.table.last.text)")
       }

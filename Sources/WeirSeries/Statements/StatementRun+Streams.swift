@@ -42,6 +42,7 @@ extension StatementRun {
       do {
         let now = site.now
         if stream.options.fillsHistory { try site.lock.released { try stream.takeHistory(now: now) } }
+        try stream.createChildren(now: now)
         try site.record(
           replaced.map { .stream($0, .drop) } + (isNew ? [target.creation] : []) + [
             .addStream(try StreamDefinition(stream))
@@ -78,7 +79,7 @@ extension StatementRun {
     try publish(stream)
   }
 
-  /// `recalculate stream s from a to b`: the windows that begin in a range are written again.
+  /// `recalculate stream s from a to b`: the windows that overlap a range are written again.
   func recalculate(_ again: RecalculateStreamStatement) throws {
     guard let stream = try stream(again.name, ifExists: false) else { return }
     let context = context(stream.source.source.precision)

@@ -13,6 +13,8 @@ struct EventBuilder {
     (self.run, self.create, self.event, site) = (run, create, event, run.site)
   }
 
+  private var isFormat4: Bool { run.session.readsFormat4Text }
+
   func build() throws -> SeriesStream {
     let source = try source()
     let plan = try plan(source)
@@ -65,13 +67,22 @@ struct EventBuilder {
     let context = run.streamContext(source.precision)
     let options = try EventOptions(event.options, context)
     let keys = try keys(source, context)
-    try checkPartitions(source, keys)
+    for kind in [event.kind] + event.layers.map(\.kind) { try checkPartitions(of: kind, source, keys) }
+    try Self.check(event.layers, over: source)
+    guard !options.flushesInner || !event.layers.isEmpty else {
+      throw KernelError.value("Invalid stream option: `flush_on_outer_close` needs nested windows")
+    }
     guard !options.dropsOutput || keys.contains(where: { $0.column == SeriesSource.tableName }) else {
       throw KernelError.value("Invalid stream option: `delete_output_table` needs `partition by tbname`")
     }
     var windows = options.windows
-    let trigger = try trigger(source, options, context)
-    if case .steps = trigger { windows.ignoresExpired = true }
+    let trigger = try trigger(event.kind, source, options, context)
+    let layers = try layers(source, options, context)
+    if case .steps = trigger {
+      windows.ignoresExpired = true
+      // `max_delay` is for windows.
+      if !isFormat4 { windows.trigger = .windowClose }
+    }
     // A late row would move the borders of all later count windows, unless each row begins one.
     if case .windows(let query) = trigger, case .count(_, let step) = query.program.rule, step > 1 || create.isFormat2 {
       windows.ignoresExpired = true
@@ -90,7 +101,9 @@ struct EventBuilder {
       EventPlan(
         trigger: trigger, source: all, keys: keys, filter: filter, options: settled, clock: context.clock, query: query,
         columns: columns, notice: try event.notice.map { try EventNotice($0, isTimed: isTimed, context) },
-        readsRows: query?.names("%%trows") == true)
+        readsRows: query?.names("%%trows") == true,
+        readsPrevious: query?.names("_tpre_wstart") == true || query?.names("_tpre_wend") == true, layers: layers,
+        createsChildren: create.createsChildren && query != nil && !keys.isEmpty, isFormat4: isFormat4)
     }
     guard let statement = create.query else {
       guard event.notice != nil else { throw StreamChecks.unsupported("a stream has `as` and a query, or `notify`") }
@@ -122,8 +135,8 @@ struct EventBuilder {
     }
   }
 
-  private func checkPartitions(_ source: SeriesSource, _ keys: [WindowScope.Key]) throws {
-    guard case .family = source.kind, case .window(let window, _) = event.kind,
+  private func checkPartitions(of kind: StreamEvent.Kind, _ source: SeriesSource, _ keys: [WindowScope.Key]) throws {
+    guard case .family = source.kind, case .window(let window, _) = kind,
       !keys.contains(where: { $0.column == SeriesSource.tableName })
     else { return }
     switch window {
@@ -132,10 +145,21 @@ struct EventBuilder {
     }
   }
 
-  private func trigger(
+  private func layers(
     _ source: SeriesSource, _ options: EventOptions, _ context: QueryContext
+  ) throws -> [EventPlan.Layer] {
+    try event.layers.enumerated().compactMap { index, layer in
+      let trigger = try trigger(layer.kind, source, options, context)
+      guard let windows = trigger.windows else { return nil }
+      if index < event.layers.count - 1 { try Self.check(outer: windows.program.rule, of: layer) }
+      return EventPlan.Layer(name: layer.name?.text.lowercased() ?? "", trigger: trigger, windows: windows)
+    }
+  }
+
+  private func trigger(
+    _ kind: StreamEvent.Kind, _ source: SeriesSource, _ options: EventOptions, _ context: QueryContext
   ) throws -> EventPlan.Trigger {
-    switch event.kind {
+    switch kind {
     case .period(let length, let offset):
       return .period(
         try PeriodRule(
@@ -173,6 +197,7 @@ struct EventBuilder {
       case .event, .count: true
       // The row with the next state may have the timestamp of the last row.
       case .state: options.windows.watermark == 0 && !context.owner.isFormat4
+      case .interval: !isFormat4
       default: false
       }
     bound.program.outputsEqualStarts = !bound.program.rule.isInterval && !context.owner.isFormat4

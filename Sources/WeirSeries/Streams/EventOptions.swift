@@ -20,12 +20,14 @@ struct EventOptions {
   var ignoresEmpty = false
   /// The output of a child table goes with it.
   var dropsOutput = false
+  /// The end of an outer window closes the open windows within it, which otherwise are no events.
+  var flushesInner = false
   var events: Set<Event> = [.close]
 
   private static let names = [
     "watermark", "expired_time", "ignore_disorder", "delete_recalc", "delete_output_table", "fill_history",
     "fill_history_first", "calc_notify_only", "low_latency_calc", "pre_filter", "force_output", "max_delay",
-    "event_type", "ignore_nodata_trigger",
+    "event_type", "ignore_nodata_trigger", "flush_on_outer_close",
   ]
 
   /// - Throws: `.value` for an option that is not known, given twice, or has no such argument.
@@ -36,6 +38,9 @@ struct EventOptions {
     var seen: Set<String> = []
     for option in written {
       let name = option.name.text.lowercased()
+      if ["idle_timeout", "config"].contains(name) {
+        throw ScriptError(.unsupported, "Weir does not have TDengine's stream option `\(name)`", at: option.name.span)
+      }
       guard EventOptions.names.contains(name) else {
         throw ScriptError(
           .value, "Invalid stream option: there is no `\(option.name.text)`", at: option.name.span,
@@ -66,6 +71,7 @@ struct EventOptions {
       fillsHistory = true
       if let argument, let start = try context.tick(argument) { historyStart = start }
     case "delete_output_table": dropsOutput = true
+    case "flush_on_outer_close": flushesInner = true
     default:
       guard let argument else { return }
       let precision = context.clock.precision

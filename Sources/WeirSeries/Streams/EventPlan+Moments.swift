@@ -10,33 +10,15 @@ extension EventPlan {
   func moment(_ occasion: StreamOccasion, _ group: EventStreamCore.Group, now: Int64) -> StreamMoment {
     let key = group.key
     var moment = StreamMoment { [self] in
-      guard case .period = trigger else { return try rows(key, times(of: occasion), now: now) }
+      guard case .period = trigger else { return asSource(try rows(of: occasion, key, now: now)) }
       return asSource(try SeriesSource.Rows.joined(group.rows) ?? source.read(RowNumbers()))
     }
-    func whole(_ number: Int64) -> VectorExpression { .constant(.integer(number), .bigint) }
-    func time(_ ticks: Int64) -> VectorExpression {
-      query?.moment(ticks, from: clock.precision) ?? .constant(.integer(ticks), .timestamp)
+    var values = placeholders(of: trigger, occasion)
+    for (layer, window) in zip(layers, windows(of: occasion)) where !layer.name.isEmpty {
+      for (name, value) in placeholders(of: layer.trigger, window) { values["\(layer.name).\(name)"] = value }
     }
-    var values: [String: VectorExpression] = [
-      "_tlocaltime": whole(now), "_tgrpid": whole(key.isEmpty ? 0 : StreamTarget.groupNumber(key)),
-    ]
-    switch trigger {
-    case .windows:
-      values["_twstart"] = time(occasion.start)
-      values["_twend"] = time(occasion.end)
-      values["_twduration"] = whole(occasion.end - occasion.start)
-      values["_twrownum"] = whole(occasion.rowCount)
-    case .steps(let steps):
-      let shift = windowShift
-      values["_tprev_ts"] = time(occasion.start - shift)
-      values["_tcurrent_ts"] = time(occasion.end - shift)
-      if case .interval(let rule) = steps.program.rule {
-        values["_tnext_ts"] = time(rule.end(of: occasion.end) - shift)
-      }
-    case .period:
-      values["_tprev_localtime"] = whole(occasion.start)
-      values["_tnext_localtime"] = whole(occasion.next)
-    }
+    values["_tlocaltime"] = whole(now)
+    values["_tgrpid"] = whole(key.isEmpty ? 0 : StreamTarget.groupNumber(key))
     for (index, column) in keys.enumerated() {
       let value = VectorExpression.constant(key[index], column.expression.type)
       values["%%\(index + 1)"] = value
@@ -49,6 +31,53 @@ extension EventPlan {
       }
     }
     return moment
+  }
+
+  private func whole(_ number: Int64) -> VectorExpression { .constant(.integer(number), .bigint) }
+
+  private func time(_ ticks: Int64?) -> VectorExpression {
+    guard let ticks else { return .constant(.null, .timestamp) }
+    return query?.moment(ticks, from: clock.precision) ?? .constant(.integer(ticks), .timestamp)
+  }
+
+  /// The window of each layer. The event that only shows the columns of the query has no outer ones.
+  private func windows(of occasion: StreamOccasion) -> [StreamOccasion] {
+    let outer = occasion.outerWindows.map {
+      StreamOccasion(event: occasion.event, start: $0.start, end: $0.end, rowCount: Int64($0.rowCount))
+    }
+    return outer + repeatElement(occasion, count: layers.count - outer.count)
+  }
+
+  /// The placeholders that depend on the kind of trigger.
+  private func placeholders(of trigger: Trigger, _ occasion: StreamOccasion) -> [String: VectorExpression] {
+    switch trigger {
+    case .windows:
+      return [
+        "_twstart": time(occasion.start), "_twend": time(occasion.end),
+        "_twduration": whole(occasion.end - occasion.start), "_twrownum": whole(occasion.rowCount),
+        "_tpre_wstart": time(occasion.previous?.start), "_tpre_wend": time(occasion.previous?.end),
+      ]
+    case .steps(let steps):
+      let shift = trigger.shift
+      var values = ["_tprev_ts": time(occasion.start - shift), "_tcurrent_ts": time(occasion.end - shift)]
+      if case .interval(let rule) = steps.program.rule {
+        values["_tnext_ts"] = time(rule.end(of: occasion.end) - shift)
+      }
+      return values
+    case .period: return ["_tprev_localtime": whole(occasion.start), "_tnext_localtime": whole(occasion.next)]
+    }
+  }
+
+  /// `%%trows`. An opening has the rows of the window's first timestamp.
+  private func rows(of occasion: StreamOccasion, _ key: [Scalar], now: Int64) throws -> SeriesSource.Rows {
+    let (times, bounds) = (times(of: occasion), occasion.bounds ?? Int64.min...Int64.max)
+    guard times.overlaps(bounds) else { return try source.read(RowNumbers()) }
+    var rows = try storedRows(key, times.clamped(to: bounds), now: now)
+    if occasion.event == .open, !isFormat4 {
+      let (ticks, first) = (rows.ticks, rows.earliestTick)
+      try rows.keep(ticks.indices.filter { ticks[$0] == first })
+    }
+    return rows
   }
 
   /// The times of the rows that an event is about.
@@ -93,6 +122,21 @@ extension EventPlan {
 }
 
 extension SeriesSource.Rows {
+  /// The timestamps of the rows of a trigger's table.
+  var ticks: [Int64] {
+    let column = columns[0]
+    return withExtendedLifetime(column) { Array(UnsafeBufferPointer(start: column.pointer(Int64.self), count: count)) }
+  }
+
+  /// The rows of a trigger's table at or after a tick.
+  func since(_ first: Int64) throws -> SeriesSource.Rows {
+    guard count > 0, earliestTick < first else { return self }
+    let ticks = ticks
+    var later = self
+    try later.keep(ticks.indices.filter { ticks[$0] >= first })
+    return later
+  }
+
   /// Several batches as one; nil for none.
   static func joined(_ batches: [SeriesSource.Rows]) throws -> SeriesSource.Rows? {
     guard var all = batches.first else { return nil }

@@ -9,6 +9,25 @@ struct EventPlan {
     /// Moments that lie a length of time apart, reached by the rows of a table.
     case steps(WindowedQuery)
     case period(PeriodRule)
+
+    /// Nil for the clock.
+    var windows: WindowedQuery? {
+      switch self {
+      case .windows(let query), .steps(let query): query
+      case .period: nil
+      }
+    }
+
+    /// Ticks by which the windows of `sliding` lie after its moments, so that each includes its end.
+    var shift: Int64 { if case .steps(let steps) = self, steps.program.closesWithLastRow { 1 } else { 0 } }
+  }
+
+  /// One of the nested windows of a trigger.
+  struct Layer {
+    /// In small letters; empty for none.
+    let name: String
+    let trigger: Trigger
+    let windows: WindowedQuery
   }
 
   let trigger: Trigger
@@ -25,19 +44,41 @@ struct EventPlan {
   let notice: EventNotice?
   /// Whether the clock's events need the rows that came since the last one.
   let readsRows: Bool
+  /// Whether the query names `_tpre_wstart` or `_tpre_wend`.
+  let readsPrevious: Bool
+  /// The nested windows, the outermost first; the last one is `trigger`. Empty without nesting.
+  let layers: [Layer]
+  /// Whether each partition has its child in the target before its first result.
+  let createsChildren: Bool
+  /// The stream was stored in format 4 or earlier, and keeps the events that it had there.
+  let isFormat4: Bool
 
-  /// Ticks by which the windows of a `sliding` trigger lie after its moments, so that each includes its end.
-  var windowShift: Int64 { if case .steps(let steps) = trigger, steps.program.closesWithLastRow { 1 } else { 0 } }
+  var outerLayers: ArraySlice<Layer> { layers.dropLast() }
 
-  /// The windows of one partition.
+  /// Whether the stream computes or notifies for a kind of event.
+  func follows(_ event: EventOptions.Event) -> Bool {
+    options.events.contains(event) || notice?.events.contains(event) == true
+  }
+
+  /// The windows of one partition; nil for the clock and for nested windows.
   func makeWindows(now: Int64) -> WindowStreamCore? {
-    switch trigger {
-    case .windows(let query), .steps(let query):
-      let windows = WindowStreamCore(query, source, options.windows, clock, readsClock: false, now: now)
-      windows.fillsTail = query.fill != nil
-      return windows
-    case .period: return nil
-    }
+    layers.isEmpty ? trigger.windows.map { makeCore($0, options.windows, now: now) } : nil
+  }
+
+  /// The windows of one layer, which gets its rows in order.
+  func makeLayer(_ level: Int, now: Int64) -> WindowStreamCore {
+    var inOrder = options.windows
+    inOrder.watermark = 0
+    inOrder.ignoresExpired = false
+    return makeCore(layers[level].windows, inOrder, now: now)
+  }
+
+  private func makeCore(_ query: WindowedQuery, _ options: StreamOptions, now: Int64) -> WindowStreamCore {
+    let windows = WindowStreamCore(query, source, options, clock, readsClock: false, now: now)
+    windows.fillsTail = query.fill != nil
+    windows.isTrigger = !isFormat4
+    windows.keepsAllWindows = readsPrevious
+    return windows
   }
 
   /// Whether the query gives the same again when its events are found anew.
@@ -51,23 +92,29 @@ struct EventPlan {
 
   // MARK: Rows
 
+  /// Earlier rows trigger nothing, whenever they come.
+  var firstTick: Int64 { isFormat4 ? .min : options.historyStart }
+
   /// The rows of a partition in a range of ticks, as far as they count for the trigger.
-  func rows(_ key: [Scalar], _ times: ClosedRange<Int64>, now: Int64) throws -> SeriesSource {
+  func storedRows(_ key: [Scalar], _ times: ClosedRange<Int64>, now: Int64) throws -> SeriesSource.Rows {
     // The child is read with the columns that the table had when the stream was made.
     let all = source.source.columns.dropLast().map { SeriesColumn(name: $0.name, type: $0.type) }
     let (values, tags) = (Array(all.prefix(source.source.valueCount)), Array(all.dropFirst(source.source.valueCount)))
     let child = try child(key).map { try StreamSource(SeriesSource($0, values, tags, name: nil), used: source.used) }
     let rows = try counted((child ?? source).storedRows(times), now: now)
-    guard child == nil, !keys.isEmpty else { return asSource(rows) }
+    guard child == nil, !keys.isEmpty else { return rows }
     let columns = try keyColumns(rows, now: now)
     var own = rows
     try own.keep((0..<rows.count).filter { row in columns.map { Scalar($0, at: row) } == key })
-    return asSource(own)
+    return own
   }
 
   /// The rows of a partition in a range of ticks, as its windows know them.
   func rowsBeforePendingSteps(_ key: [Scalar], _ times: ClosedRange<Int64>, now: Int64) throws -> [SeriesSource.Rows] {
-    try source.rowsBeforePendingSteps(times, of: child(key).map { [$0.ordinal] }).map { rows in
+    let first = max(times.lowerBound, firstTick)
+    guard first <= times.upperBound else { return [] }
+    let tables = child(key).map { [$0.ordinal] }
+    return try source.rowsBeforePendingSteps(first...times.upperBound, of: tables).map { rows in
       guard !keys.isEmpty, rows.count > 0 else { return rows }
       let columns = try keyColumns(rows, now: now)
       var own = rows
@@ -127,7 +174,7 @@ struct EventPlan {
 
   /// For `explain create stream`.
   var steps: [(name: String, text: String)] {
-    var steps: [(name: String, text: String)] = []
+    var steps: [(name: String, text: String)] = outerLayers.map { ("within", $0.windows.program.rule.description) }
     switch trigger {
     case .windows(let query): steps.append(("trigger", query.program.rule.description))
     case .steps: steps.append(("trigger", "moments that rows reach"))
@@ -147,4 +194,10 @@ struct StreamOccasion {
   var rowCount: Int64 = 0
   /// The next moment of the clock or of the rows.
   var next: Int64 = 0
+  /// Rows outside of these ticks are no part of the event; nil for no such limit.
+  var bounds: ClosedRange<Int64>?
+  /// The window before this one, where the query asks for it.
+  var previous: SeriesWindow?
+  /// The nested windows around this one, the outermost first.
+  var outerWindows: [SeriesWindow] = []
 }

@@ -7,8 +7,9 @@ final class EventStreamCore: StreamCore {
   /// A partition of the trigger's table.
   final class Group {
     let key: [Scalar]
-    /// Nil where the clock makes the events.
+    /// Nil where the clock makes the events, and for nested windows.
     let windows: WindowStreamCore?
+    var nested: NestedWindows?
     /// The starts of windows whose beginning was an event.
     var opened = SortedTimes()
     var latest = Int64.min
@@ -34,6 +35,8 @@ final class EventStreamCore: StreamCore {
   /// Replayed events whose output the journal has not shown yet.
   private var postponed: [(occasion: StreamOccasion, number: Int, rows: [SeriesSource.Rows], now: Int64)] = []
   private(set) var hasComputedOutput = false
+  /// For `nodelay_create_subtable`: the number of groups that have their child in the target.
+  private var childCount = 0
 
   init(_ plan: EventPlan, now: Int64) {
     self.plan = plan
@@ -50,7 +53,7 @@ final class EventStreamCore: StreamCore {
 
   var windowCores: [WindowStreamCore] { groups.compactMap(\.windows) }
   var rereadSource: StreamSource? { plan.source }
-  var byteCount: Int { windowCores.reduce(0) { $0 + $1.byteCount } }
+  var byteCount: Int { groups.reduce(0) { $0 + ($1.windows?.byteCount ?? $1.nested?.byteCount ?? 0) } }
 
   func reads(_ column: Int) -> Bool { true }
 
@@ -79,30 +82,39 @@ final class EventStreamCore: StreamCore {
     numbers[key] = groups.count
     let (plan, windows) = (plan, plan.makeWindows(now: now))
     windows?.readRows = { try plan.rowsBeforePendingSteps(key, $0, now: now) }
-    groups.append(Group(key, windows))
+    let group = Group(key, windows)
+    if !plan.layers.isEmpty { group.nested = NestedWindows(plan, key: key) }
+    groups.append(group)
     return groups.count - 1
   }
 
   // MARK: Rows
 
   func take(_ input: StreamInput, now: Int64) throws {
-    for (number, part) in try parts(of: input, now) { try take(part, by: number, now) }
+    for (number, part) in try parts(of: input.since(plan.firstTick), now) { try take(part, by: number, now) }
   }
 
+  /// Takes in the stored rows. The last intervals are computed although no later row has closed them.
   func takeHistory(_ rows: SeriesSource.Rows, now: Int64) throws {
-    guard case .period = plan.trigger else {
-      var rows = rows
-      if let column = plan.source.source.timeColumn, plan.options.historyStart > .min {
-        let times = rows.columns[column]
-        let ticks = times.pointer(Int64.self)
-        try rows.keep((0..<rows.count).filter { ticks[$0] >= plan.options.historyStart })
-      }
-      isHistory = true
-      defer { isHistory = false }
-      return try take(StreamInput(deleted: nil, replaced: nil, inserted: rows, stored: rows), now: now)
+    isHistory = true
+    defer { isHistory = false }
+    try takeStored(rows, now: now)
+    guard !plan.isFormat4, plan.trigger.windows?.program.rule.isInterval == true else { return }
+    for (number, group) in groups.enumerated() {
+      let closings = try group.windows?.earlyClosings(plan, now: now) ?? group.nested?.earlyClosings(now: now)
+      try handle(closings ?? [], number, now)
     }
-    throw KernelError.value("Invalid stream option: a period has no history")
   }
+
+  /// Takes in stored rows as if they came in one statement.
+  func takeStored(_ rows: SeriesSource.Rows, now: Int64) throws {
+    if case .period = plan.trigger { throw KernelError.value("Invalid stream option: a period has no history") }
+    let rows = try rows.since(plan.options.historyStart)
+    try take(StreamInput(deleted: nil, replaced: nil, inserted: rows, stored: rows), now: now)
+  }
+
+  /// Makes the partitions that the tags of the children have, before they get rows.
+  func addPartitions(now: Int64) throws { for key in try plan.partitions(now: now) { _ = group(key, now: now) } }
 
   /// What happened to each partition.
   private func parts(of input: StreamInput, _ now: Int64) throws -> [(Int, StreamInput)] {
@@ -137,14 +149,17 @@ final class EventStreamCore: StreamCore {
     var input = input
     if let expiry = plan.options.expiry {
       // Rows of one statement do not expire each other.
-      let oldest = group.latest.clampedDifference(expiry)
-      input.inserted = try recent(input.inserted, group, since: oldest)
-      input.stored = try recent(input.stored, group, since: oldest)
-      input.replaced = try input.replaced.map { try recent($0, group, since: oldest) }
+      let (oldest, ticks, deleted) = (group.latest.clampedDifference(expiry), input.inserted.ticks, input.deleted)
+      input = try input.since(oldest)
+      input.deleted = deleted
+      for tick in ticks where tick < oldest { group.windows?.lateRows.add(tick, by: oldest - tick, now: now) }
+      group.latest = max(group.latest, ticks.max() ?? .min)
     }
+    if let nested = group.nested { return try handle(try nested.take(input, now: now), number, now) }
     guard let windows = group.windows else {
-      group.hasRows = group.hasRows || input.inserted.count > 0
-      if plan.readsRows { group.rows.append(try plan.counted(input.stored, now: now)) }
+      let rows = try plan.counted(input.stored, now: now)
+      group.hasRows = group.hasRows || (plan.isFormat4 ? input.inserted : rows).count > 0
+      if plan.readsRows { group.rows.append(rows) }
       return
     }
     windows.skipGaps(skipsGaps)
@@ -165,59 +180,19 @@ final class EventStreamCore: StreamCore {
     try findEvents(of: group, number, now)
   }
 
-  /// The rows at or after a time.
-  private func recent(_ rows: SeriesSource.Rows, _ group: Group, since oldest: Int64) throws -> SeriesSource.Rows {
-    guard let column = plan.source.source.timeColumn, rows.count > 0 else { return rows }
-    let times = rows.columns[column]
-    let ticks = times.pointer(Int64.self)
-    var kept: [Int] = []
-    for row in 0..<rows.count {
-      group.latest = max(group.latest, ticks[row])
-      if ticks[row] >= oldest { kept.append(row) }
-    }
-    var recent = rows
-    if kept.count < rows.count { try recent.keep(kept) }
-    return recent
-  }
-
   // MARK: Events
 
   private func findEvents(of group: Group, _ number: Int, _ now: Int64) throws {
     guard let windows = group.windows else { return }
-    windows.collectChanges()
-    let (computes, tells) = (plan.options.events.contains(.open), plan.notice?.events.contains(.open) == true)
-    defer { windows.recalledStarts = [] }
-    if computes || tells {
-      if !windows.recalledStarts.isEmpty {
-        group.opened = SortedTimes(Set(group.opened.times + windows.recalledStarts).sorted())
-      }
-      let firstStart = windows.horizons[0]?.firstStart ?? .min
-      for start in (windows.changes[0] ?? []).sorted() where start >= firstStart && !group.opened.contains(start) {
-        let place = windows.book.place(of: start, in: 0)
-        guard place < windows.book.windowCount(of: 0), windows.book.window(place, of: 0).start == start,
-          !windows.book.window(place, of: 0).isLeftOut
-        else {
-          continue
-        }
-        group.opened.insert(start)
-        let occasion = StreamOccasion(event: .open, start: start, end: windows.book.window(place, of: 0).end)
-        if computes { try run(occasion, number, now) } else { try notify(occasion, group, nil, now) }
-      }
-    }
-    let (known, changed) = (windows.written.first, windows.changes[0] ?? [])
-    for output in try windows.output(now: now) where plan.options.events.contains(.close) {
-      for row in output.parts.flatMap(\.rows) {
-        let values = output.columns.map { Scalar($0, at: row).tick }
-        // Nothing has changed in a window that had no rows before.
-        let isEmpty = Scalar(output.columns[2], at: row).isNull
-        if isEmpty, known?.contains(values[0]) == true, !changed.contains(values[0]) { continue }
-        try run(
-          StreamOccasion(event: .close, start: values[0], end: values[1], rowCount: values[2]), number, now)
-      }
-      // The first windows of a partition are not filled when they lose their rows.
-      guard windows.fillsTail, case .interval(let rule) = windows.query.program.rule else { continue }
-      for start in output.parts.flatMap(\.removed).map(\.time) where changed.contains(start) {
-        try run(StreamOccasion(event: .close, start: start, end: rule.end(of: start)), number, now)
+    try handle(try windows.takeOccasions(plan, opened: &group.opened, now: now), number, now)
+  }
+
+  private func handle(_ occasions: [StreamOccasion], _ number: Int, _ now: Int64) throws {
+    for occasion in occasions {
+      if plan.options.events.contains(occasion.event) {
+        try run(occasion, number, now)
+      } else {
+        try notify(occasion, groups[number], nil, now)
       }
     }
   }
@@ -227,6 +202,7 @@ final class EventStreamCore: StreamCore {
     for (number, group) in groups.enumerated() {
       try group.windows?.recalculate(times, now: now)
       try findEvents(of: group, number, now)
+      try handle(try group.nested?.recalculate(times, now: now) ?? [], number, now)
     }
   }
 
@@ -234,7 +210,7 @@ final class EventStreamCore: StreamCore {
 
   // MARK: The clock
 
-  var wakeTime: Int64 { min(times.next, groups.lazy.compactMap(\.windows?.wakeTime).min() ?? .max) }
+  var wakeTime: Int64 { groups.reduce(times.next) { min($0, $1.windows?.wakeTime ?? $1.nested?.wakeTime ?? .max) } }
 
   /// Events that passed while nobody looked are made up for, but not more than this.
   private static let passedMax = 100_000
@@ -243,6 +219,9 @@ final class EventStreamCore: StreamCore {
     for (number, group) in groups.enumerated() where group.windows.map({ $0.wakeTime <= now }) == true {
       group.windows?.wake(now: now)
       try findEvents(of: group, number, now)
+    }
+    for (number, group) in groups.enumerated() {
+      if let nested = group.nested, nested.wakeTime <= now { try handle(try nested.wake(now: now), number, now) }
     }
     guard case .period(let rule) = plan.trigger else { return }
     var passed = 0
@@ -325,14 +304,34 @@ final class EventStreamCore: StreamCore {
     messages.add(
       StreamMessages.Message(
         time: now, event: occasion.event, table: plan.tableName(group.key),
-        start: occasion.start - plan.windowShift, end: occasion.end - plan.windowShift,
+        start: occasion.start - plan.trigger.shift, end: occasion.end - plan.trigger.shift,
         result: result?.json(plan.resultClock) ?? ""))
   }
 
   func output(now: Int64) throws -> [StreamOutput] {
     defer { (waiting, postponed, hasComputedOutput) = ([], [], false) }
     if !isReplaying { try runPostponed() }
-    return waiting
+    return try newChildren() + waiting
+  }
+
+  /// An output without rows that makes the children of new partitions.
+  private func newChildren() throws -> [StreamOutput] {
+    guard plan.createsChildren, childCount < groups.count else { return [] }
+    defer { childCount = groups.count }
+    let parts = (childCount..<groups.count).map {
+      StreamTarget.Part(partition: $0, key: groups[$0].key, rows: 0..<0, createsChild: true)
+    }
+    return [StreamOutput(parts: parts, columns: try plan.columns.map { try Vector.of([], $0.type.form) })]
+  }
+}
+
+extension StreamInput {
+  /// The part that concerns rows at or after a tick.
+  fileprivate func since(_ first: Int64) throws -> StreamInput {
+    guard first > .min else { return self }
+    return StreamInput(
+      deleted: try deleted?.since(first), replaced: try replaced?.since(first), inserted: try inserted.since(first),
+      stored: try stored.since(first))
   }
 }
 

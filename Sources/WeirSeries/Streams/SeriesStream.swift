@@ -189,6 +189,13 @@ final class SeriesStream {
     isDirty = true
   }
 
+  /// For `nodelay_create_subtable`: lets the next output make a child for each partition.
+  func createChildren(now: Int64) throws {
+    guard let core = core as? EventStreamCore, core.plan.createsChildren else { return }
+    try core.addPartitions(now: now)
+    isDirty = true
+  }
+
   func restoreBacklog(_ steps: [StreamStep]) { (backlog, isDirty) = (steps, !steps.isEmpty) }
 
   var canPublish: Bool { isDirty && !isPaused && !isHeld && suspension == nil }
@@ -225,7 +232,7 @@ final class SeriesStream {
     unwrittenFrom = .max
   }
 
-  /// Lets the windows that begin in a range of ticks be written again.
+  /// Lets the windows that overlap a range of ticks be written again.
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
     catchUp()
     if let holdReason { throw KernelError.value(holdReason) }

@@ -72,7 +72,7 @@ protocol StreamCore: AnyObject {
   /// - Parameter column: an index in the columns of the source.
   func reads(_ column: Int) -> Bool
 
-  /// Lets the windows that begin in a range of ticks be written again.
+  /// Lets the windows that overlap a range of ticks be written again.
   /// - Throws: `.unsupported` for a stream without windows.
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws
 

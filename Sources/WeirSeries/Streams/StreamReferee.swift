@@ -30,7 +30,9 @@ struct StreamReferee {
     case let core as EventStreamCore:
       try core.plan.requireRepeatable()
       written = []
-      outputs = try StreamReferee.output(of: try site.unused(stream).core, rows, now: site.now)
+      let unused = try site.unused(stream).core
+      try (unused as? EventStreamCore)?.takeStored(rows, now: site.now)
+      outputs = try unused.wholeOutput(now: site.now)
     default:
       throw KernelError.unsupported(
         "`interp` gave its points when the clock passed them, from the rows of then: they are not compared")

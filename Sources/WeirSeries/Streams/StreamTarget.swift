@@ -28,9 +28,9 @@ final class StreamTarget {
 
   let destination: Destination
   /// For each column of the table the output column that it takes; nil for null.
-  let sources: [Int?]
+  private(set) var sources: [Int?]
   private let types: [DataType]
-  let tags: [Tag]
+  private(set) var tags: [Tag]
   /// Computed from the key of a partition.
   private let tagValues: [KeyValue]
   /// The name of a partition's child, computed from the partition's key; nil for an automatic name.
@@ -72,6 +72,12 @@ final class StreamTarget {
     secondKey.map { key[$0].converted(to: columns[1].type.form, clock) }
   }
 
+  /// Notes that the table has lost a column or a tag, whose values are discarded.
+  func note(drop change: SchemaChange) {
+    if change.isTag, change.index < tags.count { tags.remove(at: change.index) }
+    if !change.isTag, change.index < sources.count { sources.remove(at: change.index) }
+  }
+
   var name: String { destination.name }
   var database: SeriesDatabase { destination.database }
   var store: RowStore { destination.store }
@@ -86,6 +92,8 @@ final class StreamTarget {
     /// Whether a row takes the place of all others at its time.
     var replacesTimes = true
     var removed: [RemovedRow] = []
+    /// Whether the partition gets its child also without rows.
+    var createsChild = false
   }
 
   /// A row that is no more.
@@ -237,8 +245,10 @@ final class StreamTarget {
       guard known.family === family else { return lose(name) }
       table = known
     } else {
-      guard !part.rows.isEmpty else { return nil }
+      guard !part.rows.isEmpty || part.createsChild else { return nil }
       guard !family.database.hasTable(name) else { return lose(name) }
+      // Tags that were added after the stream are null.
+      let tags = tags + repeatElement(.null, count: family.tags.count)
       let values = try zip(family.tags, tags).map { column, tag -> Scalar in
         switch tag {
         case .groupNumber: Scalar.integer(number).converted(to: column.type.form, clock)

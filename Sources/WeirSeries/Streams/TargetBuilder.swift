@@ -156,14 +156,45 @@ struct TargetBuilder {
       }
       guard sources[0] != nil else { throw KernelError.value("a stream writes the timestamps of its target") }
     }
+    if create.event != nil { try compare(columns, taking: sources) }
     return sources
+  }
+
+  /// Compares the columns of a target of the newer form with those of the query.
+  /// - Throws: `.name` where both have some names in different orders, so that values would change places.
+  private func compare(_ columns: [SeriesColumn], taking sources: [Int?]) throws {
+    let (own, given) = (columns.map(\.name), output.map(\.name))
+    if create.columns.isEmpty, own != given {
+      let lists = "(\(own.joined(separator: ", "))), and the query gives (\(given.joined(separator: ", ")))"
+      guard Set(given).count < given.count || own.filter(given.contains) == given.filter(own.contains) else {
+        throw ScriptError(
+          .name, "the target `\(name)` has the columns \(lists)", at: create.target?.span ?? create.span,
+          hint: "write the items in the order of the target, or list their columns after its name")
+      }
+      try reportDifference("has the columns \(lists): they are written by position")
+    }
+    for case let (column, source?) in zip(columns, sources) { try compareType(of: column, with: output[source].type) }
+  }
+
+  private func compareType(of column: SeriesColumn, with type: DataType) throws {
+    guard column.type.kind != type.kind else { return }
+    try reportDifference("has `\(column.name)` as \(column.type.name), and gets \(type.name): values are converted")
+  }
+
+  /// Reports a difference between a stream of the newer form and its target, for which TDengine refuses the stream.
+  private func reportDifference(_ text: String) throws {
+    context.site.site.notifyOnce(["the target `\(name)` \(text); TDengine refuses such a stream"])
   }
 
   private func existingTags(_ family: SuperTable) throws -> [StreamTarget.Tag] {
     guard let written = create.tags else {
       if create.event != nil {
         let tags = keyTags
-        return family.tags.map { tag in tags.first { $0.column.name == tag.name }?.source ?? .null }
+        return try family.tags.map { tag in
+          guard let key = tags.first(where: { $0.column.name == tag.name }) else { return .null }
+          try compareType(of: tag, with: key.column.type)
+          return key.source
+        }
       }
       return family.tags.map { StreamTarget.isGroupNumber($0.name) ? .groupNumber : .null }
     }
@@ -176,6 +207,7 @@ struct TargetBuilder {
       guard let place = family.tags.index(of: tag.name) ?? family.tags.firstIndex(where: { $0.name == number }) else {
         throw ScriptError(.name, "the target has no tag `\(tag.name.text)`", at: tag.name.span)
       }
+      if create.event != nil, let type = tag.type { try compareType(of: family.tags[place], with: try DataType(type)) }
       tags[place] = tag.value == nil ? source(of: tag.name.seriesText) : .computed(index)
     }
     return tags

@@ -17,7 +17,7 @@ struct WindowHorizon {
 extension WindowStreamCore {
   /// Whether the windows after an anchor follow from the stored rows from that anchor on.
   private var allowsHorizons: Bool {
-    guard !options.ignoresUpdates, !readsClock, !query.looksBeyondWindows,
+    guard !options.ignoresUpdates, !readsClock, !query.looksBeyondWindows, !keepsAllWindows,
       options.trigger != .continuousWindowClose
     else { return false }
     return switch query.program.rule {

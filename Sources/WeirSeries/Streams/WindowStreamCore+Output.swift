@@ -90,7 +90,8 @@ extension WindowStreamCore {
       // A new run closes the one before it.
       for start in starts {
         let place = book.place(of: start, in: partition)
-        if place > 0 { starts.insert(book.window(place - 1, of: partition).start) }
+        guard place > 0, !(isTrigger && isClosed(place - 1, partition, limit)) else { continue }
+        starts.insert(book.window(place - 1, of: partition).start)
       }
     }
     var draft = Draft(partition: partition)
@@ -122,7 +123,11 @@ extension WindowStreamCore {
 
   private func visibility(_ place: Int, _ partition: Int, _ limit: Int64, _ due: Set<WindowID>) -> Visibility {
     let window = book.window(place, of: partition)
-    guard query.program.shows(window) else { return .hidden }
+    guard query.program.shows(window) else {
+      let isDue = isTrigger && due.contains(WindowID(partition: partition, start: window.start))
+      let isUnfinished = isDue && !query.program.rule.isInterval && !isClosed(place, partition, limit)
+      return isUnfinished && !window.isLeftOut ? .shown : .hidden
+    }
     if options.trigger == .atOnce || isClosed(place, partition, limit) { return .shown }
     closing.push(
       TimedHeap.Entry(time: query.program.closingTick(of: window), partition: partition, start: window.start))

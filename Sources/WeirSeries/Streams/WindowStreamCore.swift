@@ -43,6 +43,11 @@ final class WindowStreamCore: StreamCore {
   var unfilledGap: Int64?
   /// Whether closed windows without rows are written before there is one with rows behind them.
   var fillsTail = false
+  /// Whether the windows are those of a trigger of format 5 or later. Then `max_delay` also writes an event without an
+  /// end and a window that is too short for `true_for`, and a closed window is written again only if it has changed.
+  var isTrigger = false
+  /// Whether closed windows stay in memory, because later ones ask for them.
+  var keepsAllWindows = false
   /// Whether the query asks for the time of the statement.
   let readsClock: Bool
 
@@ -186,8 +191,13 @@ final class WindowStreamCore: StreamCore {
 
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
     guard !clockRule.isForced else { throw KernelError.unsupported("the clock closes the windows of this stream") }
-    if let evictedBefore, times.lowerBound < evictedBefore {
-      let rows = try source.storedRows(times.lowerBound...min(times.upperBound, evictedBefore))
+    var (first, last) = (times.lowerBound, times.upperBound)
+    if case .interval(let rule) = query.program.rule, (0...clock.precision.ticksMax).contains(first) {
+      first = rule.starts(over: first).last ?? first
+      last = max(last, rule.end(of: rule.start(before: times.lowerBound)) - 1)
+    }
+    if let evictedBefore, first < evictedBefore {
+      let rows = try source.storedRows(first...min(last, evictedBefore))
       _ = try withoutEvicted(rows, isRemoved: false, now: clock.precision.ticks(ofNanoseconds: now))
     }
     try lowerHorizons(
@@ -195,11 +205,16 @@ final class WindowStreamCore: StreamCore {
       now: clock.precision.ticks(ofNanoseconds: now))
     collectChanges()
     for partition in book.keys.indices {
-      var place = book.place(of: times.lowerBound, in: partition)
-      while place < book.windowCount(of: partition), times.contains(book.window(place, of: partition).start) {
+      var place = book.place(of: first, in: partition)
+      while !query.program.rule.isInterval, place > 0, book.window(place - 1, of: partition).end >= first { place -= 1 }
+      while place < book.windowCount(of: partition), book.window(place, of: partition).start <= times.upperBound {
         changes[partition, default: []].insert(book.window(place, of: partition).start)
         place += 1
       }
+      guard fillsTail else { continue }
+      // The query of a trigger has also run for intervals without rows.
+      let filled = written[partition].times.filter { $0 >= first && $0 <= times.upperBound }
+      changes[partition, default: []].formUnion(filled)
     }
   }
 

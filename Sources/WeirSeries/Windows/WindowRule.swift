@@ -50,10 +50,12 @@ struct PartitionProgram {
   /// Of windows that count; nil for all.
   var minimum: WindowMinimum?
 
+  /// Whether a window is complete enough for a result.
+  func shows(_ window: SeriesWindow) -> Bool { !window.isMissing && qualifies(window) }
+
   /// Whether `true_for` and `zeroth_state` let a window count.
-  func shows(_ window: SeriesWindow) -> Bool {
-    !window.isMissing && !window.isLeftOut
-      && minimum?.holds(start: window.start, end: window.end, rowCount: window.rowCount) != false
+  func qualifies(_ window: SeriesWindow) -> Bool {
+    !window.isLeftOut && minimum?.holds(start: window.start, end: window.end, rowCount: window.rowCount) != false
   }
 
   /// The aggregate whose row the plain columns are taken from; nil for the first row of the window.

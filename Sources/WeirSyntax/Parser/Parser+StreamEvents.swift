@@ -1,7 +1,7 @@
 // `create stream` with a trigger that is apart from the query.
 extension Parser {
   private static let eventWords: Set<Keyword> = [
-    .period, .interval, .sliding, .session, .stateWindow, .eventWindow, .countWindow,
+    .period, .interval, .sliding, .session, .stateWindow, .eventWindow, .countWindow, .window,
   ]
 
   func startsStreamEvent() -> Bool { Self.eventWords.contains(current.keyword) }
@@ -10,7 +10,9 @@ extension Parser {
   ///
   /// grammar: streamEvent
   mutating func parseStreamEvent() throws(SyntaxError) -> StreamEvent {
-    var event = StreamEvent(try parseEventKind())
+    let layers = isAt(.window) ? try parseLayers() : []
+    var event = StreamEvent(layers.isEmpty ? try parseEventKind() : layers[layers.count - 1].kind)
+    event.layers = layers
     while true {
       switch current.keyword {
       case .from:
@@ -22,9 +24,32 @@ extension Parser {
         event.partition = try parseIdentifiers("a tag or `tbname`")
       case .streamOptions: event.options = try parseEventOptions()
       case .notify: event.notice = try parseNotice()
-      default: return event
+      default:
+        guard text(current).lowercased() == "rollup" else { return event }
+        throw SyntaxError("Weir does not have TDengine's `rollup by`", at: span(current))
       }
     }
+  }
+
+  /// `window (state_window(lot) extend(1) as outer, count_window(2, 1))`
+  ///
+  /// grammar: layers
+  private mutating func parseLayers() throws(SyntaxError) -> [StreamEvent.Layer] {
+    advance()
+    let opening = try expect(.leftParenthesis, "and the nested windows")
+    let saved = mode
+    enterBracket()
+    defer { mode = saved }
+    var layers: [StreamEvent.Layer] = []
+    repeat {
+      guard startsStreamEvent(), !isAt(.window) else { throw expected("a window or `sliding`") }
+      let start = current.start
+      let kind = try parseEventKind()
+      let name = take(.as) ? try parseIdentifier("a name for the window") : nil
+      layers.append(StreamEvent.Layer(kind: kind, name: name, span: span(from: start)))
+    } while take(.comma)
+    try expectClosing(.rightParenthesis, for: opening)
+    return layers
   }
 
   /// grammar: eventKind

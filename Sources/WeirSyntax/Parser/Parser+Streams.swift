@@ -61,6 +61,9 @@ extension Parser {
         advance()
         guard isAt(.leftParenthesis) else { throw expected("`(` and the subtable's name") }
         statement.subtable = try parseParentheses()
+      } else if statement.event != nil, text(current).lowercased() == "nodelay_create_subtable" {
+        advance()
+        statement.createsChildren = true
       } else {
         return
       }

@@ -171,7 +171,12 @@ extension Parser {
     var end = Expression(.constant(.bool(false)), span: start.span)
     // A window with several start conditions also ends when none of them holds.
     let hasSeveralStarts = if case .tuple(let starts) = start.kind { starts.count > 1 } else { false }
-    if isAt(.end) || !hasSeveralStarts {
+    if opening != nil, isAt(.rightParenthesis), !hasSeveralStarts {
+      // The window of a trigger ends when its only start condition does not hold.
+      let isFalse = Expression(.unary(.not, start), span: start.span)
+      let isNull = Expression(.isNull(start, isNegated: false), span: start.span)
+      end = Expression(.binary(.or, isFalse, isNull), span: start.span)
+    } else if isAt(.end) || !hasSeveralStarts {
       try expect(.end, "and when the window ends")
       try expect(.with, "after `end`")
       mode = inner

@@ -19,17 +19,20 @@ extension TreePrinter {
     }
   }
 
-  private func text(_ event: StreamEvent) -> String {
-    var parts: [String] = []
-    switch event.kind {
+  private func triggerText(_ kind: StreamEvent.Kind) -> String {
+    switch kind {
     case .period(let length, let offset):
-      parts.append("period(\(list([length] + [offset].compactMap { $0 }, separator: ", ")))")
+      return "period(\(list([length] + [offset].compactMap { $0 }, separator: ", ")))"
     case .sliding(let length, let offset):
-      parts.append("sliding(\(list([length] + [offset].compactMap { $0 }, separator: ", ")))")
+      return "sliding(\(list([length] + [offset].compactMap { $0 }, separator: ", ")))"
     case .window(let window, let trueFor):
-      parts.append(text(window))
-      if let trueFor { parts.append("true_for(\(text(trueFor)))") }
+      return text(window) + (trueFor.map { " true_for(\(text($0)))" } ?? "")
     }
+  }
+
+  private func text(_ event: StreamEvent) -> String {
+    let layers = event.layers.map { triggerText($0.kind) + ($0.name.map { " as \($0.text)" } ?? "") }
+    var parts = [layers.isEmpty ? triggerText(event.kind) : "window (\(layers.joined(separator: ", ")))"]
     if let table = event.table { parts.append("from \(text(table))") }
     if !event.partition.isEmpty {
       parts.append("partition by \(event.partition.map(\.text).joined(separator: ", "))")
@@ -57,6 +60,7 @@ extension TreePrinter {
     parts += create.options.map(text)
     if let event = create.event { parts.append(text(event)) }
     if let target = create.target { parts.append("into \(text(target))") }
+    if create.createsChildren { parts.append("nodelay_create_subtable") }
     if !create.columns.isEmpty {
       parts.append(
         "(" + create.columns.map { $0.name.text + ($0.isKey ? " primary key" : "") }.joined(separator: ", ") + ")")

@@ -15,6 +15,8 @@ package struct CreateStreamStatement: Sendable {
   /// Nil without `tags (…)`.
   package var tags: [StreamTag]?
   package var subtable: Expression?
+  /// `nodelay_create_subtable`: the children of the target are made with the stream.
+  package var createsChildren = false
   /// Nil for an event that only notifies.
   package var query: SelectStatement?
   /// The statement as written, for `ins_streams.sql`.
@@ -39,7 +41,17 @@ package struct StreamEvent: Sendable {
     case window(WindowClause, TrueForClause?)
   }
 
+  /// One window of `window (a as x, b as y, c)`.
+  package struct Layer: Sendable {
+    package var kind: Kind
+    package var name: Identifier?
+    package var span: SourceSpan
+  }
+
+  /// The trigger; of nested windows the innermost.
   package var kind: Kind
+  /// All nested windows, the outermost first. Empty for a trigger that is not nested.
+  package var layers: [Layer] = []
   package var table: QualifiedName?
   package var partition: [Identifier] = []
   package var options: [Option] = []

@@ -1,0 +1,187 @@
+import WeirLog
+import WeirTables
+
+/// The windows of one partition of `window (a as x, b as y, c)`: each window of a layer is divided by the next layer,
+/// and those of the last layer are the events.
+///
+/// The layers get the stored rows in the order of their time, up to the watermark. Only the open window of each layer
+/// is in memory. After a late row or a restart the layers get the rows again.
+final class NestedWindows {
+  private let plan: EventPlan
+  private let key: [Scalar]
+  /// Nil until the layers have got rows in this process.
+  private var root: LayerWindows?
+  /// The time of the earliest row that the stream was given.
+  private var firstTick = Int64.max
+  /// The time of the first row of the last outermost window.
+  private var resumeTick = Int64.max
+  /// The layers have got all rows up to this time.
+  private var limit = Int64.min
+
+  init(_ plan: EventPlan, key: [Scalar]) {
+    self.plan = plan
+    self.key = key
+  }
+
+  var byteCount: Int { root?.byteCount ?? 0 }
+  var wakeTime: Int64 { root?.wakeTime ?? .max }
+
+  /// - Parameter now: nanoseconds since 1970, as in all methods.
+  func take(_ input: StreamInput, now: Int64) throws -> [StreamOccasion] {
+    let options = plan.options
+    var inserted = input.inserted.ticks
+    if options.windows.ignoresExpired { inserted.removeAll { $0 <= limit } }
+    let deleted = options.countsDeleted ? input.deleted?.ticks ?? [] : []
+    let late = (inserted + deleted).filter { $0 <= limit }
+    firstTick = min(firstTick, inserted.min() ?? .max)
+    let reached = inserted.max()?.clampedDifference(options.windows.watermark) ?? limit
+    let changed = late.min().map { $0...(late.max() ?? $0) }
+    return try advance(to: max(limit, reached), repeating: changed, now: now)
+  }
+
+  func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws -> [StreamOccasion] {
+    try advance(to: limit, repeating: times, now: now)
+  }
+
+  /// The events whose `max_delay` has passed.
+  func wake(now: Int64) throws -> [StreamOccasion] {
+    try root?.visitLeaf(at: limit) { leaf in
+      leaf.core.wake(now: now)
+      return try leaf.takeOccasions(now: now)
+    } ?? []
+  }
+
+  func earlyClosings(now: Int64) throws -> [StreamOccasion] {
+    try root?.visitLeaf(at: limit) { try $0.core.earlyClosings(plan, now: now) } ?? []
+  }
+
+  /// Gives the layers the rows up to a new limit.
+  /// - Parameter changed: the times of rows whose windows are events again.
+  private func advance(
+    to newLimit: Int64, repeating changed: ClosedRange<Int64>?, now: Int64
+  ) throws -> [StreamOccasion] {
+    let known = limit
+    var first = max(firstTick, known + 1)
+    if root == nil || changed != nil {
+      first = resumeTick < changed?.lowerBound ?? .max ? resumeTick : firstTick
+      root = nil
+    }
+    limit = newLimit
+    guard first <= limit else { return [] }
+    let layers = root ?? LayerWindows(plan, level: 0, firstTick: first, now: now)
+    root = layers
+    let rows = try plan.storedRows(key, first...limit, now: now)
+    let ticks = rows.ticks
+    var found: [StreamOccasion] = []
+    // A change may move the start of the next outermost window, and of all later ones where they count rows.
+    var laterWindows = 0
+    let movesAll = layers.core.query.program.rule.isCount
+    for (tick, places) in Dictionary(grouping: ticks.indices, by: { ticks[$0] }).sorted(by: { $0.key < $1.key }) {
+      try Interruption.check()
+      var peers = rows
+      try peers.keep(places)
+      let occasions = try layers.take(peers, at: tick, now: now)
+      if tick > known || (tick >= changed?.lowerBound ?? .max && (laterWindows < 2 || movesAll)) { found += occasions }
+      guard layers.inner?.firstTick == tick else { continue }
+      resumeTick = tick
+      if tick > changed?.upperBound ?? .max { laterWindows += 1 }
+    }
+    return found
+  }
+
+  func save(_ encoder: inout ByteEncoder) { for tick in [firstTick, resumeTick, limit] { encoder.add(tick) } }
+
+  func restore(_ decoder: inout ByteDecoder) throws {
+    firstTick = try decoder.number()
+    resumeTick = try decoder.number()
+    limit = try decoder.number()
+  }
+}
+
+/// The windows of one layer within one window of the layer around it.
+private final class LayerWindows {
+  private let plan: EventPlan
+  /// The index in `plan.outerLayers`; their count for the last layer.
+  private let level: Int
+  /// The time of the first row.
+  let firstTick: Int64
+  private(set) var core: WindowStreamCore
+  /// The next layer within `window`; nil when that has ended.
+  private(set) var inner: LayerWindows?
+  /// The last window of an outer layer, with the number of its rows so far.
+  private var window = SeriesWindow(start: .min, end: .min)
+  private var opened = SortedTimes()
+
+  init(_ plan: EventPlan, level: Int, firstTick: Int64, now: Int64) {
+    self.plan = plan
+    self.level = level
+    self.firstTick = firstTick
+    core = plan.makeLayer(level, now: now)
+  }
+
+  private var isLeaf: Bool { level == plan.outerLayers.count }
+  var byteCount: Int { core.byteCount + (inner?.byteCount ?? 0) }
+  var wakeTime: Int64 { isLeaf ? core.wakeTime : inner?.wakeTime ?? .max }
+
+  func takeOccasions(now: Int64) throws -> [StreamOccasion] { try core.takeOccasions(plan, opened: &opened, now: now) }
+
+  /// Takes the rows of one timestamp, which is after those of all earlier rows.
+  func take(_ rows: SeriesSource.Rows, at tick: Int64, now: Int64) throws -> [StreamOccasion] {
+    let input = StreamInput(deleted: nil, replaced: nil, inserted: rows, stored: rows)
+    try core.apply(input, now: now)
+    if isLeaf { return try visitLeaf(at: tick) { try $0.takeOccasions(now: now) } }
+    guard let last = core.lastWindow else { return [] }
+    let program = core.query.program
+    let holdsRows = program.lastTick(of: last) >= tick
+    var found: [StreamOccasion] = []
+    if last.start != window.start || (program.rule.isInterval && !holdsRows) {
+      found = try endWindow(through: tick - 1, now: now)
+    }
+    guard holdsRows else { return found }
+    if last.start != window.start {
+      // Earlier windows have no influence on this one, so they leave memory.
+      core = plan.makeLayer(level, now: now)
+      try core.apply(input, now: now)
+      inner = LayerWindows(plan, level: level + 1, firstTick: tick, now: now)
+      window.rowCount = 0
+    }
+    window = SeriesWindow(start: last.start, end: last.end, rowCount: window.rowCount + rows.count)
+    found += enclosed(try inner?.take(rows, at: tick, now: now) ?? [])
+    if program.isClosed(last, isLast: true, tick) { found += try endWindow(through: tick, now: now) }
+    return found
+  }
+
+  /// Ends the last window, because no more rows up to a tick come.
+  private func endWindow(through tick: Int64, now: Int64) throws -> [StreamOccasion] {
+    if isLeaf {
+      return try visitLeaf(at: tick) { _ in
+        core.latest = tick
+        let closed = try takeOccasions(now: now)
+        return plan.options.flushesInner ? closed + (try core.earlyClosings(plan, now: now)) : closed
+      }
+    }
+    defer { inner = nil }
+    let program = core.query.program
+    if program.rule.isState { window = SeriesWindow(start: window.start, end: tick, rowCount: window.rowCount) }
+    return enclosed(try inner?.endWindow(through: min(tick, program.lastTick(of: window)), now: now) ?? [])
+  }
+
+  /// Gets events from the last layer, and limits their rows to those that it has got.
+  func visitLeaf(at tick: Int64, _ body: (LayerWindows) throws -> [StreamOccasion]) throws -> [StreamOccasion] {
+    guard isLeaf else { return enclosed(try inner?.visitLeaf(at: tick, body) ?? []) }
+    return try body(self).map { occasion in
+      var occasion = occasion
+      occasion.bounds = (occasion.bounds ?? firstTick...tick).clamped(to: firstTick...tick)
+      return occasion
+    }
+  }
+
+  /// Adds the window of this layer to events of the next.
+  private func enclosed(_ occasions: [StreamOccasion]) -> [StreamOccasion] {
+    occasions.map { occasion in
+      var occasion = occasion
+      occasion.outerWindows.insert(window, at: 0)
+      return occasion
+    }
+  }
+}
