@@ -66,6 +66,16 @@ import WeirHost
     }
   }
 
+  /// `expected.txt` is what the release that wrote the home shows. A second start reads the image that the first wrote.
+  @Test func storedTriggersKeepTheirEvents() throws {
+    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/triggers'")
+    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    for _ in 1...2 {
+      #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
+      #expect(try sandbox.weir("flush database d") == "")
+    }
+  }
+
   @Test func heldStreamsAndHorizonsOpen() throws {
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/streams/home.tar.gz';"
     let script = """
