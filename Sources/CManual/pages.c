@@ -53,6 +53,9 @@ static const WeirManualPage pages[] = {
   {"portable", (const unsigned char[]){
 #embed "../../docs/portable.md" suffix(, 0)
   }},
+  {"triggers", (const unsigned char[]){
+#embed "../../docs/triggers.md" suffix(, 0)
+  }},
   {"serve-tdengine", (const unsigned char[]){
 #embed "../../docs/serve-tdengine.md" suffix(, 0)
   }},
