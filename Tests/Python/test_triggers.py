@@ -114,7 +114,7 @@ class Case:
                 result = [next((value for value in values if value > 7), None)] * 2
             else:
                 result = [len(values), sum(values) if values else None]
-            self.results[tag, window.start, count] = [end, window.previous, *result]
+            self.results[tag, window.start, count + 100 * window.outer_start] = [end, window.previous, *result]
 
         return compute
 
@@ -123,6 +123,9 @@ class Case:
         if self.feed == "history" and not self.option.startswith("fill_history"):
             options.append("fill_history")
         window = "_tprev_ts, 0, _tcurrent_ts" if self.trigger.is_sliding else "_twstart, _twrownum, _twend"
+        if text.startswith(OUTER):
+            # An interval may be in several outer windows.
+            window = "_twstart, cast(_twrownum + 100 * cast(lot._twstart as bigint) as bigint), _twend"
         previous = "_tpre_wstart" if self.options.reads_previous else "cast(null as timestamp)"
         rest = "count(*), sum(v) from %%trows"
         if self.option == "force_output":

@@ -19,6 +19,7 @@ class Window:
     is_closed: bool
     is_long_enough: bool = True
     previous: int | None = None
+    outer_start: int = 0
 
 
 def run_of(rows, is_closed, is_long_enough=True):
@@ -92,7 +93,8 @@ def within_states(inner, flushes=False):
             last = runs[index + 1][0][0] - 1 if has_ended else run[-1][0]
             for window in inner(run, last):
                 times = (max(window.times[0], run[0][0]), min(window.times[1], last))
-                yield replace(window, times=times, is_closed=window.is_closed or (flushes and has_ended)), index
+                is_closed = window.is_closed or (flushes and has_ended)
+                yield replace(window, times=times, is_closed=is_closed, outer_start=run[0][0]), index
 
     return rule
 
@@ -172,7 +174,7 @@ class Partition:
         windows = [(window, scope) for window, scope in self.windows() if window.is_long_enough]
         last_rows = {scope: window.start for window, scope in windows if window.rows}
         for window, scope in windows:
-            key = (window.start, window.times[0])
+            key = (window.start, window.outer_start)
             if key not in self.opened and window.start <= last_rows[scope] and not is_silent:
                 self.opened.add(key)
                 self.emit("open", window)
