@@ -134,6 +134,10 @@ RULES = {
         "create stream s3 into o3 as select ts, kg, lot from lots",
         "create stream s3 into o3 as select ts, lot, kg from lots",
     ),
+    "stream-target": (
+        "create stream s4 interval(1m) sliding(1m) from p1 into ovens as select _twstart ts, max(rpm) n from %%trows",
+        "create stream s4 interval(1m) sliding(1m) from p1 into o4 as select _twstart ts, max(rpm) n from %%trows",
+    ),
 }
 
 

@@ -38,6 +38,7 @@ struct PortabilityCheck {
         case .join(let isRefused):
           queries.compactMap { query in query.joins.first { isRefused($0, query) }?.source.span }.first
         case .stream(let find): statement.olderStream.flatMap { stream in queries.first.flatMap { find(stream, $0) } }
+        case .binding: nil
         }
       return span.map(rule.refusal)
     }

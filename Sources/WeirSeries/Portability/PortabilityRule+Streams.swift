@@ -26,7 +26,11 @@ extension PortabilityRule {
         else { return nil }
         return second.expression.columnReference?.name == table.columns[1].name ? nil : second.span
       }),
+    streamTarget,
   ]
+
+  static let streamTarget = Self(
+    "stream-target", "the target of a stream of the newer form has the names and types of its query", .binding)
 }
 
 extension CreateStreamStatement {

@@ -14,6 +14,8 @@ package struct PortabilityRule: Sendable {
     case expression(@Sendable (Expression, CheckedQuery) -> Bool)
     case join(@Sendable (CheckedJoin, CheckedQuery) -> Bool)
     case stream(@Sendable (CreateStreamStatement, CheckedQuery) -> SourceSpan?)
+    /// The statement applies the rule itself, when it binds its query.
+    case binding
   }
 
   package let name: String

@@ -153,6 +153,8 @@ struct QueryOwner {
   let principal: Principal
   var user: String { principal.identity.name }
   private let sources: SourceLibrary
+  /// See `SessionContext.isPortable`.
+  let isPortable: Bool
   /// The statement comes from a journal of format 2, and keeps the meaning that it had there.
   var isFormat2 = false
   /// The statement was stored in format 4 or earlier, and keeps the meaning that it had there.
@@ -161,6 +163,7 @@ struct QueryOwner {
   init(_ session: SessionContext, database: String?) {
     (self.database, principal, sources) = (database, session.principal.copy(), session.sources)
     isFormat4 = session.readsFormat4Text
+    isPortable = session.isPortable
   }
 
   func text(of span: SourceSpan) -> String { sources[span]?.text(span) ?? "" }
