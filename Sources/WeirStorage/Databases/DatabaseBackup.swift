@@ -175,7 +175,7 @@ package struct DatabaseBackup {
     try require(query == nil ? .dbPath : .sqlObj)
     try table.database.save(to: FilePath.join(folder, DatabaseBackup.databaseName))
     var list = try list(name) ?? TableList(definition: table.definition)
-    let (earlier, firstFile, source) = (list.definition, list.nextFile, table.current)
+    let source = table.current
     list.definition = source.definition
     var stamps = try self.stamps(of: name)
     let present = Dictionary(
@@ -206,21 +206,6 @@ package struct DatabaseBackup {
       for (path, partition) in list.partitions where present[path] == nil {
         list.partitions[path] = nil
         replaced.append(partition.file)
-      }
-    }
-    // The columns of each copy are the first ones of the list, also where its partition is not copied this time.
-    if !list.definition.columns.map(\.number).starts(with: earlier.columns.map(\.number)) {
-      for copy in list.partitions.values.sorted(by: { $0.path < $1.path })
-      where copy.file < firstFile && stamps[copy.path] != Self.stamp(of: copy, from: source) {
-        let old = try rows(of: name, in: copy, widenedTo: earlier)
-        let columns = try list.definition.columns.map { column in
-          let place =
-            earlier.columns.firstIndex { $0.number == column.number }
-            ?? earlier.columns.firstIndex { $0.name == column.name }
-          return try place.map { old.columns[$0] } ?? column.nulls(old.rowCount)
-        }
-        let moved = try TableSnapshot(names: list.definition.columns.map(\.name), columns: columns)
-        try store(moved, copy.path, version: copy.version, time: copy.time)
       }
     }
     try write(stamps: stamps.filter { list.partitions[$0.key] != nil }, of: name)
@@ -314,12 +299,23 @@ package struct DatabaseBackup {
     return rows.snapshot
   }
 
-  /// The same with nulls in the columns that a table has got since.
+  /// The same in the columns of a table that may have changed since. Columns are matched by position, since they can
+  /// be renamed, but by name if one has moved. Those that the copy lacks get nulls.
   /// - Parameter width: the number of columns that are needed; nil for all.
   private func rows(
     of table: String, in partition: Partition, widenedTo definition: TableDefinition, width: Int? = nil
   ) throws -> TableSnapshot {
     let copy = try rows(of: table, in: partition)
+    let names = definition.columns.map(\.name)
+    let hasMoved = copy.names.enumerated().contains { index, name in (names.firstIndex(of: name) ?? index) != index }
+    if hasMoved || copy.names.count > names.count && copy.names.starts(with: names) {
+      let columns = try definition.columns.map { column in
+        if let index = copy.names.firstIndex(of: column.name) { return copy.columns[index] }
+        guard !definition.partitionColumns.contains(column.name) else { throw TableDefinition.fewerColumns }
+        return try column.nulls(copy.rowCount)
+      }
+      return try TableSnapshot(names: names, columns: columns)
+    }
     let given = copy.columns.count
     let added = definition.columns.prefix(width ?? .max).dropFirst(given)
     guard !added.isEmpty else { return copy }
