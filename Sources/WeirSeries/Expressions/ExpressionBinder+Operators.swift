@@ -129,9 +129,6 @@ extension ExpressionBinder {
     if left.type.sessionElement != nil || right.type.sessionElement != nil {
       return try scripted(operation, left, right)
     }
-    if joinsStrings, operation == .add, left.type.form == .text, right.type.form == .text, !left.isNull, !right.isNull {
-      return try SeriesFunctions.call("concat", [left, right], clock)
-    }
     let times = [left, right].filter { $0.type.form == .time }.count
     if times > 0, operation == .add || operation == .subtract {
       let (first, second) = (left.converted(to: .bigint, clock), right.converted(to: .bigint, clock))

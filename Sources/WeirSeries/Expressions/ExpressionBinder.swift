@@ -46,8 +46,6 @@ struct ExpressionBinder {
   var caller: ScriptCaller?
   /// Whether a number that is compared with a FLOAT is rounded to a FLOAT first.
   var comparesFloatsAsStored = true
-  /// Whether `+` joins two strings, and does not add their numbers: see `asksToJoin`.
-  var joinsStrings = false
   /// See `QueryOwner.isFormat4`.
   var isFormat4 = false
   /// Whether numbers that count ticks are refused: a statement changes a table, and counts finer than that does.
@@ -199,20 +197,19 @@ struct ExpressionBinder {
   }
 
   private func bindBinary(
-    _ operation: BinaryOperator, _ left: Expression, _ right: Expression
+    _ operation: BinaryOperator, _ left: Expression, _ right: Expression, isJoining: Bool = false
   ) throws -> VectorExpression {
     if let quantified = try quantified(operation, left, right) { return quantified }
     if operation.kernel.isComparison {
       return try comparison(operation, bindKeepingKind(left), bindKeepingKind(right))
     }
-    if operation == .add, !joinsStrings, try asksToJoin(right) || asksToJoin(left) {
-      var joining = self
-      joining.joinsStrings = true
-      return try joining.bindBinary(operation, left, right)
-    }
+    let joins = try operation == .add && (isJoining || isFormat4 || asksToJoin(right) || asksToJoin(left))
     if operation == .subtract { try refuseSubtraction(from: left.lastOperand) }
     if let shifted = try shiftedByMonths(operation, left, right) { return shifted }
-    let (first, second) = (try bind(left), try bind(right))
+    let (first, second) = (try bindTerm(left, isJoining: joins), try bindTerm(right, isJoining: joins))
+    if joins, first.type.form == .text, second.type.form == .text, !first.isNull, !second.isNull {
+      return try SeriesFunctions.call("concat", [first, second], clock)
+    }
     switch operation {
     case .and, .or, .orSign: return joined([condition(first), condition(second)], by: operation)
     case .add, .subtract, .multiply, .divide, .ratio, .modulo:
@@ -232,6 +229,13 @@ struct ExpressionBinder {
     }
   }
 
+  /// Binds an operand. If one `+` of a chain joins strings, all do.
+  private func bindTerm(_ operand: Expression, isJoining: Bool) throws -> VectorExpression {
+    guard isJoining, !isFormat4, case .binary(.add, let left, let right) = operand.kind, try scope.whole(operand) == nil
+    else { return try bind(operand) }
+    return try bindBinary(.add, left, right, isJoining: true).plain
+  }
+
   /// Whether an operand of `+` shows that strings are to be joined: a string that is no number, or a value of the
   /// script. TDengine has no such values, and would take such a string for 0.
   private func asksToJoin(_ operand: Expression) throws -> Bool {
@@ -240,8 +244,11 @@ struct ExpressionBinder {
     case .constant(.string(let literal)) where literal.style == .single || literal.style == .double:
       return Double(literal.text) == nil
     case .constant(.string(let literal)): return try literal.style == .word && !isColumn(operand)
-    case .name(let name): return try variables[name.text] != nil && !isColumn(operand)
-    case .member(let base, _): return base.seriesName.map { variables[$0.text] != nil } ?? true
+    case .name(let name): return try variables[name.text]?.cell.stringValue != nil && !isColumn(operand)
+    case .member(let base, let member):
+      guard let table = base.seriesName, variables[table.text] != nil, let name = member.identifier(at: operand.span)
+      else { return false }
+      return try scope.whole(operand) == nil && scope.column(name, of: table.text) == nil
     case .embedded: return true
     default: return operand.isScript
     }

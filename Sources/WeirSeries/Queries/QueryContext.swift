@@ -75,7 +75,7 @@ struct QueryContext {
     return ExpressionBinder(
       clock: clock, variables: variables, scope: scope, placeholders: moment?.values ?? [:],
       random: { entropy.makeRandom(for: "time-series rand") }, system: SystemFunctions(owner: owner), caller: caller,
-      comparesFloatsAsStored: !owner.isFormat2, joinsStrings: owner.isFormat4, isFormat4: owner.isFormat4,
+      comparesFloatsAsStored: !owner.isFormat2, isFormat4: owner.isFormat4,
       refusesTicks: refusesTicks, storedIntegers: storedIntegers)
   }
 
