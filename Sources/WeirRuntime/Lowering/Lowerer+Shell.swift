@@ -20,7 +20,7 @@ extension Lowerer {
 
   /// Whether a word without another meaning asks to leave. `q` may be a mistyped variable, so it counts only in SQL.
   private func quits(_ expression: Expression, _ scope: Scope) -> Bool {
-    guard case .name(let name) = expression.kind, !hidesTable(name.text, scope),
+    guard case .name(let name) = expression.kind, !hidesTable(name.text, scope), !knowsTimeSeriesTable(name.text),
       name.text == "exit" || !isFunction(name.text, scope)
     else { return false }
     switch name.text.lowercased() {
