@@ -225,7 +225,7 @@ import WeirHost
     for (line, shown) in [
       ("show tables", "\ntable_name"), ("describe d1", "\nfield "), (".schema d1", "\nts       TIMESTAMP\r"),
       (".schema power.d1", "\nts       TIMESTAMP\r"), (".tables", "\nd1    table  0     ts, current\r"),
-      (".databases", "\npower     d1     0     ts, current\r"), ("select count(*) as n from d\t", "\nn\r"),
+      (".databases", "\npower     d1     0     ts, current\r"), ("select count(*) as n from d\t;", "\nn\r"),
     ] {
       terminal.type(line + "\n")
       try terminal.expect(shown)
