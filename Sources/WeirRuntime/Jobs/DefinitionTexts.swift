@@ -34,7 +34,8 @@ extension SessionContext {
     switch function {
     case let function as ScriptFunction:
       let definition = function.definition
-      return (definition.source.text(definition.span), function.code.module.flatMap { modules.module($0) })
+      let mark = definition.source.isOfFormat4 ? StoredCode.format4Mark : ""
+      return (mark + definition.source.text(definition.span), function.code.module.flatMap { modules.module($0) })
     case let function as ClassObject: return (text(of: function.definition.span), nil)
     default: return nil
     }
@@ -54,7 +55,7 @@ extension SessionContext {
         $0.viewOwner = nil
       }
     }
-    let source = addSource(text, name: source)
+    let source = addSource(text, name: source, isOfFormat4: text.hasPrefix(StoredCode.format4Mark))
     for statement in parseUnit(source, options: parserOptions(knowing: names)).unit.statements {
       switch statement.kind {
       case .function(let definition):

@@ -433,7 +433,13 @@ final class TimeSeriesAction: Action {
 
   override func run(_ frame: Frame) throws -> Completion {
     do {
-      let value = try series.run(statement, try variables.values(frame), in: frame.session)
+      let run = { try self.series.run(self.statement, try self.variables.values(frame), in: frame.session) }
+      // A stream or view that the statement creates is stored with the rules of today.
+      let value: Cell =
+        switch statement.kind {
+        case .update, .delete: try frame.session.followingRules(at: span, run)
+        default: try run()
+        }
       if !value.isMissing { try frame.session.output.show(value, in: frame.session) }
       if case .createStream(let create) = statement.kind, let observer = frame.session.output as? any PlanObserver {
         observer.didCreate(create, try variables.values(frame), in: frame.session)
@@ -502,7 +508,9 @@ final class TimeSeriesQueryNode: Node {
   }
 
   private func select(_ frame: Frame) throws -> Cell {
-    try series.select(query, try variables.values(frame), in: frame.session)
+    try frame.session.followingRules(at: span) {
+      try series.select(query, try variables.values(frame), in: frame.session)
+    }
   }
 }
 

@@ -28,8 +28,9 @@ enum PartitionCalls {
     session.measureStack()
     // Rows lie where the function put them, so it has to keep its meaning.
     session.readsFormat4Text = function.definitions.last != StoredCode.mark
-    session.receive(
-      definitions: function.definitions.joined(separator: "\n"), of: Set(function.definedNames), calledAs: function.call)
+    for text in function.definitions {
+      session.receive(definitions: text, of: Set(function.definedNames), calledAs: function.call)
+    }
     return (try session.function(of: [function.column], giving: try session.partitionCall(function.call)), session)
   }
 }

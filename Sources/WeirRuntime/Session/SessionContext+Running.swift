@@ -95,9 +95,9 @@ extension SessionContext {
 
   /// Registers a source text, for the locations of its errors.
   /// - Parameter linesBefore: how many lines of the file stand before the text.
-  package func addSource(_ text: String, name: String, linesBefore: Int = 0) -> SourceText {
+  package func addSource(_ text: String, name: String, linesBefore: Int = 0, isOfFormat4: Bool = false) -> SourceText {
     scriptName = scriptName ?? name
-    let source = sources.add(text, name: name, linesBefore: linesBefore, isRemote: isRemote)
+    let source = sources.add(text, name: name, linesBefore: linesBefore, isRemote: isRemote, isOfFormat4: isOfFormat4)
     if peer != nil, requestSources.count < 8 { requestSources.append(source) }
     return source
   }

@@ -8,7 +8,7 @@ package final class SourceText: Sendable {
   /// Lines of the file that stand before this text.
   private let linesBefore: Int
   /// Whether it is code that was stored in format 4 or earlier: see `ParserOptions.readsFormat4Text`.
-  let isOfFormat4: Bool
+  package let isOfFormat4: Bool
 
   package init(name: String, text: String, file: UInt32 = 0, linesBefore: Int = 0, isOfFormat4: Bool = false) {
     self.isOfFormat4 = isOfFormat4
