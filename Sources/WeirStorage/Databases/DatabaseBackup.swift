@@ -299,39 +299,11 @@ package struct DatabaseBackup {
     return rows.snapshot
   }
 
-  /// The same in the columns of a table that may have changed since. Columns are matched by position, since they can
-  /// be renamed, but by name if one has moved. Those that the copy lacks get nulls.
-  /// - Parameter width: the number of columns that are needed; nil for all.
-  private func rows(
-    of table: String, in partition: Partition, widenedTo definition: TableDefinition, width: Int? = nil
-  ) throws -> TableSnapshot {
-    let copy = try rows(of: table, in: partition)
-    let names = definition.columns.map(\.name)
-    let hasMoved = copy.names.enumerated().contains { index, name in (names.firstIndex(of: name) ?? index) != index }
-    if hasMoved || copy.names.count > names.count && copy.names.starts(with: names) {
-      let columns = try definition.columns.map { column in
-        if let index = copy.names.firstIndex(of: column.name) { return copy.columns[index] }
-        guard !definition.partitionColumns.contains(column.name) else { throw TableDefinition.fewerColumns }
-        return try column.nulls(copy.rowCount)
-      }
-      return try TableSnapshot(names: names, columns: columns)
-    }
-    let given = copy.columns.count
-    let added = definition.columns.prefix(width ?? .max).dropFirst(given)
-    guard !added.isEmpty else { return copy }
-    guard !added.contains(where: { definition.partitionColumns.contains($0.name) }) else {
-      throw TableDefinition.fewerColumns
-    }
-    return try TableSnapshot(
-      names: definition.columns.prefix(given + added.count).map(\.name),
-      columns: copy.columns + added.map { try $0.nulls(copy.rowCount) })
-  }
-
   /// Appends the rows of copies to a table: all or none.
   /// - Returns: the paths of their partitions.
   package func append(_ partitions: [Partition], of table: String, to target: DatabaseTable) throws -> [String] {
     let definition = try required(table).definition
-    let pieces = try partitions.map { try rows(of: table, in: $0, widenedTo: definition) }
+    let pieces = try partitions.map { try definition.listed(try rows(of: table, in: $0)) }
     try target.append(try DatabaseTable.joined(pieces, try definition.shape()).columns)
     return partitions.map(\.path)
   }
@@ -404,11 +376,11 @@ package struct DatabaseBackup {
     write.removeRows(
       in: table.current.partitions.all.map(\.path).filter { isWhole || part.removesOthers && !copied.contains($0) })
     write.removeRows(in: replaced.map(\.path))
-    // A table that still takes rows without its new columns goes on doing so.
-    let width = table.definition.acceptsOlderRows && !isSequence ? table.definition.olderCount : nil
+    let listed = try required(part.table).definition
     // One copy is in memory at a time.
     for partition in replaced {
-      let columns = try rows(of: part.table, in: partition, widenedTo: table.definition, width: width).columns
+      let copy = try listed.listed(try rows(of: part.table, in: partition))
+      let columns = try table.definition.columns(of: copy, listedAs: listed, mayLackNewColumns: !isSequence)
       // No column tells the partitions of a SEQ database.
       if isSequence, partition.rowCount > 0, !partition.path.isEmpty {
         try write.append(try table.definition.converted(columns), to: [partition.path])
