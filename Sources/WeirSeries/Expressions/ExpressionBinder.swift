@@ -207,7 +207,9 @@ struct ExpressionBinder {
     if operation == .subtract { try refuseSubtraction(from: left.lastOperand) }
     if let shifted = try shiftedByMonths(operation, left, right) { return shifted }
     let (first, second) = (try bindTerm(left, isJoining: joins), try bindTerm(right, isJoining: joins))
-    if joins, first.type.form == .text, second.type.form == .text, !first.isNull, !second.isNull {
+    if operation == .add, first.type.form == .text, second.type.form == .text, !first.isNull, !second.isNull,
+      try joins || !isWrittenNumber(left) || !isWrittenNumber(right)
+    {
       return try SeriesFunctions.call("concat", [first, second], clock)
     }
     switch operation {
@@ -236,7 +238,18 @@ struct ExpressionBinder {
     return try bindBinary(.add, left, right, isJoining: true).plain
   }
 
-  /// Whether an operand of `+` shows that strings are to be joined: a string that is no number, or a value of the
+  /// Whether a string is a column, or a number in quotes. Only two such strings are added; others are joined.
+  private func isWrittenNumber(_ operand: Expression) throws -> Bool {
+    switch operand.kind {
+    case .constant(.string(let literal)) where literal.style == .single || literal.style == .double:
+      Double(literal.text) != nil
+    case .constant(.string), .name, .quotedColumn: try !asksToJoin(operand)
+    case .member(let base, _): try base.seriesName != nil && !asksToJoin(operand)
+    default: false
+    }
+  }
+
+  /// Whether an operand makes the whole chain of `+` join strings: a string that is no number, or a value of the
   /// script. TDengine has no such values, and would take such a string for 0.
   private func asksToJoin(_ operand: Expression) throws -> Bool {
     switch operand.kind {
