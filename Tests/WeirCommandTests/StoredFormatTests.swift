@@ -42,6 +42,8 @@ import WeirHost
     #expect(try sandbox.weir("[exec s from d.fresh, exec n from d.fresh]") == "([42,9],[-4,-2])\n")
     #expect(try sandbox.weir("def isNew(v) { return not v in [0, 1] }; addFunctionView(isNew)") == "")
     #expect(try sandbox.weir("isNew(0 1 2)") == "[false,false,true]\n")
+    #expect(try sandbox.weir("def wrap(v) { return isOther(v) }; addFunctionView(wrap)") == "")
+    #expect(try sandbox.weir("[wrap(1), isOther(1)]") == "[1,1]\n")
     // A function view keeps its reading within a newer view, and in its time-series SQL.
     #expect(try sandbox.weir("use d; create view mixed as select isOther(v) as n from t;") == "")
     #expect(try sandbox.weir("[(exec n from d.mixed), joinedNames()]") == #"([1,1],["1230","45"])"# + "\n")

@@ -437,7 +437,7 @@ final class TimeSeriesAction: Action {
       // A stream or view that the statement creates is stored with the rules of today.
       let value: Cell =
         switch statement.kind {
-        case .update, .delete: try frame.session.followingRules(at: span, run)
+        case .insert, .update, .delete: try frame.session.followingRules(at: span, run)
         default: try run()
         }
       if !value.isMissing { try frame.session.output.show(value, in: frame.session) }
@@ -468,7 +468,11 @@ final class TimeSeriesInsertAction: Action {
 
   override func run(_ frame: Frame) throws -> Completion {
     let rows = try source(frame)
-    do { try series.insert(rows, into: table, columns: columns, in: frame.session) } catch { throw placed(error) }
+    do {
+      try frame.session.followingRules(at: span) {
+        try series.insert(rows, into: table, columns: columns, in: frame.session)
+      }
+    } catch { throw placed(error) }
     return .normal
   }
 }

@@ -230,7 +230,10 @@ extension SessionContext {
     guard let name = definition.name?.text, seen.insert(name).inserted else { return }
     let text = definition.source.text(definition.span)
     for word in text.split(whereSeparator: { !($0.isLetter || $0.isNumber || $0 == "_") }) {
-      if let called = functions[String(word)] as? ScriptFunction { collect(called.definition, &texts, &seen) }
+      guard let called = functions[String(word)] as? ScriptFunction else { continue }
+      // A view of format 4 is read by its own rules, so it is found by its name.
+      if called.definition.source.isOfFormat4, keptView(String(word)) != nil { continue }
+      collect(called.definition, &texts, &seen)
     }
     texts.append(text)
   }
