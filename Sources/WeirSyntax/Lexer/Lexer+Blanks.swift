@@ -78,9 +78,10 @@ extension Lexer {
     return hasBlankAfter && (isBehindSign || flags.contains(.newlineBefore))
   }
 
-  /// Whether a `--` after an operand could be meant as `a - -b`. After the table of a query, `a --note` is a usual
-  /// comment.
+  /// Whether a `--` before a digit or after an operand could be meant as `a - -b`. After the table of a query,
+  /// `a --note` is a usual comment.
   private func mayBeTwoMinuses(_ sql: SQLTracker) -> Bool {
+    if isDigit(byte(2)) { return true }
     guard let last = tokens.last, !flags.contains(.newlineBefore), !SQLTracker.needsOperand(last),
       last.kind != .leftParenthesis
     else { return false }

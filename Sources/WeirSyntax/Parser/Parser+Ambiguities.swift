@@ -93,6 +93,8 @@ extension Parser {
     var own: UInt32?
     for offset in tightComments[firstTightComment(after: mark.start)...] {
       guard offset < current.start else { break }
+      // On a later line, two minuses would begin the next statement.
+      if mode.newlinesEnd, offset > previousEnd, source.bytes[Int(previousEnd)..<Int(offset)].contains(0x0A) { break }
       // The innermost query ends first.
       let owner = commentOwners[offset] ?? mark.start
       commentOwners[offset] = owner
