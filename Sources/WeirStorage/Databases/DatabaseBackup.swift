@@ -303,7 +303,9 @@ package struct DatabaseBackup {
   /// - Returns: the paths of their partitions.
   package func append(_ partitions: [Partition], of table: String, to target: DatabaseTable) throws -> [String] {
     let definition = try required(table).definition
-    let pieces = try partitions.map { try definition.listed(try rows(of: table, in: $0)) }
+    let pieces = try partitions.map {
+      try definition.padded(try rows(of: table, in: $0), toWidth: definition.columns.count)
+    }
     try target.append(try DatabaseTable.joined(pieces, try definition.shape()).columns)
     return partitions.map(\.path)
   }
@@ -379,7 +381,7 @@ package struct DatabaseBackup {
     let listed = try required(part.table).definition
     // One copy is in memory at a time.
     for partition in replaced {
-      let copy = try listed.listed(try rows(of: part.table, in: partition))
+      let copy = try rows(of: part.table, in: partition)
       let columns = try table.definition.columns(of: copy, listedAs: listed, mayLackNewColumns: !isSequence)
       // No column tells the partitions of a SEQ database.
       if isSequence, partition.rowCount > 0, !partition.path.isEmpty {
