@@ -207,6 +207,11 @@ struct ExpressionBinder {
     if operation == .subtract { try refuseSubtraction(from: left.lastOperand) }
     if let shifted = try shiftedByMonths(operation, left, right) { return shifted }
     let (first, second) = (try bindTerm(left, isJoining: joins), try bindTerm(right, isJoining: joins))
+    if operation == .add, !joins, case .binary(.add, _, _) = left.kind, first.type.form != .text,
+      second.type.form == .text, try !isWrittenNumber(right)
+    {
+      return try bindBinary(operation, left, right, isJoining: true)
+    }
     if operation == .add, first.type.form == .text, second.type.form == .text, !first.isNull, !second.isNull,
       try joins || !isWrittenNumber(left) || !isWrittenNumber(right)
     {
