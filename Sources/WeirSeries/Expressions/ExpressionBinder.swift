@@ -203,14 +203,16 @@ struct ExpressionBinder {
     if operation.kernel.isComparison {
       return try comparison(operation, bindKeepingKind(left), bindKeepingKind(right))
     }
-    let joins = try operation == .add && (isJoining || isFormat4 || asksToJoin(right) || asksToJoin(left))
+    var joins = try operation == .add && (isJoining || isFormat4 || asksToJoin(right) || asksToJoin(left))
     if operation == .subtract { try refuseSubtraction(from: left.lastOperand) }
     if let shifted = try shiftedByMonths(operation, left, right) { return shifted }
-    let (first, second) = (try bindTerm(left, isJoining: joins), try bindTerm(right, isJoining: joins))
+    var first = try bindTerm(left, isJoining: joins)
+    let second = try bindTerm(right, isJoining: joins)
     if operation == .add, !joins, case .binary(.add, _, _) = left.kind, first.type.form != .text,
       second.type.form == .text, try !isWrittenNumber(right)
     {
-      return try bindBinary(operation, left, right, isJoining: true)
+      joins = true
+      first = try bindTerm(left, isJoining: true)
     }
     if operation == .add, first.type.form == .text, second.type.form == .text, !first.isNull, !second.isNull,
       try joins || !isWrittenNumber(left) || !isWrittenNumber(right)
