@@ -5,7 +5,7 @@ import WeirStorage
 enum JournalOwners {
   private struct Owner {
     weak var site: SeriesSite?
-    let home: ObjectIdentifier
+    weak var home: DatabaseHome?
   }
 
   private static let owners = Mutex<[Owner]>([])
@@ -13,9 +13,9 @@ enum JournalOwners {
   /// - Returns: false when another site writes the journal of the home.
   static func take(_ home: DatabaseHome, for site: SeriesSite) -> Bool {
     owners.withLock { owners in
-      owners.removeAll { $0.site == nil }
-      if let owner = owners.first(where: { $0.home == ObjectIdentifier(home) }) { return owner.site === site }
-      owners.append(Owner(site: site, home: ObjectIdentifier(home)))
+      owners.removeAll { $0.site == nil || $0.home == nil }
+      if let owner = owners.first(where: { $0.home === home }) { return owner.site === site }
+      owners.append(Owner(site: site, home: home))
       return true
     }
   }
