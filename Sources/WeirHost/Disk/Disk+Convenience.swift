@@ -67,7 +67,7 @@ extension Disk {
     try syncDirectory(FilePath.parent(of: try replaceUnsynced(path, with: bytes)))
   }
 
-  /// The same as `replace`, for a caller that does not undo a failure.
+  /// Replaces a file as `replace` does, for a caller that does not undo a failure.
   /// - Throws: `.io`. The file is unchanged then, unless the error says that the outcome is unknown.
   package func commit(_ bytes: [UInt8], to path: String) throws {
     try syncCommit(in: FilePath.parent(of: try onDisk { try replaceUnsynced(path, with: bytes) }))

@@ -56,7 +56,7 @@ package struct KeyComparisons {
     return try rewriter.rewrite(expression)
   }
 
-  /// The same for an operator or call whose operands have been lowered one by one.
+  /// A variant for an operator or call whose operands have been lowered one by one.
   func reading(_ operands: [Node], of expression: Expression) -> [Node] {
     if let call = PlainCall(expression), let spelling = spelling(for: call), let key = operands.first {
       let text: Node = CallNode(spelling, [key], names: nil, span: key.span)

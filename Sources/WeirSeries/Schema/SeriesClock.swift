@@ -116,7 +116,7 @@ struct SeriesClock: Sendable {
     return zone.utcSeconds(ofLocal: seconds) &* precision.ticksPerSecond &+ local &- seconds &* precision.ticksPerSecond
   }
 
-  /// The same day and time in the zone some months later; the last day of a month that is too short.
+  /// Adds months in the zone, keeping day and time; gives the last day of a month that is too short.
   /// - Throws: `.range` where a time lies beyond the clock.
   func adding(months: Int64, to tick: Int64) throws -> Int64 {
     let (perDay, limit) = (precision.ticksPerDay, precision.ticksMax)

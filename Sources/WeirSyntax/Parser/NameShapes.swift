@@ -1,4 +1,4 @@
-/// What the parser takes a name for.
+/// The kind that the parser assumes for a name.
 enum NameShape: Sendable {
   case variable
   case function
