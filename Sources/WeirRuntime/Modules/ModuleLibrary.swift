@@ -116,9 +116,14 @@ package final class ModuleLibrary {
     let missing = path.count == 1 ? "neither a module nor a database" : "no module"
     throw ScriptError(
       .name,
-      "there is \(missing) `\(name)`: no file `\(file)` in \(directories.map { "`\($0)`" }.joined(separator: ", "))",
+      "there is \(missing) `\(name)`: no file `\(file)` in \(directories.map { "`\($0)`" }.joined(separator: ", "))"
+        + (ModuleLibrary.vendorModules.contains(name) ? ModuleLibrary.vendorAdvice : ""),
       at: span)
   }
+
+  /// Modules of DolphinDB that scripts use without having a copy.
+  private static let vendorModules = ["ops", "ta", "mytt", "wq101alpha", "gtja191Alpha"]
+  private static let vendorAdvice = "; copy it there from https://github.com/dolphindb/DolphinDBModules"
 
   /// Modules that use each other would multiply their errors without a limit.
   private static let errorsMax = 100
