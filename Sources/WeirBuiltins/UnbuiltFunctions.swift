@@ -37,7 +37,7 @@ extension StandardCatalog {
         advice: "a database on disk needs no care of this kind",
         names: """
           cancelPKEYCompactionTask clearAllIOTDBLatestKeyCache clearAllIOTDBStaticTableCache disableQueryMonitor
-          disableTSDBAsyncSorting enableQueryMonitor enableTSDBAsyncSorting flushIotCache flushPKEYCache
+          disableTSDBAsyncSorting enableQueryMonitor enableTSDBAsyncSorting flushIotCache
           getAllDBGranularity
           getCachedSymbolBaseMemSize getCacheEngineStat getLevelFileData
           getLevelFileIndexCacheStatus getLocalIOTDBStaticTable getOLAPCachedSymbolBaseMemSize 
@@ -45,7 +45,6 @@ extension StandardCatalog {
           getTSDBCachedSymbolBaseMemSize getTSDBDataStat
           getTSDBMetaData getTSDBSortKeyEntry getTSDBTableIndexCacheStatus getUnresolvedTxn setAtomicLevel
           setCacheEngineMemSize setMaxTransactionSize 
-          triggerPKEYCompaction updatePKEYDeleteBitmap
           """),
       UnbuiltNames.Group(
         advice: "there are other stream engines, such as `createReactiveStateEngine` and `createTimeSeriesEngine`",

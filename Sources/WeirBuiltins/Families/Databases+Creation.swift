@@ -160,13 +160,18 @@ enum DatabaseCreation {
     }
     let template = try call.table(1).snapshot
     let sortColumns = call.has(sort) && !call[sort].isVoid ? try call.strings(sort) : []
-    try check(sortColumns, of: template, call)
+    if !database.hasPrimaryKeys { try check(sortColumns, of: template, call) }
     let hasMappings = call.has(sort + 2) && !call[sort + 2].isVoid
     let partitioning = try call.session.partitioning(columns, of: template)
     let definition = try TableDefinition(
       shape: template, partitionColumns: partitioning.columns, functions: partitioning.functions,
       sortColumns: sortColumns, duplicates: try duplicates(call, sort + 1),
       sortKeyMappings: hasMappings ? try TableDefinition.sortKeyMappings(call[sort + 2]) : [])
+    if database.hasPrimaryKeys, call.has(sort + 4), !call[sort + 4].isVoid {
+      guard let indexes = call[sort + 4].dictionary else { throw call.expected(sort + 4, "a dictionary") }
+      let (names, kinds) = (try indexes.keys, try indexes.values)
+      for row in 0..<names.count { try definition.checkIndex(kinds.text(at: row), on: names.text(at: row)) }
+    }
     return Cell(
       object: try call.session.databases.makeTable(try call.string(2), definition, in: database), kind: .resource)
   }

@@ -43,7 +43,7 @@ extension StandardCatalog {
       return .missing
     },
     Builtin(
-      "loadTextEx(dbHandle, [tableName], [partitionColumns], [filename], [delimiter], [schema], [skipRows=0], [transform], [sortColumns], [atomic=false], [arrayDelimiter], "
+      "loadTextEx(dbHandle, [tableName], [partitionColumns], [filename], [delimiter], [schema], [skipRows=0], [transform], [sortColumns|primaryKey], [atomic=false], [arrayDelimiter], "
         + "[containHeader], [arrayMarker])",
       summary:
         "Reads a text file of records into a table of a database, which is made when it is not there; `transform` is a function of the records that were read.",
@@ -120,7 +120,7 @@ private enum DatabaseLoading {
       throw call.invalid(2, "must name the partition columns of \(database.directory)")
     }
     let sortColumns = call.has(8) && !call[8].isVoid ? try call.strings(8) : []
-    try DatabaseCreation.check(sortColumns, of: shape, call)
+    if !database.hasPrimaryKeys { try DatabaseCreation.check(sortColumns, of: shape, call) }
     let partitioning = try call.session.partitioning(columns, of: shape)
     return try TableDefinition(
       shape: shape, partitionColumns: partitioning.columns, functions: partitioning.functions, sortColumns: sortColumns)

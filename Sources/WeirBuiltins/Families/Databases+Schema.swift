@@ -19,7 +19,9 @@ enum DatabaseSchema {
     let shape = try table.columnShape()
     var entries = SchemaEntries()
     entries.add("engineType", .string(table.database.engine))
-    if !definition.sortColumns.isEmpty {
+    if table.database.hasPrimaryKeys {
+      entries.add("primaryKey", .vector(try StringVector(definition.sortColumns)))
+    } else if !definition.sortColumns.isEmpty {
       entries.add("keepDuplicates", .string(definition.duplicates.name))
       entries.add("sortColumns", .vector(try StringVector(definition.sortColumns)))
       if !definition.sortKeyMappings.isEmpty {

@@ -25,6 +25,10 @@ extension StandardCatalog {
     withoutEffect("setTSDBCacheEngineSize(memSize)", limits, "8"),
     withoutEffect("setOLAPCacheEngineSize(memSize)", limits, "8"),
     withoutEffect("setMaxConnections(value)", limits, "8"),
+    withoutEffect("flushPKEYCache()", "a write is on disk when its statement ends.").givingWay,
+    withoutEffect("triggerPKEYCompaction(chunkId, [async=true])", "a write removes the rows that it replaces.")
+      .givingWay,
+    withoutEffect("updatePKEYDeleteBitmap(chunkId)", "a write removes the rows that it replaces.").givingWay,
     withoutEffect("triggerTSDBCompaction(chunkId, [level=0])", "a write takes in the short pieces before it."),
     Builtin(
       "writeLog(lines...)",

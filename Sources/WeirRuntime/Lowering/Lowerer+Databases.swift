@@ -29,11 +29,12 @@ extension Lowerer {
     guard columns.count == create.columns.count else { return EmptyAction(span: span) }
     let known: Set = [
       "sortColumns", "keepDuplicates", "comment", "sortKeyMappingFunction", "softDelete", "indexes", "latestKeyCache",
-      "compressHashSortKey", "encryptMode",
+      "compressHashSortKey", "encryptMode", "primaryKey",
     ]
     let options = lowerOptions(create.options, among: known, scope)
     return CreateDatabaseTableAction(
-      database, create.name.last.text, columns, comments: create.columns.map { lowerComment($0, scope) },
+      database, create.name.last.text, columns, comments: create.columns.map { lowerOption("comment", $0, scope) },
+      indexes: create.columns.map { lowerOption("indexes", $0, scope) },
       partitionColumns: create.partitionedBy.map { $0.plainName ?? TreePrinter.metacode.text($0) }, options: options,
       ifNotExists: create.ifNotExists, span: span)
   }
@@ -50,8 +51,8 @@ extension Lowerer {
     return known.count == names.count ? DropStoredAction(known, ifExists: drop.ifExists, span: span) : nil
   }
 
-  private func lowerComment(_ column: ColumnDefinition, _ scope: Scope) -> Node? {
-    column.options.first { $0.keyword?.text.lowercased() == "comment" }?.value.map { lower($0, scope) }
+  private func lowerOption(_ name: String, _ column: ColumnDefinition, _ scope: Scope) -> Node? {
+    column.options.first { $0.keyword?.text.lowercased() == name }?.value.map { lower($0, scope) }
   }
 
   private func lowerOptions(_ options: [Argument], among known: Set<String>, _ scope: Scope) -> [String: Node] {

@@ -147,7 +147,7 @@ package final class DatabaseCatalog: Sendable {
     _ directory: String, levels: [PartitionScheme], sequenceCount: Int? = nil, engine: String? = nil,
     atomicity: String? = nil, granularity: String? = nil, fill: ((Database) throws -> Void)? = nil
   ) throws -> Database {
-    let engine = try engine.map { try DatabaseCatalog.word($0, among: ["OLAP", "TSDB"], "engine") }
+    let engine = try engine.map { try DatabaseCatalog.word($0, among: ["OLAP", "TSDB", "PKEY"], "engine") }
     for level in levels where level.type.isFloating || level.type.isDecimal || level.type == .bool {
       throw KernelError.type("a database on disk tells no partitions by \(level.type.name)")
     }
@@ -437,9 +437,6 @@ extension Database {
   /// - Throws: `.value`, `.type` for a table that has not the columns by which this database tells partitions.
   func check(_ definition: TableDefinition) throws {
     guard !definition.columns.isEmpty else { throw KernelError.shape("a table needs a column") }
-    if !definition.sortColumns.isEmpty, engine != "TSDB" {
-      throw KernelError.value("`sortColumns` are for the TSDB engine; the engine of \(directory) is \(engine)")
-    }
     guard !definition.partitionColumns.isEmpty else { return }
     guard definition.partitionColumns.count == levels.count else {
       throw KernelError.value(

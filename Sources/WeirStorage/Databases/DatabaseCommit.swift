@@ -45,6 +45,7 @@ package final class DatabaseCommit {
     if replaced != nil { try AccessGate.require(.drop, to: secured) }
     try database.requireWritable()
     try DatabaseCatalog.requireTableName(name)
+    let definition = try database.applyingEngine(to: definition)
     try database.check(definition)
     let table = try catalog.draft(name, definition, replacing: replaced, in: database)
     drafts.append(Draft(name: name, table: table, replaced: replaced))

@@ -24,7 +24,9 @@ extension DatabaseTable {
       for name in names {
         let name = try definition.require(name)
         if definition.partitionColumns.contains(name) { throw KernelError.value("Can't drop a partitioning column.") }
-        if definition.sortColumns.contains(name) { throw KernelError.value("Can't drop a sort column.") }
+        if definition.sortColumns.contains(name) {
+          throw KernelError.value("Can't drop a \(database.hasPrimaryKeys ? "primary key" : "sort") column.")
+        }
         definition.columns.removeAll { $0.name == name }
       }
       definition.olderCount = nil

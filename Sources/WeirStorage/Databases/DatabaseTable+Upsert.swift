@@ -2,7 +2,7 @@ import WeirTables
 
 extension DatabaseTable {
   /// Inserts rows by key: in each partition, the first row with the key gets the new values; rows with new keys are
-  /// appended, all of them, also when several have one key.
+  /// appended, all of them, also when several have one key, unless it is a primary key.
   ///
   /// - Parameters:
   ///   - keyColumns: form the key together with the partitioning columns.
@@ -14,11 +14,17 @@ extension DatabaseTable {
   ) throws -> (inserted: Int, updated: Int) {
     try check(.upsert(function))
     let definition = definition
+    let isUnique = database.hasPrimaryKeys
+    let keyColumns = isUnique && keyColumns.isEmpty ? definition.sortColumns : keyColumns
     guard !keyColumns.isEmpty else {
       throw KernelError.arguments("\(function): `keyColNames` is needed for a table on disk")
     }
     let rows = try definition.converted(columns)
     let keys = try Set(keyColumns.map { try definition.require($0) }).union(definition.partitionColumns)
+    guard !isUnique || keys == Set(definition.sortColumns) && sortColumns.isEmpty else {
+      throw KernelError.arguments(
+        "\(function): a PKEY table goes by its primary key; leave out `keyColNames` and `sortColumns`")
+    }
     let keyPlaces = definition.columns.indices.filter { keys.contains(definition.columns[$0].name) }
     let sortPlaces = try sortColumns.map { name in
       let name = try definition.require(name)
@@ -34,7 +40,8 @@ extension DatabaseTable {
         let place = view.index(of: piece.labels)
         let before = try place.map { try view.snapshot(of: $0).columns } ?? view.shape.columns
         let merge = try PartitionMerge(
-          before, try rows.map { try $0.gather(piece.rows) }, keys: keyPlaces, ignoresNull: ignoresNull)
+          before, try rows.map { try $0.gather(piece.rows) }, keys: keyPlaces, ignoresNull: ignoresNull,
+          isUnique: isUnique)
         inserted += merge.inserted
         updated += merge.updated
         var after = merge.columns
@@ -56,7 +63,7 @@ private struct PartitionMerge {
   /// Rows of which a value was written.
   let updated: Int
 
-  init(_ before: [Vector], _ new: [Vector], keys: [Int], ignoresNull: Bool) throws {
+  init(_ before: [Vector], _ new: [Vector], keys: [Int], ignoresNull: Bool, isUnique: Bool) throws {
     let oldCount = before[0].count
     let newCount = new[0].count
     let all = try zip(before, new).map { old, new in
@@ -72,6 +79,10 @@ private struct PartitionMerge {
     for row in oldCount..<oldCount + newCount {
       try Interruption.check(atRow: row)
       let first = batch.firstRow(equalTo: row)
+      if isUnique, first >= oldCount, first < row {
+        targets.append(targets[first - oldCount])
+        continue
+      }
       targets.append(first < oldCount ? first : oldCount + added.count)
       if first >= oldCount { added.append(row) }
     }

@@ -23,6 +23,7 @@ extension DatabaseTable: SegmentedTable {
     switch operation {
     case .insert, .update, .delete, .erase, .addColumn, .drop, .rename, .upsert: break
     case .moveRows:
+      if database.hasPrimaryKeys { throw TableDefinition.changedPrimaryKey }
       guard definition.duplicates == .all else {
         throw KernelError.unsupported(
           "Can't update a partitioning column of a table that keeps no duplicates: `keepDuplicates` is not ALL")

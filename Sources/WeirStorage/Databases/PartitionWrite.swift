@@ -133,6 +133,7 @@ struct PartitionWrite {
     }
     guard !replaced.isEmpty else { return }
     let movesRows = replaced.keys.contains { definition.sortColumns.contains(definition.columns[$0].name) }
+    if movesRows, table.database.hasPrimaryKeys { throw TableDefinition.changedPrimaryKey }
     guard partition.segments.count == 1, !movesRows else {
       return try replace(
         partition, try sorted(try definition.columns.indices.map { try replaced[$0] ?? source.column($0) }))

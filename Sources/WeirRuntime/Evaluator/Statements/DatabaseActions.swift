@@ -75,19 +75,21 @@ final class CreateDatabaseTableAction: CatalogAction {
   let name: String
   let columns: [TableColumnType]
   let comments: [Node?]
+  let indexes: [Node?]
   /// Or functions of columns.
   let partitionColumns: [String]
   let options: [String: Node]
   let ifNotExists: Bool
 
   init(
-    _ database: StoredName, _ name: String, _ columns: [TableColumnType], comments: [Node?], partitionColumns: [String],
-    options: [String: Node], ifNotExists: Bool, span: SourceSpan
+    _ database: StoredName, _ name: String, _ columns: [TableColumnType], comments: [Node?], indexes: [Node?],
+    partitionColumns: [String], options: [String: Node], ifNotExists: Bool, span: SourceSpan
   ) {
     self.database = database
     self.name = name
     self.columns = columns
     self.comments = comments
+    self.indexes = indexes
     self.partitionColumns = partitionColumns
     self.options = options
     self.ifNotExists = ifNotExists
@@ -101,13 +103,25 @@ final class CreateDatabaseTableAction: CatalogAction {
     let partitioning = try frame.session.partitioning(partitionColumns, of: shape)
     let definition = try TableDefinition(
       shape: shape, partitionColumns: partitioning.columns, functions: partitioning.functions,
-      sortColumns: try options.texts("sortColumns", frame) ?? [], duplicates: try duplicates(frame),
+      sortColumns: try keyColumns(frame, database), duplicates: try duplicates(frame),
       sortKeyMappings: try options["sortKeyMappingFunction"].map {
         try TableDefinition.sortKeyMappings(try $0.eval(frame))
       } ?? [],
       comment: try options.text("comment", frame) ?? "",
       columnComments: try comments.map { try $0.map { try $0.eval(frame).text } ?? "" })
+    for (column, index) in zip(columns, indexes) where database.hasPrimaryKeys {
+      if let index { try definition.checkIndex(try index.eval(frame).text, on: column.name) }
+    }
     _ = try databases.makeTable(name, definition, in: database)
+  }
+
+  /// The sort columns, or the primary key.
+  private func keyColumns(_ frame: Frame, _ database: Database) throws -> [String] {
+    let (own, other) = database.hasPrimaryKeys ? ("primaryKey", "sortColumns") : ("sortColumns", "primaryKey")
+    if let node = options[other] {
+      throw ScriptError(.value, "the engine \(database.engine) takes no `\(other)`", at: node.span)
+    }
+    return try options.texts(own, frame) ?? []
   }
 
   private func duplicates(_ frame: Frame) throws -> DuplicatePolicy {
