@@ -10,11 +10,19 @@ extension TableDefinition {
   func columns(of copy: TableSnapshot, listedAs listed: TableDefinition, mayLackNewColumns: Bool) throws -> [Vector] {
     let (names, numbers) = (columns.map(\.name), columns.map(\.number))
     let isAsListed = copy.names == listed.columns.map(\.name) && numbers.starts(with: listed.columns.map(\.number))
+    let hint = "read the copy with `loadBackup`, and append the columns that you need"
     let moved = copy.names.enumerated().first { index, name in (names.firstIndex(of: name) ?? index) != index }
     if let moved, numbers != Array(numbers.indices), !isAsListed {
       throw KernelError(
-        .value, "the column `\(moved.element)` has another position in the table than in a copy",
-        hint: "read the copy with `loadBackup`, and append the columns that you need")
+        .value, "the column `\(moved.element)` has another position in the table than in a copy", hint: hint)
+    }
+    // A column that was added after the last one was dropped has its position, but a higher number.
+    let isListed = copy.names == listed.columns.map(\.name)
+    for (index, name) in copy.names.enumerated().prefix(names.count) where names[index] != name {
+      guard numbers[index] != index, !isListed || listed.columns[index].number != numbers[index] else { continue }
+      throw KernelError(
+        .value, "the column `\(name)` of a copy may have been dropped: the table has `\(names[index])` there",
+        hint: hint)
     }
     let width = (acceptsOlderRows && mayLackNewColumns ? olderCount : nil) ?? columns.count
     return try padded(copy, toWidth: width).columns
