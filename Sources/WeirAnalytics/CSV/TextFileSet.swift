@@ -28,7 +28,7 @@ package struct TextFileSet: Sendable {
   private static let misfitFilesMax = 4096
   /// The forms of the cells that did not fit their sampled type, by the version of their file and by column. A query
   /// that meets such a cell starts again, and then finds a type that holds it.
-  private static let misfits = Mutex<[String: [Int: ColumnSample]]>([:])
+  private static let misfits = Mutex<[String: [String: ColumnSample]]>([:])
 
   /// A file that cannot be read, or has other columns than the first, fails only when its part is read.
   /// - Throws: the error of the first file, if none can be read.
@@ -42,11 +42,9 @@ package struct TextFileSet: Sendable {
       try Interruption.check()
       do {
         let loader = try loader(of: path)
-        if let first, loader.names != first.names {
-          throw KernelError.value("'\(path)' has other columns than '\(first.path)'")
-        }
+        let indices = try first.map { try loader.indices(of: $0.names, in: $0.path) }
         let own = loader.sample(from: loader.body)
-        if first == nil { (first, sample) = (loader, own) } else { sample?.add(own) }
+        if let indices { sample?.add(own, indices: indices) } else { (first, sample) = (loader, own) }
         let status = try host.disk.status(of: path)
         versions[path] = "\(status?.size ?? 0) \(status?.modified ?? 0) \(try host.disk.canonical(path))"
         // A converted file is held in memory whole.
@@ -63,7 +61,9 @@ package struct TextFileSet: Sendable {
     }
     columns = first.columns(sample.columns, sample.marks)
     for known in Self.misfits.withLock({ all in paths.compactMap { versions[$0].flatMap { all[$0] } } }) {
-      for (index, forms) in known where index < columns.count { _ = columns[index].widen(by: forms) }
+      for index in columns.indices {
+        if let forms = known[columns[index].name] { _ = columns[index].widen(by: forms) }
+      }
     }
     notices = TextLoader.notices([first], columns)
   }
@@ -77,7 +77,8 @@ package struct TextFileSet: Sendable {
   package func read(_ indices: [Int], of part: Part) throws -> (rowCount: Int, columns: [Vector]) {
     let records = try part.records.get()
     let loader = try records.map { try TextLoader($0, on: host.disk, threads: host.threads) } ?? loader(of: part.path)
-    guard loader.names == columns.map(\.name) else { throw KernelError(.io, "'\(part.path)' has changed") }
+    guard Set(loader.names) == Set(columns.map(\.name)) else { throw KernelError(.io, "'\(part.path)' has changed") }
+    let columns = try loader.locating(columns, of: part.path)
     let assembly = try loader.parse(indices.map { columns[$0] }, of: columns)
     var failure: KernelError?
     for index in indices {
@@ -85,7 +86,7 @@ package struct TextFileSet: Sendable {
       guard let (piece, cell, forms) = assembly.misfits(of: column), let forms, column.widen(by: forms) else {
         continue
       }
-      remember(forms, column: index, of: part.path)
+      remember(forms, column: column.name, of: part.path)
       failure = loader.error(cell, piece, columns[index], "run the statement again, or use `loadText`")
       failure?.isPassing = true
     }
@@ -95,7 +96,7 @@ package struct TextFileSet: Sendable {
     return (assembly.rowCount, vectors)
   }
 
-  private func remember(_ forms: ColumnSample, column: Int, of path: String) {
+  private func remember(_ forms: ColumnSample, column: String, of path: String) {
     let version = versions[path] ?? path
     Self.misfits.withLock { all in
       if all.count >= Self.misfitFilesMax { all = [:] }

@@ -15,7 +15,7 @@ import WeirTables
 /// - A record with more or fewer cells than the first is an error.
 package struct TextLoader {
   let input: TextInput
-  var path: String { input.path }
+  package var path: String { input.path }
   let format: TextFormat
   let pieces: [TextPiece]
   /// Keeps the memory of `pieces`.
@@ -164,12 +164,30 @@ package struct TextLoader {
     guard let first = loaders.first, loaders.count > 1 else { return loaders.first?.sniffedColumns() ?? [] }
     var sample = first.sample(from: first.body)
     for loader in loaders.dropFirst() {
-      guard loader.names == first.names else {
-        throw KernelError.value("'\(loader.path)' has other columns than '\(first.path)'")
-      }
-      sample.add(loader.sample(from: loader.body))
+      sample.add(loader.sample(from: loader.body), indices: try loader.indices(of: first.names, in: first.path))
     }
     return first.columns(sample.columns, sample.marks)
+  }
+
+  /// The indices in this file of the columns of another one.
+  /// - Throws: `.value` when this file has other columns.
+  func indices(of others: [String], in otherPath: String) throws -> [Int] {
+    let positions = Dictionary(zip(names, 0...)) { first, _ in first }
+    let indices = others.compactMap { positions[$0] }
+    guard indices.count == others.count, indices.count == names.count else {
+      throw KernelError.value("'\(path)' has other columns than '\(otherPath)'")
+    }
+    return indices
+  }
+
+  /// All columns of another file, with their indices in this one.
+  /// - Throws: `.value` when this file has other columns.
+  package func locating(_ columns: [TextColumn], of otherPath: String) throws -> [TextColumn] {
+    zip(columns, try indices(of: columns.map(\.name), in: otherPath)).map { column, index in
+      var column = column
+      column.index = index
+      return column
+    }
   }
 
   func columns(_ samples: [ColumnSample], _ marks: NumberMarks) -> [TextColumn] {

@@ -49,8 +49,9 @@ struct TextSample {
   }
 
   /// Adds the sample of another text with the same columns.
-  mutating func add(_ other: TextSample) {
-    for index in columns.indices { columns[index].add(other.columns[index]) }
+  /// - Parameter indices: the index of each column in the other text.
+  mutating func add(_ other: TextSample, indices: [Int]) {
+    for (index, otherIndex) in indices.enumerated() { columns[index].add(other.columns[otherIndex]) }
     noteMarks()
   }
 

@@ -154,7 +154,7 @@ enum TextArguments {
   ) throws -> [[TextColumn]] {
     guard let place = places.schema, hasSchema(call, places) else {
       let sniffed = try TextLoader.sniffedColumns(loaders)
-      return loaders.map { _ in sniffed }
+      return try loaders.map { try $0.locating(sniffed, of: loaders[0].path) }
     }
     let schema = try call.table(place)
     return try loaders.indices.map { try columns(schema, &loaders[$0]) }
