@@ -67,7 +67,8 @@ let package = Package(
       dependencies: ["WeirWire", "WeirStreams", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
     .target(name: "WeirBacktest", dependencies: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
     .target(name: "CWeir"),
-    .target(name: "WeirArrow", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost", "CWeir"]),
+    .target(
+      name: "WeirArrow", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CWeir"]),
     .target(
       name: "Weir",
       dependencies: [

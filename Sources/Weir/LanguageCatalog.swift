@@ -25,7 +25,7 @@ package enum LanguageCatalog {
       FunctionTopic("Wide tables", WideCatalog.declarations),
       FunctionTopic("Search", SearchCatalog.declarations),
       FunctionTopic("Servers and clients", WireCatalog.declarations),
-      FunctionTopic("Files", ParquetCatalog.declarations),
+      FunctionTopic("Files", ParquetCatalog.declarations + FeatherCatalog.declarations),
       FunctionTopic("Events", EventCatalog.declarations),
       FunctionTopic("Backtests", BacktestCatalog.declarations),
     ]

@@ -75,9 +75,12 @@ package enum LZ4Block {
     }
   }
 
-  /// - Returns: the number of bytes written; nil for bytes that are no block, or that expand to more than `target`.
-  package static func decompress(_ block: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer) -> Int? {
-    var (reader, written) = (BlockReader(block: block), 0)
+  /// - Parameter start: the number of bytes that earlier blocks have written. The block may copy from them.
+  /// - Returns: the end of the bytes written; nil for bytes that are no block, or that expand to more than `target`.
+  package static func decompress(
+    _ block: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer, after start: Int = 0
+  ) -> Int? {
+    var (reader, written) = (BlockReader(block: block), start)
     while !reader.isAtEnd {
       reader.copyShortSequences(into: target, written: &written)
       guard let plain = reader.plainRun(), plain.count <= target.count - written else { return nil }

@@ -36,7 +36,7 @@ export class Importer {
     this.showList(
       "Import a file",
       html("div", {}, html("button", { click: () => chooser.click() }, "Choose a file…"), chooser),
-      html("p", {}, `Or drop it on the page: CSV, JSON or Parquet, of at most ${bytesMax >> 20} MiB.`),
+      html("p", {}, `Or drop it on the page: CSV, JSON, Parquet or Arrow, of at most ${bytesMax >> 20} MiB.`),
       html("p", { class: "bad", role: "alert" }, failure),
     );
   }

@@ -100,8 +100,8 @@ package struct TextInput: Sendable {
         Array("PK\u{3}\u{4}".utf8),
         "it is an Excel workbook or a zip archive; save the sheet as CSV, or unpack the archive"
       ),
-      (Array("ARROW1\0".utf8), "it is an Arrow IPC (Feather) file; save it as Parquet"),
-      ([0xFF, 0xFF, 0xFF, 0xFF], "it is an Arrow IPC stream; save it as Parquet"),
+      (Array("ARROW1\0".utf8), "it is an Arrow IPC (Feather) file; read it with `feather::load`"),
+      ([0xFF, 0xFF, 0xFF, 0xFF], "it is an Arrow IPC stream; read it with `feather::load`"),
       ([0xD0, 0xCF, 0x11, 0xE0], "it is an old Excel workbook; save the sheet as CSV"),
       (Array("PAR1\u{15}".utf8), "it is a Parquet file; read it with `parquet::loadParquet(\"\(path)\")`"),
     ]

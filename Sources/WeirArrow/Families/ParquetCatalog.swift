@@ -66,7 +66,7 @@ package enum ParquetCatalog {
     ) { call in
       let name = try call.string(0)
       let file = String(name.lowercased().split(separator: "/").last ?? "")
-      let builtIn = ["parquet", "backtest", "matchingenginesimulator"]
+      let builtIn = ["parquet", "feather", "backtest", "matchingenginesimulator"]
       guard builtIn.contains(where: { file == $0 || file == "plugin\($0).txt" }) else {
         throw KernelError.unsupported(
           "\(call.name): \(UnbuiltFunction.noPlugIns) but \"parquet\" and \"Backtest\", got '\(name)'")
@@ -130,7 +130,7 @@ private struct ParquetArguments {
     let columns = shown + hidden
     let listed = try indices(call)
     var chosen = listed ?? Array(shown.indices)
-    var rows = try Self.schema(call)
+    var rows = try call.columnTypes(1)
     if let given = rows {
       let named = given.compactMap { row in columns.firstIndex { $0.name == row.name } }
       let tops = topIndices
@@ -171,15 +171,6 @@ private struct ParquetArguments {
 
   /// The columns of the file that are shown; a struct counts once.
   private var topIndices: [Int] { Set(shown.map(\.topIndex)).sorted() }
-
-  private static func schema(_ call: borrowing Call) throws -> [(name: String, type: String)]? {
-    guard call.has(1), !call[1].isVoid else { return nil }
-    let schema = try call.table(1).snapshot
-    guard let names = schema.columnIndex("name"), let types = schema.columnIndex("type") else {
-      throw call.invalid(1, "must have the columns `name` and `type`")
-    }
-    return (0..<schema.rowCount).map { (schema.columns[names].text(at: $0), schema.columns[types].text(at: $0)) }
-  }
 
   /// The indices among all columns. The index or name of a struct stands for all its fields.
   private func indices(_ call: borrowing Call) throws -> [Int]? {

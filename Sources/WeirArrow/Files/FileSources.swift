@@ -16,6 +16,9 @@ package enum FileSources {
     let files: any FileParts
     if try isParquet(paths[0], on: disk) {
       files = try ParquetParts(paths, in: session)
+    } else if try isArrow(paths[0], on: disk) {
+      guard paths.count == 1 else { throw KernelError.unsupported("'\(name)' matches several Arrow files; name one") }
+      return try FeatherCatalog.load(paths[0], columns: nil, in: session)
     } else if try isJSON(paths[0], on: disk) {
       return try loadWhole(name, in: session)
     } else {
@@ -102,6 +105,12 @@ package enum FileSources {
     guard try disk.status(of: path)?.kind == .file else { return false }
     let file = try disk.map(path)
     return withExtendedLifetime(file) { file.bytes.starts(with: ParquetFooter.magic + [0x15]) }
+  }
+
+  private static func isArrow(_ path: String, on disk: any Disk) throws -> Bool {
+    guard !has(textEndings, path), try disk.status(of: path)?.kind == .file else { return false }
+    let file = try disk.map(path)
+    return withExtendedLifetime(file) { IPCFile.begins(file.bytes) }
   }
 
   /// Also true for a pipe, which can be read only once.

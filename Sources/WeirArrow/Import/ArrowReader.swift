@@ -95,7 +95,7 @@ package final class ArrowReader {
 
   var vectors: [Vector] { columns.map(\.vector) }
 
-  private func finish() throws -> Cell {
+  func finish() throws -> Cell {
     guard isTable else { return .vector(columns[0].vector) }
     guard let index = pandas.rangeIndex(besides: names, rowCount: names.isEmpty ? nil : rowCount) else {
       return .table(try Table(names: names, columns: vectors))

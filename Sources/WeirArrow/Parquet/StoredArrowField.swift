@@ -36,42 +36,13 @@ struct StoredArrowField {
   private init(at field: Int, in buffer: FlatBuffer) {
     let (timestamp, duration) = (10, 18)
     isDictionary = buffer.object(4, of: field) != nil
-    guard let kind = buffer.member(2, of: field).flatMap({ buffer.number(at: $0, width: 1) }),
+    guard let kind = buffer.scalar(2, of: field, width: 1),
       let type = buffer.object(3, of: field)
     else { return }
     if kind == timestamp { zone = buffer.object(1, of: type).flatMap(buffer.string) }
     if kind == duration {
-      let unit = buffer.member(0, of: type).flatMap { buffer.number(at: $0, width: 2) } ?? 1
+      let unit = buffer.scalar(0, of: type, width: 2) ?? 1
       durationUnit = ["s", "m", "u", "n"].dropFirst(unit).first
     }
-  }
-}
-
-/// Reads FlatBuffers. Each function gives nil for a position outside of the bytes.
-private struct FlatBuffer {
-  let bytes: ArraySlice<UInt8>
-
-  func number(at position: Int, width: Int) -> Int? {
-    guard position >= 0, position + width <= bytes.count else { return nil }
-    return bytes.dropFirst(position).prefix(width).reversed().reduce(0) { $0 << 8 | Int($1) }
-  }
-
-  /// The position that the offset at `position` refers to.
-  func target(of position: Int) -> Int? { number(at: position, width: 4).map { position + $0 } }
-
-  /// The position of a member of a table; nil when it has its default.
-  func member(_ index: Int, of table: Int) -> Int? {
-    guard let distance = number(at: table, width: 4) else { return nil }
-    let offsets = table - Int(Int32(truncatingIfNeeded: distance))
-    guard let size = number(at: offsets, width: 2), 4 + 2 * index < size,
-      let offset = number(at: offsets + 4 + 2 * index, width: 2), offset != 0
-    else { return nil }
-    return table + offset
-  }
-
-  func object(_ index: Int, of table: Int) -> Int? { member(index, of: table).flatMap(target) }
-
-  func string(at position: Int) -> String? {
-    number(at: position, width: 4).map { String(decoding: bytes.dropFirst(position + 4).prefix($0), as: UTF8.self) }
   }
 }

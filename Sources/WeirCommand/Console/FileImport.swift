@@ -35,7 +35,12 @@ struct FileImport {
     }
   }
 
-  private var isParquet: Bool { bytes.starts(with: "PAR1".utf8) }
+  /// The function that reads the file.
+  private var loader: String {
+    if bytes.starts(with: "PAR1".utf8) { return "parquet::loadParquet" }
+    return bytes.starts(with: "ARROW1\0".utf8) || bytes.starts(with: [255, 255, 255, 255])
+      ? "feather::load" : "loadText"
+  }
 
   /// - Returns: the columns and first rows, the nulls of each column, the notices, and the script for a variable.
   func run(in remote: RemoteSession) throws -> EditorJSON {
@@ -97,7 +102,7 @@ struct FileImport {
   }
 
   private func call(path: String) -> String {
-    "\(isParquet ? "parquet::loadParquet" : "loadText")(\(path)\(schema.isEmpty ? "" : ", schema=columnTypes"))"
+    "\(loader)(\(path)\(schema.isEmpty ? "" : ", schema=columnTypes"))"
   }
 
   private func script(making variable: String) -> String {

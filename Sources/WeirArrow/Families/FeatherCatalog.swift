@@ -1,0 +1,58 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The built-in functions of the module `feather`.
+///
+/// - Source: DolphinDB documentation, the plug-in Feather.
+package enum FeatherCatalog {
+  package static let declarations: [Builtin] = [
+    Builtin(
+      "feather::load(filePath, [columns], [schema])",
+      summary: "Reads an Arrow IPC (Feather) file or stream into a table. `columns` has the names to read; `schema` "
+        + "has the `name` and `type` of columns to convert.",
+      example: Example(
+        "try { feather::load(\"/tmp/weirExampleOfNone.arrow\") } catch (ex) { x = 0 }\nx", gives: "0")
+    ) { call in
+      let names = call.has(1) && !call[1].isVoid ? try call.strings(1) : nil
+      guard let table = try load(try call.string(0), columns: names, in: call.session).table?.snapshot else {
+        throw KernelError.invalidArrow("it has no table")
+      }
+      let order = names?.compactMap { table.names.firstIndex(of: $0) } ?? Array(table.names.indices)
+      var columns = table.columns
+      for row in try call.columnTypes(2) ?? [] {
+        guard let index = table.columnIndex(row.name), let type = TypeDesignator.read(named: row.type) else {
+          throw call.invalid(2, "has an unknown column or type: `\(row.name)`, '\(row.type)'")
+        }
+        guard TypeDesignator.name(of: columns[index]) != row.type.uppercased() else { continue }
+        columns[index] = try KernelError.inColumn(row.name) {
+          try columns[index].cast(to: type.type, scale: type.scale)
+        }
+      }
+      return .table(try Table(names: order.map { table.names[$0] }, columns: order.map { columns[$0] }))
+    }
+  ]
+
+  /// Reads a file through the session's disk, so that its rules hold.
+  static func load(_ path: String, columns: [String]?, in session: SessionContext) throws -> Cell {
+    let file = try session.host.disk.map(path)
+    do {
+      // The disk of a remote session refuses the files of time zones.
+      return try IPCFile(file).read(columns: columns, times: session.arrowTimes, on: session.site.host)
+    } catch let error as KernelError where error.kind != .interrupted {
+      throw KernelError(error.kind, "'\(path)': \(error.text)", hint: error.hint)
+    }
+  }
+}
+
+extension Call {
+  /// The rows of a table with the columns `name` and `type`; nil if the argument is left out.
+  func columnTypes(_ index: Int) throws -> [(name: String, type: String)]? {
+    guard has(index), !self[index].isVoid else { return nil }
+    let schema = try table(index).snapshot
+    guard let names = schema.columnIndex("name"), let types = schema.columnIndex("type") else {
+      throw invalid(index, "must have the columns `name` and `type`")
+    }
+    return (0..<schema.rowCount).map { (schema.columns[names].text(at: $0), schema.columns[types].text(at: $0)) }
+  }
+}
