@@ -151,7 +151,7 @@ package final class SessionContext: TableReader {
   /// of the module `a::b`.
   package func function(named name: String) -> Function? {
     for module in modules.imported { if let function = module.functions[name] { return function } }
-    return functions[name] ?? catalog.function(name) ?? moduleFunction(name) ?? receivedFunction(named: name)
+    return functions[name] ?? moduleFunction(name) ?? catalog.function(name) ?? receivedFunction(named: name)
       ?? functionView(named: name) ?? catalog.unbuilt.function(name)
   }
 
@@ -172,6 +172,7 @@ package final class SessionContext: TableReader {
   }
 
   private func moduleFunction(_ name: String) -> Function? {
+    guard name.utf8.contains(UInt8(ascii: ":")) else { return nil }
     let words = name.split(separator: ":", omittingEmptySubsequences: true)
     guard words.count > 1, let plain = words.last else { return nil }
     return knownModule(words.dropLast().joined(separator: "::"))?.functions[String(plain)]
