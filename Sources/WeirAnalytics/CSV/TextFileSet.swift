@@ -42,7 +42,7 @@ package struct TextFileSet: Sendable {
       try Interruption.check()
       do {
         let loader = try loader(of: path)
-        let indices = try first.map { try loader.indices(of: $0.names, in: $0.path) }
+        let indices = try first.map(loader.indices(ofColumnsIn:))
         let own = loader.sample(from: loader.body)
         if let indices { sample?.add(own, indices: indices) } else { (first, sample) = (loader, own) }
         let status = try host.disk.status(of: path)

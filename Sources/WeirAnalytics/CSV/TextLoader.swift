@@ -22,6 +22,8 @@ package struct TextLoader {
   let text: TextPieces
   let threads: any Threads
   package private(set) var names: [String]
+  /// The cells of the header as they are written; none for a part of a file.
+  private var writtenNames: [[UInt8]] = []
   /// Where the first record that is data begins.
   let body: UnsafePointer<UInt8>
   /// Lines before the first piece.
@@ -76,6 +78,7 @@ package struct TextLoader {
     textNames = Set(fields.indices.filter { CellKind(fields[$0].trimmed) == .text })
     endsWithDelimiter = hasHeader && fields.count > 1 && fields[fields.count - 1].count == 0
     names = TextLoader.names(fields, hasHeader: hasHeader)
+    writtenNames = hasHeader ? fields.map { Array($0.trimmed) } : []
     linesBefore = format.skippedLines + ByteScan.count(10, 0, from: first.start, to: hasHeader ? next : record).0
     body = hasHeader ? next : record
     bodyOffset = start + opening.skippedBytes + (body - first.start)
@@ -164,14 +167,24 @@ package struct TextLoader {
     guard let first = loaders.first, loaders.count > 1 else { return loaders.first?.sniffedColumns() ?? [] }
     var sample = first.sample(from: first.body)
     for loader in loaders.dropFirst() {
-      sample.add(loader.sample(from: loader.body), indices: try loader.indices(of: first.names, in: first.path))
+      sample.add(loader.sample(from: loader.body), indices: try loader.indices(ofColumnsIn: first))
     }
     return first.columns(sample.columns, sample.marks)
   }
 
   /// The indices in this file of the columns of another one.
   /// - Throws: `.value` when this file has other columns.
-  func indices(of others: [String], in otherPath: String) throws -> [Int] {
+  func indices(ofColumnsIn other: TextLoader) throws -> [Int] {
+    let indices = try indices(of: other.names, in: other.path)
+    // `a b` and `a-b` get names that depend on their order.
+    let written = Set(writtenNames)
+    for (name, index) in zip(other.writtenNames, indices) where written.contains(name) && writtenNames[index] != name {
+      throw KernelError.value("'\(path)' and '\(other.path)' have columns with similar names in different orders")
+    }
+    return indices
+  }
+
+  private func indices(of others: [String], in otherPath: String) throws -> [Int] {
     let positions = Dictionary(zip(names, 0...)) { first, _ in first }
     let indices = others.compactMap { positions[$0] }
     guard indices.count == others.count, indices.count == names.count else {
