@@ -20,6 +20,8 @@ extension TableDefinition {
     let isListed = copy.names == listed.columns.map(\.name)
     for (index, name) in copy.names.enumerated().prefix(names.count) where names[index] != name {
       guard numbers[index] != index, !isListed || listed.columns[index].number != numbers[index] else { continue }
+      // A new type gives a higher number too.
+      guard olderCount != nil || copy.columns[index].type == columns[index].type else { continue }
       throw KernelError(
         .value, "the column `\(name)` of a copy may have been dropped: the table has `\(names[index])` there",
         hint: hint)
