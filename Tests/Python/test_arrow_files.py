@@ -105,3 +105,15 @@ def test_a_damaged_file_never_ends_the_process(tmp_path, writer):
     result = run(tmp_path, script)
     assert result.returncode == 0, result.stderr
     assert 100 < int(result.stdout) < 1000
+
+
+def test_a_second_stream_is_not_left_out(tmp_path):
+    write_stream(rows(1), str(tmp_path / "a.arrow"))
+    (tmp_path / "b.arrow").write_bytes((tmp_path / "a.arrow").read_bytes() * 2)
+    assert "bytes follow the end of the stream" in run(tmp_path, 'feather::load("b.arrow")').stderr
+
+
+def test_a_module_hides_the_built_in_function(tmp_path):
+    (tmp_path / "modules").mkdir()
+    (tmp_path / "modules/feather.dos").write_text("module feather\ndef load(x) { return x + 1 }\n")
+    assert run(tmp_path, 'use feather; [feather::load(1), funcByName("feather::load")(2)]').stdout == "[2,3]\n"

@@ -25,6 +25,9 @@ package enum FeatherCatalog {
           throw call.invalid(2, "has an unknown column or type: `\(row.name)`, '\(row.type)'")
         }
         guard TypeDesignator.name(of: columns[index]) != row.type.uppercased() else { continue }
+        guard !type.isArray, columns[index].storage != .array else {
+          throw call.invalid(2, "cannot convert the column `\(row.name)` from or to an array vector")
+        }
         columns[index] = try KernelError.inColumn(row.name) {
           try columns[index].cast(to: type.type, scale: type.scale)
         }

@@ -106,6 +106,8 @@ struct IPCField {
     case 1: return ("n", .none)
     case 2:
       let bits = number(0, 4)
+      // Polars writes these.
+      if bits == 128 { return ("int128", .unread(count: 2)) }
       let letter = try choose([8, 16, 32, 64].firstIndex(of: bits), number(1, 1) == 0 ? "CSIL" : "csil")
       return ("\(letter)", .values(bits: bits))
     case 3: return ("\(try choose(number(0, 2), "efg"))", .values(bits: 16 << number(0, 2)))

@@ -62,6 +62,7 @@ struct IPCFile {
         offsets.append(offset)
         offset = next.end
       }
+      guard bytes.count - offset <= 8 else { throw KernelError.invalidArrow("bytes follow the end of the stream") }
     }
     fields = try IPCField.fields(ofSchema: schema, in: header)
     pandasText = IPCField.metadata(PandasMetadata.key, 2, of: schema, in: header)
@@ -73,7 +74,7 @@ struct IPCFile {
   private static func message(at offset: Int, in bytes: UnsafeRawBufferPointer) throws -> Message? {
     try Interruption.check()
     guard offset != bytes.count else { return nil }
-    // Writers before Arrow 0.15 begin with the size.
+    // Files from before Arrow 0.15 lack the mark before the size.
     let start = try bytes.part(offset, 4).starts(with: continuation) ? offset + 8 : offset + 4
     let size = Int(try bytes.part(start - 4, 4).loadUnaligned(as: UInt32.self))
     guard size > 0 else { return nil }
