@@ -159,7 +159,15 @@ enum DatabaseCreation {
         "\(call.name): tables on disk are not encrypted, `encryptMode` can only be plaintext")
     }
     let template = try call.table(1).snapshot
-    let sortColumns = call.has(sort) && !call[sort].isVoid ? try call.strings(sort) : []
+    var sortColumns = call.has(sort) && !call[sort].isVoid ? try call.strings(sort) : []
+    // Without its name, the primary key stands at the position of `sortColumns`.
+    let key = call.index(of: "primaryKey")
+    if call.has(key), !call[key].isVoid {
+      guard database.hasPrimaryKeys, sortColumns.isEmpty else {
+        throw call.invalid(key, "needs the engine PKEY, and no `sortColumns`")
+      }
+      sortColumns = try call.strings(key)
+    }
     if !database.hasPrimaryKeys { try check(sortColumns, of: template, call) }
     let hasMappings = call.has(sort + 2) && !call[sort + 2].isVoid
     let partitioning = try call.session.partitioning(columns, of: template)

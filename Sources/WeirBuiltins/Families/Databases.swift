@@ -29,8 +29,8 @@ extension StandardCatalog {
         gives: "id v\n-- -\n15 2")
     ) { try DatabaseCreation.database($0) },
     Builtin(
-      "createPartitionedTable(dbHandle, table, tableName, [partitionColumns], [compressMethods], [sortColumns|primaryKey], [keepDuplicates], [sortKeyMappingFunction], "
-        + "[softDelete], [indexes], [latestKeyCache], [compressHashSortKey], [encryptMode])",
+      "createPartitionedTable(dbHandle, table, tableName, [partitionColumns], [compressMethods], [sortColumns], [keepDuplicates], [sortKeyMappingFunction], "
+        + "[softDelete], [indexes], [latestKeyCache], [compressHashSortKey], [encryptMode], [primaryKey])",
       summary:
         "An empty table with the columns of `table`, partitioned as the database says; in memory of a tuple of tables the one whose partitions they are.",
       example: Example(
@@ -41,7 +41,7 @@ extension StandardCatalog {
 
   private static let databasesAndTables: [Builtin] = [
     Builtin(
-      "createDimensionTable(dbHandle, table, tableName, [compressMethods], [sortColumns|primaryKey], [keepDuplicates], [sortKeyMappingFunction], [softDelete], [indexes], [encryptMode])",
+      "createDimensionTable(dbHandle, table, tableName, [compressMethods], [sortColumns], [keepDuplicates], [sortKeyMappingFunction], [softDelete], [indexes], [encryptMode], [primaryKey])",
       aliases: ["createTable"], summary: "An empty table in a database on disk, without partitions.",
       example: Example(
         "db = database(\"dfs://weirExample\", VALUE, 1..3)\ndt = createDimensionTable(db, table(1:0, `id`v, [INT, INT]), `dt)\ndt.append!(table(1 2 as id, 3 4 as v))\nt = select * from dt\ndropDatabase(\"dfs://weirExample\")\nt",

@@ -22,7 +22,7 @@ extension Database {
       throw KernelError.value("the primary key must contain the partitioning column `\(name)`")
     }
     for column in definition.columns where key.contains(column.name) {
-      guard column.type.isFloating || column.type == .blob else { continue }
+      guard column.type.isFloating || [.blob, .point, .complex].contains(column.type) else { continue }
       throw KernelError.type("the column `\(column.name)` of type \(column.type.name) cannot be in a primary key")
     }
     var keyed = definition
