@@ -29,6 +29,7 @@ extension StandardCatalog {
       running: RunningForm(columns: 0..<3) { call in
         let earlier = try RunningFunction.shifting(by: 1, like: try call.vector(2)) { try Shifting.moved($0, by: $1) }
         return .composed(of: [earlier]) { columns, rows in
+          guard columns.count == 3 else { throw KernelError.shape("trueRange: three columns are expected") }
           let (high, low) = (try Numbers.array(columns[0]), try Numbers.array(columns[1]))
           let close = try Numbers.array(try earlier.step([columns[2]], rows))
           return try FixedVector.ofDoubles(
