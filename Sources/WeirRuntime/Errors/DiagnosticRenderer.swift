@@ -44,7 +44,9 @@ package enum DiagnosticRenderer {
   ) -> [String] {
     guard let source = sources[span] else { return [heading] }
     let (line, column) = source.position(of: span.start)
-    let text = source.line(line)
+    // The call that takes a password may begin on an earlier line.
+    let lines = Secrets.masked((line - 20...line).map { source.line($0) }.joined(separator: "\n")).utf8
+    let text = String(decoding: lines.split(separator: 0x0A, omittingEmptySubsequences: false)[20], as: UTF8.self)
     let end = source.position(of: max(span.end, span.start))
     let last = end.line == line ? end.column : text.unicodeScalars.count + 1
     let window = Window(text, column: column, end: last, lengthMax: min(160, max(20, style.width - 6)))

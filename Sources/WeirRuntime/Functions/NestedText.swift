@@ -7,13 +7,25 @@ import WeirTables
 struct NestedText {
   private(set) var content = ""
   private var depth = 0
+  /// Whether a function that takes passwords has been added. The strings after it are not shown.
+  private var hidesStrings = false
 
   private static let depthMax = 32
   private static let bytesMax = 4096
 
   mutating func add(_ part: String) { content += part }
 
-  mutating func add(_ function: Function) { nest { function.write(to: &$0) } }
+  mutating func add(_ function: Function) {
+    if function is BuiltinFunction, Secrets.areTaken(by: function.name) { hidesStrings = true }
+    nest { function.write(to: &$0) }
+  }
+
+  /// A fixed argument of a partial application, without a password.
+  mutating func add(_ value: borrowing Cell, for parameter: FunctionParameter?) {
+    guard let string = value.stringValue else { return add(value) }
+    let isSecret = hidesStrings || parameter.map { Secrets.areSuggested(by: $0.name.utf8) } == true
+    add("\"\(isSecret ? "***" : Secrets.masked(string))\"")
+  }
 
   /// A fixed argument as it prints inside of a function.
   mutating func add(_ value: borrowing Cell) {
@@ -44,6 +56,7 @@ struct NestedText {
     var inner = self
     inner.content = ""
     inner.add(target)
+    hidesStrings = inner.hidesStrings
     let text = inner.content
     add(text.contains { $0 == " " || $0 == ">" || $0 == "(" } && !text.hasSuffix("}") ? "{\(text)}" : text)
   }

@@ -10,14 +10,15 @@ package struct ConsoleJob: Sendable {
   package let id: Wide
   package let client: RemotePeer
   package let user: String
-  /// The script, or the name of the function.
-  package let text: String
+  fileprivate let script: String
   package let priority: Int
   package let parallelism: Int
   /// On the monotonic clock.
   package let startNanoseconds: Int64
   fileprivate let cancellation: Cancellation
 
+  /// The script without the passwords of connections, or the name of the function.
+  package var text: String { Secrets.masked(script) }
   /// The id as `cancelConsoleJob` takes it.
   package var idText: String { WideText.format(id, .uuid) }
 }
@@ -37,7 +38,7 @@ package final class ConsoleJobs: SiteService {
     guard let client = session.peer else { return try body() }
     let id = Wide(low: count.wrappingAdd(1, ordering: .relaxed).newValue, high: UInt64(client.id))
     let job = ConsoleJob(
-      id: id, client: client, user: session.user, text: text, priority: priority, parallelism: parallelism,
+      id: id, client: client, user: session.user, script: text, priority: priority, parallelism: parallelism,
       startNanoseconds: session.host.clock.monotonicNanoseconds(), cancellation: session.cancellation)
     jobs.withLock { $0[id] = job }
     defer { jobs.withLock { $0[id] = nil } }

@@ -1,0 +1,109 @@
+/// Hides the passwords of outgoing connections in scripts that errors and status tables show.
+///
+///     Secrets.masked("notify('ws://ann:pw@host')")  // notify('ws://ann:**@host')
+///
+/// It does not use the lexer, because the script may be invalid. Each hidden character becomes `*`, so columns stay.
+package enum Secrets {
+  /// The functions whose strings may be passwords or tokens, without their modules.
+  private static let functions: Set<String> = ["connect", "subscribe", "httpGet", "httpPost", "httpPut", "httpDelete"]
+  private static let words = ["pass", "pwd", "secret", "token", "authorization", "key="].map { Array($0.utf8) }
+  private static let star = UInt8(ascii: "*")
+
+  /// Whether a function, named with its module, takes passwords.
+  static func areTaken(by name: String) -> Bool {
+    ["mqtt::", "httpClient::"].contains { name.hasPrefix($0) && functions.contains(String(name.dropFirst($0.count))) }
+  }
+
+  /// Whether a name or a query suggests a secret, as `userPassword` does.
+  static func areSuggested(by text: some Collection<UInt8>) -> Bool {
+    let lower = text.map { $0 | 0x20 }
+    return words.contains { word in lower.indices.contains { lower[$0...].starts(with: word) } }
+  }
+
+  /// Hides the secrets of URLs, and the strings in calls of these functions. A script with such a call also loses the
+  /// strings that follow a word like `password` on their line.
+  package static func masked(_ script: String) -> String {
+    let bytes = Array(script.utf8)
+    var isHidden = [Bool](repeating: false, count: bytes.count)
+    hideURLs(bytes, &isHidden)
+    if hideStrings(bytes, &isHidden, afterWords: false) { _ = hideStrings(bytes, &isHidden, afterWords: true) }
+    guard isHidden.contains(true) else { return script }
+    let starts = bytes.indices.filter { !isHidden[$0] || !UTF8.isContinuation(bytes[$0]) }
+    let shown = starts.map { isHidden[$0] ? star : bytes[$0] }
+    return String(decoding: shown, as: UTF8.self)
+  }
+
+  /// Hides `password` in `scheme://user:password@host`, and a query that suggests a secret.
+  private static func hideURLs(_ bytes: [UInt8], _ isHidden: inout [Bool]) {
+    var index = 0
+    while index < bytes.count {
+      index += 1
+      guard bytes[index - 1] == UInt8(ascii: ":"), bytes[index...].starts(with: "//".utf8) else { continue }
+      let url = bytes[(index + 2)...].prefix { !"\"'\n".utf8.contains($0) }
+      // A password may have `/` and `@` that nobody has escaped.
+      if let end = url.lastIndex(of: UInt8(ascii: "@")), let colon = url[..<end].firstIndex(of: UInt8(ascii: ":")) {
+        for hidden in colon + 1..<end { isHidden[hidden] = true }
+      }
+      if let mark = url.firstIndex(of: UInt8(ascii: "?")), areSuggested(by: url[mark...]) {
+        for hidden in mark + 1..<url.endIndex { isHidden[hidden] = true }
+      }
+      index = url.endIndex
+    }
+  }
+
+  /// - Returns: whether the script calls one of the functions.
+  private static func hideStrings(_ bytes: [UInt8], _ isHidden: inout [Bool], afterWords: Bool) -> Bool {
+    var index = 0
+    /// The open brackets of the call.
+    var depth = 0
+    var hidesLine = false
+    var hasCall = false
+    while index < bytes.count {
+      let byte = bytes[index]
+      let isQuoted = "\"'`".utf8.contains(byte)
+      let token = isQuoted ? content(ofStringAt: index, bytes) : bytes[index...].prefix(while: isWordByte)
+      let next = isQuoted ? token.endIndex + (byte == UInt8(ascii: "`") ? 0 : 1) : max(token.endIndex, index + 1)
+      // A string may be a script for `runScript`.
+      let isCall = callsFunction(token, in: bytes)
+      if isQuoted, depth > 0 || hidesLine || isCall { for hidden in token.indices { isHidden[hidden] = true } }
+      if afterWords, areSuggested(by: token) { hidesLine = true }
+      if bytes[min(next, bytes.count) - 1] == UInt8(ascii: "\n") { hidesLine = false }
+      hasCall = hasCall || isCall
+      index = next
+      if isCall, !isQuoted, depth == 0 {
+        index = bytes[next...].prefix { $0 == UInt8(ascii: " ") }.endIndex + 1
+        depth = 1
+      } else if depth > 0, "({".utf8.contains(byte) {
+        depth += 1
+      } else if depth > 0, ")}".utf8.contains(byte) {
+        // The arguments of a partial application go on in `f{1}(2)`.
+        if index < bytes.count, "({".utf8.contains(bytes[index]) { index += 1 } else { depth -= 1 }
+      }
+    }
+    return hasCall
+  }
+
+  private static func callsFunction(_ token: ArraySlice<UInt8>, in bytes: [UInt8]) -> Bool {
+    token.split(whereSeparator: { !isWordByte($0) }).contains { word in
+      guard word.count <= 10, functions.contains(String(decoding: word, as: UTF8.self)),
+        let next = bytes[word.endIndex...].first(where: { $0 != UInt8(ascii: " ") })
+      else { return false }
+      return "({".utf8.contains(next)
+    }
+  }
+
+  /// A string without its quotes. It ends with its line at the latest, so an apostrophe in a comment does no harm.
+  private static func content(ofStringAt start: Int, _ bytes: [UInt8]) -> ArraySlice<UInt8> {
+    let rest = bytes[(start + 1)...]
+    guard bytes[start] != UInt8(ascii: "`") else { return rest.prefix(while: isWordByte) }
+    var isEscaped = false
+    return rest.prefix { byte in
+      defer { isEscaped = !isEscaped && byte == UInt8(ascii: "\\") }
+      return byte != UInt8(ascii: "\n") && (isEscaped || byte != bytes[start])
+    }
+  }
+
+  private static func isWordByte(_ byte: UInt8) -> Bool {
+    byte >= 0x80 || byte == UInt8(ascii: "_") || byte &- 0x30 <= 9 || (byte | 0x20) &- 0x61 < 26
+  }
+}
