@@ -8,6 +8,8 @@ struct ModuleText: Sendable {
   let statements: [Statement]
   /// The syntax errors; only an analysis goes on with such a text.
   var errors: [ScriptError] = []
+  /// Whether it stands for built-ins such as `mqtt::connect`, and has no statements.
+  var isBuiltIn = false
 
   var name: String { path.joined(separator: "::") }
 }

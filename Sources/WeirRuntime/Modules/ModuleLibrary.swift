@@ -67,8 +67,9 @@ package final class ModuleLibrary {
     }
     loading.append(name)
     defer { loading.removeLast() }
-    let text = try received.removeValue(forKey: name) ?? read(try source(name, path, session, at: span), path, session)
-    let module = try lower(text, session)
+    var text = received.removeValue(forKey: name)
+    if text == nil, let source = try source(name, path, session, at: span) { text = try read(source, path, session) }
+    let module = try lower(text ?? ModuleText(path: path, statements: [], isBuiltIn: true), session)
     session.lendRights(to: module)
     return module
   }
@@ -92,9 +93,10 @@ package final class ModuleLibrary {
     _ = try searching(directory) { try load(name.split(separator: ":").map(String.init), session, at: .none) }
   }
 
+  /// - Returns: nil for a module of built-ins.
   private func source(
     _ name: String, _ path: [String], _ session: SessionContext, at span: SourceSpan
-  ) throws -> SourceText {
+  ) throws -> SourceText? {
     if let text = texts[name] { return session.addSource(text, name: name) }
     let file = path.joined(separator: "/") + ModuleLibrary.textEnding
     do {
@@ -112,6 +114,7 @@ package final class ModuleLibrary {
       throw ScriptError(.io, "the module `\(name)` cannot be read: \(ScriptError(error, at: span).text)", at: span)
     }
     if let kept = session.moduleView(named: name) { return kept }
+    if session.catalog.names.contains(where: { $0.hasPrefix(name + "::") }) { return nil }
     // `use d` names a module or a time-series database.
     let missing = path.count == 1 ? "neither a module nor a database" : "no module"
     throw ScriptError(
@@ -192,6 +195,14 @@ package final class ModuleLibrary {
   /// - Throws: `UnitErrors`.
   private func lower(_ text: ModuleText, _ session: SessionContext) throws -> Module {
     let module = Module(text)
+    guard !text.isBuiltIn else {
+      let prefix = module.qualified("")
+      for name in session.catalog.names where name.hasPrefix(prefix) {
+        module.functions[String(name.dropFirst(prefix.count))] = session.catalog.function(name)
+      }
+      register(module)
+      return module
+    }
     let lowerer = Lowerer(session: session, module: module)
     lowerer.unitDatabases = expectedDatabases
     lowerer.lowerModule(text.statements)

@@ -94,7 +94,7 @@ struct DefinitionSources {
 
   /// Adds a module after the modules that it needs.
   mutating func add(_ module: Module) throws {
-    guard moduleNames.insert(module.name).inserted else { return }
+    guard !module.text.isBuiltIn, moduleNames.insert(module.name).inserted else { return }
     let definitions = module.functions.values.lazy.compactMap { ($0 as? ScriptFunction)?.definition.source }
     guard let source = module.text.statements.first.flatMap({ session.sources[$0.span] }) ?? definitions.first else {
       throw KernelError(.name, "the text of the module `\(module.name)` is not known")
