@@ -66,6 +66,8 @@ let package = Package(
       name: "WeirEvents",
       dependencies: ["WeirWire", "WeirStreams", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost"]),
     .target(name: "WeirBacktest", dependencies: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
+    .target(
+      name: "WeirConnect", dependencies: ["WeirStreams", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
     .target(name: "CWeir"),
     .target(
       name: "WeirArrow", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CWeir"]),
@@ -73,7 +75,7 @@ let package = Package(
       name: "Weir",
       dependencies: [
         "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables",
-        "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest",
+        "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirConnect",
       ]),
     .target(name: "CTLS"),
     .target(name: "CPBKDF2"),

@@ -116,6 +116,9 @@ static const WeirManualPage pages[] = {
   {"remote", (const unsigned char[]){
 #embed "../../docs/remote.md" suffix(, 0)
   }},
+  {"connections", (const unsigned char[]){
+#embed "../../docs/connections.md" suffix(, 0)
+  }},
   {0, 0},
 };
 

@@ -21,7 +21,7 @@ extension LanguageCatalog {
 
     hape searchSql createSearchTable existsSearchTable loadSearchTable wideRows
 
-    getStreamTopology
+    getStreamTopology mqtt::getBadMessages
 
     cumimax cumimin explainAccess getMvccStat isDict isMatrix isPair isScalar isSet isTable isTuple isVector
     saveChart scriptDirectory

@@ -1,3 +1,4 @@
+import WeirConnect
 import WeirRuntime
 import WeirSeries
 import WeirStreams
@@ -8,15 +9,19 @@ extension LanguageCatalog {
   static let streamTopology = Builtin(
     "getStreamTopology()",
     summary:
-      "The graph of stream tables, subscriptions, engines and time-series streams: a row for each, with its source, "
-      + "its targets (one on each line), and its counts of rows.",
+      "The graph of stream tables, subscriptions, engines, time-series streams, and the sources and sinks of MQTT and "
+      + "`notify`: a row for each, with its source, its targets (one on each line), and its counts of rows.",
     example: Example(
       "share streamTable(1:0, [`a], [INT]) as graphedExample\ninsert into graphedExample values(7)\n"
         + "exec rowCount from getStreamTopology() where name = `graphedExample",
       gives: "[1]")
   ) { call in
     var nodes = try StreamNode.all(in: call.session)
-    nodes += try SeriesSite.of(call.session).streamProgress().map(StreamNode.init)
+    for stream in try SeriesSite.of(call.session).streamProgress() {
+      let sinks = stream.receivers.map { StreamNode($0, of: stream) }
+      nodes += [StreamNode(stream, sinks: sinks)] + sinks
+    }
+    nodes += MQTTBoard.of(call.session).nodes(for: call.session)
     nodes += seriesTables(around: nodes)
     var columns = StatusColumns(nodes)
     try columns.text("id") { $0.id }
@@ -36,21 +41,29 @@ extension LanguageCatalog {
   /// Nodes for the tables that are read or written and not shared, such as time-series tables.
   private static func seriesTables(around nodes: [StreamNode]) -> [StreamNode] {
     let prefix = StreamNode.Kind.table.id("")
-    let named = Set(nodes.flatMap { [$0.source] + ($0.kind == .stream ? $0.targets : []) })
-    return named.subtracting(nodes.map(\.id) + [""]).sorted().map {
+    let named = Set(nodes.flatMap { [$0.source] + $0.targets.filter { $0.contains(".") } })
+    return named.subtracting(nodes.map(\.id)).filter { $0.hasPrefix(prefix) }.sorted().map {
       StreamNode(.table, String($0.dropFirst(prefix.count)), detail: "table")
     }
   }
 }
 
 extension StreamNode {
-  fileprivate init(_ stream: SeriesSite.StreamProgress) {
+  fileprivate init(_ stream: SeriesSite.StreamProgress, sinks: [StreamNode]) {
     self.init(.stream, stream.name, detail: stream.status)
     source = Kind.table.id(stream.source)
-    targets = [Kind.table.id(stream.target)]
+    targets = (stream.target.isEmpty ? [] : [Kind.table.id(stream.target)]) + sinks.map(\.id)
     rows = stream.rows
     backlogRows = stream.backlogRows
     lateRows = stream.lateRows
     error = stream.error
+  }
+
+  fileprivate init(_ receiver: SeriesSite.ReceiverProgress, of stream: SeriesSite.StreamProgress) {
+    self.init(.sink, "\(receiver.name) (\(stream.name))", detail: "notify")
+    rows = receiver.sent
+    backlogRows = receiver.queued
+    failedRows = receiver.dropped
+    error = receiver.error
   }
 }

@@ -2,6 +2,7 @@ import WeirArrow
 import WeirBacktest
 import WeirBuiltins
 import WeirCluster
+import WeirConnect
 import WeirEvents
 import WeirRuntime
 import WeirSearch
@@ -28,6 +29,7 @@ package enum LanguageCatalog {
       FunctionTopic("Files", ParquetCatalog.declarations + FeatherCatalog.declarations),
       FunctionTopic("Events", EventCatalog.declarations),
       FunctionTopic("Backtests", BacktestCatalog.declarations),
+      FunctionTopic("MQTT and HTTP", MQTTCatalog.declarations + HTTPCatalog.declarations),
     ]
   }
 

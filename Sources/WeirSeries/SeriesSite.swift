@@ -82,16 +82,20 @@ package final class SeriesSite: @unchecked Sendable {
   @exclusivity(unchecked) var isFlushDue = false
   private(set) lazy var segments = SegmentDirectory(home.map { (directory($0), $0.disk) }, site.host.threads)
   let syncing: AlarmThread
+  let notifying: AlarmThread
   let images: ImageWriting
 
   private init(_ session: SessionContext) {
     (site, catalog) = (session.site, session.catalog)
     network = StreamNetwork(lock)
     syncing = AlarmThread(session.host, name: "weir journal")
+    notifying = AlarmThread(session.host, name: "weir notices", stackBytes: sessionStackBytes)
     images = ImageWriting(session.host)
     network.didPublish = { [unowned self] in recordOutput(of: $0, $1, childCount: $2) }
     network.didChange = { [unowned self] in try logRows(of: $0) }
     network.didSuspend = { [unowned self] in recordSuspension(of: $0) }
+    network.didStep = { [unowned self] in post(eventsOf: $0, to: $1) }
+    network.didRemove = { [unowned self] in discardOutbox(of: $0) }
   }
 
   /// Those of the session's site, made when they are first asked for.
@@ -295,6 +299,7 @@ package final class SeriesSite: @unchecked Sendable {
       stream.suspend(because: "out of memory: its state does not fit beside the tables", now: now)
     }
     try network.add(stream)
+    try openOutbox(of: stream)
     network.note(stream)
   }
 
@@ -318,6 +323,7 @@ package final class SeriesSite: @unchecked Sendable {
   }
 
   func removeAll() {
+    closeOutboxes(waits: false)
     for database in databases { remove(database) }
     lostStreams = []
     segments.forgetAll()
@@ -340,6 +346,7 @@ extension SeriesSite: SiteService {
     do { try lock.withLock(on: .all) { if endsNormally { try checkpointStreams() } } } catch {
       errors.append(ScriptError(error, at: .none))
     }
+    lock.withLock(on: .all) { closeOutboxes(waits: true) }
     images.wait()
     defer { JournalOwners.release(self) }
     return errors + lock.withLock(on: .all) { closeJournal() }

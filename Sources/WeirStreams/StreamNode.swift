@@ -1,10 +1,10 @@
 import WeirRuntime
 import WeirTables
 
-/// A table, subscription, engine or stream in the graph of `getStreamTopology`.
+/// A table, subscription, engine, stream, or a source or sink of another process in the graph of `getStreamTopology`.
 package struct StreamNode: Sendable {
   package enum Kind: String, Sendable {
-    case table, subscription, engine, stream
+    case table, subscription, engine, stream, source, sink
 
     /// The id of the node of this kind with a name, such as `table:trades`.
     package func id(_ name: String) -> String { "\(rawValue):\(name)" }
@@ -57,7 +57,7 @@ extension StreamNode {
 
   /// The nodes that get the rows of a handler: the handler itself, the fixed arguments of a function, and the shared
   /// tables and engines that the text of a function names.
-  static func ids(fedBy handler: borrowing Cell, in session: SessionContext) -> [String] {
+  package static func ids(fedBy handler: borrowing Cell, in session: SessionContext) -> [String] {
     var ids: [String] = []
     var function = handler.function
     if function == nil, let id = id(of: handler, in: session) { ids.append(id) }
@@ -80,6 +80,7 @@ extension StreamNode {
     if value.heapKind == .resource, let engine = value.engine ?? (value.object as? EngineInput)?.engine {
       return Kind.engine.id(engine.name)
     }
+    if value.heapKind == .resource, let endpoint = value.object as? any StreamEndpoint { return endpoint.nodeID }
     return value.table == nil ? nil : session.shared.name(of: value).map(Kind.table.id)
   }
 }

@@ -77,7 +77,10 @@ import WeirRuntime
     """
 
   /// Functions that end the script or its login, wait, or connect to a server.
-  private static let skipped: Set = ["exit", "login", "logout", "sleep", "xdb", "hape"]
+  private static let skipped: Set = [
+    "exit", "login", "logout", "sleep", "xdb", "hape", "mqtt::connect", "mqtt::subscribe", "httpClient::httpGet",
+    "httpClient::httpPost", "httpClient::httpPut", "httpClient::httpDelete",
+  ]
 
   @Test(arguments: targets)
   func aDeniedUserChangesAndSeesNothing(_ target: Target) throws {

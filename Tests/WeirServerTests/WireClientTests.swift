@@ -59,7 +59,8 @@ import WeirWire
     ] as [(String?, String, Bool)])
   func onlyOtherAddressesAreServers(localSite: String?, name: String, isServer: Bool) throws {
     var settings = SiteSettings(configuration: try Configuration(localSite.map { "localSite=" + $0 } ?? "", path: ""))
-    settings.connector = { _, _ in throw KernelError.value("the test opens no socket") }
+    let refusal = KernelError.value("the test opens no socket")
+    settings.connector = SocketConnector(server: { _, _ in throw refusal }, webSocket: { _, _, _ in throw refusal })
     #expect((Site(on: .system, settings: settings).server(named: name) != nil) == isServer)
   }
 }

@@ -21,8 +21,10 @@ enum ModuleBorders {
     "WeirCluster": ["WeirStreams", "WeirRaft"],
     "WeirEvents": ["WeirWire"],
     "WeirBacktest": ["WeirStreams"],
+    "WeirConnect": ["WeirStreams", "WeirAnalytics"],
     "Weir": [
       "WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide", "WeirSearch", "WeirEvents", "WeirBacktest", "WeirArrow",
+      "WeirConnect",
     ],
     "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1"],
     "WeirEditor": ["Weir"],

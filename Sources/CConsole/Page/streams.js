@@ -159,7 +159,7 @@ export class Streams {
     if (this.graph) this.graph.style.zoom = Math.max(0.75, Math.min(1.1, (this.element.clientWidth - 48) / this.width));
   }
 
-  #card({ kind, name, rowCount }, { x, y }) {
+  #card({ kind, name, detail, rowCount }, { x, y }) {
     const scripts = {
       table: rowsScript({ name, rowCount }),
       subscription: "getStreamingStat(`subWorkers)",
@@ -167,6 +167,12 @@ export class Streams {
       stream:
         "select stream_name, db_name, status, message, late_rows, target_db, target_table, `trigger`, `watermark`, " +
         "create_time, sql from information_schema.ins_streams",
+      source: "mqtt::getSubscriberStat()",
+      sink:
+        detail === "notify"
+          ? "select stream_name, status, notify_sent, notify_queued, notify_dropped, notify_error " +
+            "from information_schema.ins_streams"
+          : 'select * from getStreamTopology() where kind = "sink"',
     };
     const card = html("button", { class: `node ${kind}`, "data-name": name, click: () => this.show(scripts[kind]) });
     Object.assign(card.style, { left: `${x}px`, top: `${y}px`, width: `${box.width}px`, height: `${box.height}px` });
@@ -186,9 +192,12 @@ export class Streams {
         " rows/s",
       );
     const heading =
-      { subscription: detail === "client" ? "client" : kind, stream: detail === "ready" ? kind : `${detail} stream` }[
-        kind
-      ] ?? detail;
+      {
+        subscription: detail === "client" ? "client" : kind,
+        stream: detail === "ready" ? kind : `${detail} stream`,
+        source: `${detail} source`,
+        sink: `${detail} sink`,
+      }[kind] ?? detail;
     const counts = [
       kind === "table" && count("rows", rowCount),
       count("waiting", backlog, "warn"),

@@ -5,6 +5,19 @@ enum JSONNumber {
   /// The powers of five that fit into 64 bits.
   private static let powersOfFive: [UInt64] = Array(sequence(first: 1) { $0 <= .max / 5 ? $0 * 5 : nil })
 
+  /// Whether a text is digits, perhaps after a minus, with one point between them at most.
+  static func isPlain(_ text: TextBytes) -> Bool {
+    var pointCount = 0
+    var endsInDigit = false
+    for index in (text.first == UInt8(ascii: "-") ? 1 : 0)..<text.count {
+      let isDigit = text[index] &- 48 <= 9
+      guard isDigit || endsInDigit && text[index] == UInt8(ascii: ".") else { return false }
+      if !isDigit { pointCount += 1 }
+      endsInDigit = isDigit
+    }
+    return endsInDigit && pointCount <= 1
+  }
+
   /// The nearest double.
   /// - Precondition: `digits` is a number that `JSONParser` accepts.
   static func double(_ digits: TextBytes) -> Double {

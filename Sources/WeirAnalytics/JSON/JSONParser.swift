@@ -9,10 +9,16 @@ protocol JSONBuilder: ~Copyable {
   mutating func add(string bytes: TextBytes)
   /// Adds the name of the member whose value follows.
   mutating func add(name bytes: TextBytes)
+  /// Called before the first element or member.
+  mutating func begin(isObject: Bool)
   /// Replaces the last `count` values by their array.
   mutating func endArray(count: Int) throws
   /// Replaces the last `count` names and values by their object.
   mutating func endObject(count: Int) throws
+}
+
+extension JSONBuilder where Self: ~Copyable {
+  mutating func begin(isObject: Bool) {}
 }
 
 /// A JSON parser (RFC 8259). Errors have the byte position, from 1, or the line of a file.
@@ -57,13 +63,17 @@ package struct JSONParser {
   /// - Throws: as `document`.
   static func read(_ text: String, isRelaxed: Bool = false, into builder: inout some JSONBuilder & ~Copyable) throws {
     var text = text
-    try text.withUTF8 { bytes in
-      var parser = JSONParser(bytes)
-      parser.isRelaxed = isRelaxed
-      try parser.value(&builder)
-      parser.skipBlanks()
-      guard parser.index == bytes.count else { throw parser.error("one value is expected") }
-    }
+    try text.withUTF8 { try read($0, isRelaxed: isRelaxed, into: &builder) }
+  }
+
+  static func read(
+    _ bytes: TextBytes, isRelaxed: Bool = false, into builder: inout some JSONBuilder & ~Copyable
+  ) throws {
+    var parser = JSONParser(bytes)
+    parser.isRelaxed = isRelaxed
+    try parser.value(&builder)
+    parser.skipBlanks()
+    guard parser.index == bytes.count else { throw parser.error("one value is expected") }
   }
 
   /// Parses several consecutive documents, separated by commas, blanks or nothing.
@@ -160,6 +170,7 @@ package struct JSONParser {
   private mutating func object(_ builder: inout some JSONBuilder & ~Copyable) throws {
     try enter()
     defer { depth -= 1 }
+    builder.begin(isObject: true)
     if take("}") { return try builder.endObject(count: 0) }
     var count = 0
     repeat {
@@ -179,6 +190,7 @@ package struct JSONParser {
   private mutating func array(_ builder: inout some JSONBuilder & ~Copyable) throws {
     try enter()
     defer { depth -= 1 }
+    builder.begin(isObject: false)
     if take("]") { return try builder.endArray(count: 0) }
     var count = 0
     repeat {

@@ -56,20 +56,22 @@ package enum ParquetCatalog {
     plugInFunction("installPlugin(pluginName, [pluginVersion], [pluginServerAddr])"),
   ]
 
+  private static let plugIns = "\"parquet\", \"Backtest\", \"mqtt\" and \"httpClient\""
+
   private static func plugInFunction(_ signature: String) -> Builtin {
     Builtin(
       signature,
-      summary: "Does nothing for \"parquet\" and \"Backtest\", which are built in, and for "
+      summary: "Does nothing for \(plugIns), which are built in, and for "
         + "\"MatchingEngineSimulator\", which backtests load but whose functions are not built. "
         + "There are no other plug-ins.",
       example: Example("\(signature.prefix { $0 != "(" })(\"parquet\")\n1", gives: "1")
     ) { call in
       let name = try call.string(0)
       let file = String(name.lowercased().split(separator: "/").last ?? "")
-      let builtIn = ["parquet", "feather", "backtest", "matchingenginesimulator"]
+      let builtIn = ["parquet", "feather", "backtest", "matchingenginesimulator", "mqtt", "mqttclient", "httpclient"]
       guard builtIn.contains(where: { file == $0 || file == "plugin\($0).txt" }) else {
         throw KernelError.unsupported(
-          "\(call.name): \(UnbuiltFunction.noPlugIns) but \"parquet\" and \"Backtest\", got '\(name)'")
+          "\(call.name): \(UnbuiltFunction.noPlugIns) but \(plugIns), got '\(name)'")
       }
       return .missing
     }.givingWay

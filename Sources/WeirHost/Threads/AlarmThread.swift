@@ -6,18 +6,18 @@ package final class AlarmThread: @unchecked Sendable {
   // Unchecked: everything that changes is read and written under the monitor.
   private let host: Host
   private let threadName: String
+  private let stackBytes: Int
   private let monitor = Monitor()
   /// The time of the next call, by the monotonic clock; nil when none is due.
   private var deadline: Int64?
   private var isRunning = false
   private var isStopped = false
 
-  package init(_ host: Host, name threadName: String) {
+  package init(_ host: Host, name threadName: String, stackBytes: Int = 1 << 20) {
     self.host = host
     self.threadName = threadName
+    self.stackBytes = stackBytes
   }
-
-  private static let stackBytes = 1 << 20
 
   /// Calls `action` after `delay` nanoseconds at most. An earlier deadline stays, and one call serves both.
   /// - Precondition: all calls pass the same action, because a running thread keeps the first.
@@ -31,7 +31,7 @@ package final class AlarmThread: @unchecked Sendable {
     }
     guard isNeeded else { return }
     do {
-      _ = try host.threads.start(name: threadName, stackBytes: AlarmThread.stackBytes) { [self] in work(action) }
+      _ = try host.threads.start(name: threadName, stackBytes: stackBytes) { [self] in work(action) }
     } catch {
       monitor.withLock { isRunning = false }
       throw KernelError(.io, "the thread '\(threadName)' cannot be started: \(error)")

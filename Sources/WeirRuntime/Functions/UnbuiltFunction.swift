@@ -80,7 +80,9 @@ package final class UnbuiltNames: Sendable {
     let advice =
       ["Backtest", "MatchingEngineSimulator"].contains(module)
       ? "backtests run on bars of stocks and futures, with `Backtest::createBacktester`"
-      : "it belongs to a plug-in, and \(UnbuiltFunction.noPlugIns)"
+      : ["mqtt", "httpClient"].contains(module)
+        ? "`.search \(module)` lists the functions that are built"
+        : "it belongs to a plug-in, and \(UnbuiltFunction.noPlugIns)"
     return UnbuiltFunction(name: "\(module)::\(name)", advice: advice)
   }
 }

@@ -1,6 +1,9 @@
 import WeirSyntax
 import WeirTables
 
+/// A thread-safe resource that needs no session. Other sessions get the object itself.
+package protocol SessionlessObject: HeapObject, Sendable {}
+
 /// A value in transfer between sessions. It shares no mutable state with the sender, except tables and shared
 /// dictionaries, which are thread-safe. Functions are sent as definitions and lowered again by the receiver, because
 /// nodes belong to one session.
@@ -42,7 +45,7 @@ package indirect enum Parcel: @unchecked Sendable {
         keys: try dictionary.keys, values: try (0..<values.count).map { try Parcel(values.cell(at: $0)) },
         isOrdered: dictionary.isOrdered)
     case .table: self = .value(EmbeddedValue(value.copy()))
-    case .resource where value.rowTarget != nil || value.databaseHandle != nil:
+    case .resource where value.rowTarget != nil || value.databaseHandle != nil || value.object is any SessionlessObject:
       self = .value(EmbeddedValue(value.copy()))
     case .resource where value.dataSource != nil:
       let source = value.unsafeObject(as: DataSource.self)
@@ -75,7 +78,7 @@ package indirect enum Parcel: @unchecked Sendable {
   private init(function: Function) throws {
     try NestingLimit.checkStack()
     switch function {
-    case is BuiltinFunction, is UnbuiltFunction, is ServerConnection: self = .builtin(function)
+    case is BuiltinFunction, is UnbuiltFunction, is ServerConnection, is ObjectFunction: self = .builtin(function)
     case let script as ScriptFunction:
       let captures = try script.capturedValues().map { ($0.name, try Parcel($0.value.cell)) }
       self = .script(name: script.name, script.definition, module: script.code.module, captures: captures)

@@ -41,7 +41,7 @@ package struct ServerAccount: Sendable {
 /// A request that is interrupted is cancelled on the server. After a lost connection every request fails, and none is
 /// sent again.
 package protocol ServerLink: AnyObject {
-  typealias Connector = @Sendable (ServerAddress, ServerAccount?) throws -> any ServerLink
+  typealias Connector = SocketConnector
 
   var isOpen: Bool { get }
 
@@ -56,4 +56,36 @@ package protocol ServerLink: AnyObject {
     -> Cell
 
   func close()
+}
+
+/// A WebSocket to a receiver of `notify`, used by one task at a time.
+package protocol WebSocketLink: AnyObject {
+  /// Sends a text message, and returns when the receiver has read it.
+  /// - Throws: `.io`. The link is useless then, and the message may have arrived.
+  func send(_ text: String) throws
+}
+
+/// Opens the sockets of a site. The module of the servers supplies it.
+package struct SocketConnector: Sendable {
+  package typealias Server = @Sendable (ServerAddress, ServerAccount?) throws -> any ServerLink
+  /// `target` is the path and query of the URL.
+  package typealias WebSocket = @Sendable (ServerAddress, _ target: String, ServerAccount?) throws -> any WebSocketLink
+
+  private let server: Server
+  package let webSocket: WebSocket
+
+  package init(server: @escaping Server, webSocket: @escaping WebSocket) {
+    self.server = server
+    self.webSocket = webSocket
+  }
+
+  package func callAsFunction(_ address: ServerAddress, _ account: ServerAccount?) throws -> any ServerLink {
+    try server(address, account)
+  }
+}
+
+/// A table or a sink of a module beside `WeirStreams`, which the graph of streams shows.
+package protocol StreamEndpoint: AnyObject {
+  /// The id of its node, such as `table:power.meters`.
+  var nodeID: String { get }
 }

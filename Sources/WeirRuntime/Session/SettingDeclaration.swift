@@ -22,6 +22,7 @@ package struct SettingDeclaration: Sendable {
     Self("marketHolidayDir", "marketHoliday", "The folder of trading calendars (`NAME.csv`), relative to the home."),
     Self("strictTradingCalendars", "false", "Whether a day after the last year of a trading calendar is an error."),
     Self("closeWaitSeconds", "10", "How long the end of a workspace in Python, C or Swift waits for a job or handler."),
+    Self("outboundHosts", "", "`host:port,host,…` that [`notify` and clients may reach](connections.md)."),
     Self("logFile", "", "The file that `writeLog` appends to. Without it the lines are dropped."),
     Self("logLevel", "INFO", "The lowest level that is logged: `DEBUG`, `INFO`, `WARNING` or `ERROR`."),
     Self("decimalRoundingMode", "round", "With `trunc`, numbers that become DECIMAL are cut, in the whole process."),
@@ -45,6 +46,7 @@ package struct SettingDeclaration: Sendable {
   ]
 
   private static let series = [
+    Self("notifyQueueDepth", "100000", "How many events of a stream may wait for one receiver of `notify`."),
     Self("lateRowsMax", "100000", "How many ignored rows of a stream `lateRows` keeps."),
     Self(
       "timeSeriesJournalSize", "67108864",

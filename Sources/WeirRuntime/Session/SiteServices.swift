@@ -22,6 +22,10 @@ package protocol SiteService: AnyObject, Sendable {
   /// - Throws: `.io`, `.interrupted`
   func writeQueuedRows() throws
 
+  /// Called before `drain` and `finish` of any service: ends what brings rows from outside, so that the other services
+  /// still get its last rows.
+  func stopSources()
+
   /// Called at the end of a workspace, before `finish`: delivers queued rows for as long as that makes progress.
   /// - Parameter patienceMilliseconds: the longest time without progress.
   /// - Returns: a notice for each queue whose rows are lost.
@@ -41,6 +45,7 @@ extension SiteService {
   package func willReplace(_ name: String) throws {}
   package func didRemove(_ name: String) {}
   package func writeQueuedRows() throws {}
+  package func stopSources() {}
   package func drain(patienceMilliseconds: Int) -> [String] { [] }
   package func close() -> [ScriptError] { [] }
 }
@@ -71,10 +76,12 @@ package struct SiteServices: ~Copyable, Sendable {
   package func writeQueuedRows() throws { for service in all { try service.writeQueuedRows() } }
 
   func drain(patienceMilliseconds: Int) -> [String] {
-    all.flatMap { $0.drain(patienceMilliseconds: patienceMilliseconds) }
+    for service in all { service.stopSources() }
+    return all.flatMap { $0.drain(patienceMilliseconds: patienceMilliseconds) }
   }
 
   package func finish(isWanted: Bool) -> [ScriptError] {
+    for service in all { service.stopSources() }
     let services = all
     return services.flatMap { $0.finish(isWanted: isWanted) } + services.flatMap { $0.close() }
   }

@@ -21,7 +21,7 @@ package struct SiteSettings: Sendable {
   /// Whether a person reads those lines at a terminal, so that advice is wanted.
   package var isAtTerminal = false
   package var remote = RemoteSettings()
-  /// Opens the connections of `xdb` to other processes; nil in a program that does not link the socket library.
+  /// Opens the connections of `xdb` and `notify`; nil in a program that does not link the socket library.
   package var connector: ServerLink.Connector?
 
   package init(home: String? = nil, isReadOnly: Bool = false, configuration: Configuration = Configuration()) {
@@ -87,6 +87,7 @@ package struct Configuration: Sendable {
   package private(set) var plansQueries = true
   /// The most memory that the process may hold, in GB: `maxMemSize`.
   package private(set) var memoryMax: Double?
+  package private(set) var outboundHosts = OutboundHosts()
   /// Whether conversions to DECIMAL cut surplus digits: `decimalRoundingMode`; nil when it is not set.
   private var truncatesDecimals: Bool?
   /// Names that may be misspelt, and settings that are not followed.
@@ -150,6 +151,11 @@ package struct Configuration: Sendable {
           throw KernelError.value(place + "closeWaitSeconds is a number from 0 to 1e9, got `\(value)`")
         }
         closeWaitMilliseconds = Int(seconds * 1000)
+      case "outboundHosts":
+        guard let hosts = OutboundHosts(value) else {
+          throw KernelError.value(place + "outboundHosts lists `host` or `host:port`, separated by commas")
+        }
+        outboundHosts = hosts
       case "enableQueryPlanner": plansQueries = try flag()
       case "logLevel":
         guard let level = ProcessLog.Level.allCases.first(where: { $0.name == value }) else {

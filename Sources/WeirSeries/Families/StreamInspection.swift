@@ -54,7 +54,7 @@ package enum SeriesCatalog {
     Builtin(
       "streamNotices(name)",
       summary:
-        "The messages of a stream with `notify`, the newest 100,000 of them. Weir sends them to no address.",
+        "The messages of a stream with `notify`, the newest 100,000 of them. It also has those that were not sent.",
       example: Example(
         "create database if not exists notified\nuse notified\ncreate table if not exists d (ts timestamp, a int)\n"
           + "create stream if not exists told count_window(1) from d stream_options(calc_notify_only) "

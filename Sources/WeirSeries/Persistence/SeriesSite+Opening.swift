@@ -192,7 +192,7 @@ extension SeriesSite {
     _ body: (StatementRun, Statement) throws -> Value
   ) throws -> Value {
     guard recorded.rules <= JournalStatement.currentRules else {
-      throw KernelError(.io, "`\(recorded.text)` was stored by a newer Weir")
+      throw KernelError(.io, "`\(Secrets.masked(recorded.text))` was stored by a newer Weir")
     }
     let session = SessionFactory(catalog: catalog).makeSession(at: site)
     session.readsFormat4Text = recorded.rules < 5
@@ -202,7 +202,7 @@ extension SeriesSite {
     options.readsFormat2Statements = recorded.rules == 2
     let source = session.addSource(recorded.text, name: "journal")
     guard let statement = parseUnit(source, options: options).unit.statements.first else {
-      throw KernelError.value("the stored statement cannot be read: \(recorded.text)")
+      throw KernelError.value("the stored statement cannot be read: \(Secrets.masked(recorded.text))")
     }
     let local = session.host.clock.localZone
     guard let zone = recorded.zone == local.name ? local : TimeZone.described(by: recorded.zone, on: session.host.disk)

@@ -1,3 +1,4 @@
+import WeirRuntime
 import WeirSyntax
 import WeirTables
 
@@ -194,10 +195,16 @@ struct InformationSchema {
     let columns = [
       text("stream_name"), time("create_time"), text("sql"), text("status"), text("source_db"), text("target_db"),
       text("target_table"), number("watermark"), text("trigger"), text("message"), number("late_rows"),
-      text("db_name"),
+      text("db_name"), number("notify_sent"), number("notify_queued"), number("notify_dropped"), text("notify_error"),
     ]
+    func sending(_ outbox: NoticeOutbox?) -> [Scalar] {
+      guard let outbox else { return [Scalar](repeating: .null, count: 4) }
+      let states = outbox.routes.map(\.state)
+      let counts = [states.map(\.sentCount), states.map(\.events.count), states.map(\.droppedCount)]
+      return counts.map { .integer(Int64($0.reduce(0, +))) } + [outbox.failure.map(Scalar.text) ?? .null]
+    }
     let rows = site.streams.map { stream -> [Scalar] in
-      [
+      let own: [Scalar] = [
         .text(stream.name), moment(stream.created), .text(stream.text), .text(stream.status),
         .text(stream.sourceDatabase), .text(stream.targetDatabase), .text(stream.targetName),
         .integer(stream.options.watermark), .text(stream.options.trigger.name),
@@ -205,13 +212,15 @@ struct InformationSchema {
         .integer(Int64(((stream.core as? WindowStreamCore)?.lateRows.count ?? 0) + stream.untreated.count)),
         .text(stream.database),
       ]
+      return own + sending(stream.outbox)
     }
     let lost = site.lostStreams.map { stream -> [Scalar] in
       let known: [Scalar] = [
-        .text(stream.name), moment(stream.definition.now), .text(stream.definition.text), .text("failed"),
+        .text(stream.name), moment(stream.definition.now), .text(Secrets.masked(stream.definition.text)),
+        .text("failed"),
       ]
-      return known + [Scalar](repeating: .null, count: 5) + [.text(stream.message), .null]
-        + [.text(stream.database ?? stream.definition.database)]
+      let last: [Scalar] = [.text(stream.message), .null, .text(stream.database ?? stream.definition.database)]
+      return known + [Scalar](repeating: .null, count: 5) + last + sending(nil)
     }
     return (columns, rows + lost)
   }

@@ -11,6 +11,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   private let site: SeriesSite
   private let session: SessionContext
   private let name: QualifiedName
+  package let nodeID: String
   private let scope: SeriesLock.Scope
   @exclusivity(unchecked) private var target: SeriesSite.Found
   /// The value of `SeriesSite.dropCount` at which `target` was looked up.
@@ -26,7 +27,9 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
     site = SeriesSite.of(session)
     let own = SessionFactory.helper(of: session, output: SilentOutput())
     (self.session, self.name, scope) = (own, name, site.scope(of: [name], in: own))
-    target = try site.withLock(on: scope) { [site] in try site.tableOrFamily(name, in: own, for: .describe) }
+    let found = try site.withLock(on: scope) { [site] in try site.tableOrFamily(name, in: own, for: .describe) }
+    target = found
+    nodeID = "table:\(found.database.name).\(found.name)"
   }
 
   /// Looks the table up again when it may have been dropped. Called under the lock of the site.
@@ -110,3 +113,5 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
     (record, version) = (SingleRowRecord(store, database: database, table: table), store.version)
   }
 }
+
+extension SeriesWriter: StreamEndpoint {}

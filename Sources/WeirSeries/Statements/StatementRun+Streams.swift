@@ -52,6 +52,7 @@ extension StatementRun {
         throw error
       }
       site.lostStreams.removeAll { replaced.contains($0.number) }
+      site.reportRefusedReceivers(of: stream)
       try publish(stream)
     }
     guard stream.options.fillsHistory, let database = site.database(stream.sourceDatabase) else { return try start() }
@@ -66,6 +67,7 @@ extension StatementRun {
   func pause(_ control: StreamControl) throws {
     guard let stream = try stream(control.name, ifExists: control.ifExists) else { return }
     try site.commit([.stream(stream.number, .pause)])
+    try site.endHold(of: stream)
   }
 
   func resume(_ control: StreamControl) throws {
@@ -73,6 +75,7 @@ extension StatementRun {
     for name in [stream.sourceDatabase, stream.targetDatabase] { try site.database(name)?.requireReadable() }
     if !site.isRepeating { stream.release() }
     try site.commit([.stream(stream.number, .resume(ignoresUntreated: control.ignoreUntreated))])
+    try site.endHold(of: stream)
     if stream.suspension != nil, !site.isRepeating {
       try site.rebuild(stream, ignoresUntreated: control.ignoreUntreated)
     }

@@ -91,6 +91,9 @@ struct EventBuilder {
     settled.windows = windows
     let isTimed = if case .windows = trigger { false } else { true }
     if isTimed { settled.events = [.close] }
+    let notice = try event.notice.map {
+      try EventNotice($0, isTimed: isTimed, try TriggerDetails(event.kind, over: source, context), context)
+    }
     let rows = RowScope(source, hasWindow: false)
     let filter = try options.filter.map { expression in
       let binder = context.binder(rows)
@@ -100,7 +103,7 @@ struct EventBuilder {
     func plan(_ query: EventQuery?, _ columns: [SeriesColumn]) throws -> EventPlan {
       EventPlan(
         trigger: trigger, source: all, keys: keys, filter: filter, options: settled, clock: context.clock, query: query,
-        columns: columns, notice: try event.notice.map { try EventNotice($0, isTimed: isTimed, context) },
+        columns: columns, notice: notice,
         readsRows: query?.names("%%trows") == true,
         readsPrevious: query?.names("_tpre_wstart") == true || query?.names("_tpre_wend") == true, layers: layers,
         createsChildren: create.createsChildren && query != nil && !keys.isEmpty, isFormat4: isFormat4)

@@ -2,16 +2,18 @@ import WeirRuntime
 import WeirSyntax
 import WeirTables
 
-/// `notify(…)`: which events a stream tells of. Weir connects to no address: it keeps the messages, and
-/// `streamNotices` shows them.
+/// `notify(…)`: the events that a stream sends to its receivers, and that `streamNotices` shows.
 struct EventNotice {
   let addresses: [String]
   let events: Set<EventOptions.Event>
   let condition: Expression?
   let tellsHistory: Bool
+  let pausesOnFailure: Bool
+  let details: TriggerDetails?
 
   /// - Throws: `.value` for what a notice does not have.
-  init(_ written: StreamNotice, isTimed: Bool, _ context: QueryContext) throws {
+  init(_ written: StreamNotice, isTimed: Bool, _ details: TriggerDetails?, _ context: QueryContext) throws {
+    self.details = details
     addresses = try written.addresses.map { address in
       guard let text = try context.constants.bind(address).scalar(now: 0).letters, text.contains("://") else {
         throw ScriptError(.value, "an address such as 'ws://localhost:8080' is expected", at: address.span)
@@ -25,15 +27,17 @@ struct EventNotice {
       throw ScriptError(.value, "there is no such option of a notice", at: option.name.span)
     }
     tellsHistory = written.options.contains { $0.name.text.lowercased() == "notify_history" }
+    pausesOnFailure = written.options.contains { $0.name.text.lowercased() == "on_failure_pause" }
   }
 }
 
 /// The messages of a stream, the newest ones.
-struct StreamMessages {
+final class StreamMessages {
   struct Message {
     /// Nanoseconds since 1970.
     let time: Int64
     let event: EventOptions.Event
+    let key: [Scalar]
     let table: String
     let start: Int64
     let end: Int64
@@ -42,11 +46,19 @@ struct StreamMessages {
   }
 
   private var messages: [Message] = []
+  private var unsent: [Message] = []
   private static let countMax = 100_000
 
-  mutating func add(_ message: Message) {
+  /// - Parameter isNew: false for an event of the journal, which an earlier process has sent.
+  func add(_ message: Message, isNew: Bool) {
+    if isNew { unsent.append(message) }
     if messages.count >= 2 * StreamMessages.countMax { messages.removeFirst(StreamMessages.countMax) }
     messages.append(message)
+  }
+
+  func takeUnsent() -> [Message] {
+    defer { unsent = [] }
+    return unsent
   }
 
   var newest: ArraySlice<Message> { messages.suffix(StreamMessages.countMax) }
@@ -64,11 +76,11 @@ extension SeriesResult {
     return rows.count == 1 ? rows[0] : rows.isEmpty ? "" : "[\(rows.joined(separator: ", "))]"
   }
 
-  private static func json(_ value: Scalar, _ type: DataType) -> String {
+  static func json(_ value: Scalar, _ type: DataType) -> String {
     switch value {
     case .null: "null"
     case .integer(let number): type.form == .boolean ? (number == 0 ? "false" : "true") : String(number)
-    case .real(let number): NumberText.shortest(number)
+    case .real(let number): number.isFinite ? NumberText.shortest(number) : "null"
     case .decimal(let number): number.text
     case .text(let text): quoted(text)
     }

@@ -303,9 +303,9 @@ final class EventStreamCore: StreamCore {
     }
     messages.add(
       StreamMessages.Message(
-        time: now, event: occasion.event, table: plan.tableName(group.key),
+        time: now, event: occasion.event, key: group.key, table: plan.tableName(group.key),
         start: occasion.start - plan.trigger.shift, end: occasion.end - plan.trigger.shift,
-        result: result?.json(plan.resultClock) ?? ""))
+        result: result?.json(plan.resultClock) ?? ""), isNew: !isReplaying)
   }
 
   func output(now: Int64) throws -> [StreamOutput] {

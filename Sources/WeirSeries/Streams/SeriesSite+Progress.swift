@@ -7,12 +7,32 @@ extension SeriesSite {
     package let name: String
     package let status: String
     package let source: String
+    /// Empty for a stream that only notifies.
     package let target: String
     /// The rows that the stream has taken in, in this process.
     package let rows: Int
     package let backlogRows: Int
     package let lateRows: Int
     package let error: String
+    package let receivers: [ReceiverProgress]
+  }
+
+  /// The counts of the events for one address of `notify`.
+  package struct ReceiverProgress: Sendable {
+    package let name: String
+    package let sent: Int
+    package let queued: Int
+    package let dropped: Int
+    package let error: String
+
+    init(_ route: NoticeRoute) {
+      let state = route.state
+      name = route.name
+      sent = state.sentCount
+      queued = state.events.count
+      dropped = state.droppedCount
+      error = route.refusal ?? state.failure ?? ""
+    }
   }
 
   /// The streams whose source the user may read. Waits for running writes, but lets no stream work.
@@ -23,10 +43,11 @@ extension SeriesSite {
         return StreamProgress(
           name: "\(stream.database).\(stream.name)", status: stream.status,
           source: "\(stream.sourceDatabase).\(stream.source.name)",
-          target: "\(stream.targetDatabase).\(stream.targetName)", rows: stream.receivedRowCount,
+          target: stream.targetName.isEmpty ? "" : "\(stream.targetDatabase).\(stream.targetName)",
+          rows: stream.receivedRowCount,
           backlogRows: stream.lagRows,
           lateRows: ((stream.core as? WindowStreamCore)?.lateRows.count ?? 0) + stream.untreated.count,
-          error: stream.message ?? "")
+          error: stream.message ?? "", receivers: stream.outbox?.routes.map(ReceiverProgress.init) ?? [])
       }
     }
   }

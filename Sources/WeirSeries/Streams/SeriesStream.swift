@@ -40,6 +40,8 @@ final class SeriesStream {
   /// Whether the core has changed since it was last saved.
   var needsCheckpoint = false
   var isPaused = false
+  /// Nil for a stream without `notify`.
+  var outbox: NoticeOutbox?
   /// The rows that the source has handed over in this process.
   var receivedRowCount = 0
   /// What happened to the source during a pause, and when.
@@ -83,8 +85,11 @@ final class SeriesStream {
     if !options.fillsHistory, source.lastTime != nil { deviations.insert(.earlierRows) }
   }
 
-  var status: String { holdReason != nil ? "held" : isPaused ? "paused" : "ready" }
-  var text: String { definition.text }
+  var status: String {
+    holdReason != nil || isPaused && outbox?.isHolding == true ? "held" : isPaused ? "paused" : "ready"
+  }
+  /// The statement without passwords.
+  var text: String { Secrets.masked(definition.text) }
   var sourceDatabase: String { source.database }
   var targetDatabase: String { target.database.name }
   var targetName: String { target.name }

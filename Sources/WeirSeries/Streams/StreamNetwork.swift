@@ -38,6 +38,9 @@ final class StreamNetwork {
   var didPublish: (SeriesStream, [SeriesChange], Int) -> Void = { _, _, _ in }
   /// Called once for a stream that was suspended.
   var didSuspend: (SeriesStream) -> Void = { _ in }
+  /// Called after each step of a stream with `notify`.
+  var didStep: (SeriesStream, NoticeOutbox) -> Void = { _, _ in }
+  var didRemove: (SeriesStream) -> Void = { _ in }
   /// The answers of `isSelfContained`, by database.
   private var selfContained: [String: Bool] = [:]
   /// The number of streams with a trigger of their own, by the database of their source.
@@ -120,6 +123,7 @@ final class StreamNetwork {
     guard streams.contains(where: { $0 === stream }) else { return }
     streams.removeAll { $0 === stream }
     numbered[stream.number] = nil
+    didRemove(stream)
     if stream.core is EventStreamCore, let count = queryCounts[stream.source.store.database] {
       queryCounts[stream.source.store.database] = count > 1 ? count - 1 : nil
     }
@@ -360,6 +364,7 @@ final class StreamNetwork {
 
   /// Notes that a stream may have something to write.
   func note(_ stream: SeriesStream) {
+    if let outbox = stream.outbox { didStep(stream, outbox) }
     if stream.isSuspensionNew {
       stream.isSuspensionNew = false
       didSuspend(stream)

@@ -8,10 +8,10 @@ import WeirWire
 
 /// A TCP connection to a server. An event loop moves the bytes, and the calling task waits for them.
 package final class ClientSocket: WireChannel {
-  /// Connects `xdb` and `weir remote` over TCP.
-  package static let connector: ServerLink.Connector = { address, account in
-    try WireClient(to: address, as: account) { try ClientSocket(to: $0, until: $1) }
-  }
+  /// Connects `xdb`, `weir remote` and `notify` over TCP.
+  package static let connector = SocketConnector(
+    server: { address, account in try WireClient(to: address, as: account) { try ClientSocket(to: $0, until: $1) } },
+    webSocket: { try WebSocketClient(to: $0, target: $1, as: $2) })
 
   /// The time that a server may take no bytes of a request, or send none of an answer that it has begun.
   private static let stallSeconds = 60
@@ -23,7 +23,7 @@ package final class ClientSocket: WireChannel {
   private let connecting: EventLoopFuture<any Channel>
   private let chunk = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 8)
 
-  private init(to address: ServerAddress, until deadline: Deadline) throws {
+  init(to address: ServerAddress, until deadline: Deadline) throws {
     self.deadline = deadline
     let tls = address.usesTLS ? try TLSContext(trusting: address.authorityFile, on: Host.system.disk) : nil
     BrokenPipe.ignoreForSockets()
@@ -57,6 +57,12 @@ package final class ClientSocket: WireChannel {
   }
 
   package func close() { connecting.whenSuccess { $0.close(promise: nil) } }
+
+  /// Closes without waiting for the last bytes to leave.
+  func close(after bytes: ByteBuffer) {
+    queue.send(bytes)
+    close()
+  }
 
   package var isIdle: Bool { queue.monitor.withLock { queue.state.input.isEmpty && queue.state.failure == nil } }
 

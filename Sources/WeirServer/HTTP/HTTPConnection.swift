@@ -1,6 +1,5 @@
 import NIOCore
 import NIOHTTP1
-import WeirAnalytics
 import WeirHost
 import WeirWire
 
@@ -293,9 +292,8 @@ package final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandl
       request.head.headers[canonicalForm: "connection"].contains(where: { $0.lowercased() == "upgrade" }),
       let key = request.header("sec-websocket-key")
     else { throw ServerRefusal(400, "the handshake of a WebSocket of version 13 is expected") }
-    let digest = SecureHash.sha1.digest(Array((key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11").utf8))
     do {
-      let proof = String(decoding: try digest.withUnsafeBufferPointer(Base64.encoded), as: UTF8.self)
+      let proof = try WebSocketFraming.proof(of: key)
       var response = HTTPResponse(status: 101)
       response.headers =
         [("Upgrade", "websocket"), ("Connection", "Upgrade"), ("Sec-WebSocket-Accept", proof)] + headers

@@ -1,4 +1,7 @@
 import NIOCore
+import WeirAnalytics
+
+import struct NIOCore.ByteBuffer
 
 package struct WebSocketMessage: Sendable {
   package let isText: Bool
@@ -19,7 +22,7 @@ package struct WebSocketFailure: Error {
   package let message: String
 }
 
-/// Decodes the frames of a client (RFC 6455, section 5).
+/// Decodes the frames of a client, or of a server (RFC 6455, section 5).
 ///
 /// The decoder of swift-nio buffers a whole frame under a fixed limit. This one asks the budget of the message first.
 package struct WebSocketReader {
@@ -36,8 +39,11 @@ package struct WebSocketReader {
   /// The data message whose frames are arriving. Control frames may come between them.
   private var message: WebSocketMessage?
   private var control: [UInt8] = []
+  private let readsServer: Bool
+  /// The payload of the last pong.
+  private(set) var lastPong: [UInt8] = []
 
-  package init() {}
+  package init(readsServer: Bool = false) { self.readsServer = readsServer }
 
   /// Whether a part of a frame or message has been read.
   package var isInsideMessage: Bool { !header.isEmpty || frame != nil || message != nil }
@@ -58,7 +64,7 @@ package struct WebSocketReader {
       case .close:
         guard control.count != 1 else { throw Self.violation("a close frame has half a code") }
         return .close
-      case .pong: continue
+      case .pong: lastPong = control
       case .continuation, .text, .binary:
         guard current.isFinal, let whole = message.take() else { continue }
         guard !whole.isText || String(validating: whole.bytes, as: UTF8.self) != nil else {
@@ -83,7 +89,10 @@ package struct WebSocketReader {
       header.append(byte)
     }
     defer { header.removeAll(keepingCapacity: true) }
-    guard header[1] & 0x80 != 0 else { throw Self.violation("the frames of a client must be masked") }
+    guard (header[1] & 0x80 == 0) == readsServer else {
+      throw Self.violation("the frames of \(readsServer ? "a server must not" : "a client must") be masked")
+    }
+    if readsServer { header += [0, 0, 0, 0] }
     guard let opcode = WebSocketFraming.Opcode(rawValue: header[0] & 0x7F) else {
       throw Self.violation("a frame has an unknown opcode or a reserved bit")
     }
@@ -147,6 +156,12 @@ package enum WebSocketFraming {
     case ping, pong
 
     var isControl: Bool { rawValue >= Opcode.close.rawValue }
+  }
+
+  /// The value of `Sec-WebSocket-Accept` for the key of a handshake.
+  static func proof(of key: String) throws -> String {
+    let digest = SecureHash.sha1.digest(Array((key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11").utf8))
+    return String(decoding: try digest.withUnsafeBufferPointer(Base64.encoded), as: UTF8.self)
   }
 
   package static func header(_ opcode: Opcode, length: Int, isFinal: Bool = true) -> [UInt8] {

@@ -1,0 +1,178 @@
+import WeirHost
+import WeirTables
+
+/// Collects the records of many small messages as columns of given types. A message is added whole or not at all.
+///
+///     var records = try RecordColumns([.init(name: "v", type: .int, scale: 0)])
+///     try records.add(json: bytes)
+///     let columns = try records.take()
+///
+/// Unlike a cast, it refuses a value that its column cannot hold.
+package struct RecordColumns {
+  package struct Field: Sendable {
+    package let name: String
+    package let type: ElementType
+    package let scale: Int
+
+    package init(name: String, type: ElementType, scale: Int) {
+      self.name = name
+      self.type = type
+      self.scale = scale
+    }
+  }
+
+  private let fields: [Field]
+  private let names: [[UInt8]]
+  private var columns: [Vector] = []
+  package private(set) var rowCount = 0
+
+  // The state within one JSON message.
+  private var depth = 0
+  /// The depth of the members of a record: 1 in an object, 2 in an array of objects.
+  private var recordDepth = 1
+  /// The column of the member whose value follows; nil for a member that is skipped.
+  private var column: Int?
+  /// The column after that of the last member. Messages mostly list their members in the order of the columns.
+  private var expected = 0
+  private var failure: (any Error)?
+
+  package init(_ fields: [Field]) throws {
+    self.fields = fields
+    names = fields.map { Array($0.name.utf8) }
+    _ = try take()
+  }
+
+  /// Returns the rows so far, and starts anew.
+  package mutating func take() throws -> [Vector] {
+    let full = columns
+    columns = try fields.map { try Vector.empty($0.type == .symbol ? .string : $0.type, scale: $0.scale) }
+    rowCount = 0
+    return try zip(full, fields).map { try $1.type == .symbol ? $0.cast(to: .symbol) : $0 }
+  }
+
+  /// Adds an object, or an array of objects. A missing member is null, and members of other names are skipped.
+  /// - Throws: `.value`
+  package mutating func add(json bytes: TextBytes) throws {
+    depth = 0
+    failure = nil
+    try addWhole { records in
+      try JSONParser.read(bytes, into: &records)
+      if let failure = records.failure { throw failure }
+    }
+  }
+
+  /// Adds rows of cells without quotes. An empty cell is null.
+  /// - Throws: `.value`
+  package mutating func add(delimited bytes: TextBytes, by delimiter: UInt8, rowDelimiter: UInt8) throws {
+    try addWhole { records in
+      for row in bytes.split(separator: rowDelimiter) {
+        try Interruption.check(atRow: records.rowCount)
+        let cells = row.split(separator: delimiter, omittingEmptySubsequences: false)
+        guard cells.count == records.fields.count else {
+          throw KernelError.value("a row has \(cells.count) cells, and the parser \(records.fields.count) columns")
+        }
+        for (index, cell) in cells.enumerated() { try records.append(TextBytes(rebasing: cell), to: index) }
+        records.rowCount += 1
+      }
+    }
+  }
+
+  @inline(__always)
+  private mutating func addWhole(_ add: (inout Self) throws -> Void) throws {
+    let first = rowCount
+    do { try add(&self) } catch {
+      columns = columns.map { $0.slice(0, first) }
+      rowCount = first
+      throw error
+    }
+  }
+
+  private func append(_ text: TextBytes, to index: Int) throws {
+    let column = columns[index]
+    if text.isEmpty { return try column.append(.null(column.type, scale: column.scale)) }
+    if column.type.isLiteral {
+      return try ForeignBytes.withText(of: text) { try unsafeDowncast(column, to: StringVector.self).appendBytes($0) }
+    }
+    let value = try Self.value(text, column.type, scale: column.scale)
+    guard !value.isNull else {
+      let shown = ForeignBytes.text(TextBytes(rebasing: text.prefix(60)))
+      throw KernelError.value("`\(fields[index].name)` must be \(column.type.name), got '\(shown)'")
+    }
+    try column.append(value)
+  }
+
+  /// - Returns: null for a text that is no value of the type.
+  private static func value(_ text: TextBytes, _ type: ElementType, scale: Int) throws -> Cell {
+    switch type.category {
+    case .floating:
+      guard let number = JSONNumber.isPlain(text) ? JSONNumber.double(text) : NumberScan.slowDouble(text),
+        type == .double ? number.isFinite : Float(number).isFinite
+      else { return .null(type) }
+      return type == .float ? .float(Float(number)) : .double(number)
+    case .temporal,
+      .integral where type != .char || text.count > 1:
+      // A whole number counts the units of a temporal type, as in `timestamp(0)`.
+      let number =
+        JSONNumber.isPlain(text) && !text.contains(UInt8(ascii: "."))
+        ? ScalarParser.leadingInteger(text)
+        : type.isTemporal ? TemporalParser.parse(text, as: type) : NumberScan.slowDouble(text).flatMap(exactInteger)
+      guard let number, Cell.wrapped(number, to: type.storage) == number else { return .null(type) }
+      return .integer(number, type)
+    default: return try ScalarParser.parse(ForeignBytes.text(text), as: type, scale: scale)
+    }
+  }
+
+  /// Nil for a fraction, and where a double may have been rounded.
+  private static func exactInteger(_ number: Double) -> Int64? { abs(number) < 0x1p53 ? Int64(exactly: number) : nil }
+}
+
+extension RecordColumns: JSONBuilder {
+  private mutating func fail(_ text: String) { failure = failure ?? KernelError.value(text) }
+  private mutating func failAsNoRecord() { fail("an object or an array of objects is expected") }
+
+  mutating func begin(isObject: Bool) {
+    if depth == 0 { recordDepth = isObject ? 1 : 2 }
+    if depth == recordDepth - 1, !isObject { failAsNoRecord() }
+    if depth == recordDepth, let column { fail("`\(fields[column].name)` must be no object or array") }
+    column = nil
+    depth += 1
+  }
+
+  mutating func add(name bytes: TextBytes) {
+    guard depth == recordDepth else { return }
+    let isExpected = expected < names.count && names[expected].elementsEqual(bytes)
+    column = isExpected ? expected : names.firstIndex { $0.elementsEqual(bytes) }
+    if let column { expected = column + 1 }
+  }
+
+  mutating func add(string bytes: TextBytes) {
+    guard depth >= recordDepth else { return failAsNoRecord() }
+    guard let index = column.take(), failure == nil else { return }
+    guard columns[index].count == rowCount else { return fail("an object has `\(fields[index].name)` twice") }
+    do { try append(bytes, to: index) } catch { failure = error }
+  }
+
+  mutating func add(number digits: TextBytes) { add(string: digits) }
+  mutating func addNull() { add(string: TextBytes(start: nil, count: 0)) }
+
+  mutating func add(_ flag: Bool) {
+    let isText = column.map { fields[$0].type.isLiteral } == true
+    var text: String = isText ? String(flag) : flag ? "1" : "0"
+    text.withUTF8 { add(string: $0) }
+  }
+
+  mutating func endArray(count: Int) { depth -= 1 }
+
+  mutating func endObject(count: Int) throws {
+    depth -= 1
+    guard depth == recordDepth - 1, failure == nil else { return }
+    var missingCount = 0
+    for column in columns where column.count == rowCount {
+      try column.append(.null(column.type, scale: column.scale))
+      missingCount += 1
+    }
+    if missingCount == columns.count { fail("an object has none of the parser's columns") }
+    rowCount += 1
+    expected = 0
+  }
+}

@@ -1,0 +1,95 @@
+import Synchronization
+import WeirHost
+import WeirRuntime
+import WeirStreams
+
+/// The MQTT clients of a site. A subscription stays until `mqtt::unsubscribe`, whoever holds its value.
+package final class MQTTBoard: SiteService {
+  private struct PublisherReference: Sendable {
+    weak var publisher: MQTTPublisher?
+  }
+
+  private struct State {
+    var clients: [MQTTClient] = []
+    var subscriptions: [MQTTSubscription] = []
+    var publishers: [PublisherReference] = []
+    var lastNumber = 0
+  }
+
+  private let state = Mutex(State())
+
+  /// Each client has a thread.
+  private static let clientsMax = 256
+  /// The time that handlers get for the messages that were read, when their subscriptions end.
+  private static let endingMilliseconds = 1000
+
+  package static func of(_ session: SessionContext) -> MQTTBoard { session.site.services.service { MQTTBoard() } }
+
+  func makeClient(_ options: MQTTClient.Options, in session: SessionContext) throws -> MQTTClient {
+    try session.requireConnection(to: options.address)
+    let client = try MQTTClient(options, on: session.site.host)
+    try state.withLock { state in
+      state.clients.removeAll(where: \.hasEnded)
+      guard state.clients.count < Self.clientsMax else {
+        throw KernelError.range("there can be \(Self.clientsMax) connections and subscriptions at most")
+      }
+      state.clients.append(client)
+    }
+    return client
+  }
+
+  /// - Parameter wanted: nil for the next number.
+  /// - Throws: `.name` when another subscription has the id.
+  func subscriptionID(_ wanted: String?) throws -> String {
+    try state.withLock { state -> String in
+      let taken = Set(state.subscriptions.map(\.id))
+      if let wanted, taken.contains(wanted) { throw KernelError(.name, "there is a subscription '\(wanted)' already") }
+      repeat { state.lastNumber += 1 } while taken.contains(String(state.lastNumber))
+      return wanted ?? String(state.lastNumber)
+    }
+  }
+
+  func add(_ subscription: MQTTSubscription) { state.withLock { $0.subscriptions.append(subscription) } }
+
+  func add(_ publisher: MQTTPublisher) {
+    state.withLock { state in
+      state.publishers.removeAll { $0.publisher == nil }
+      state.publishers.append(PublisherReference(publisher: publisher))
+    }
+  }
+
+  /// The subscriptions that the user of a session may see and end, oldest first.
+  func subscriptions(for session: SessionContext) -> [MQTTSubscription] {
+    state.withLock { $0.subscriptions }.filter { session.controlsClients(of: $0.user) }
+  }
+
+  func end(_ subscriptions: [MQTTSubscription]) {
+    state.withLock { $0.subscriptions.removeAll { known in subscriptions.contains { $0 === known } } }
+    for subscription in subscriptions { subscription.client.close() }
+    let deadline = Deadline(milliseconds: Self.endingMilliseconds)
+    for subscription in subscriptions { subscription.awaitEnd(until: deadline) }
+  }
+
+  /// The subscriptions and publishers in the graph of streams.
+  package func nodes(for session: SessionContext) -> [StreamNode] {
+    var ids: Set<String> = []
+    let publishers = state.withLock { $0.publishers }.compactMap(\.publisher)
+      .filter { session.controlsClients(of: $0.user) && ids.insert($0.nodeID).inserted }
+    return subscriptions(for: session).map(\.node) + publishers.map(\.node)
+  }
+
+  package func checkRemoval(of name: String) {}
+  package func settle() {}
+  package func stopSources() { end(state.withLock { $0.subscriptions }) }
+  package func finish(isWanted: Bool) -> [ScriptError] { [] }
+
+  /// Handlers of stream tables may publish until all services have finished.
+  package func close() -> [ScriptError] {
+    stopSources()
+    let clients = state.withLock { $0.clients }
+    for client in clients { client.close() }
+    let deadline = Deadline(milliseconds: 200)
+    for client in clients { _ = client.awaitEnd(until: deadline) }
+    return []
+  }
+}

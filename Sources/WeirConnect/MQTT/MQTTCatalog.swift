@@ -1,0 +1,206 @@
+import WeirHost
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+/// The built-in functions of the module `mqtt`.
+///
+/// - Source: DolphinDB documentation, the plug-in mqtt.
+package enum MQTTCatalog {
+  package static let declarations: [Builtin] = [
+    .connecting(
+      "mqtt::connect(host, port, [qos=0], [formatter], [batchSize=0], [username], [password], [sendBufSize=40960], "
+        + "[config])",
+      summary: "Connects to a broker, for publishing. `formatter` makes a message of each `batchSize` rows of a table.",
+      example: "return mqtt::connect(\"localhost\", 1883, 1, mqtt::createJsonFormatter())"
+    ) { try connect($0) },
+    .connecting(
+      "mqtt::publish(conn, topic, obj)",
+      summary: "Publishes a string, each string of a vector, or a table. With `qos` 1 or 2 it waits for the broker.",
+      example: "mqtt::publish(mqtt::connect(\"localhost\", 1883), \"fans/1\", \"on\")"
+    ) { call in
+      let (connection, topic) = try connectionAndTopic(call)
+      if call[2].isScalar || call[2].vector != nil {
+        try connection.publish(try call.strings(2), to: topic)
+      } else {
+        try connection.publish(try call.table(2).snapshot, to: topic, in: call.session)
+      }
+      return .missing
+    },
+    .connecting(
+      "mqtt::createPublisher(conn, topic, colNames, colTypes)",
+      summary: "An object that publishes the rows that are appended to it, also by a subscription or an engine.",
+      example: "conn = mqtt::connect(\"localhost\", 1883, 0, mqtt::createJsonFormatter())\n"
+        + "  mqtt::createPublisher(conn, \"fans\", [`speed], [INT]).append!(table(3 4 as speed))"
+    ) { call in
+      let (connection, topic) = try connectionAndTopic(call)
+      let fields = try call.fields(typesAt: 3, names: try call.strings(2))
+      let publisher = try MQTTPublisher(connection, topic: topic, fields, in: call.session)
+      MQTTBoard.of(call.session).add(publisher)
+      return publisher.copiedForAssignment()
+    },
+    .connecting(
+      "mqtt::close(conn)", summary: "Closes a connection of `mqtt::connect`.",
+      example: "mqtt::close(mqtt::connect(\"localhost\", 1883))"
+    ) { call in
+      try connection(call).client.close()
+      return .missing
+    },
+    .connecting(
+      "mqtt::subscribe(host, port, topic, [parser], handler, [username], [password], [recvbufSize=20480], [config])",
+      summary: "Gives the parsed messages of a topic to a table, an engine or a function of a table. A function of "
+        + "two arguments gets the topic and the message as strings.",
+      example: "parser = mqtt::createJsonParser([INT], [`speed])\n"
+        + "  return mqtt::subscribe(\"localhost\", 1883, \"fans/#\", parser, objByName(`speeds))"
+    ) { try subscribe($0) },
+    .connecting(
+      "mqtt::unsubscribe(subscription)", summary: "Ends a subscription, given by its value or its id.",
+      example: "for (id in mqtt::getSubscriberStat().subscriptionId) mqtt::unsubscribe(id)"
+    ) { call in
+      let board = MQTTBoard.of(call.session)
+      let given = call[0].heapKind == .resource ? call[0].object as? MQTTSubscription : nil
+      let id = if let given { given.id } else { try call.string(0) }
+      let found = board.subscriptions(for: call.session).filter { $0.id == id && (given ?? $0) === $0 }
+      guard !found.isEmpty else { throw KernelError(.name, "there is no subscription '\(id)'") }
+      board.end(found)
+      return .missing
+    },
+    Builtin(
+      "mqtt::getSubscriberStat()", summary: "The subscriptions, with their counts of messages and their `status`.",
+      example: Example("size(mqtt::getSubscriberStat())", gives: "0")
+    ) { try subscriberTable($0.session) },
+    Builtin(
+      "mqtt::getBadMessages()",
+      summary: "The last 100 messages of each subscription that its parser or handler has refused, with the errors.",
+      example: Example("size(mqtt::getBadMessages())", gives: "0")
+    ) { try badMessageTable($0.session) },
+    Builtin(
+      "mqtt::createJsonParser(colTypes, colNames)",
+      summary: "A function that makes a table of a JSON object, or of an array of objects. A missing member is null.",
+      example: Example("p = mqtt::createJsonParser([INT], [`a])\np('[{\"a\": 1}, {\"a\": 2}]').a", gives: "[1,2]")
+    ) { .function(try MessageParser($0, names: try $0.strings(1), delimiters: nil).function) },
+    Builtin(
+      "mqtt::createCsvParser(colTypes, [delimiter], [rowDelimiter])",
+      summary: "A function that makes a table with the columns `c0`, `c1`, … of cells without quotes.",
+      example: Example("p = mqtt::createCsvParser([INT, DOUBLE])\np(\"1,2.5;3,4\").c0", gives: "[1,3]")
+    ) { .function(try MessageParser($0, names: nil, delimiters: try MessageDelimiters($0)).function) },
+    Builtin(
+      "mqtt::createJsonFormatter()", summary: "A function that writes a table as `toStdJson` does.",
+      example: Example("f = mqtt::createJsonFormatter()\nf(table([1] as a))", gives: "[{\"a\": 1}]")
+    ) { _ in .function(MessageFormatter().function) },
+    Builtin(
+      "mqtt::createCsvFormatter([format], [delimiter], [rowDelimiter])",
+      summary:
+        "A function that writes a table as cells without quotes. `format` has a pattern or \"\" for each column.",
+      example: Example(
+        "f = mqtt::createCsvFormatter([\"\", \"0.0\"])\nf(table(1 2 as a, 3 4 as b))", gives: "1,3.0;2,4.0;")
+    ) { call in
+      let patterns = call.has(0) && !call[0].isVoid ? try call.strings(0) : []
+      return .function(MessageFormatter(patterns: patterns, delimiters: try MessageDelimiters(call)).function)
+    },
+  ]
+
+  private static let tlsKeys = ["tls", "caFile", "certFile", "keyFile"]
+
+  /// Reads the arguments that `connect` and `subscribe` have in common. The sizes of buffers have no effect.
+  private static func options(_ call: borrowing Call, _ config: ConnectionConfig) throws -> MQTTClient.Options {
+    guard var address = ServerAddress(host: try call.string(0), port: try call.int(1)),
+      !address.host.contains("@"), !address.host.contains("/")
+    else { throw KernelError.value("a name or address of a host, and a port from 1 to 65535, are expected") }
+    let (user, password) = (try call.string(5, default: ""), try call.string(6, default: ""))
+    guard !user.isEmpty || password.isEmpty else { throw call.invalid(6, "needs a `username`") }
+    guard try call.int(7, default: 1) > 0 else { throw call.invalid(7, "must be positive") }
+    let (certificate, key) = (try config.file("certFile"), try config.file("keyFile"))
+    guard (certificate == nil) == (key == nil) else { throw call.invalid(8, "needs both certFile and keyFile") }
+    address.authorityFile = try config.file("caFile")
+    address.usesTLS = try config.flag("tls") == true || address.authorityFile != nil || certificate != nil
+    return MQTTClient.Options(
+      address: address, account: user.isEmpty ? nil : ServerAccount(user: user, password: password),
+      certificateFile: certificate, keyFile: key)
+  }
+
+  private static func connect(_ call: borrowing Call) throws -> Cell {
+    let config = try ConnectionConfig(call, keys: ["clientID", "recvBufSize"] + tlsKeys)
+    var options = try Self.options(call, config)
+    options.clientID = try config.string("clientID")
+    let (qos, batchRows) = (try call.int(2, default: 0), try call.int(4, default: 0))
+    guard (0...2).contains(qos) else { throw call.invalid(2, "must be 0, 1 or 2") }
+    guard batchRows >= 0 else { throw call.invalid(4, "must not be negative") }
+    let formatter = (call[3].function as? ObjectFunction)?.object as? MessageFormatter
+    guard formatter != nil || !call.has(3) || call[3].isVoid else {
+      throw call.invalid(3, "must come from `mqtt::createJsonFormatter` or `mqtt::createCsvFormatter`")
+    }
+    let client = try MQTTBoard.of(call.session).makeClient(options, in: call.session)
+    try client.start(for: nil)
+    return MQTTConnection(client, qos: qos, formatter: formatter, batchRows: batchRows).copiedForAssignment()
+  }
+
+  private static func connection(_ call: borrowing Call) throws -> MQTTConnection {
+    guard call[0].heapKind == .resource, let connection = call[0].object as? MQTTConnection else {
+      throw call.expected(0, "a connection of `mqtt::connect`")
+    }
+    // A local session may have shared it.
+    try call.session.requireConnection(to: connection.client.options.address)
+    return connection
+  }
+
+  private static func connectionAndTopic(_ call: borrowing Call) throws -> (MQTTConnection, String) {
+    let (connection, topic) = (try Self.connection(call), try call.string(1))
+    guard connection.client.library.isValid(topic: topic, isFilter: false) else {
+      throw call.invalid(1, "must be a topic of MQTT, without `+` and `#`")
+    }
+    return (connection, topic)
+  }
+
+  private static func subscribe(_ call: borrowing Call) throws -> Cell {
+    let config = try ConnectionConfig(
+      call, keys: ["subscribeID", "sendBufSize", "asyncFlag", "qos", "cleanSession"] + tlsKeys)
+    var options = try Self.options(call, config)
+    options.clientID = try config.string("subscribeID")
+    options.keepsSession = try config.flag("cleanSession") == false
+    guard options.clientID != nil || !options.keepsSession else {
+      throw call.invalid(8, "needs a subscribeID where cleanSession is false")
+    }
+    let (topic, qos) = (try call.string(2), try config.number("qos", in: 0...1) ?? 1)
+    guard try MosquittoLibrary.shared().isValid(topic: topic, isFilter: true) else {
+      throw call.invalid(2, "must be a topic of MQTT, such as \"fans/+/speed\" or \"fans/#\"")
+    }
+    let (board, handler) = (MQTTBoard.of(call.session), try MQTTHandler(call))
+    let id = try board.subscriptionID(options.clientID)
+    let client = try board.makeClient(options, in: call.session)
+    let subscription = MQTTSubscription(id: id, topic: topic, qos: qos, client, handler)
+    try client.start(for: subscription)
+    board.add(subscription)
+    if case let status = client.status, !status.isConnected {
+      call.session.site.notifyOnce(["the broker `\(options.address)` is tried again and again: \(status.failure)"])
+    }
+    return subscription.copiedForAssignment()
+  }
+
+  private static func subscriberTable(_ session: SessionContext) throws -> Cell {
+    var columns = StatusColumns(MQTTBoard.of(session).subscriptions(for: session))
+    try columns.text("subscriptionId") { $0.id }
+    try columns.text("user") { $0.user }
+    try columns.text("host") { $0.client.options.address.host }
+    try columns.number("port", .int) { $0.client.options.address.port }
+    try columns.text("topic") { $0.topic }
+    try columns.number("createTimestamp", .timestamp) { Int($0.created / 1_000_000) }
+    try columns.number("receivedPackets") { $0.counts.received }
+    try columns.number("failedPackets") { $0.counts.failed }
+    try columns.text("status") { $0.status }
+    return .table(try columns.table())
+  }
+
+  private static func badMessageTable(_ session: SessionContext) throws -> Cell {
+    let rows = MQTTBoard.of(session).subscriptions(for: session).flatMap { subscription in
+      subscription.counts.badMessages.map { (id: subscription.id, message: $0) }
+    }
+    var columns = StatusColumns(rows)
+    try columns.text("subscriptionId") { $0.id }
+    try columns.number("time", .timestamp) { Int($0.message.time / 1_000_000) }
+    try columns.text("topic") { $0.message.topic }
+    try columns.text("message") { $0.message.start }
+    try columns.text("error") { $0.message.error }
+    return .table(try columns.table())
+  }
+}

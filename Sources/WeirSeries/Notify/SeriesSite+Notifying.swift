@@ -1,0 +1,120 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+// `notify` hands the events of a stream to its `NoticeOutbox`, and no statement waits for a receiver. The thread of
+// `notifying` does the rest under the lock: it pauses and resumes streams with `on_failure_pause`, and runs the events
+// of the clock, which otherwise wait for the next statement.
+extension SeriesSite {
+  /// The time that events get to leave at the end of the process.
+  private static let endingMilliseconds = 2000
+
+  /// Gives a stream with `notify` its outbox. A process that only follows the journal leaves the sending to its writer.
+  func openOutbox(of stream: SeriesStream) throws {
+    guard let notice = (stream.core as? EventStreamCore)?.plan.notice, isRead || !isRepeating else { return }
+    let supervise = supervision
+    stream.outbox = try NoticeOutbox(notice, of: stream, at: self) { supervise(0) }
+  }
+
+  /// Tells the author of a new stream about the receivers that get nothing.
+  func reportRefusedReceivers(of stream: SeriesStream) {
+    for route in stream.outbox?.routes ?? [] {
+      guard let refusal = route.refusal else { continue }
+      site.notifyOnce(["`notify` sends nothing to \(route.name): \(refusal); `streamNotices` has the events"])
+    }
+  }
+
+  /// Queues the new events of a stream.
+  func post(eventsOf stream: SeriesStream, to outbox: NoticeOutbox) {
+    guard let core = stream.core as? EventStreamCore else { return }
+    let messages = core.messages.takeUnsent()
+    guard outbox.sends else { return }
+    if stream.wakeTime != .max { supervision(stream.wakeTime.clampedDifference(site.host.clock.wallNanoseconds())) }
+    guard !messages.isEmpty else { return }
+    let routes = outbox.routes.filter { $0.refusal == nil }
+    do {
+      let events = try Self.whole { try messages.map { try core.plan.json(of: $0, in: stream) } }
+      for route in routes { route.add(events) }
+    } catch {
+      for route in routes { route.drop(messages.count) }
+      stream.fail(error)
+    }
+  }
+
+  /// Ends the sending of a stream that is dropped.
+  func discardOutbox(of stream: SeriesStream) {
+    guard let outbox = stream.outbox.take() else { return }
+    outbox.close()
+    do { try outbox.removeFile() } catch { tell("\(error)") }
+  }
+
+  /// Called for `pause stream` and `resume stream`, which take a held stream from its receiver.
+  func endHold(of stream: SeriesStream) throws {
+    guard let outbox = stream.outbox, outbox.isHolding else { return }
+    outbox.isHolding = false
+    try outbox.store()
+  }
+
+  /// Lets the events that wait leave for a limited time, and stores or reports the others.
+  func closeOutboxes(waits: Bool) {
+    let outboxes = network.streams.compactMap { stream in stream.outbox.take().map { (stream.name, $0) } }
+    let deadline = Deadline(milliseconds: Self.endingMilliseconds)
+    if waits { for wait in outboxes.flatMap({ $0.1.routes }).map({ $0.hurry() }) { wait(deadline) } }
+    for (name, outbox) in outboxes {
+      outbox.close()
+      do {
+        try outbox.store()
+        if outbox.isDurable { continue }
+      } catch { tell("\(error)") }
+      guard case let count = outbox.queuedCount, count > 0 else { continue }
+      tell("\(count) events of the stream `\(name)` were not sent: \(outbox.failure ?? "the receiver is too slow")")
+    }
+    notifying.stop()
+  }
+
+  /// A function that has `supervise` called after so many nanoseconds at most. Any thread may call it.
+  private var supervision: @Sendable (Int64) -> Void {
+    { [weak self, weak site, notifying] delay in
+      do {
+        // The wall clock may be set meanwhile.
+        try notifying.ring(within: min(max(0, delay), 60_000_000_000)) { [weak self, weak site] in
+          if let site { self?.supervise(at: site) }
+        }
+      } catch { site?.settings.notify("weir: \(error)") }
+    }
+  }
+
+  private func supervise(at site: Site) {
+    SessionFactory(catalog: catalog).makeSession(at: site).enterFromOutside {
+      lock.withLock(on: .all) {
+        // After `close` the journal must not be opened again.
+        guard network.streams.contains(where: { $0.outbox != nil }) else { return }
+        do {
+          try withLock(on: .all) {
+            for stream in streams where stream.outbox != nil {
+              try holdOrResume(stream)
+              network.note(stream)
+            }
+            try letStreamsWrite(reads: true)
+          }
+        } catch { site.notifyOnce(["the streams with `notify` cannot go on: \(ScriptError(error, at: .none).text)"]) }
+      }
+    }
+  }
+
+  private func holdOrResume(_ stream: SeriesStream) throws {
+    guard let outbox = stream.outbox, outbox.pausesOnFailure else { return }
+    if outbox.routes.contains(where: \.isBehind) {
+      guard !stream.isPaused else { return }
+      // The events are stored first: the journal says already that they were made.
+      outbox.isHolding = true
+      try outbox.store()
+      try commit([.stream(stream.number, .pause)])
+      tell("the stream `\(stream.name)` is held: \(outbox.failure ?? "its receiver is too slow")")
+    } else if outbox.queuedCount == 0, outbox.isHolding || outbox.isStored {
+      if outbox.isHolding { try commit([.stream(stream.number, .resume(ignoresUntreated: false))]) }
+      outbox.isHolding = false
+      try outbox.store()
+    }
+  }
+}
