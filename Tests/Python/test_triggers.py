@@ -2,6 +2,7 @@
 
 The rows come one by one, in one insert, or before the stream. Then come a pause, a flush, a restart, a late row, its
 deletion, `recalculate` and later rows. The target is compared with the model after each of these.
+Each case runs both ways: a `limit` that leaves no row out makes the query run for each event by itself.
 """
 
 import json
@@ -19,6 +20,7 @@ SEED = os.environ.get("WEIR_TEST_SEED", "1")
 BASE = 1_700_000_040_000
 LATE = BASE + 1250
 FEEDS = ["rows", "insert", "history"]
+LIMITS = {"together": "", "separately": " limit 1000"}
 
 
 @dataclass
@@ -86,7 +88,8 @@ def insert(table, rows):
 class Case:
     """One stream over a super table with two children, as two scripts and the tables that they have to show."""
 
-    def __init__(self, number, text, option, feed):
+    def __init__(self, number, text, option, feed, limit):
+        self.limit = limit
         self.name, self.option, self.feed = f"o{number}", option, feed
         self.trigger, self.label = TRIGGERS[text], f"{text} | {option} | {feed}"
         options = OPTIONS[option]
@@ -127,7 +130,7 @@ class Case:
             # An interval may be in several outer windows.
             window = "_twstart, cast(_twrownum + 100 * cast(lot._twstart as bigint) as bigint), _twend"
         previous = "_tpre_wstart" if self.options.reads_previous else "cast(null as timestamp)"
-        rest = "count(*), sum(v) from %%trows"
+        rest = f"count(*), sum(v) from %%trows{self.limit}"
         if self.option == "force_output":
             rest = "v, v from %%trows where v > 7 limit 1"
         return (
@@ -213,10 +216,11 @@ def run(folder, lines, *options):
     return [sorted(map(list, zip(*(column["data"] for column in t["columns"]), strict=True))) for t in tables]
 
 
+@pytest.mark.parametrize("way", LIMITS)
 @pytest.mark.parametrize("text", TRIGGERS)
-def test_a_trigger_with_each_option_and_feed(text, tmp_path):
+def test_a_trigger_with_each_option_and_feed(text, way, tmp_path):
     pairs = [(option, feed) for option in OPTIONS for feed in FEEDS]
-    cases = [Case(number, text, option, feed) for number, (option, feed) in enumerate(pairs)]
+    cases = [Case(number, text, option, feed, LIMITS[way]) for number, (option, feed) in enumerate(pairs)]
     failures = {}
     for part, first in enumerate(["create database d; use d;", "use d;"]):
         lines = [first] + [line for case in cases for line in case.scripts[part]] + ["flush database d;"]
@@ -230,8 +234,9 @@ def test_a_trigger_with_each_option_and_feed(text, tmp_path):
     assert not failures, f"seed {SEED}: {list(failures)}\n" + "\n\n".join(list(failures.values())[:3])
 
 
+@pytest.mark.parametrize("way", LIMITS)
 @pytest.mark.parametrize("feed", ["rows", "insert"])
-def test_a_period_with_each_option(feed, tmp_path):
+def test_a_period_with_each_option(feed, way, tmp_path):
     """A period has no windows, so only `pre_filter`, `expired_time` and two options of the output change its rows."""
     chance = random.Random(SEED)
     options = [option for option in OPTIONS if not option.startswith(("fill_history", "_"))]
@@ -241,7 +246,7 @@ def test_a_period_with_each_option(feed, tmp_path):
     for number, option in enumerate(options):
         lines.append(
             f"create stream o{number} period(1s) from t partition by tbname stream_options({option}) into o{number} "
-            "as select cast(_tlocaltime / 1000000 as timestamp) ts, count(*) n from %%trows;"
+            f"as select cast(_tlocaltime / 1000000 as timestamp) ts, count(*) n from %%trows{LIMITS[way]};"
         )
     periods = [[chance.randint(0, 9) for _ in range(3)], [], [0, 2], [chance.randint(3, 9)], [5]]
     for number, values in enumerate(periods):

@@ -187,7 +187,7 @@ extension EventStreamCore {
       encoder.add(group.latest)
       encoder.add(isTrue: group.hasRows)
       encoder.add(group.rows)
-      group.windows?.save(&encoder)
+      windows(of: group)?.save(&encoder)
       group.nested?.save(&encoder)
     }
   }
@@ -202,7 +202,7 @@ extension EventStreamCore {
       group.latest = try decoder.number()
       group.hasRows = try decoder.truth()
       group.rows = try decoder.states()
-      try group.windows?.restore(&decoder)
+      try windows(of: group)?.restore(&decoder)
       try group.nested?.restore(&decoder)
     }
   }

@@ -4,8 +4,8 @@ import WeirTables
 /// A query that gives values of rows as they are.
 struct ProjectionQuery {
   private let binding: QueryBinding
-  private let columns: [SeriesColumn]
-  private let expressions: [VectorExpression]
+  let columns: [SeriesColumn]
+  let expressions: [VectorExpression]
   private let hiddenCount: Int
   private let scope: ItemScope
   private var sequences: [SequenceCall] { scope.sequences }

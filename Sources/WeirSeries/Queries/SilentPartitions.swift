@@ -8,7 +8,7 @@ extension QueryBinding {
       return try addingSilentPartitions(to: found, of: query)
     }
     var table = found
-    if findsNoValue(query, found) {
+    if query.findsNoValue(in: found, at: 0) {
       try table.repeatWindows([0])
     } else if case .table = source.kind, let snapshot = source.snapshot, snapshot.tables.count == 1 {
       // A table has its tags also where it has no row.
@@ -18,16 +18,6 @@ extension QueryBinding {
       }
     }
     return table
-  }
-
-  /// Whether the query asks only for `first` and `last`, and all of them are null. It has no row then.
-  private func findsNoValue(_ query: WindowedQuery, _ table: WindowTable) -> Bool {
-    !query.values.isEmpty
-      && zip(query.values, table.values).allSatisfy { wanted, known in
-        guard case .aggregate(let index) = wanted.value else { return false }
-        let kind = query.program.aggregates[index].kind
-        return (kind == .first || kind == .last) && known?.isNull(at: 0) == true
-      }
   }
 
   /// The column of the source that a value shows, if that is a tag or `tbname`.
@@ -88,6 +78,18 @@ extension QueryBinding {
       tables = try bound.trueRows(in: try snapshot.childRows(tables, now: context.now)).map { tables[$0] }
     }
     return tables
+  }
+}
+
+extension WindowedQuery {
+  /// Whether the query asks only for `first` and `last`, and all of them are null. It has no row then.
+  func findsNoValue(in table: WindowTable, at row: Int) -> Bool {
+    !values.isEmpty
+      && zip(values, table.values).allSatisfy { wanted, known in
+        guard case .aggregate(let index) = wanted.value else { return false }
+        let kind = program.aggregates[index].kind
+        return (kind == .first || kind == .last) && known?.isNull(at: row) == true
+      }
   }
 }
 

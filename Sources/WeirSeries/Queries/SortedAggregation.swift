@@ -6,12 +6,14 @@ import WeirTables
 ///
 /// Where partitions consist of whole tables, only a few partitions are in memory at a time.
 struct SortedAggregation {
-  let binding: QueryBinding
   let states: AggregateStates
+  /// The instant of the statement, in ticks.
+  let now: Int64
+  /// See `QueryOwner.isFormat4`.
+  let isFormat4: Bool
   private var query: WindowedQuery { states.query }
-  private var now: Int64 { binding.context.now }
 
-  func run() throws -> WindowTable {
+  func run(_ binding: QueryBinding) throws -> WindowTable {
     let found = try binding.mapPartitions(binding.rowColumns) { rows, known, threads in
       var table = try windows(of: try SortedRows(rows, states, known: known, now: now, threads: threads))
       table.keys = try known.keys(of: table.keys[0])
@@ -24,11 +26,11 @@ struct SortedAggregation {
 
   /// The windows where the conditions leave no row.
   func withoutRows() throws -> WindowTable {
-    let columns = try binding.source.columns.map { try $0.type.form.stored.empty() }
+    let columns = try query.source.columns.map { try $0.type.form.stored.empty() }
     return try windows(of: try SortedRows(SeriesSource.Rows(columns: columns, tables: []), states, now: now))
   }
 
-  private func windows(of sorted: SortedRows) throws -> WindowTable {
+  func windows(of sorted: SortedRows) throws -> WindowTable {
     let rows = sorted.values
     // A count over no rows is one row.
     let isCountOfNothing =
@@ -85,8 +87,7 @@ struct SortedAggregation {
     var (times, values) = (sorted.values.times, sorted.values.inputs[input])
     var choice: TimestampChoice?
     if function.readsOneRowAtATime, let seconds = sorted.values.seconds {
-      choice = TimestampChoice(
-        times: times, seconds: seconds, table: binding.context.owner.isFormat4 ? { sorted.table(at: $0) } : nil)
+      choice = TimestampChoice(times: times, seconds: seconds, table: isFormat4 ? { sorted.table(at: $0) } : nil)
     }
     var counted: [Int]?
     if choice != nil || values.hasNull {
@@ -150,8 +151,8 @@ struct SortedAggregation {
 extension QueryBinding {
   /// Finds the windows of a query, with the values of their aggregates.
   func windows(of query: WindowedQuery) throws -> WindowTable {
-    let sorted = SortedAggregation(binding: self, states: AggregateStates(query))
-    guard let scan = ScanAggregation(self, sorted.states) else { return try sorted.run() }
+    let sorted = SortedAggregation(states: AggregateStates(query), now: context.now, isFormat4: context.owner.isFormat4)
+    guard let scan = ScanAggregation(self, sorted.states) else { return try sorted.run(self) }
     return try scan.run() ?? sorted.withoutRows()
   }
 }

@@ -36,6 +36,13 @@ struct SortedRows {
     (partitions, self.keys) = (order.partitions, try keys.map { try $0.gather(order.firstRows) })
   }
 
+  /// Rows without tables and keys that are in their order already.
+  init(_ values: PartialWindows.Rows, partitions: [Range<Int>]) {
+    self.values = values
+    self.partitions = partitions
+    (keys, tables, order) = ([], nil, nil)
+  }
+
   /// Orders rows with one time: the ordinal of a row's table, or without tables the number of the row.
   func table(at row: Int) -> Word {
     let original = order?[row] ?? row

@@ -100,13 +100,17 @@ struct EventBuilder {
       return binder.condition(try binder.bind(expression))
     }
     let all = try StreamSource(source, used: Set(source.columns.indices))
+    var expressions = [options.filter].compactMap { $0 }
+    if case .window(let window, _) = event.kind { expressions += window.expressions }
     func plan(_ query: EventQuery?, _ columns: [SeriesColumn]) throws -> EventPlan {
       EventPlan(
         trigger: trigger, source: all, keys: keys, filter: filter, options: settled, clock: context.clock, query: query,
         columns: columns, notice: notice,
         readsRows: query?.names("%%trows") == true,
         readsPrevious: query?.names("_tpre_wstart") == true || query?.names("_tpre_wend") == true, layers: layers,
-        createsChildren: create.createsChildren && query != nil && !keys.isEmpty, isFormat4: isFormat4)
+        createsChildren: create.createsChildren && query != nil && !keys.isEmpty, isFormat4: isFormat4,
+        isTriggerRowWise: expressions.allSatisfy(\.isRepeatable),
+        includesWindowEnd: trigger.windows?.program.rule.isInterval == false)
     }
     guard let statement = create.query else {
       guard event.notice != nil else { throw StreamChecks.unsupported("a stream has `as` and a query, or `notify`") }
@@ -204,6 +208,7 @@ struct EventBuilder {
       default: false
       }
     bound.program.outputsEqualStarts = !bound.program.rule.isInterval && !context.owner.isFormat4
+    bound.program.hasManyBooks = !event.partition.isEmpty || !event.layers.isEmpty
     return bound
   }
 
@@ -213,9 +218,10 @@ struct EventBuilder {
   private func columns(
     of query: EventQuery, _ plan: EventPlan, _ statement: SelectStatement
   ) throws -> [SeriesColumn] {
-    let nobody = EventStreamCore.Group(plan.keys.map { _ in .null }, nil)
-    let nothing = StreamOccasion(event: .close, start: 0, end: 0)
-    let columns = try query.run(plan.moment(nothing, nobody, now: site.now), now: site.now).columns
+    let nothing = StreamOccurrence(
+      occasion: StreamOccasion(event: .close, start: 0, end: 0), number: 0, key: plan.keys.map { _ in .null },
+      now: site.now)
+    let columns = try query.run(plan.moment(nothing), now: site.now).columns
     guard plan.options.notifiesOnly || columns.first?.type.form == .time else {
       throw ScriptError(
         .type, "the first item is a timestamp, which the rows of the target are known by",

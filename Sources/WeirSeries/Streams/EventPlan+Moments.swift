@@ -5,26 +5,20 @@ extension EventPlan {
   /// The clock of the rows that the query gives.
   var resultClock: SeriesClock { query?.clock ?? clock }
 
+  /// `_twstart`, `%%1` or the like.
+  struct Placeholder {
+    let type: DataType
+    let value: (StreamOccurrence) -> Scalar
+  }
+
   /// What the query knows of an event.
-  /// - Parameter now: nanoseconds since 1970.
-  func moment(_ occasion: StreamOccasion, _ group: EventStreamCore.Group, now: Int64) -> StreamMoment {
-    let key = group.key
+  func moment(_ event: StreamOccurrence) -> StreamMoment {
+    let key = event.key
     var moment = StreamMoment { [self] in
-      guard case .period = trigger else { return asSource(try rows(of: occasion, key, now: now)) }
-      return asSource(try SeriesSource.Rows.joined(group.rows) ?? source.read(RowNumbers()))
+      guard case .period = trigger else { return asSource(try rows(of: event.occasion, key, now: event.now)) }
+      return asSource(try SeriesSource.Rows.joined(event.rows) ?? source.read(RowNumbers()))
     }
-    var values = placeholders(of: trigger, occasion)
-    for (layer, window) in zip(layers, windows(of: occasion)) where !layer.name.isEmpty {
-      for (name, value) in placeholders(of: layer.trigger, window) { values["\(layer.name).\(name)"] = value }
-    }
-    values["_tlocaltime"] = whole(now)
-    values["_tgrpid"] = whole(key.isEmpty ? 0 : StreamTarget.groupNumber(key))
-    for (index, column) in keys.enumerated() {
-      let value = VectorExpression.constant(key[index], column.expression.type)
-      values["%%\(index + 1)"] = value
-      if column.column == SeriesSource.tableName { values["%%tbname"] = value }
-    }
-    moment.values = values
+    moment.values = placeholders.mapValues { .constant($0.value(event), $0.type) }
     if !key.isEmpty, keys.contains(where: { $0.column == SeriesSource.tableName }) {
       moment.table = { [self] alias in
         try child(key).map { SeriesSource($0, name: alias) } ?? asSource(try source.read(RowNumbers()))
@@ -33,46 +27,56 @@ extension EventPlan {
     return moment
   }
 
-  private func whole(_ number: Int64) -> VectorExpression { .constant(.integer(number), .bigint) }
-
-  private func time(_ ticks: Int64?) -> VectorExpression {
-    guard let ticks else { return .constant(.null, .timestamp) }
-    return query?.moment(ticks, from: clock.precision) ?? .constant(.integer(ticks), .timestamp)
-  }
-
-  /// The window of each layer. The event that only shows the columns of the query has no outer ones.
-  private func windows(of occasion: StreamOccasion) -> [StreamOccasion] {
-    let outer = occasion.outerWindows.map {
-      StreamOccasion(event: occasion.event, start: $0.start, end: $0.end, rowCount: Int64($0.rowCount))
+  /// By their names in small letters.
+  var placeholders: [String: Placeholder] {
+    var all = placeholders(of: trigger, level: .max)
+    for (level, layer) in layers.enumerated() where !layer.name.isEmpty {
+      for (name, value) in placeholders(of: layer.trigger, level: level) { all["\(layer.name).\(name)"] = value }
     }
-    return outer + repeatElement(occasion, count: layers.count - outer.count)
+    all["_tlocaltime"] = Placeholder(type: .bigint) { .integer($0.now) }
+    all["_tgrpid"] = Placeholder(type: .bigint) { .integer($0.key.isEmpty ? 0 : StreamTarget.groupNumber($0.key)) }
+    for (index, column) in keys.enumerated() {
+      let value = Placeholder(type: column.expression.type) { $0.key[index] }
+      all["%%\(index + 1)"] = value
+      if column.column == SeriesSource.tableName { all["%%tbname"] = value }
+    }
+    return all
   }
 
   /// The placeholders that depend on the kind of trigger.
-  private func placeholders(of trigger: Trigger, _ occasion: StreamOccasion) -> [String: VectorExpression] {
+  /// - Parameter level: the layer whose window they tell of.
+  private func placeholders(of trigger: Trigger, level: Int) -> [String: Placeholder] {
+    let (own, wanted) = (clock.precision, resultClock.precision)
+    func whole(_ value: @escaping (StreamOccasion) -> Int64) -> Placeholder {
+      Placeholder(type: .bigint) { .integer(value($0.occasion.window(at: level))) }
+    }
+    // The query counts the ticks of its finest table.
+    func time(_ value: @escaping (StreamOccasion) -> Int64?) -> Placeholder {
+      Placeholder(type: .timestamp) { event in
+        guard let ticks = value(event.occasion.window(at: level)) else { return .null }
+        return .integer(own == wanted ? ticks : wanted.ticks(ofNanoseconds: ticks &* own.nanosecondsPerTick))
+      }
+    }
     switch trigger {
     case .windows:
       return [
-        "_twstart": time(occasion.start), "_twend": time(occasion.end),
-        "_twduration": whole(occasion.end - occasion.start), "_twrownum": whole(occasion.rowCount),
-        "_tpre_wstart": time(occasion.previous?.start), "_tpre_wend": time(occasion.previous?.end),
+        "_twstart": time { $0.start }, "_twend": time { $0.end }, "_twduration": whole { $0.end - $0.start },
+        "_twrownum": whole { $0.rowCount }, "_tpre_wstart": time { $0.previous?.start },
+        "_tpre_wend": time { $0.previous?.end },
       ]
     case .steps(let steps):
       let shift = trigger.shift
-      var values = ["_tprev_ts": time(occasion.start - shift), "_tcurrent_ts": time(occasion.end - shift)]
-      if case .interval(let rule) = steps.program.rule {
-        values["_tnext_ts"] = time(rule.end(of: occasion.end) - shift)
-      }
+      var values = ["_tprev_ts": time { $0.start - shift }, "_tcurrent_ts": time { $0.end - shift }]
+      if case .interval(let rule) = steps.program.rule { values["_tnext_ts"] = time { rule.end(of: $0.end) - shift } }
       return values
-    case .period: return ["_tprev_localtime": whole(occasion.start), "_tnext_localtime": whole(occasion.next)]
+    case .period: return ["_tprev_localtime": whole { $0.start }, "_tnext_localtime": whole { $0.next }]
     }
   }
 
   /// `%%trows`. An opening has the rows of the window's first timestamp.
   private func rows(of occasion: StreamOccasion, _ key: [Scalar], now: Int64) throws -> SeriesSource.Rows {
-    let (times, bounds) = (times(of: occasion), occasion.bounds ?? Int64.min...Int64.max)
-    guard times.overlaps(bounds) else { return try source.read(RowNumbers()) }
-    var rows = try storedRows(key, times.clamped(to: bounds), now: now)
+    guard let times = ticks(of: occasion) else { return try source.read(RowNumbers()) }
+    var rows = try storedRows(key, times, now: now)
     if occasion.event == .open, !isFormat4 {
       let (ticks, first) = (rows.ticks, rows.earliestTick)
       try rows.keep(ticks.indices.filter { ticks[$0] == first })
@@ -80,14 +84,16 @@ extension EventPlan {
     return rows
   }
 
+  /// The times of the rows that an event can have; nil for none.
+  func ticks(of occasion: StreamOccasion) -> ClosedRange<Int64>? {
+    let (times, bounds) = (times(of: occasion), occasion.bounds ?? Int64.min...Int64.max)
+    return times.overlaps(bounds) ? times.clamped(to: bounds) : nil
+  }
+
   /// The times of the rows that an event is about.
   private func times(of occasion: StreamOccasion) -> ClosedRange<Int64> {
     if occasion.event == .open { return occasion.start ... .max }
-    switch trigger {
-    case .windows(let query) where !query.program.rule.isInterval:
-      return occasion.start...max(occasion.start, occasion.end)
-    default: return occasion.start...max(occasion.start, occasion.end - 1)
-    }
+    return occasion.start...max(occasion.start, includesWindowEnd ? occasion.end : occasion.end - 1)
   }
 
   /// The name of the child that a partition is.

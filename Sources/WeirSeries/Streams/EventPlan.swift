@@ -52,12 +52,21 @@ struct EventPlan {
   let createsChildren: Bool
   /// The stream was stored in format 4 or earlier, and keeps the events that it had there.
   let isFormat4: Bool
+  /// Whether the expressions of the trigger give the same for the rows of all partitions at once.
+  let isTriggerRowWise: Bool
+  /// Whether the end of a window is the time of its last row.
+  let includesWindowEnd: Bool
 
   var outerLayers: ArraySlice<Layer> { layers.dropLast() }
 
   /// Whether the stream computes or notifies for a kind of event.
   func follows(_ event: EventOptions.Event) -> Bool {
     options.events.contains(event) || notice?.events.contains(event) == true
+  }
+
+  /// Whether the query runs for an event. Otherwise the stream only tells of it.
+  func computes(_ event: StreamOccurrence) -> Bool {
+    event.occasion.event == .time || options.events.contains(event.occasion.event)
   }
 
   /// The windows of one partition; nil for the clock and for nested windows.
@@ -181,7 +190,6 @@ struct EventPlan {
     case .period: steps.append(("trigger", "moments of the clock"))
     }
     if !keys.isEmpty { steps.append(("partition", keys.map { $0.column ?? $0.text }.joined(separator: ", "))) }
-    if query != nil { steps.append(("compute", "the query, for each event")) }
     return steps
   }
 }
@@ -200,4 +208,23 @@ struct StreamOccasion {
   var previous: SeriesWindow?
   /// The nested windows around this one, the outermost first.
   var outerWindows: [SeriesWindow] = []
+
+  /// The window of a layer. The event that only shows the columns of the query has no outer ones.
+  func window(at level: Int) -> StreamOccasion {
+    guard level < outerWindows.count else { return self }
+    let outer = outerWindows[level]
+    return StreamOccasion(event: event, start: outer.start, end: outer.end, rowCount: Int64(outer.rowCount))
+  }
+}
+
+/// An event of one partition.
+struct StreamOccurrence {
+  let occasion: StreamOccasion
+  /// The number of the partition, and its key.
+  let number: Int
+  let key: [Scalar]
+  /// For the clock: the rows since the last event.
+  var rows: [SeriesSource.Rows] = []
+  /// Nanoseconds since 1970.
+  let now: Int64
 }

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirTables
 
@@ -7,8 +8,12 @@ final class EventStreamCore: StreamCore {
   /// A partition of the trigger's table.
   final class Group {
     let key: [Scalar]
-    /// Nil where the clock makes the events, and for nested windows.
-    let windows: WindowStreamCore?
+    /// Nanoseconds since 1970.
+    let created: Int64
+    /// Nil where the clock makes the events, for nested windows, and until `windows(of:)` is called.
+    @exclusivity(unchecked) fileprivate(set) var windows: WindowStreamCore?
+    /// Has rows that `windows` lacks.
+    @exclusivity(unchecked) fileprivate var front: IntervalFront?
     var nested: NestedWindows?
     /// The starts of windows whose beginning was an event.
     var opened = SortedTimes()
@@ -17,13 +22,21 @@ final class EventStreamCore: StreamCore {
     var rows: [SeriesSource.Rows] = []
     var hasRows = false
 
-    init(_ key: [Scalar], _ windows: WindowStreamCore?) { (self.key, self.windows) = (key, windows) }
+    init(_ key: [Scalar], created: Int64) { (self.key, self.created) = (key, created) }
+
+    var byteCount: Int { (windows?.byteCount ?? nested?.byteCount ?? 0) + (front?.byteCount ?? 0) }
   }
 
   let plan: EventPlan
-  private(set) var groups: [Group] = []
+  private let frontRule: IntervalFront.Rule?
+  @exclusivity(unchecked) private(set) var groups: [Group] = []
   private var numbers: [[Scalar]: Int] = [:]
-  private var waiting: [StreamOutput] = []
+  /// By the ordinal of a table: the partition that its last row was in; -1 for none.
+  @exclusivity(unchecked) private var numbersOfTables: [Int] = []
+  /// Found at the first event.
+  private var way: BatchedEventQuery.Way?
+  /// The results since the last output.
+  private var waiting = StreamOutput()
   private(set) var messages = StreamMessages()
   /// Why the query could not run the last time; nil when it ran.
   private(set) var failure: String?
@@ -32,14 +45,15 @@ final class EventStreamCore: StreamCore {
   private var isHistory = false
   private var isReplaying = false
   private var skipsGaps = false
-  /// Replayed events whose output the journal has not shown yet.
-  private var postponed: [(occasion: StreamOccasion, number: Int, rows: [SeriesSource.Rows], now: Int64)] = []
+  /// The events that wait for the end of the step, and replayed ones whose output the journal has not shown yet.
+  private var pending: [StreamOccurrence] = []
   private(set) var hasComputedOutput = false
   /// For `nodelay_create_subtable`: the number of groups that have their child in the target.
   private var childCount = 0
 
   init(_ plan: EventPlan, now: Int64) {
     self.plan = plan
+    frontRule = IntervalFront.Rule(plan)
     if case .period(let rule) = plan.trigger { times = (now, rule.next(after: now)) }
   }
 
@@ -51,9 +65,9 @@ final class EventStreamCore: StreamCore {
     return plan.query?.readsOnly(plan.source.database) != false
   }
 
-  var windowCores: [WindowStreamCore] { groups.compactMap(\.windows) }
+  var windowCores: [WindowStreamCore] { groups.compactMap(windows(of:)) }
   var rereadSource: StreamSource? { plan.source }
-  var byteCount: Int { groups.reduce(0) { $0 + ($1.windows?.byteCount ?? $1.nested?.byteCount ?? 0) } }
+  var byteCount: Int { groups.reduce(0) { $0 + $1.byteCount } }
 
   func reads(_ column: Int) -> Bool { true }
 
@@ -61,7 +75,7 @@ final class EventStreamCore: StreamCore {
 
   func evictClosedWindows() {
     for group in groups {
-      group.windows?.raiseHorizons()
+      windows(of: group)?.raiseHorizons()
       guard let horizon = group.windows?.horizons[0] else { continue }
       _ = group.opened.replace(after: .min, before: horizon.firstTick, with: [])
     }
@@ -80,18 +94,55 @@ final class EventStreamCore: StreamCore {
   func group(_ key: [Scalar], now: Int64) -> Int {
     if let known = numbers[key] { return known }
     numbers[key] = groups.count
-    let (plan, windows) = (plan, plan.makeWindows(now: now))
-    windows?.readRows = { try plan.rowsBeforePendingSteps(key, $0, now: now) }
-    let group = Group(key, windows)
+    let group = Group(key, created: now)
     if !plan.layers.isEmpty { group.nested = NestedWindows(plan, key: key) }
     groups.append(group)
     return groups.count - 1
   }
 
+  /// The windows of a partition, with all its rows; nil for the clock and for nested windows.
+  @discardableResult
+  func windows(of group: Group) -> WindowStreamCore? {
+    if group.windows == nil, let windows = plan.makeWindows(now: group.created) {
+      windows.readRows = { [unowned self, key = group.key, now = group.created] in
+        try plan.rowsBeforePendingSteps(key, $0, now: now)
+      }
+      group.windows = windows
+    }
+    if let windows = group.windows, let frontRule { group.front?.hand(to: windows, frontRule) }
+    group.front = nil
+    return group.windows
+  }
+
   // MARK: Rows
 
   func take(_ input: StreamInput, now: Int64) throws {
-    for (number, part) in try parts(of: input.since(plan.firstTick), now) { try take(part, by: number, now) }
+    let input = try input.since(plan.firstTick)
+    func split(_ rows: SeriesSource.Rows?) throws -> [Int: ArraySlice<Int>] {
+      try rows.map { Dictionary(uniqueKeysWithValues: try members(of: $0, now)) } ?? [:]
+    }
+    var parts = try members(of: input.inserted, now)
+    let stored = input.stored.count == input.inserted.count ? nil : try split(input.stored)
+    let (deleted, replaced) = (try split(input.deleted), try split(input.replaced))
+    if !deleted.isEmpty || !replaced.isEmpty {
+      let others = Set(deleted.keys).union(replaced.keys).subtracting(parts.lazy.map { $0.0 })
+      parts = (parts + others.map { ($0, []) }).sorted { $0.0 < $1.0 }
+    }
+    let encoded = try TriggerRows(input.inserted, plan, now: now)
+    for (index, (number, rows)) in parts.enumerated() {
+      try Interruption.check(atRow: index + 1)
+      let ownStored = stored.map { $0[number] ?? [] } ?? rows
+      let onlyAdds = ownStored.count == rows.count && deleted[number] == nil && replaced[number] == nil
+      if onlyAdds, let part = encoded?.part(rows), let encoded, try take(encoded, part, by: number, now) { continue }
+      let inserted = try input.inserted.subset(rows)
+      let own = StreamInput(
+        deleted: try deleted[number].flatMap { try input.deleted?.subset($0) },
+        replaced: try replaced[number].flatMap { try input.replaced?.subset($0) }, inserted: inserted,
+        stored: stored == nil ? inserted : try input.stored.subset(ownStored))
+      windows(of: groups[number])
+      try take(own, by: number, now)
+    }
+    try finishStep()
   }
 
   /// Takes in the stored rows. The last intervals are computed although no later row has closed them.
@@ -101,9 +152,10 @@ final class EventStreamCore: StreamCore {
     try takeStored(rows, now: now)
     guard !plan.isFormat4, plan.trigger.windows?.program.rule.isInterval == true else { return }
     for (number, group) in groups.enumerated() {
-      let closings = try group.windows?.earlyClosings(plan, now: now) ?? group.nested?.earlyClosings(now: now)
+      let closings = try windows(of: group)?.earlyClosings(plan, now: now) ?? group.nested?.earlyClosings(now: now)
       try handle(closings ?? [], number, now)
     }
+    try finishStep()
   }
 
   /// Takes in stored rows as if they came in one statement.
@@ -116,32 +168,58 @@ final class EventStreamCore: StreamCore {
   /// Makes the partitions that the tags of the children have, before they get rows.
   func addPartitions(now: Int64) throws { for key in try plan.partitions(now: now) { _ = group(key, now: now) } }
 
-  /// What happened to each partition.
-  private func parts(of input: StreamInput, _ now: Int64) throws -> [(Int, StreamInput)] {
-    guard !plan.keys.isEmpty else { return [(group([], now: now), input)] }
-    func split(_ rows: SeriesSource.Rows) throws -> [Int: SeriesSource.Rows] {
-      let columns = try plan.keyColumns(rows, now: now)
-      let members = Dictionary(grouping: 0..<rows.count) { row in
-        group(columns.map { Scalar($0, at: row) }, now: now)
-      }
-      return try members.mapValues { places in
-        var own = rows
-        if places.count < rows.count { try own.keep(places) }
-        return own
-      }
+  /// The indices of each partition's rows, by the ascending number of the partition.
+  private func members(of rows: SeriesSource.Rows, _ now: Int64) throws -> [(Int, ArraySlice<Int>)] {
+    guard !plan.keys.isEmpty else { return [(group([], now: now), Array(0..<rows.count)[...])] }
+    let numbers = try partitions(of: rows, now)
+    let order = try PartitionOrder.sorting(by: [FixedVector(words: numbers)], SerialThreads()) ?? Array(numbers.indices)
+    var parts: [(Int, ArraySlice<Int>)] = []
+    var first = 0
+    for index in order.indices where index + 1 == order.count || numbers[order[index + 1]] != numbers[order[index]] {
+      parts.append((Int(numbers[order[index]]), order[first...index]))
+      first = index + 1
     }
-    let (inserted, stored) = (try split(input.inserted), try split(input.stored))
-    let (deleted, replaced) = (try input.deleted.map(split) ?? [:], try input.replaced.map(split) ?? [:])
-    var none = input.inserted
-    try none.keep([])
-    return Set(inserted.keys).union(stored.keys).union(deleted.keys).union(replaced.keys).sorted().map { number in
-      (
-        number,
-        StreamInput(
-          deleted: deleted[number], replaced: replaced[number], inserted: inserted[number] ?? none,
-          stored: stored[number] ?? none)
-      )
+    return parts
+  }
+
+  /// The partition of each row.
+  private func partitions(of rows: SeriesSource.Rows, _ now: Int64) throws -> [Word] {
+    let columns = try plan.keyColumns(rows, now: now)
+    // A table keeps its name, but it may get other tags.
+    let tags = plan.keys.indices.filter { plan.keys[$0].column != SeriesSource.tableName }
+    let tableCount = Int(rows.tables.max() ?? 0) + 1
+    numbersOfTables += repeatElement(-1, count: max(0, tableCount - numbersOfTables.count))
+    return rows.tables.indices.map { row in
+      let table = Int(rows.tables[row])
+      let known = numbersOfTables[table]
+      if known < 0 || tags.contains(where: { groups[known].key[$0] != Scalar(columns[$0], at: row) }) {
+        let number = group(columns.map { Scalar($0, at: row) }, now: now)
+        numbersOfTables[table] = number
+      }
+      return Word(numbersOfTables[table])
     }
+  }
+
+  /// Takes in new rows of a partition without making columns of them.
+  /// - Returns: false where that is not possible, and they are not taken.
+  private func take(_ rows: TriggerRows, _ part: TriggerRows.Part, by number: Int, _ now: Int64) throws -> Bool {
+    let group = groups[number]
+    if let expiry = plan.options.expiry, part.ticks.lowerBound < group.latest.clampedDifference(expiry) { return false }
+    var closings: [StreamOccasion]?
+    if let frontRule, !skipsGaps {
+      if group.front == nil { group.front = IntervalFront(after: group.windows, frontRule) }
+      closings = group.front?.take(rows, part, frontRule)
+    }
+    if let closings {
+      try handle(closings, number, now)
+    } else {
+      guard let windows = windows(of: group), try windows.take(rows, part, now: now) else { return false }
+      windows.skipGaps(skipsGaps)
+      defer { windows.skipGaps(false) }
+      try findEvents(of: group, number, now)
+    }
+    if plan.options.expiry != nil { group.latest = max(group.latest, part.ticks.upperBound) }
+    return true
   }
 
   private func take(_ input: StreamInput, by number: Int, _ now: Int64) throws {
@@ -191,6 +269,9 @@ final class EventStreamCore: StreamCore {
     for occasion in occasions {
       if plan.options.events.contains(occasion.event) {
         try run(occasion, number, now)
+      } else if hasComputedOutput, !isReplaying, !pending.isEmpty {
+        // Notices keep the order of their events.
+        pending.append(StreamOccurrence(occasion: occasion, number: number, key: groups[number].key, now: now))
       } else {
         try notify(occasion, groups[number], nil, now)
       }
@@ -200,17 +281,21 @@ final class EventStreamCore: StreamCore {
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
     if case .period = plan.trigger { throw KernelError.unsupported("a period is not computed again") }
     for (number, group) in groups.enumerated() {
-      try group.windows?.recalculate(times, now: now)
+      try windows(of: group)?.recalculate(times, now: now)
       try findEvents(of: group, number, now)
       try handle(try group.nested?.recalculate(times, now: now) ?? [], number, now)
     }
+    try finishStep()
   }
 
   var unfilledGap: Int64? { groups.lazy.compactMap(\.windows?.unfilledGap).first }
 
   // MARK: The clock
 
-  var wakeTime: Int64 { groups.reduce(times.next) { min($0, $1.windows?.wakeTime ?? $1.nested?.wakeTime ?? .max) } }
+  var wakeTime: Int64 {
+    guard case .maxDelay = plan.options.windows.trigger else { return times.next }
+    return groups.reduce(times.next) { min($0, $1.windows?.wakeTime ?? $1.nested?.wakeTime ?? .max) }
+  }
 
   /// Events that passed while nobody looked are made up for, but not more than this.
   private static let passedMax = 100_000
@@ -223,7 +308,7 @@ final class EventStreamCore: StreamCore {
     for (number, group) in groups.enumerated() {
       if let nested = group.nested, nested.wakeTime <= now { try handle(try nested.wake(now: now), number, now) }
     }
-    guard case .period(let rule) = plan.trigger else { return }
+    guard case .period(let rule) = plan.trigger else { return try finishStep() }
     var passed = 0
     while times.next <= now, passed < EventStreamCore.passedMax {
       passed += 1
@@ -237,6 +322,7 @@ final class EventStreamCore: StreamCore {
       times = (time, next)
     }
     if times.next <= now { times = (now, rule.next(after: now)) }
+    try finishStep()
   }
 
   // MARK: The query
@@ -245,42 +331,101 @@ final class EventStreamCore: StreamCore {
 
   func skipGaps(_ skips: Bool) { skipsGaps = skips }
 
+  /// So many events wait for each other at most.
+  private static let pendingMax = 1 << 14
+
   private func run(_ occasion: StreamOccasion, _ number: Int, _ now: Int64) throws {
     try Interruption.check()
-    if isReplaying, plan.query != nil { return postponed.append((occasion, number, groups[number].rows, now)) }
-    try runPostponed()
-    try run(occasion, number, groups[number], now)
+    let group = groups[number]
+    guard plan.query != nil else {
+      hasComputedOutput = true
+      return try notify(occasion, group, nil, now)
+    }
+    pending.append(StreamOccurrence(occasion: occasion, number: number, key: group.key, rows: group.rows, now: now))
+    guard !isReplaying else { return }
+    hasComputedOutput = true
+    if way == nil { way = try BatchedEventQuery.way(of: plan) }
+    if case .together? = way, pending.count < Self.pendingMax { return }
+    try runPending()
   }
 
-  private func runPostponed() throws {
-    let events = postponed
-    postponed = []
-    for event in events {
+  /// Runs the query for the events of a step, while the tables are as they were after its statement.
+  private func finishStep() throws { if hasComputedOutput, !isReplaying { try runPending() } }
+
+  private func runPending() throws {
+    guard !pending.isEmpty else { return }
+    var events = pending[...]
+    pending = []
+    hasComputedOutput = true
+    if way == nil { way = try BatchedEventQuery.way(of: plan) }
+    if case .together(let query)? = way {
+      while let now = events.first?.now {
+        let together = events.prefix(Self.pendingMax).prefix { $0.now == now }
+        try run(together, query)
+        events = events.dropFirst(together.count)
+      }
+    }
+    for event in events { try run(event) }
+  }
+
+  private func run(_ events: ArraySlice<StreamOccurrence>, _ query: BatchedEventQuery) throws {
+    var (reader, rest) = (EventRowReader(events, plan, columns: query.used), events)
+    while true {
       try Interruption.check()
-      let group = Group(groups[event.number].key, nil)
-      group.rows = event.rows
-      try run(event.occasion, event.number, group, event.now)
+      let (count, results): (Int, BatchedEventQuery.Results)
+      do {
+        guard let batch = try reader.next() else { return }
+        (count, results) = (batch.events.count, try query.run(batch))
+      } catch {
+        let cause = ScriptError(error, at: .none)
+        if cause.kind == .memory || cause.kind == .interrupted { throw error }
+        // The event that has the error reports it, and the others get their results.
+        for event in rest { try run(event) }
+        return
+      }
+      try take(results, of: rest.prefix(count))
+      rest = rest.dropFirst(count)
     }
   }
 
-  private func run(_ occasion: StreamOccasion, _ number: Int, _ group: Group, _ now: Int64) throws {
-    hasComputedOutput = true
+  private func take(_ results: BatchedEventQuery.Results, of events: ArraySlice<StreamOccurrence>) throws {
+    var (found, isLeftOut) = (results.rows, results.isLeftOut)
+    if plan.options.forcesOutput {
+      let answered = Set(found.partitions)
+      for offset in isLeftOut.indices where !answered.contains(offset) { isLeftOut[offset] = true }
+    }
+    let first = try addToOutput(&found)
+    var end = 0
+    for (offset, event) in events.enumerated() {
+      let start = end
+      while end < found.count, found.partitions[end] == offset { end += 1 }
+      guard !isLeftOut[offset] else {
+        try run(event)
+        continue
+      }
+      addPart(first + start..<first + end, of: event)
+      failure = nil
+      guard plan.notice != nil else { continue }
+      var own = found
+      try own.keep(Array(start..<end))
+      try notify(event.occasion, groups[event.number], own, event.now)
+    }
+  }
+
+  /// Runs the query for one event.
+  private func run(_ event: StreamOccurrence) throws {
+    try Interruption.check()
     var result: SeriesResult?
-    if let query = plan.query {
-      let moment = plan.moment(occasion, group, now: now)
+    if let query = plan.query, plan.computes(event) {
+      let moment = plan.moment(event)
       do {
-        var found = try query.run(moment, now: now)
+        var found = try query.run(moment, now: event.now)
         found.dropHidden()
         if found.count == 0, plan.options.forcesOutput {
-          try found.append(query.constants(for: found.columns, moment, now: now))
+          try found.append(query.constants(for: found.columns, moment, now: event.now))
         }
-        if !plan.options.notifiesOnly {
-          try found.keep((0..<found.count).filter { !found.values[0].isNull(at: $0) })
-        }
-        if found.count > 0, !plan.options.notifiesOnly {
-          let part = StreamTarget.Part(partition: number, key: group.key, rows: 0..<found.count, replacesTimes: false)
-          waiting.append(StreamOutput(parts: [part], columns: try plan.converted(found)))
-        }
+        let first = try addToOutput(&found)
+        addPart(first..<first + found.count, of: event)
         result = found
         failure = nil
       } catch {
@@ -291,7 +436,28 @@ final class EventStreamCore: StreamCore {
         return
       }
     }
-    try notify(occasion, group, result, now)
+    try notify(event.occasion, groups[event.number], result, event.now)
+  }
+
+  /// Adds the rows of a result to the columns of the next output. Rows without a timestamp leave the result.
+  /// - Returns: the index of the first one there.
+  private func addToOutput(_ result: inout SeriesResult) throws -> Int {
+    guard !plan.options.notifiesOnly else { return 0 }
+    let (times, first) = (result.values[0], waiting.columns.first?.count ?? 0)
+    if times.hasNull { try result.keep((0..<result.count).filter { !times.isNull(at: $0) }) }
+    guard result.count > 0 else { return first }
+    let columns = try plan.converted(result)
+    if waiting.columns.isEmpty { waiting.columns = try plan.columns.map { try Vector.of([], $0.type.form) } }
+    do { for (all, new) in zip(waiting.columns, columns) { try all.append(contentsOf: new) } } catch {
+      waiting.columns = waiting.columns.map { $0.slice(0, first) }
+      throw error
+    }
+    return first
+  }
+
+  private func addPart(_ rows: Range<Int>, of event: StreamOccurrence) {
+    guard !rows.isEmpty, !plan.options.notifiesOnly else { return }
+    waiting.parts.append(StreamTarget.Part(partition: event.number, key: event.key, rows: rows, replacesTimes: false))
   }
 
   private func notify(_ occasion: StreamOccasion, _ group: Group, _ result: SeriesResult?, _ now: Int64) throws {
@@ -309,9 +475,9 @@ final class EventStreamCore: StreamCore {
   }
 
   func output(now: Int64) throws -> [StreamOutput] {
-    defer { (waiting, postponed, hasComputedOutput) = ([], [], false) }
-    if !isReplaying { try runPostponed() }
-    return try newChildren() + waiting
+    defer { (waiting, pending, hasComputedOutput) = (StreamOutput(), [], false) }
+    if !isReplaying { try runPending() }
+    return try newChildren() + (waiting.parts.isEmpty ? [] : [waiting])
   }
 
   /// An output without rows that makes the children of new partitions.
@@ -332,6 +498,15 @@ extension StreamInput {
     return StreamInput(
       deleted: try deleted?.since(first), replaced: try replaced?.since(first), inserted: try inserted.since(first),
       stored: try stored.since(first))
+  }
+}
+
+extension SeriesSource.Rows {
+  /// - Parameter rows: ascending.
+  fileprivate func subset(_ rows: ArraySlice<Int>) throws -> SeriesSource.Rows {
+    var own = self
+    if rows.count < count { try own.keep(Array(rows)) }
+    return own
   }
 }
 

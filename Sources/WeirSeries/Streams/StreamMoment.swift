@@ -25,7 +25,7 @@ struct StreamMoment {
 
 /// The query of a stream, which runs for each event.
 struct EventQuery {
-  private let statement: SelectStatement
+  let statement: SelectStatement
   private let variables: CapturedVariables
   private let owner: QueryOwner
   /// The clock of its results: the finest among its tables and its trigger.
@@ -59,7 +59,7 @@ struct EventQuery {
     }
   }
 
-  private func context(_ moment: StreamMoment, now: Int64) -> QueryContext {
+  func context(_ moment: StreamMoment, now: Int64) -> QueryContext {
     var context = QueryContext(site, owner, variables, clock, now: now)
     context.moment = moment
     context.caller = caller.map(ScriptCaller.init(queryOf:))
@@ -85,12 +85,5 @@ struct EventQuery {
       // An item that does not bind without columns is no constant. The query has just run, so it has no other fault.
       return try item.flatMap { try? context.constants.bind($0.expression) }?.scalar(now: context.now) ?? .null
     }
-  }
-
-  /// Times of an event, which count ticks of the trigger's database, in those of the query.
-  func moment(_ ticks: Int64, from precision: TimePrecision) -> VectorExpression {
-    let nanoseconds = ticks.multipliedReportingOverflow(by: precision.nanosecondsPerTick).partialValue
-    let time = precision == clock.precision ? ticks : clock.precision.ticks(ofNanoseconds: nanoseconds)
-    return .constant(.integer(time), .timestamp)
   }
 }

@@ -9,7 +9,7 @@ struct StreamPlan {
 
   var table: Table {
     get throws {
-      let steps = steps
+      let steps = try steps()
       return try Table(
         names: ["step", "what"], columns: [try StringVector(steps.map(\.name)), try StringVector(steps.map(\.text))])
     }
@@ -17,11 +17,11 @@ struct StreamPlan {
 
   private typealias Step = (name: String, text: String)
 
-  private var steps: [Step] {
+  private func steps() throws -> [Step] {
     let source = stream.source
     var steps: [Step] = [("read", "\(source.database).\(source.name), columns \(names(source.used))")]
     if let core = stream.core as? WindowStreamCore { steps += windowSteps(core) }
-    if let core = stream.core as? EventStreamCore { steps += core.plan.steps }
+    if let core = stream.core as? EventStreamCore { steps += core.plan.steps + (try computation(core.plan)) }
     if stream.core is RowStreamCore { steps.append(("compute", "one row for each row, at once")) }
     if let points = stream.core as? PointStreamCore {
       steps.append(("interpolate", "points every \(points.step) ticks between the rows"))
@@ -37,6 +37,14 @@ struct StreamPlan {
         "\(isNewTarget ? "new " : "")\(isFamily ? "super table" : "table") \(stream.targetDatabase).\(stream.targetName) (\(columns))"
       ))
     return steps
+  }
+
+  private func computation(_ plan: EventPlan) throws -> [Step] {
+    guard plan.query != nil else { return [] }
+    switch try BatchedEventQuery.way(of: plan) {
+    case .together: return [("compute", "the query, for the events of a statement together")]
+    case .separately(let reason): return [("compute", "the query, for each event: \(reason)")]
+    }
   }
 
   private func names(_ columns: Set<Int>) -> String {

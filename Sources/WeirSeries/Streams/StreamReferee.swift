@@ -49,14 +49,20 @@ struct StreamReferee {
   }
 
   func differences() throws -> Table {
-    let parts = outputs.flatMap { output in output.parts.map { (part: $0, columns: output.columns) } }
+    let target = stream.target
+    let parts = try outputs.flatMap { output in
+      let expected = try target.writtenColumns.map { column, source in
+        (column: column, values: try target.fitted(output.columns[source], of: source, for: target.columns[column]))
+      }
+      return output.parts.map { (part: $0, columns: output.columns, expected: expected) }
+    }
     let partitions = Set(parts.map(\.part.key) + written.map(\.key))
     let tables = Dictionary(grouping: try partitions.map(stream.target.name(ofPartition:))) { $0 }
     var found: [Difference] = []
     var starts: [[Scalar]: Set<Int64>] = [:]
-    for (part, columns) in parts {
+    for (part, columns, expected) in parts {
       let isShared = tables[try stream.target.name(ofPartition: part.key)]?.count ?? 0 > 1
-      found += try differences(part, columns, isShared: isShared)
+      found += try differences(part, columns, expected, isShared: isShared)
       starts[part.key, default: []].formUnion(part.rows.map { Scalar(columns[0], at: $0).tick })
     }
     for (key, times) in written {
@@ -106,18 +112,17 @@ struct StreamReferee {
     return try core.wholeOutput(now: now)
   }
 
-  /// - Parameter isShared: whether other partitions write to the same table.
+  /// - Parameters:
+  ///   - expected: the output columns as the columns of the target hold them.
+  ///   - isShared: whether other partitions write to the same table.
   private func differences(
-    _ part: StreamTarget.Part, _ columns: [Vector], isShared: Bool
+    _ part: StreamTarget.Part, _ columns: [Vector], _ expected: [(column: Int, values: Vector)], isShared: Bool
   ) throws -> [Difference] {
     let target = stream.target
     let name = try target.name(ofPartition: part.key)
     let child = try target.knownChild(part.key)
     var found: [Difference] = []
     var seen: Set<[Scalar]> = []
-    let expected = try target.writtenColumns.map { column, source in
-      (column: column, values: try target.fitted(columns[source], of: source, for: target.columns[column]))
-    }
     for row in part.rows.reversed() {
       let start = Scalar(columns[0], at: row).tick
       let second = second(of: part.key, columns, row)

@@ -127,7 +127,7 @@ final class StreamTarget {
       tables += repeatElement(Int32(child.ordinal), count: part.rows.count)
     }
     guard !rows.isEmpty else { return }
-    let new = NewRows(columns: rows.count == count ? stored : try stored.map { try $0.gather(rows) })
+    let new = NewRows(columns: rows.elementsEqual(0..<count) ? stored : try stored.map { try $0.gather(rows) })
     changes.append(try store.write(new, to: tables))
   }
 

@@ -145,6 +145,22 @@ final class WindowStreamCore: StreamCore {
     let times = input.inserted.columns[query.encoder.timeColumn]
     let ticks = times.pointer(Int64.self)
     for row in 0..<times.count { latest = max(latest ?? .min, ticks[row]) }
+    try settle(now: now)
+  }
+
+  /// `take` for the new rows of one partition of a trigger.
+  /// - Returns: false, and nothing has changed, where a row may be ignored or needs windows that are not in memory.
+  func take(_ rows: TriggerRows, _ part: TriggerRows.Part, now: Int64) throws -> Bool {
+    guard part.ticks.lowerBound >= max(safeTick, options.ignoresExpired ? threshold ?? .min : .min) else {
+      return false
+    }
+    try book.add(encoded: rows.words(of: part))
+    latest = max(latest ?? .min, part.ticks.upperBound)
+    try settle(now: now)
+    return true
+  }
+
+  private func settle(now: Int64) throws {
     try book.settle()
     if case .maxDelay = options.trigger { noteDelays(now) }
   }

@@ -8,11 +8,14 @@ final class ChunkedMemory<Element: BitwiseCopyable> {
   private var chunkCapacity = 4
   private(set) var count = 0
 
-  private static var shift: Int { 10 }
-  private static var chunkEntries: Int { 1 << shift }
+  /// The binary logarithm of the entries of a chunk.
+  private let shift: Int
+  private var chunkEntries: Int { 1 &<< shift }
 
-  init(width: Int) {
+  /// - Parameter isSmall: whether it is one of many, most of which have few entries.
+  init(width: Int, isSmall: Bool) {
     self.width = max(width, 1)
+    shift = isSmall ? 4 : 10
     chunks = .allocate(capacity: chunkCapacity)
   }
 
@@ -24,14 +27,14 @@ final class ChunkedMemory<Element: BitwiseCopyable> {
   /// The first element of an entry.
   @inline(__always)
   subscript(number: Int) -> UnsafeMutablePointer<Element> {
-    chunks[number >> Self.shift] + (number & (Self.chunkEntries &- 1)) &* width
+    chunks[number &>> shift] + (number & (chunkEntries &- 1)) &* width
   }
 
   /// Adds up to `wanted` entries that lie one behind the other, at least one. The caller writes them.
   func extend(_ wanted: Int) -> Range<Int> {
-    if count == chunkCount << Self.shift { addChunk() }
+    if count == chunkCount << shift { addChunk() }
     let first = count
-    count = min(first + wanted, chunkCount << Self.shift)
+    count = min(first + wanted, chunkCount << shift)
     return first..<count
   }
 
@@ -42,7 +45,7 @@ final class ChunkedMemory<Element: BitwiseCopyable> {
       chunks.deallocate()
       (chunks, chunkCapacity) = (longer, 2 * chunkCapacity)
     }
-    (chunks + chunkCount).initialize(to: .allocate(capacity: Self.chunkEntries * width))
+    (chunks + chunkCount).initialize(to: .allocate(capacity: chunkEntries * width))
     chunkCount += 1
   }
 }

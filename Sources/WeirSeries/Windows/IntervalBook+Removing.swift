@@ -187,7 +187,7 @@ extension IntervalBook {
   /// Copies the rows that count, and forgets the others.
   private func removeWaste() {
     let old = rows
-    let fresh = ChunkedMemory<Word>(width: width)
+    let fresh = ChunkedMemory<Word>(width: width, isSmall: program.hasManyBooks)
     for line in lines {
       for index in line.slices {
         var newest = -1

@@ -15,8 +15,8 @@ final class IntervalBook: WindowBook {
   let finder: PartitionFinder
   @exclusivity(unchecked) var lines: [Line] = []
   /// For each partition the slice of its last row.
-  let current = ChunkedMemory<Current>(width: 1)
-  let slices = ChunkedMemory<Slice>(width: 1)
+  let current: ChunkedMemory<Current>
+  let slices: ChunkedMemory<Slice>
   /// For each slice the states of all aggregates.
   let states: ChunkedMemory<AggregateAccumulator>
   /// The stamp of each row, its inputs, and `trailerWords`.
@@ -96,8 +96,10 @@ final class IntervalBook: WindowBook {
     finder = PartitionFinder(encoder, source)
     linkIndex = RowStamp.wordCount + program.inputs.count
     width = linkIndex + IntervalBook.trailerWords
-    rows = ChunkedMemory(width: width)
-    states = ChunkedMemory(width: program.aggregates.count)
+    current = ChunkedMemory(width: 1, isSmall: program.hasManyBooks)
+    slices = ChunkedMemory(width: 1, isSmall: program.hasManyBooks)
+    rows = ChunkedMemory(width: width, isSmall: program.hasManyBooks)
+    states = ChunkedMemory(width: program.aggregates.count, isSmall: program.hasManyBooks)
     steps = program.aggregates.map {
       Step(word: RowStamp.wordCount + $0.input, kind: $0.kind, form: program.inputs[$0.input])
     }
@@ -147,6 +149,22 @@ final class IntervalBook: WindowBook {
       done += numbers.count
     }
     return late
+  }
+
+  func add(encoded words: [Word]) {
+    guard !words.isEmpty else { return }
+    finder.addWhole()
+    addLines()
+    words.withUnsafeBufferPointer { words in
+      guard let start = words.baseAddress else { return }
+      for first in stride(from: 0, to: words.count, by: linkIndex) {
+        let number = rows.extend(1).lowerBound
+        rows[number].update(from: start + first, count: linkIndex)
+        rows[number][floorIndex] = .min
+        steps.withUnsafeBufferPointer { add(number, to: 0, $0) }
+      }
+    }
+    mergeLateSlices()
   }
 
   func prepend(_ batches: [SeriesSource.Rows], now: Int64) throws {

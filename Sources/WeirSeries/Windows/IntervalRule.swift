@@ -76,6 +76,8 @@ struct IntervalRule {
   private static let tooFar = KernelError.value("the offset of an interval is shorter than the interval")
 
   var isTumbling: Bool { length == step }
+  /// Whether all windows have the same number of ticks, and so have the steps between them.
+  var isRegular: Bool { !hasLocalTime && !length.isCalendar && !step.isCalendar }
 
   /// The start of the last window that begins at a moment or before it.
   @inline(__always)

@@ -21,6 +21,9 @@ final class PartitionFinder {
 
   func restore(_ numbers: PartitionNumbers) { self.numbers = numbers }
 
+  /// See `PartitionNumbers.addWhole`.
+  func addWhole() { numbers.addWhole() }
+
   func partitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int] {
     if encoder.keys.isEmpty {
       numbers.addWhole()

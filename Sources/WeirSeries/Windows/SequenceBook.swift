@@ -39,6 +39,15 @@ final class SequenceBook: WindowBook {
   func add(_ rows: SeriesSource.Rows, _ intake: Intake) throws -> [Int64] {
     let encoded = try encoder.encode(
       RowBatch(rows.columns, count: rows.count, now: intake.now), tables: rows.tables, firstCopy: intake.firstCopy)
+    return try add(encoded, intake)
+  }
+
+  func add(encoded words: [Word]) throws {
+    let width = RowStamp.wordCount + program.inputs.count
+    _ = try add(RowEncoder.Rows(words: words, width: width, keys: [], keyCount: 0), Intake())
+  }
+
+  private func add(_ encoded: RowEncoder.Rows, _ intake: Intake) throws -> [Int64] {
     // Partitions have their numbers by the order in which rows come, whatever their times are.
     encoded.forEachKey { key in
       if numbers.number(of: key) == lines.count { lines.append(PartitionLine(program)) }

@@ -57,6 +57,9 @@ protocol WindowBook: AnyObject {
   /// Adds rows that the conditions have left.
   /// - Returns: the times of those that came too late to count.
   func add(_ rows: SeriesSource.Rows, _ intake: Intake) throws -> [Int64]
+  /// Adds rows that the book's `RowEncoder` has encoded, and that count in all their windows.
+  /// - Precondition: the query has no keys.
+  func add(encoded words: [Word]) throws
   /// Adds rows that are earlier than all rows of their partitions. `takeChanges` does not give their windows.
   /// - Precondition: the partitions are known, and the changes have been taken.
   func prepend(_ batches: [SeriesSource.Rows], now: Int64) throws

@@ -47,6 +47,8 @@ struct PartitionProgram {
   var closesWithLastRow = false
   /// Whether all windows with one start are output, as the events of a trigger are; otherwise only the first is.
   var outputsEqualStarts = false
+  /// Whether each partition has a book of its own, which should then be small.
+  var hasManyBooks = false
   /// Of windows that count; nil for all.
   var minimum: WindowMinimum?
 

@@ -1,0 +1,180 @@
+import WeirHost
+import WeirTables
+
+/// Reads `%%trows` for many events. Those whose windows lie close together share one scan of the table.
+///
+///     var reader = EventRowReader(events, plan, columns: used)
+///     while let batch = try reader.next() { … }
+struct EventRowReader {
+  /// The rows of some consecutive events.
+  struct Batch {
+    let events: ArraySlice<StreamOccurrence>
+    /// Event by event. In the place of its table each row has the offset of its event in `events`.
+    var rows: SeriesSource.Rows
+    /// The offsets of the events that have too many rows, or no query. Their rows are not there.
+    var leftOut: [Int] = []
+  }
+
+  /// The stored rows that an event is about.
+  private struct Extent {
+    let tables: [Int]
+    let ticks: ClosedRange<Int64>
+  }
+
+  private let plan: EventPlan
+  private let columns: Set<Int>
+  private var events: ArraySlice<StreamOccurrence>
+  /// The rows of the last scan, table by table in the order of their keys.
+  private var scanned = SeriesSource.Rows(columns: [], tables: [])
+  /// The extents of the next events, as far as `scanned` has their rows.
+  private var extents: ArraySlice<Extent> = []
+  /// Adapts to the number of rows that events have.
+  private var scanEventsMax = 64
+  private var tablesByKey: [[Scalar]: [Int]]?
+
+  /// A query merges the partial aggregates of more rows than this, which rounds differently.
+  private static let eventRowsMax = ColumnSlices.partRows
+  private static let batchRowsMax = 1 << 18
+
+  /// - Parameter columns: indices of the columns that the query reads.
+  init(_ events: ArraySlice<StreamOccurrence>, _ plan: EventPlan, columns: Set<Int>) {
+    self.events = events
+    self.plan = plan
+    self.columns = columns.union(plan.trigger.windows?.used ?? [])
+  }
+
+  /// - Returns: nil after the last event.
+  mutating func next() throws -> Batch? {
+    guard let first = events.first else { return nil }
+    if case .period = plan.trigger { return try nextOfPeriod() }
+    if extents.isEmpty, try !scan(now: first.now) {
+      let count = extents.count
+      extents = []
+      return Batch(events: take(count), rows: try plan.source.read(RowNumbers()), leftOut: Array(0..<count))
+    }
+    var (picked, offsets, leftOut): ([Int], [Word], [Int]) = ([], [], [])
+    var count = 0
+    while picked.count < Self.batchRowsMax, let extent = extents.popFirst() {
+      try Interruption.check(atRow: count)
+      let (before, event) = (picked.count, events[events.startIndex + count])
+      pick(extent, isOpening: event.occasion.event == .open, into: &picked)
+      if picked.count - before > Self.eventRowsMax || !plan.computes(event) {
+        picked.removeSubrange(before...)
+        leftOut.append(count)
+      }
+      offsets += repeatElement(Word(count), count: picked.count - before)
+      count += 1
+    }
+    var rows = scanned
+    if !picked.elementsEqual(0..<rows.count) { try rows.keep(picked) }
+    rows.tables = offsets
+    return Batch(events: take(count), rows: rows, leftOut: leftOut)
+  }
+
+  private mutating func take(_ count: Int) -> ArraySlice<StreamOccurrence> {
+    defer { events = events.dropFirst(count) }
+    return events.prefix(count)
+  }
+
+  /// The events of the clock bring their rows along.
+  private mutating func nextOfPeriod() throws -> Batch {
+    var (pieces, offsets, leftOut): ([[Vector]], [Word], [Int]) = ([], [], [])
+    var count = 0
+    for event in events where offsets.count < Self.batchRowsMax {
+      let rowCount = event.rows.reduce(0) { $0 + $1.count }
+      if rowCount > Self.eventRowsMax {
+        leftOut.append(count)
+      } else {
+        pieces += event.rows.map(\.columns)
+        offsets += repeatElement(Word(count), count: rowCount)
+      }
+      count += 1
+    }
+    var rows = try plan.source.read(RowNumbers())
+    for index in columns where !pieces.isEmpty { rows.columns[index] = try .concatenated(pieces.map { $0[index] }) }
+    rows.tables = offsets
+    return Batch(events: take(count), rows: rows, leftOut: leftOut)
+  }
+
+  // MARK: Scans
+
+  /// Sets `extents` for the next events, and reads their rows.
+  /// - Returns: false where these are too many to be read here.
+  private mutating func scan(now: Int64) throws -> Bool {
+    let source = plan.source.source
+    while true {
+      let whole = try findExtents(now: now)
+      let parts = try source.parts(columns, ticks: whole.ticks, tables: whole.tables)
+      let rowCount = parts.rowCount
+      if rowCount > extents.count * Self.eventRowsMax { return false }
+      if rowCount > Self.batchRowsMax {
+        scanEventsMax = max(1, extents.count / 4)
+        continue
+      }
+      if rowCount < Self.batchRowsMax / 8 { scanEventsMax = max(scanEventsMax, extents.count * 8) }
+      scanned = try plan.counted(try SourceReader(parts, of: source, columns).rows(), now: now)
+      return true
+    }
+  }
+
+  /// Sets `extents` for as many events as one scan serves without reading many other rows.
+  /// - Returns: the extent of that scan.
+  private mutating func findExtents(now: Int64) throws -> Extent {
+    var (found, tables): ([Extent], Set<Int>) = ([], [])
+    var (first, last) = (Int64.max, Int64.min)
+    // Tables times ticks stand for the number of rows.
+    var wantedArea = 0.0
+    func area(_ tableCount: Int, _ first: Int64, _ last: Int64) -> Double {
+      Double(tableCount) * (Double(last.clampedDifference(first)) + 1)
+    }
+    for event in events.prefix(scanEventsMax) {
+      guard plan.computes(event), let ticks = plan.ticks(of: event.occasion) else {
+        found.append(Extent(tables: [], ticks: 0...0))
+        continue
+      }
+      let own = try self.tables(of: event.key, now: now)
+      let new = own == found.last?.tables ? [] : own.filter { !tables.contains($0) }
+      wantedArea += area(own.count, ticks.lowerBound, ticks.upperBound)
+      let (low, high) = (min(first, ticks.lowerBound), max(last, ticks.upperBound))
+      if !found.isEmpty, area(tables.count + new.count, low, high) > 4 * wantedArea { break }
+      tables.formUnion(new)
+      (first, last) = (low, high)
+      found.append(Extent(tables: own, ticks: ticks))
+    }
+    extents = found[...]
+    return Extent(tables: tables.sorted(), ticks: first...max(first, last))
+  }
+
+  /// The ordinals of the tables that a partition has now, ascending.
+  private mutating func tables(of key: [Scalar], now: Int64) throws -> [Int] {
+    if let child = plan.child(key) { return [child.ordinal] }
+    if let tablesByKey { return tablesByKey[key] ?? [] }
+    let source = plan.source.source
+    let ordinals = source.ordinals
+    let children = try SeriesSnapshot(source, tables: []).childRows(ordinals, now: 0)
+    let rows = SeriesSource.Rows(columns: children.columns, tables: ordinals.map { Word($0) })
+    let keys = try plan.keyColumns(rows, now: now)
+    var found: [[Scalar]: [Int]] = [:]
+    for (row, ordinal) in ordinals.enumerated() { found[keys.map { Scalar($0, at: row) }, default: []].append(ordinal) }
+    tablesByKey = found
+    return found[key] ?? []
+  }
+
+  /// Adds the indices of an event's rows in `scanned`. An opening has the rows of the window's first timestamp.
+  private func pick(_ extent: Extent, isOpening: Bool, into picked: inout [Int]) {
+    let (column, tables, before) = (scanned.columns[0], scanned.tables, picked.count)
+    let ticks = column.pointer(Int64.self)
+    for table in extent.tables {
+      let (first, last) = ((Word(table), extent.ticks.lowerBound), (Word(table), extent.ticks.upperBound))
+      var row = tables.indices.partitionPoint(where: { (tables[$0], ticks[$0]) < first })
+      while row < tables.count, (tables[row], ticks[row]) <= last {
+        picked.append(row)
+        row += 1
+      }
+    }
+    if isOpening, !plan.isFormat4, let first = picked[before...].lazy.map({ ticks[$0] }).min() {
+      picked.replaceSubrange(before..., with: picked[before...].filter { ticks[$0] == first })
+    }
+    withExtendedLifetime(column) {}
+  }
+}
