@@ -21,14 +21,13 @@ final class SeriesDatabase {
   /// Whether rows were inserted that had expired already. Queries then see the whole head until `flush database`, so
   /// that a script with fixed timestamps finds the rows that it has just written.
   var showsExpiredRows = false
-  private var tablesByName: [String: SeriesTable] = [:]
+  /// Each with its number in `order`.
+  private var tablesByName: [String: (table: SeriesTable, number: Int)] = [:]
   /// The tables that are no children.
   private var normalNames: Set<String> = []
-  private var superTablesByName: [String: SuperTable] = [:]
+  private var superTablesByName: [String: (table: SuperTable, number: Int)] = [:]
   /// Tables and super tables in the order of their creation. Those that were dropped stay until they are half of all.
   private var order: [(name: String, number: Int)] = []
-  /// The numbers of those that are there.
-  private var numbers: [String: Int] = [:]
   private var nextNumber = 0
 
   private var viewsByName: [String: SeriesView] = [:]
@@ -42,22 +41,24 @@ final class SeriesDatabase {
   /// Tables and super tables in the order of their creation.
   var members: [SeriesSite.Found] {
     names.compactMap { name in
-      tablesByName[name].map { .table($0) } ?? superTablesByName[name].map { .family($0) }
+      table(name).map { .table($0) } ?? superTable(name).map { .family($0) }
     }
   }
 
-  private var names: [String] { order.filter { numbers[$0.name] == $0.number }.map(\.name) }
+  private var names: [String] { order.filter { number(of: $0.name) == $0.number }.map(\.name) }
 
-  var tables: [SeriesTable] { names.compactMap { tablesByName[$0] } }
+  private func number(of name: String) -> Int? { tablesByName[name]?.number ?? superTablesByName[name]?.number }
+
+  var tables: [SeriesTable] { names.compactMap(table) }
   var normalTables: [SeriesTable] {
-    normalNames.sorted { numbers[$0] ?? 0 < numbers[$1] ?? 0 }.compactMap { tablesByName[$0] }
+    normalNames.compactMap { tablesByName[$0] }.sorted { $0.number < $1.number }.map { $0.table }
   }
   var superTables: [SuperTable] {
-    superTablesByName.values.sorted { numbers[$0.name] ?? 0 < numbers[$1.name] ?? 0 }
+    superTablesByName.values.sorted { $0.number < $1.number }.map { $0.table }
   }
 
-  func table(_ name: String) -> SeriesTable? { tablesByName[name] }
-  func superTable(_ name: String) -> SuperTable? { superTablesByName[name] }
+  func table(_ name: String) -> SeriesTable? { tablesByName[name]?.table }
+  func superTable(_ name: String) -> SuperTable? { superTablesByName[name]?.table }
 
   func hasTable(_ name: String) -> Bool { tablesByName[name] != nil || superTablesByName[name] != nil }
 
@@ -88,18 +89,17 @@ final class SeriesDatabase {
   /// - Precondition: the name is new.
   func add(_ table: SeriesTable) {
     assert(tablesByName[table.name] == nil, "the name of a table is taken")
-    tablesByName[table.name] = table
+    tablesByName[table.name] = (table, nextNumber)
     if table.family == nil { normalNames.insert(table.name) }
     note(table.name)
   }
 
   func add(_ table: SuperTable) {
-    superTablesByName[table.name] = table
+    superTablesByName[table.name] = (table, nextNumber)
     note(table.name)
   }
 
   private func note(_ name: String) {
-    numbers[name] = nextNumber
     order.append((name, nextNumber))
     nextNumber += 1
   }
@@ -117,8 +117,8 @@ final class SeriesDatabase {
 
   /// Lets all tables go when the database is dropped: they refer to it, and would keep each other.
   func removeAll() {
-    for family in superTablesByName.values { family.forgetChildren() }
-    forget(Set(numbers.keys))
+    for family in superTables { family.forgetChildren() }
+    forget(Set(names))
   }
 
   private func forget(_ names: Set<String>) {
@@ -126,8 +126,8 @@ final class SeriesDatabase {
       tablesByName[name] = nil
       normalNames.remove(name)
       superTablesByName[name] = nil
-      numbers[name] = nil
     }
-    if order.count > 64, numbers.count * 2 < order.count { order.removeAll { numbers[$0.name] != $0.number } }
+    guard order.count > max(64, 2 * (tablesByName.count + superTablesByName.count)) else { return }
+    order.removeAll { number(of: $0.name) != $0.number }
   }
 }

@@ -41,7 +41,7 @@ final class StreamTarget {
   /// The partition expression that gives the second column of the key; nil where rows of one partition differ in it.
   private var secondKey: Int?
   /// By the number of the partition.
-  private var children: [Int: SeriesTable] = [:]
+  private var children: [SeriesTable?] = []
   /// Tells of a value that was written as null, because its column cannot hold it, or of a partition that has no table;
   /// nil where there was none.
   var loss: String?
@@ -138,8 +138,7 @@ final class StreamTarget {
     for output in outputs {
       let ticks = try fitted(output.columns[source], of: source, for: columns[0])
       for part in output.parts {
-        let cached = children[part.partition].flatMap { database.table($0.name) === $0 ? $0 : nil }
-        guard let child = try cached ?? knownChild(part.key) else { continue }
+        guard let child = try lastChild(of: part.partition) ?? knownChild(part.key) else { continue }
         let times = part.rows.map { Scalar(ticks, at: $0).tick } + part.removed.map { tick($0.time) }
         let sealed = times.map(clock.precision.stored).filter { $0 <= store.lines[child.ordinal].sealedTime }
         if !sealed.isEmpty { found[child.ordinal, default: []] += sealed }
@@ -213,11 +212,20 @@ final class StreamTarget {
     }
   }
 
+  /// The child that a partition has written to, unless that was dropped.
+  private func lastChild(of partition: Int) -> SeriesTable? {
+    guard partition < children.count, let child = children[partition], let family = child.family else { return nil }
+    return child.ordinal < family.members.count && family.members[child.ordinal] === child ? child : nil
+  }
+
   /// The name that a partition's child has or will get.
   func name(ofPartition key: [Scalar]) throws -> String {
+    try name(ofPartition: key, numbered: key.isEmpty ? 0 : StreamTarget.groupNumber(key))
+  }
+
+  private func name(ofPartition key: [Scalar], numbered number: Int64) throws -> String {
     guard case .family(let family) = destination else { return self.name }
     let name = try childName?(key).letters.map { String($0.prefix(SeriesDatabase.nameLengthMax)) }
-    let number = key.isEmpty ? 0 : StreamTarget.groupNumber(key)
     guard let name else { return automaticName(number) }
     return owners?.name(name, for: number, in: family) ?? name
   }
@@ -237,20 +245,19 @@ final class StreamTarget {
       guard case .table(let table) = destination, database.table(table.name) === table else { return nil }
       return table
     }
-    if let known = children[part.partition], family.database.table(known.name) === known { return known }
+    if let known = lastChild(of: part.partition) { return known }
     let number = part.key.isEmpty ? 0 : StreamTarget.groupNumber(part.key)
-    let name = try name(ofPartition: part.key)
+    let name = try name(ofPartition: part.key, numbered: number)
     let table: SeriesTable
     if let known = family.database.table(name) {
       guard known.family === family else { return lose(name) }
       table = known
     } else {
       guard !part.rows.isEmpty || part.createsChild else { return nil }
-      guard !family.database.hasTable(name) else { return lose(name) }
-      // Tags that were added after the stream are null.
-      let tags = tags + repeatElement(.null, count: family.tags.count)
-      let values = try zip(family.tags, tags).map { column, tag -> Scalar in
-        switch tag {
+      guard family.database.superTable(name) == nil else { return lose(name) }
+      let values = try family.tags.enumerated().map { place, column -> Scalar in
+        // Tags that were added after the stream are null.
+        switch place < tags.count ? tags[place] : .null {
         case .groupNumber: Scalar.integer(number).converted(to: column.type.form, clock)
         case .key(let index): value(part.key[index], for: column)
         case .computed(let index): value(try tagValues[index](part.key), for: column)
@@ -263,6 +270,7 @@ final class StreamTarget {
     if !part.rows.isEmpty { owners?.claim(name, for: number) }
     // A partition that has written nothing has no claim on the table yet.
     guard owners?.isOwner(number, of: name) != false else { return table }
+    while children.count <= part.partition { children.append(nil) }
     children[part.partition] = table
     return table
   }
@@ -299,8 +307,16 @@ final class StreamTarget {
 
   private func automaticName(_ number: Int64) -> String {
     var digest = MD5()
-    digest.update("\(self.name),groupId=\(number)".utf8)
-    return "t_" + WideText.format(digest.finish(), .int128)
+    for text in [self.name, ",groupId=", String(number)] { text.withBytes { digest.update($0) } }
+    let value = digest.finish()
+    return String(unsafeUninitializedCapacity: Self.automaticNameLength) { bytes in
+      (bytes[0], bytes[1]) = (UInt8(ascii: "t"), UInt8(ascii: "_"))
+      for index in 0..<32 {
+        let digit = UInt8((index < 16 ? value.high : value.low) >> (60 - index % 16 * 4) & 15)
+        bytes[2 + index] = digit + (digit < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10)
+      }
+      return Self.automaticNameLength
+    }
   }
 }
 

@@ -34,7 +34,14 @@ final class PartitionFinder {
     if ofChild.count < family.members.count {
       ofChild += repeatElement(-1, count: family.members.count - ofChild.count)
     }
-    for table in rows.tables where ofChild[Int(table)] < 0 { try find(Int(table), family) }
+    var new: [Int] = []
+    for table in rows.tables where ofChild[Int(table)] == -1 {
+      // This keeps a child from being listed twice.
+      ofChild[Int(table)] = -2
+      new.append(Int(table))
+    }
+    for child in new { ofChild[child] = -1 }
+    if !new.isEmpty { try find(new, family) }
     let ofChild = ofChild
     return rows.tables.map { ofChild[Int($0)] }
   }
@@ -52,14 +59,14 @@ final class PartitionFinder {
     return found
   }
 
-  /// Computes the keys of one child from its name and tags.
-  private func find(_ child: Int, _ family: SuperTable) throws {
-    let tags = try family.childColumns().map { $0.slice(child, 1) }
+  /// Computes the keys of some children from their names and tags.
+  private func find(_ children: [Int], _ family: SuperTable) throws {
+    let tags = try family.childColumns().map { try $0.gather(children) }
     let columns = try source.columns.map { column in
       if column.name == SeriesSource.tableName { return tags[0] }
       return try family.tags.index(of: column.name).map { tags[$0 + 1] } ?? Vector.empty(.long)
     }
-    ofChild[child] = try number(columns, count: 1, now: 0)[0]
+    for (child, number) in zip(children, try number(columns, count: children.count, now: 0)) { ofChild[child] = number }
   }
 
   private func number(_ columns: [Vector], count: Int, now: Int64) throws -> [Int] {
