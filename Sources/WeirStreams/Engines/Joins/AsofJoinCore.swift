@@ -23,7 +23,7 @@ final class AsofJoinCore: SavedCore {
     /// Behind the rows of `left` in each queue.
     var leftEnds: [(place: Int, index: Int)] = []
     /// The right rows that later left rows may still meet.
-    var rightStarts: [Int: Int] = [:]
+    var rightStarts = GroupValues<Int>()
   }
 
   let resultColumns: [Vector]
@@ -75,7 +75,7 @@ final class AsofJoinCore: SavedCore {
     let newest = newestRight
     if input == 1 { newestRight = batch.times.reduce(newest, max) }
     do {
-      let due = due(in: Set(batch.groups.map(queue)).sorted())
+      let due = due(in: sides[0].distinct(batch.groups.map(queue)))
       try give(due, results)
       finish(due)
     } catch {
@@ -116,13 +116,13 @@ final class AsofJoinCore: SavedCore {
     for place in places {
       let queue = sides[0].queues[place]
       var index = queue.first
-      while index < queue.rows.count, isDue(queue, index, forced[place]) {
-        let group = queue.groups[index]
-        let candidates = sides[1].queues[group]
-        let end = candidates.end(through: queue.times[index])
-        due.left.append(queue.rows[index])
-        due.right.append(end > candidates.first && groups.canMatch[group] ? candidates.rows[end - 1] : -1)
-        due.rightStarts[group] = end - 1
+      while index < queue.count, isDue(queue, index, forced[place]) {
+        let entry = queue.entries[index]
+        let candidates = sides[1].queues[entry.group]
+        let end = candidates.end(through: entry.time)
+        due.left.append(entry.row)
+        due.right.append(end > candidates.first && groups.canMatch[entry.group] ? candidates.entries[end - 1].row : -1)
+        due.rightStarts.set(end - 1, for: entry.group)
         index += 1
       }
       due.leftEnds.append((place, index))
@@ -131,8 +131,8 @@ final class AsofJoinCore: SavedCore {
   }
 
   private func isDue(_ queue: JoinSide.Queue, _ index: Int, _ forced: Int64?) -> Bool {
-    let time = queue.times[index]
-    let newest = options.sortsByTime ? newestRight : sides[1].queues[queue.groups[index]].lastTime ?? .min
+    let time = queue.entries[index].time
+    let newest = options.sortsByTime ? newestRight : sides[1].queues[queue.entries[index].group].lastTime ?? .min
     if newest > time || time <= forced ?? .min { return true }
     guard let delay = options.delayedTime, let last = queue.lastTime else { return false }
     return last - time > delay
@@ -149,7 +149,7 @@ final class AsofJoinCore: SavedCore {
 
   private func finish(_ due: Due) {
     for (place, index) in due.leftEnds { sides[0].drop(before: index, in: place) }
-    for (group, index) in due.rightStarts { sides[1].drop(before: index, in: group) }
+    for (group, index) in due.rightStarts.entries { sides[1].drop(before: index, in: group) }
   }
 
   // MARK: Time
@@ -160,7 +160,7 @@ final class AsofJoinCore: SavedCore {
   private func plan(_ places: [Int], _ clock: any Clock) {
     guard timeouts != nil, !places.isEmpty else { return }
     let now = clock.monotonicNanoseconds()
-    for place in Set(places).sorted() {
+    for place in sides[0].distinct(places) {
       if let time = sides[0].queues[place].lastTime { timeouts?.add(place, through: time, now: now) }
     }
     timeouts?.forget { place, time in sides[0].queues[place].first == sides[0].queues[place].end(through: time) }

@@ -37,10 +37,12 @@ struct JoinBatch {
   ///   - side: where the rows are to go.
   mutating func keepTimely(for side: JoinSide, in place: (Int) -> Int) throws {
     var latest: [Int: Int64] = [:]
+    // Among ascending times no row comes after a later one of the batch.
+    let isAscending = times.indices.dropFirst().allSatisfy { times[$0 - 1] <= times[$0] }
     let timely = times.indices.filter { row in
       let queue = place(groups[row])
       guard !times[row].isNull, times[row] >= latest[queue] ?? side.queues[queue].lastTime ?? .min else { return false }
-      latest[queue] = times[row]
+      if !isAscending { latest[queue] = times[row] }
       return true
     }
     try keep(timely)

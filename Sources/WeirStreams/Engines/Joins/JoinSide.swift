@@ -2,27 +2,34 @@ import WeirTables
 
 /// The rows of one input that a join still needs, in queues: one for each group, or one for all.
 struct JoinSide {
+  /// A row in a queue.
+  struct Entry {
+    /// Its index in `columns`.
+    fileprivate(set) var row: Int
+    let group: Int
+    let time: Int64
+  }
+
   /// Rows in the order in which they came.
   struct Queue {
-    fileprivate(set) var rows: [Int] = []
-    fileprivate(set) var groups: [Int] = []
-    /// Ascending, unless the join does not look at them.
-    fileprivate(set) var times: [Int64] = []
+    /// Their times ascend, unless the join does not look at them.
+    fileprivate(set) var entries: [Entry] = []
     /// The index of the first row that is still needed.
     fileprivate(set) var first = 0
 
-    var isEmpty: Bool { first == rows.count }
+    var count: Int { entries.count }
+    var isEmpty: Bool { first == count }
     /// Of the last row that came; nil where none came yet.
-    var lastTime: Int64? { times.last }
-    var indices: Range<Int> { first..<rows.count }
+    var lastTime: Int64? { entries.last?.time }
+    var indices: Range<Int> { first..<count }
 
     /// The index behind the last row that is not later than `time`.
-    func end(through time: Int64) -> Int { partition { times[$0] <= time } }
+    func end(through time: Int64) -> Int { partition { entries[$0].time <= time } }
     /// The index of the first row that is not earlier than `time`.
-    func start(from time: Int64) -> Int { partition { times[$0] < time } }
+    func start(from time: Int64) -> Int { partition { entries[$0].time < time } }
 
     private func partition(_ isBefore: (Int) -> Bool) -> Int {
-      var (low, high) = (first, rows.count)
+      var (low, high) = (first, count)
       while low < high {
         let middle = (low + high) / 2
         if isBefore(middle) { low = middle + 1 } else { high = middle }
@@ -49,6 +56,14 @@ struct JoinSide {
     while queues.count < count { queues.append(Queue()) }
   }
 
+  /// Some indices of queues, each once and ascending.
+  func distinct(_ places: [Int]) -> [Int] {
+    guard places.count > queues.count / 32 + 1 else { return places.count > 1 ? Set(places).sorted() : places }
+    var isNamed = [Bool](repeating: false, count: queues.count)
+    for place in places { isNamed[place] = true }
+    return isNamed.indices.filter { isNamed[$0] }
+  }
+
   /// - Parameters:
   ///   - places: the queue of each row.
   ///   - groups: the group of each row.
@@ -56,20 +71,14 @@ struct JoinSide {
   mutating func append(_ rows: TableSnapshot, to places: [Int], groups: [Int], times: [Int64]) throws {
     let first = try kept.append(rows)
     for (row, place) in places.enumerated() {
-      queues[place].rows.append(first + row)
-      queues[place].groups.append(groups[row])
-      queues[place].times.append(times[row])
+      queues[place].entries.append(Entry(row: first + row, group: groups[row], time: times[row]))
     }
     neededCount += places.count
   }
 
   /// Takes the rows of the last `append` back.
   mutating func takeBack(_ places: [Int]) {
-    for place in places {
-      queues[place].rows.removeLast()
-      queues[place].groups.removeLast()
-      queues[place].times.removeLast()
-    }
+    for place in places { queues[place].entries.removeLast() }
     neededCount -= places.count
   }
 
@@ -78,12 +87,10 @@ struct JoinSide {
     guard index > queues[place].first else { return }
     neededCount -= index - queues[place].first
     queues[place].first = index
-    guard index >= 32, index * 2 >= queues[place].rows.count else { return }
+    guard index >= 8, index * 2 >= queues[place].count else { return }
     // The last row stays: `lastTime` is asked for later.
-    let removed = min(index, queues[place].rows.count - 1)
-    queues[place].rows.removeFirst(removed)
-    queues[place].groups.removeFirst(removed)
-    queues[place].times.removeFirst(removed)
+    let removed = min(index, queues[place].count - 1)
+    queues[place].entries.removeFirst(removed)
     queues[place].first = index - removed
   }
 
@@ -93,10 +100,11 @@ struct JoinSide {
     try kept.encode(into: &writer)
     try writer.add([neededCount])
     try writer.add(queues.map(\.first))
-    try writer.add(queues.map(\.rows.count))
-    try writer.add(queues.flatMap(\.rows))
-    try writer.add(queues.flatMap(\.groups))
-    try writer.add(queues.flatMap(\.times))
+    try writer.add(queues.map(\.count))
+    let entries = queues.flatMap(\.entries)
+    try writer.add(entries.map(\.row))
+    try writer.add(entries.map(\.group))
+    try writer.add(entries.map(\.time))
   }
 
   mutating func decode(_ reader: inout StateReader) throws {
@@ -112,8 +120,8 @@ struct JoinSide {
     var next = 0
     queues = zip(firsts, counts).map { first, count in
       defer { next += count }
-      let range = next..<next + count
-      return Queue(rows: Array(rows[range]), groups: Array(groups[range]), times: Array(times[range]), first: first)
+      let entries = (next..<next + count).map { Entry(row: rows[$0], group: groups[$0], time: times[$0]) }
+      return Queue(entries: entries, first: first)
     }
   }
 
@@ -121,12 +129,16 @@ struct JoinSide {
   mutating func collectGarbage() throws {
     // It visits all queues, also the empty ones of keys that are gone.
     guard kept.count - neededCount > max(garbageSize, neededCount, queues.count / 2) else { return }
-    let rows = queues.flatMap { $0.rows[$0.indices] }.sorted()
+    var isNeeded = [Bool](repeating: false, count: kept.count)
+    for queue in queues { for index in queue.indices { isNeeded[queue.entries[index].row] = true } }
+    let rows = isNeeded.indices.filter { isNeeded[$0] }
     var numbers = [Int](repeating: 0, count: kept.count)
     for (number, row) in rows.enumerated() { numbers[row] = number }
     try kept.keep(rows)
     for place in queues.indices {
-      for index in queues[place].indices { queues[place].rows[index] = numbers[queues[place].rows[index]] }
+      for index in queues[place].indices {
+        queues[place].entries[index].row = numbers[queues[place].entries[index].row]
+      }
     }
   }
 }

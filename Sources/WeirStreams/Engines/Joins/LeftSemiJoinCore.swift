@@ -78,7 +78,7 @@ final class LeftSemiJoinCore: SavedCore {
     do {
       let waiting = batch.groups.flatMap { group in
         let queue = sides[0].queues[group]
-        return queue.rows[queue.indices].map { (row: $0, group: group) }
+        return queue.entries[queue.indices].map { (row: $0.row, group: group) }
       }.sorted { $0.row < $1.row }
       try give(ChosenRows(columns: sides[0].columns, rows: waiting.map(\.row)), groups: waiting.map(\.group), results)
     } catch {
@@ -86,15 +86,15 @@ final class LeftSemiJoinCore: SavedCore {
       throw error
     }
     for group in batch.groups {
-      sides[0].drop(before: sides[0].queues[group].rows.count, in: group)
-      sides[1].drop(before: sides[1].queues[group].rows.count - 1, in: group)
+      sides[0].drop(before: sides[0].queues[group].count, in: group)
+      sides[1].drop(before: sides[1].queues[group].count - 1, in: group)
     }
   }
 
   /// - Parameter groups: of the left rows.
   private func give(_ left: ChosenRows, groups: [Int], _ results: EngineResults) throws {
     guard !groups.isEmpty else { return }
-    let right = ChosenRows(columns: sides[1].columns, rows: groups.map { sides[1].queues[$0].rows.last ?? -1 })
+    let right = ChosenRows(columns: sides[1].columns, rows: groups.map { sides[1].queues[$0].entries.last?.row ?? -1 })
     let pairs = BatchGroups(groups, groupCount: self.groups.count)
     try results.add(try tables.sides[0].keys.map { try left.column($0) } + (try metrics.values(left, right, pairs)))
   }

@@ -76,13 +76,21 @@ final class LookupJoinCore: SavedCore {
 
   private func join(_ rows: TableSnapshot, _ ids: [Int], _ clock: any Clock, _ results: EngineResults) throws {
     var (leftRows, rightRows): ([Int], [Int]) = ([], [])
-    for (row, group) in ids.enumerated() {
+    leftRows.reserveCapacity(ids.count)
+    rightRows.reserveCapacity(ids.count)
+    let (queues, canMatch, isInner) = (right.queues, groups.canMatch, options.isInner)
+    for row in ids.indices {
       try Interruption.check(atRow: row)
-      let queue = right.queues[group]
-      let matches = groups.canMatch[group] ? queue.rows[queue.indices] : []
-      if matches.isEmpty, options.isInner { continue }
-      rightRows += matches.isEmpty ? [-1] : matches
-      leftRows += [Int](repeating: row, count: max(matches.count, 1))
+      let group = ids[row]
+      let matches = canMatch[group] ? queues[group].indices : 0..<0
+      if matches.isEmpty, !isInner {
+        leftRows.append(row)
+        rightRows.append(-1)
+      }
+      for index in matches {
+        leftRows.append(row)
+        rightRows.append(queues[group].entries[index].row)
+      }
     }
     guard !leftRows.isEmpty else { return }
     let isEach = leftRows.elementsEqual(0..<rows.rowCount)
@@ -102,7 +110,7 @@ final class LookupJoinCore: SavedCore {
     if !options.keepsDuplicates { try keepLatest(&batch) }
     try right.append(batch.rows, to: batch.groups, groups: batch.groups, times: batch.times)
     guard !options.keepsDuplicates else { return }
-    for group in batch.groups { right.drop(before: right.queues[group].rows.count - 1, in: group) }
+    for group in batch.groups { right.drop(before: right.queues[group].count - 1, in: group) }
   }
 
   /// Removes rows that others of the same key are later than. Of several rows with one time the last one counts.

@@ -59,7 +59,7 @@ final class SnapshotJoinCore: SavedCore {
     try give(try pairs(batch, input), rows, input, results)
     try sides[input].append(rows, to: ids, groups: ids, times: batch.times)
     guard !options.keepsDuplicates[input] else { return }
-    for group in ids { sides[input].drop(before: sides[input].queues[group].rows.count - 1, in: group) }
+    for group in ids { sides[input].drop(before: sides[input].queues[group].count - 1, in: group) }
   }
 
   // MARK: Snapshots
@@ -84,11 +84,13 @@ final class SnapshotJoinCore: SavedCore {
       let queue = sides[1 - input].queues[group]
       let matches = groups.canMatch[group] ? queue.indices : 0..<0
       if matches.isEmpty, options.isInner { continue }
-      pairs.other += matches.isEmpty ? [-1] : queue.rows[matches]
-      pairs.otherTimes += matches.isEmpty ? [.null] : queue.times[matches]
-      let added = max(matches.count, 1)
-      pairs.own += [Int](repeating: row, count: added)
-      pairs.ownTimes += [Int64](repeating: batch.times[row], count: added)
+      for offset in 0..<max(matches.count, 1) {
+        let other = matches.isEmpty ? nil : queue.entries[matches.lowerBound + offset]
+        pairs.other.append(other?.row ?? -1)
+        pairs.otherTimes.append(other?.time ?? .null)
+        pairs.own.append(row)
+        pairs.ownTimes.append(batch.times[row])
+      }
     }
     return pairs
   }

@@ -45,7 +45,7 @@ final class WindowJoinCore: SavedCore {
     /// Behind the rows of `left` in each queue.
     var leftEnds: [(place: Int, index: Int)] = []
     /// For each group the last of its left rows here.
-    var latestTimes: [Int: Int64] = [:]
+    var latestTimes = GroupValues<Int64>()
   }
 
   let resultColumns: [Vector]
@@ -57,8 +57,8 @@ final class WindowJoinCore: SavedCore {
   private let program: WindowJoinProgram
   private var groups: JoinGroups
   private var sides: [JoinSide]
-  /// For each group the time of the last left row that was joined.
-  private var joinedTimes: [Int: Int64] = [:]
+  /// For each group the time of the last left row that was joined; nil before the first.
+  private var joinedTimes: [Int64?] = []
   private var timeouts: JoinTimeouts?
   /// The time of the last right row of any group.
   private var newestRight = Int64.min
@@ -108,6 +108,7 @@ final class WindowJoinCore: SavedCore {
     for side in sides.indices { try sides[side].collectGarbage() }
     let ids = try groups.ids(of: rows, input: input)
     for side in sides.indices { sides[side].makeQueues(max(groups.count, 1)) }
+    while joinedTimes.count < groups.count { joinedTimes.append(nil) }
     var batch =
       try options.usesSystemTime
       ? JoinBatch(rows, groups: ids, at: clock.localNanoseconds() / 1_000_000)
@@ -118,7 +119,7 @@ final class WindowJoinCore: SavedCore {
     let newest = newestRight
     if input == 1 { newestRight = batch.times.reduce(newest, max) }
     do {
-      let due = due(in: input == 0 ? Set(places).sorted() : queuesWaiting(for: batch))
+      let due = due(in: input == 0 ? sides[0].distinct(places) : queuesWaiting(for: batch))
       try give(due, results)
       finish(due)
     } catch {
@@ -139,9 +140,8 @@ final class WindowJoinCore: SavedCore {
     var writer = StateWriter()
     try groups.encode(into: &writer)
     for side in sides { try side.encode(into: &writer) }
-    let joined = joinedTimes.sorted { $0.key < $1.key }
-    try writer.add(joined.map(\.key))
-    try writer.add(joined.map(\.value))
+    try writer.add(joinedTimes.indices.filter { joinedTimes[$0] != nil })
+    try writer.add(joinedTimes.compactMap { $0 })
     try writer.add([newestRight, waiting.firstTime ?? .max, Int64(droppedRowCount)])
     return writer.columns
   }
@@ -151,7 +151,9 @@ final class WindowJoinCore: SavedCore {
     try groups.decode(&reader)
     for side in sides.indices { try sides[side].decode(&reader) }
     let joined = try reader.integers()
-    joinedTimes = Dictionary(zip(joined, try reader.numbers(joined.count))) { $1 }
+    joinedTimes = Array(repeating: nil, count: groups.count)
+    guard joined.allSatisfy(joinedTimes.indices.contains) else { throw RunningFunction.damaged }
+    for (group, time) in zip(joined, try reader.numbers(joined.count)) { joinedTimes[group] = time }
     let numbers = try reader.numbers(3)
     (newestRight, droppedRowCount) = (numbers[0], Int(numbers[2]))
     waiting.invalidate()
@@ -163,10 +165,10 @@ final class WindowJoinCore: SavedCore {
 
   /// The left queues that right rows may end windows in: those of their groups, and those that have waited too long.
   private func queuesWaiting(for batch: JoinBatch) -> [Int] {
-    let own = Set(batch.groups.map(queue))
-    guard !options.sortsByTime, let end = windowEnd else { return own.sorted() }
+    let own = batch.groups.map(queue)
+    guard !options.sortsByTime, let end = windowEnd else { return sides[0].distinct(own) }
     let bound = newestRight.clampedSum(-options.maxDelayedTime).clampedDifference(end)
-    return own.union(waiting.take(before: bound, groupCount: sides[0].queues.count)).sorted()
+    return sides[0].distinct(own + waiting.take(before: bound, groupCount: sides[0].queues.count))
   }
 
   // MARK: Windows
@@ -186,13 +188,13 @@ final class WindowJoinCore: SavedCore {
     for place in places {
       let queue = sides[0].queues[place]
       var index = queue.first
-      while index < queue.rows.count {
-        let (group, time) = (queue.groups[index], queue.times[index])
+      while index < queue.count {
+        let (group, time) = (queue.entries[index].group, queue.entries[index].time)
         guard time <= forced[place] ?? .min || isDue(group, time) else { break }
-        due.left.append(queue.rows[index])
+        due.left.append(queue.entries[index].row)
         due.groups.append(group)
         due.windows.append(window(group, time, after: due.latestTimes[group] ?? joinedTimes[group]))
-        due.latestTimes[group] = time
+        due.latestTimes.set(time, for: group)
         index += 1
       }
       due.leftEnds.append((place, index))
@@ -222,11 +224,11 @@ final class WindowJoinCore: SavedCore {
       let start = queue.start(from: time.clampedSum(from))
       return start..<max(start, queue.end(through: time.clampedSum(to)))
     case .sincePrevious(let closed):
-      if options.usesSystemTime { return previous == time ? queue.rows.count..<queue.rows.count : queue.indices }
+      if options.usesSystemTime { return previous == time ? queue.count..<queue.count : queue.indices }
       let edge = { closed == .left ? queue.start(from: $0) : queue.end(through: $0) }
       return (previous.map(edge) ?? queue.first)..<edge(time)
     case .nearest(let count):
-      let end = options.usesSystemTime ? queue.rows.count : queue.end(through: time)
+      let end = options.usesSystemTime ? queue.count : queue.end(through: time)
       return max(queue.first, end - count)..<end
     }
   }
@@ -235,18 +237,23 @@ final class WindowJoinCore: SavedCore {
     for (place, index) in due.leftEnds {
       sides[0].drop(before: index, in: place)
       let queue = sides[0].queues[place]
-      if !queue.isEmpty, !options.sortsByTime, windowEnd != nil { waiting.add(place, at: queue.times[queue.first]) }
+      guard !queue.isEmpty, !options.sortsByTime, windowEnd != nil else { continue }
+      waiting.add(place, at: queue.entries[queue.first].time)
     }
-    for (group, time) in due.latestTimes {
+    for (group, time) in due.latestTimes.entries {
       joinedTimes[group] = time
-      let queue = sides[1].queues[group]
-      switch options.window {
-      case .span(let from, _): sides[1].drop(before: queue.start(from: time.clampedSum(from)), in: group)
-      case .sincePrevious(let closed):
-        let isLeft = closed == .left && !options.usesSystemTime
-        sides[1].drop(before: isLeft ? queue.start(from: time) : queue.end(through: time), in: group)
-      case .nearest: sides[1].drop(before: window(group, time, after: nil).lowerBound, in: group)
-      }
+      sides[1].drop(before: firstNeeded(in: group, after: time), in: group)
+    }
+  }
+
+  /// The first right row of a group that the left rows after a time can be joined with.
+  private func firstNeeded(in group: Int, after time: Int64) -> Int {
+    let queue = sides[1].queues[group]
+    return switch options.window {
+    case .span(let from, _): queue.start(from: time.clampedSum(from))
+    case .sincePrevious(let closed):
+      closed == .left && !options.usesSystemTime ? queue.start(from: time) : queue.end(through: time)
+    case .nearest: window(group, time, after: nil).lowerBound
     }
   }
 
@@ -277,16 +284,17 @@ final class WindowJoinCore: SavedCore {
 
   /// The right rows of all windows, each row once, and where each window lies among them.
   private func windowRows(_ due: Due) -> (rows: [Int], starts: [Int], ends: [Int]) {
-    var spans: [Int: Range<Int>] = [:]
+    var spans = GroupValues<Range<Int>>()
     for (group, window) in zip(due.groups, due.windows) {
       let known = spans[group] ?? window
-      spans[group] = min(known.lowerBound, window.lowerBound)..<max(known.upperBound, window.upperBound)
+      spans.set(min(known.lowerBound, window.lowerBound)..<max(known.upperBound, window.upperBound), for: group)
     }
     var rows: [Int] = []
-    var shifts: [Int: Int] = [:]
-    for (group, span) in spans.sorted(by: { $0.key < $1.key }) {
-      shifts[group] = rows.count - span.lowerBound
-      rows += sides[1].queues[group].rows[span]
+    var shifts = GroupValues<Int>()
+    for (group, span) in spans.entries.sorted(by: { $0.group < $1.group }) {
+      shifts.set(rows.count - span.lowerBound, for: group)
+      let entries = sides[1].queues[group].entries
+      for index in span { rows.append(entries[index].row) }
     }
     let starts = zip(due.groups, due.windows).map { $1.lowerBound + (shifts[$0] ?? 0) }
     return (rows, starts, zip(starts, due.windows).map { $0 + $1.count })
@@ -335,7 +343,7 @@ final class WindowJoinCore: SavedCore {
   private func plan(_ places: [Int], _ clock: any Clock) {
     guard timeouts != nil, !places.isEmpty else { return }
     let now = clock.monotonicNanoseconds()
-    for place in Set(places).sorted() {
+    for place in sides[0].distinct(places) {
       if let time = sides[0].queues[place].lastTime { timeouts?.add(place, through: time, now: now) }
     }
     timeouts?.forget { place, time in sides[0].queues[place].first == sides[0].queues[place].end(through: time) }
@@ -361,6 +369,6 @@ final class WindowJoinCore: SavedCore {
         && sides[1].queues[group].lastTime ?? .min < oldest
     }
     guard silent.count * 10 >= groups.count else { return }
-    for group in silent { sides[1].drop(before: sides[1].queues[group].rows.count, in: group) }
+    for group in silent { sides[1].drop(before: sides[1].queues[group].count, in: group) }
   }
 }
