@@ -255,3 +255,26 @@ def test_explain_tells_why_events_are_computed_one_by_one(query, reason, tmp_pat
         f"explain create stream s interval(1s) sliding(1s) from t partition by name, factor into s as {query};",
     ]
     assert way(run(tmp_path, lines)[0]).startswith(f"the query, for each event: {reason}")
+
+
+@pytest.mark.parametrize(
+    ("clauses", "names"),
+    [
+        ("into o tags(k timestamp as to_timestamp(case when tbname = 'b' then 'zz' else '2024' end, 'yyyy'))", "ac"),
+        ("stream_options(pre_filter(to_timestamp(n, 'yyyy') > 0)) into o", "a"),
+    ],
+)
+def test_an_error_of_one_partition_leaves_the_rows_of_an_earlier_one(tmp_path, clauses, names):
+    lines = ["create database d; use d; create stable t (ts timestamp, n varchar(9), who varchar(9)) tags (g int);"]
+    lines += [f"create table {name} using t tags (1);" for name in "abc"]
+    lines.append(
+        f"create stream s interval(1s) sliding(1s) from t partition by tbname {clauses} "
+        "as select _twstart ts, first(who) who from %%trows;"
+    )
+    years = {"a": "2024", "b": "zz", "c": "2024"}
+    rows = [f"{k} values ({BASE}, '{year}', '{k}') ({BASE + 1000}, '2024', '{k}')" for k, year in years.items()]
+    lines += [f"insert into {' '.join(rows)};", "select who from o order by who;"]
+    lines.append("select message from information_schema.ins_streams;")
+    written, status = run(tmp_path, lines)
+    assert written == [list(names)]
+    assert "zz" in status[0][0]

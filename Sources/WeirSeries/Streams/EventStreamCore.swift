@@ -128,7 +128,13 @@ final class EventStreamCore: StreamCore {
       let others = Set(deleted.keys).union(replaced.keys).subtracting(parts.lazy.map { $0.0 })
       parts = (parts + others.map { ($0, []) }).sorted { $0.0 < $1.0 }
     }
-    let encoded = try TriggerRows(input.inserted, plan, now: now)
+    let encoded: TriggerRows?
+    do { encoded = try TriggerRows(input.inserted, plan, now: now) } catch {
+      let cause = ScriptError(error, at: .none)
+      if cause.kind == .memory || cause.kind == .interrupted { throw error }
+      // Each partition computes its own rows, and the one that has the error reports it.
+      encoded = nil
+    }
     for (index, (number, rows)) in parts.enumerated() {
       try Interruption.check(atRow: index + 1)
       let ownStored = stored.map { $0[number] ?? [] } ?? rows

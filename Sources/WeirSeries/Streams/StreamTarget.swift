@@ -119,16 +119,22 @@ final class StreamTarget {
       return try column.stored(values, clock.precision)
     }
     var (rows, tables): ([Int], [Int32]) = ([], [])
+    // A partition whose name or tags cannot be computed does not cost the others their rows.
+    var firstError: (any Error)?
     for part in parts {
-      guard let child = try child(of: part, now) else { continue }
+      let found = Result { try child(of: part, now) }
+      if case .failure(let error) = found { firstError = firstError ?? error }
+      guard case .success(let child?) = found else { continue }
       let gone = removedRows(of: part, columns, in: child)
       if !gone.isEmpty { changes.append(child.remove(gone)) }
       rows += part.rows
       tables += repeatElement(Int32(child.ordinal), count: part.rows.count)
     }
-    guard !rows.isEmpty else { return }
-    let new = NewRows(columns: rows.elementsEqual(0..<count) ? stored : try stored.map { try $0.gather(rows) })
-    changes.append(try store.write(new, to: tables))
+    if !rows.isEmpty {
+      let new = NewRows(columns: rows.elementsEqual(0..<count) ? stored : try stored.map { try $0.gather(rows) })
+      changes.append(try store.write(new, to: tables))
+    }
+    if let firstError { throw firstError }
   }
 
   /// The times at which outputs write or remove rows, as far as segments may have them.
