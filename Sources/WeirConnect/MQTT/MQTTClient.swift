@@ -264,7 +264,7 @@ final class MQTTClient: @unchecked Sendable {
         monitor.withLock { state.isRefused = true }
         throw KernelError(.io, reason)
       }
-      guard try outcome.get(), !deadline.isOver else { throw KernelError(.io, Self.silence) }
+      guard try outcome.get(), answer != nil || !deadline.isOver else { throw KernelError(.io, Self.silence) }
     }
   }
 
