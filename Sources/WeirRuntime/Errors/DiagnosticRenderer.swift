@@ -29,7 +29,7 @@ package enum DiagnosticRenderer {
   /// The callers, one per line: `in outer, called at line 12`.
   private static func calls(_ error: ScriptError, in sources: SourceLibrary) -> [String] {
     var lines = error.calls.entries.map { call in
-      let name = call.function.isEmpty ? "a function without a name" : call.function
+      let name = call.function.isEmpty ? "a function without a name" : Secrets.masked(call.function)
       guard let source = sources[call.span] else { return "    in \(name)" }
       let line = source.position(of: call.span.start).line
       let isSameText = call.span.file == error.span.file

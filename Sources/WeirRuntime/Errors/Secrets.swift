@@ -39,7 +39,7 @@ package enum Secrets {
     while index < bytes.count {
       index += 1
       guard bytes[index - 1] == UInt8(ascii: ":"), bytes[index...].starts(with: "//".utf8) else { continue }
-      let url = bytes[(index + 2)...].prefix { !"\"'\n".utf8.contains($0) }
+      let url = bytes[(index + 2)...].prefix { !"\"' \n".utf8.contains($0) }
       // A password may have `/` and `@` that nobody has escaped.
       if let end = url.lastIndex(of: UInt8(ascii: "@")), let colon = url[..<end].firstIndex(of: UInt8(ascii: ":")) {
         for hidden in colon + 1..<end { isHidden[hidden] = true }

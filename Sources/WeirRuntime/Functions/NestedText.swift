@@ -20,19 +20,12 @@ struct NestedText {
     nest { function.write(to: &$0) }
   }
 
-  /// A fixed argument of a partial application, without a password.
-  mutating func add(_ value: borrowing Cell, for parameter: FunctionParameter?) {
-    guard let string = value.stringValue else { return add(value) }
-    let isSecret = hidesStrings || parameter.map { Secrets.areSuggested(by: $0.name.utf8) } == true
-    add("\"\(isSecret ? "***" : Secrets.masked(string))\"")
-  }
-
   /// A fixed argument as it prints inside of a function.
   mutating func add(_ value: borrowing Cell) {
     if value.isMissing { return }
     if value.isUseDefault { return add("DFLT") }
     if let function = value.function { return add(function) }
-    if let string = value.stringValue { return add("\"\(string)\"") }
+    if let string = value.stringValue { return add("\"\(hidesStrings ? "***" : string)\"") }
     if value.isScalar { return add(value.isNull ? "NULL" : value.text) }
     if let pair = value.pair { return add("\(pair.elements.text(at: 0)) : \(pair.elements.text(at: 1))") }
     guard let vector = value.vector else { return add(ValueDescription.short(value)) }

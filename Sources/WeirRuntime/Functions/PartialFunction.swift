@@ -41,7 +41,7 @@ package final class PartialFunction: Function, @unchecked Sendable {
     text.add("{")
     for index in 0..<bound.count {
       if index > 0 { text.add(", ") }
-      text.add(bound[index], for: target.parameters.list.dropFirst(index).first)
+      text.add(bound[index])
     }
     text.add("}")
   }

@@ -220,7 +220,7 @@ extension SeriesSite {
   func view(_ definition: JournalStatement) throws -> SeriesView {
     try binding(definition) { run, statement in
       guard case .createNamed(let create) = statement.kind else {
-        throw KernelError.value("a view is stored without its statement: \(definition.text)")
+        throw KernelError.value("a view is stored without its statement: \(Secrets.masked(definition.text))")
       }
       return try run.withRules(ofFormat2: statement.isFormat2).view(create, definition)
     }
@@ -264,7 +264,7 @@ extension SeriesSite {
     defer { results.isBinding = false }
     return try binding(saved.definition, with: results) { run, statement in
       guard case .createStream(let create) = statement.kind else {
-        throw KernelError.value("a stream is stored without its statement: \(saved.definition.text)")
+        throw KernelError.value("a stream is stored without its statement: \(Secrets.masked(saved.definition.text))")
       }
       named(create.name.seriesText)
       let stream = try StreamBuilder(run, create).rebuild(saved)
