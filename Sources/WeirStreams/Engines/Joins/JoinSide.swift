@@ -114,14 +114,17 @@ struct JoinSide {
     let counts = try reader.integers(firsts.count)
     let total = counts.reduce(0, +)
     let (rows, groups, times) = (try reader.integers(total), try reader.integers(total), try reader.numbers(total))
-    guard zip(firsts, counts).allSatisfy({ (0...$1).contains($0) }), rows.allSatisfy({ $0 < kept.count }) else {
-      throw RunningFunction.damaged
-    }
+    guard zip(firsts, counts).allSatisfy({ (0...$1).contains($0) }) else { throw RunningFunction.damaged }
     var next = 0
     queues = zip(firsts, counts).map { first, count in
       defer { next += count }
       let entries = (next..<next + count).map { Entry(row: rows[$0], group: groups[$0], time: times[$0]) }
       return Queue(entries: entries, first: first)
+    }
+    // Entries before `first` are not read again, and `collectGarbage` does not renumber them.
+    let rowCount = kept.count
+    guard queues.allSatisfy({ $0.entries[$0.first...].allSatisfy { $0.row < rowCount } }) else {
+      throw RunningFunction.damaged
     }
   }
 
