@@ -144,6 +144,45 @@ package func syncFileSystem(of descriptor: Int32) {
   #endif
 }
 
+/// Makes a file durable (`fsync`). On Darwin that call leaves the bytes in the cache of the drive.
+/// - Returns: 0, or -1 with `errno`.
+package func flushToDrive(_ descriptor: Int32) -> Int32 {
+  #if canImport(Darwin)
+    if fcntl(descriptor, F_FULLFSYNC) == 0 { return 0 }
+    // Some file systems lack the request. Any other error means that bytes may be lost.
+    guard [ENOTSUP, ENOTTY, EINVAL].contains(errno) else { return -1 }
+  #endif
+  return fsync(descriptor)
+}
+
+/// The free and reclaimable memory of the machine by Darwin's kernel; nil on a system with `/proc`.
+package func machFreeBytes() -> Int? {
+  #if canImport(Darwin)
+    // The share of memory that is available without swapping, in percent.
+    var level: UInt32 = 0
+    var levelSize = MemoryLayout<UInt32>.size
+    var total: UInt64 = 0
+    var totalSize = MemoryLayout<UInt64>.size
+    guard sysctlbyname("kern.memorystatus_level", &level, &levelSize, nil, 0) == 0,
+      sysctlbyname("hw.memsize", &total, &totalSize, nil, 0) == 0
+    else { return nil }
+    return Int(total / 100) * Int(level)
+  #else
+    return nil
+  #endif
+}
+
+/// The resident memory of this process by Darwin's kernel; nil on a system with `/proc`.
+package func machResidentBytes() -> Int? {
+  #if canImport(Darwin)
+    var task = proc_taskinfo()
+    let size = Int32(MemoryLayout<proc_taskinfo>.size)
+    return proc_pidinfo(getpid(), PROC_PIDTASKINFO, 0, &task, size) == size ? Int(task.pti_resident_size) : nil
+  #else
+    return nil
+  #endif
+}
+
 /// Takes a signal of a blocked set that is waiting for this thread, if there is one.
 package func takePendingSignal(of signals: inout sigset_t) {
   #if canImport(Darwin)

@@ -25,6 +25,17 @@ def remove(home: str) -> None:
         print(f"weir: {error}", file=sys.stderr)
 
 
+def _has_ended(process: int) -> bool:
+    """Asks with the signal 0, which is not sent. macOS has no `/proc`."""
+    try:
+        os.kill(process, 0)
+    except (ProcessLookupError, OverflowError):
+        return True
+    except PermissionError:
+        return False
+    return False
+
+
 def remove_homes_of_ended_workers() -> None:
     if "multiprocessing" not in sys.modules:
         return
@@ -33,5 +44,5 @@ def remove_homes_of_ended_workers() -> None:
 
     for home in glob.glob(os.path.join(glob.escape(tempfile.gettempdir()), f"weir-{os.getpid()}-[0-9]*-*")):
         worker = os.path.basename(home).split("-")[2]
-        if not os.path.exists(f"/proc/{worker}") and os.lstat(home).st_uid == os.getuid():
+        if worker.isdecimal() and _has_ended(int(worker)) and os.lstat(home).st_uid == os.getuid():
             remove(home)

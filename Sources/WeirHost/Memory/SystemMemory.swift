@@ -1,6 +1,6 @@
 import CLibrary
 
-/// The memory that is still available, by Linux and its control groups.
+/// The memory that is still available, by the kernel and Linux's control groups.
 ///
 /// Linux grants more memory than it has, and kills the process that uses it. So Weir checks before large allocations.
 package enum SystemMemory {
@@ -9,12 +9,12 @@ package enum SystemMemory {
 
   /// Available bytes; `Int.max` when the system gives no figures.
   package static var freeBytes: Int {
-    let machine = kernelText(at: "/proc/meminfo").flatMap(freeBytes(meminfo:)) ?? .max
+    let machine = machFreeBytes() ?? kernelText(at: "/proc/meminfo").flatMap(freeBytes(meminfo:)) ?? .max
     return min(machine, ControlGroups.current.freeBytes)
   }
 
   /// The resident memory of this process.
-  package static var usedBytes: Int { processBytes(field: 1) }
+  package static var usedBytes: Int { machResidentBytes() ?? processBytes(field: 1) }
 
   /// Free memory, reclaimable caches and free swap.
   /// - Parameter meminfo: lines such as `MemAvailable:    1024 kB`.
