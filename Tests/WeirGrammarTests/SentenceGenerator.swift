@@ -152,6 +152,7 @@ struct SentenceGenerator {
       withoutBlank = true
       return []
     case "newline": return [piece(";")]
+    case "with bound values": return nil
     case "in queries": return context.isQuery ? [] : nil
     default: return []
     }

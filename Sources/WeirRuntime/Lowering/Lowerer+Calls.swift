@@ -264,7 +264,7 @@ extension Lowerer {
   private func argumentName(_ argument: Argument) -> String? {
     if let alias = argument.aliases.first { return alias.text }
     switch argument.value?.kind {
-    case .name(let name): return name.text
+    case .name(let name): return ScriptParameters.columnName(of: name.text)
     case .member(_, .name(let name)): return name.text
     // What changes its first argument gives that argument back.
     case .methodCall(let target, let method, _) where method.text.hasSuffix("!"):

@@ -192,6 +192,9 @@ extension Lowerer {
   /// The place that `name = …` assigns to. That it may be assigned to is checked.
   func place(_ name: String, _ scope: Scope, at span: SourceSpan) -> Place {
     checkChangeable(name, scope, at: span)
+    if ScriptParameters.isVariableName(name) {
+      report(ScriptError(.immutable, "a parameter is a value, and cannot be assigned to", at: span))
+    }
     if scope.isTopLevel {
       unitNames.insert(name)
       recorder?.assign(name, scope, at: span)

@@ -24,16 +24,32 @@ struct UnitReader {
     return statements
   }
 
+  /// Reads a text that may have parameters. The files that it includes have none.
+  /// - Throws: as `read`.
+  func readBound(
+    _ source: SourceText
+  ) throws -> (statements: [Statement], parameters: ScriptParameters, words: Set<String>) {
+    let (statements, expansion) = expand(source, takesParameters: true)
+    guard expansion.errors.isEmpty else { throw UnitErrors(expansion.errors) }
+    return (statements, expansion.parameters, expansion.words)
+  }
+
   /// The statements without a syntax error, and the errors of the others.
   func readSound(_ source: SourceText) -> (statements: [Statement], errors: [ScriptError]) {
+    let (statements, expansion) = expand(source, takesParameters: false)
+    return (statements, expansion.errors)
+  }
+
+  private func expand(_ source: SourceText, takesParameters: Bool) -> ([Statement], Expansion) {
+    let files = [FilePath.normalized(source.name)]
     var expansion = Expansion(session: session, options: options(knowing: []))
-    var statements = expansion.read(source, within: [FilePath.normalized(source.name)])
+    var statements = expansion.read(source, within: files, takesParameters: takesParameters)
     // Functions of included files can change how a text is parsed, and they are known only now.
     if !expansion.functions.isEmpty {
       expansion = Expansion(session: session, options: options(knowing: expansion.functions))
-      statements = expansion.read(source, within: [FilePath.normalized(source.name)])
+      statements = expansion.read(source, within: files, takesParameters: takesParameters)
     }
-    return (statements, expansion.errors)
+    return (statements, expansion)
   }
 
   private func options(knowing functions: Set<String>) -> ParserOptions {
@@ -58,6 +74,8 @@ struct UnitReader {
     /// Functions and classes that included files and used modules bring.
     var functions: Set<String> = []
     var errors: [ScriptError] = []
+    var parameters = ScriptParameters()
+    var words: Set<String> = []
     /// The time-series databases that the statements so far create, in small letters.
     private var databases: Set<String> = []
 
@@ -67,8 +85,11 @@ struct UnitReader {
     }
 
     /// - Parameter files: the files that include each other down to this one.
-    mutating func read(_ source: SourceText, within files: [String]) -> [Statement] {
+    mutating func read(_ source: SourceText, within files: [String], takesParameters: Bool = false) -> [Statement] {
+      var options = options
+      options.takesParameters = takesParameters
       let parsed = parseUnit(source, options: options)
+      if takesParameters { (parameters, words) = (parsed.parameters, parsed.words) }
       errors += parsed.diagnostics.map { ScriptError($0, at: $0.span) }
       var statements: [Statement] = []
       for statement in parsed.unit.statements {

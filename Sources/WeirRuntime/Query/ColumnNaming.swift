@@ -12,7 +12,7 @@ struct ColumnNaming {
   /// its arguments, `f` without one); an operator by its function's name; a constant by its text.
   func name(_ expression: Expression) -> String {
     switch expression.kind {
-    case .name(let name): return name.text
+    case .name(let name): return ScriptParameters.columnName(of: name.text)
     case .quotedColumn(let name): return name
     case .member(_, .name(let name)): return name.text
     case .member(_, .string(let name)): return name

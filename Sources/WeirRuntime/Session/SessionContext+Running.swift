@@ -8,15 +8,20 @@ extension SessionContext {
   /// - Throws: `UnitErrors` with all syntax errors and undefined names of a unit, before any of its statements run; a
   ///   `ScriptError` when a statement fails.
   package func run(_ text: String, name: String, linesBefore: Int = 0) throws {
+    try runningText {
+      let source = addSource(text, name: name, linesBefore: linesBefore)
+      let statements = try interruptibly { try UnitReader(self).read(source) }
+      for part in statements.split(whereSeparator: { $0.isGo }) { try interruptibly { try run(Array(part)) } }
+    }
+  }
+
+  /// Prepares the calling thread for `body`, which parses or runs a text.
+  func runningText<Value>(_ body: () throws -> Value) throws -> Value {
     measureStack()
     do {
       // Functions of the host program may run texts within texts.
       try state.pointee.checkDepth()
-      try asTask {
-        let source = addSource(text, name: name, linesBefore: linesBefore)
-        let statements = try interruptibly { try UnitReader(self).read(source) }
-        for part in statements.split(whereSeparator: { $0.isGo }) { try interruptibly { try run(Array(part)) } }
-      }
+      return try asTask(body)
     } catch { throw ScriptError.explained(error, in: sources) }
   }
 
@@ -47,7 +52,7 @@ extension SessionContext {
   }
 
   /// Runs `body`; after a request to stop, reports the interruption instead of errors that it caused.
-  private func interruptibly<Value>(_ body: () throws -> Value) throws -> Value {
+  func interruptibly<Value>(_ body: () throws -> Value) throws -> Value {
     do {
       return try body()
     } catch {
@@ -103,18 +108,26 @@ extension SessionContext {
   }
 
   func run(_ statements: [Statement]) throws {
+    let actions = try lower(statements, Scope(enclosing: nil, isTopLevel: true))
+    try withFrame { try run(actions, $0) }
+  }
+
+  /// Lowers a unit, and defines its functions.
+  func lower(_ statements: [Statement], _ scope: Scope) throws -> [Action] {
     let lowerer = Lowerer(session: self)
-    let actions = lowerer.lowerUnit(statements)
+    let actions = lowerer.lowerUnit(statements, scope)
     guard lowerer.errors.isEmpty else { throw UnitErrors(lowerer.errors.map(hintingAtDatabase)) }
     lowerer.publish()
-    try withFrame { frame in
-      for action in actions {
-        defer { leases.end() }
-        try site.services.settle()
-        synchronizeVectors()
-        do { _ = try action.run(frame) } catch let error as ScriptError { throw hintingAtDatabase(error) }
-        output.endStatement()
-      }
+    return actions
+  }
+
+  func run(_ actions: [Action], _ frame: Frame) throws {
+    for action in actions {
+      defer { leases.end() }
+      try site.services.settle()
+      synchronizeVectors()
+      do { _ = try action.run(frame) } catch let error as ScriptError { throw hintingAtDatabase(error) }
+      output.endStatement()
     }
   }
 
@@ -133,14 +146,13 @@ extension ParserOptions {
 
 extension Lowerer {
   /// The statements of a unit in order; one that begins with `module` defines that module.
-  func lowerUnit(_ statements: [Statement]) -> [Action] {
+  func lowerUnit(_ statements: [Statement], _ scope: Scope = Scope(enclosing: nil, isTopLevel: true)) -> [Action] {
     announce(statements)
     var rest = statements[...]
     if case .module(let path)? = statements.first?.kind {
       beginModule(path, statements)
       rest.removeFirst()
     }
-    let scope = Scope(enclosing: nil, isTopLevel: true)
     return rest.map { lowerTopLevel($0, scope) }
   }
 

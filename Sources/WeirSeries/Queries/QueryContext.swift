@@ -112,7 +112,10 @@ struct QueryContext {
   /// its blanks only if one of them stands between two words, as in `cast(v as bigint)`.
   func name(of item: SelectItem) -> String {
     if let alias = item.aliases.first { return alias.seriesText }
-    if let name = item.columnName { return name.seriesText }
+    if let name = item.columnName {
+      return ScriptParameters.isVariableName(name.text)
+        ? ScriptParameters.columnName(of: name.text).lowercased() : name.seriesText
+    }
     var (name, spaced, partsWords) = ("", "", false)
     var quote: Character?
     for letter in owner.text(of: item.expression.span) {

@@ -26,6 +26,7 @@ struct Lexer {
       var lexer = Lexer(source: source, bytes: bytes, options)
       lexer.tokens.reserveCapacity(bytes.count / 4 + 8)
       lexer.run(options.isStopped)
+      if options.takesParameters { lexer.tokens = ParameterMarker.mark(lexer.tokens, in: source) }
       return (lexer.tokens, lexer.tightComments, lexer.errors)
     }
   }

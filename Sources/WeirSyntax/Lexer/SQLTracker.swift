@@ -50,6 +50,10 @@ struct SQLTracker {
         (kind, isTimeSeries) = (nil, false)
       }
       if kind == nil, before?.kind != .comma, before?.kind != .leftParenthesis { variables.insert(text(previous)) }
+    case .question, .cast:
+      // A parameter in the place of a table counts as a variable.
+      guard kind == .query, !hasTable, previous?.keyword == .from || previous?.keyword == .into else { return }
+      (isTimeSeries, hasTable) = (false, true)
     case .identifier, .closedWord, .doubleQuoted:
       if kind == nil { begin(at: token, after: previous) }
       guard let previous, previous.keyword != .none else { return }

@@ -5,6 +5,9 @@ package struct ParsedUnit: Sendable {
   package var diagnostics: [SyntaxError]
   /// Nil when no clause may follow that would change what the last statement does.
   package var openEnd: OpenEnd?
+  /// With `ParserOptions.takesParameters`: the parameters, and all identifiers of the text.
+  package var parameters = ScriptParameters()
+  package var words: Set<String> = []
 
   /// Whether the text is incomplete: it ends within brackets, a string, a block comment or a statement, and has no
   /// error before.
@@ -38,8 +41,13 @@ package func parseUnit(_ source: SourceText, options: ParserOptions) -> ParsedUn
   var parser = Parser(source: source, tokens: tokens, tightComments, options: options)
   let (statements, more) = parser.parseStatements()
   let diagnostics = mergeDiagnostics(errors, more, tokens)
-  return ParsedUnit(
+  var parsed = ParsedUnit(
     unit: ScriptUnit(statements: statements, source: source), diagnostics: diagnostics, openEnd: parser.openEnd)
+  if options.takesParameters {
+    parsed.parameters = parser.parameters
+    parsed.words = Set(tokens.filter { $0.kind == .identifier && !$0.flags.contains(.parameter) }.map(parser.text))
+  }
+  return parsed
 }
 
 /// The tokens of a text; the last one is `.endOfText`.

@@ -90,6 +90,7 @@ extension Parser {
   mutating func parsePrimary() throws(SyntaxError) -> Expression {
     if startsConstant() { return try parseConstants() }
     switch current.kind {
+    case .identifier where current.flags.contains(.parameter): return parseBoundValue()
     case .identifier: return try parseWordPrimary()
     case .doubleColon: return try parseNamePrimary()
     case .bitAnd: return try parseFunctionReference()

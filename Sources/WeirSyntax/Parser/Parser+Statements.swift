@@ -6,11 +6,13 @@ extension Parser {
     try enter()
     defer { nesting -= 1 }
     let start = current.start
+    let first = index
     firstOfStatement = index
     let mark = beginAmbiguity()
     let kind = try parseStatementKind()
     var statement = Statement(kind, span: span(from: start))
     statement.ambiguity = endAmbiguity(mark)
+    if options.takesParameters { try checkParameters(of: statement, from: first) }
     statement.isFormat2 = options.readsFormat2Statements
     statement.isVertical = isAt(.semicolon) && current.end - current.start > 1
     if isAt(.endOfText), openEnd == nil, awaitsSemicolon(statement) { noteOpenEnd(.clause) }

@@ -21,6 +21,10 @@ struct Parser {
   var recovered: [SyntaxError] = []
   /// With `recoversInBlocks`: how many more `{` than `}` the text has, less those that are reported.
   var missingBraces = 0
+  /// Empty until the first parameter is read.
+  var parameters = ScriptParameters()
+  /// The source offsets of the parameters that were read as operands.
+  var boundOffsets: Set<UInt32> = []
 
   // The records from which `endAmbiguity` makes an `Ambiguity`.
   let lookups = NameLookups()

@@ -26,6 +26,8 @@ package struct ParserOptions: Sendable {
   /// Goes on after an error within a block, and keeps the names that a statement with an error defines. The tree is
   /// then for tools only, and must not run.
   package var recoversInBlocks = false
+  /// Reads `?` and `$name` as values that the host program binds.
+  package var takesParameters = false
 
   package init(
     _ timeSeries: TimeSeriesNames, isFunction: (@Sendable (String) -> Bool)? = nil, nestingMax: Int = 160,

@@ -21,6 +21,8 @@ package struct Token: Sendable {
     package static let timeSeries = Flags(rawValue: 8)
     /// An identifier that is a file path without quotes.
     package static let path = Flags(rawValue: 16)
+    /// An identifier that is `?` or `$name`, and stands for a value: see `ParameterMarker`.
+    package static let parameter = Flags(rawValue: 32)
   }
 
   package var hasNewlineBefore: Bool { flags.contains(.newlineBefore) }
