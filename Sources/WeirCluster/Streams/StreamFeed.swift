@@ -40,6 +40,8 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
   private var server: NodeID
   private var nextOffset = 0
   private var isActive = false
+  /// Nil before `begin` and after `end`.
+  private var didFail: (@Sendable (KernelError) -> Void)?
   /// Counts the questions. An answer to an earlier one comes too late.
   private var question = 0
   /// Questions without an answer since the last one.
@@ -51,7 +53,7 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
   private static let rowsMax = 1 << 16
   private static let pauseMin: Int64 = 100_000_000
   private static let pauseMax: Int64 = 1_000_000_000
-  /// A subscriber whose queue is full asks again after this time.
+  /// A subscriber whose queue is full looks for room again after this time.
   private static let roomInterval: Int64 = 10_000_000
   /// Rows that the table here keeps behind those that subscriptions have got.
   private static let cacheRows = 1000
@@ -121,9 +123,10 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
     return first
   }
 
-  func begin() {
+  func begin(didFail: @escaping @Sendable (KernelError) -> Void) {
     loop.perform {
       isActive = true
+      self.didFail = didFail
       cluster.feeds.append(FeedReference(feed: self))
       ask()
     }
@@ -132,6 +135,7 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
   func end() {
     loop.perform {
       isActive = false
+      didFail = nil
       cluster.feeds.removeAll { $0.feed == nil || $0.feed === self }
     }
   }
@@ -171,15 +175,20 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
     do {
       let hasRoom = try table.receive(columns, for: origin)
       nextOffset += columns.first?.count ?? 0
-      if hasRoom { return ask() }
-      question += 1
-      loop.add(after: Self.roomInterval) { [weak self] in self?.ask() }
+      ask(when: hasRoom)
     } catch { end(KernelError(.value, ScriptError(error, at: .none).text)) }
+  }
+
+  private func ask(when hasRoom: @escaping () -> Bool) {
+    guard isActive, !hasRoom() else { return ask() }
+    question += 1
+    loop.add(after: Self.roomInterval) { [weak self] in self?.ask(when: hasRoom) }
   }
 
   func end(_ error: KernelError) {
     isActive = false
     notify("weir: the subscription of \(name) gets no more rows: \(error.text)")
+    didFail.take()?(error)
   }
 
   /// Asks the node that was named; else the same one again, and then the others, with longer and longer pauses.

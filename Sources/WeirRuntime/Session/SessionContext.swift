@@ -91,7 +91,7 @@ package final class SessionContext: TableReader {
   /// The job that runs in this session, or for which the session works.
   package internal(set) var job: Job?
   /// Owns the rows that statements of this session append to streams.
-  let rowOrigin = RowOrigin()
+  package let rowOrigin = RowOrigin()
   /// Whether `withoutUserFunctions` has refused a call.
   var hasRefusedCall = false
   /// The habits of standard SQL that this session has reported.

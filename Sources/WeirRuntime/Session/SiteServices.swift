@@ -72,7 +72,7 @@ package struct SiteServices: ~Copyable, Sendable {
   func checkRemoval(of name: String) throws { for service in all { try service.checkRemoval(of: name) } }
   func willReplace(_ name: String) throws { for service in all { try service.willReplace(name) } }
   func didRemove(_ name: String) { for service in all { service.didRemove(name) } }
-  func settle() throws { for service in all { try service.settle() } }
+  package func settle() throws { for service in all { try service.settle() } }
   package func writeQueuedRows() throws { for service in all { try service.writeQueuedRows() } }
 
   func drain(patienceMilliseconds: Int) -> [String] {

@@ -70,6 +70,7 @@ package struct SubscriptionOutline {
   init(_ request: SubscriptionRequest, in session: SessionContext) throws {
     (table, hasFilter, isRemote) = (request.table, request.filter != nil, request.remote != nil)
     switch request.handler {
+    case .reader: engineName = nil
     case .target(let value): engineName = value.cell.engine?.name
     case .function(let call):
       let helper = SessionFactory(inheriting: session).makeSession(at: session.site)

@@ -7,6 +7,8 @@ enum MessageHandler: Sendable {
   case function(PortableCall)
   /// A table, an engine, or another `RowTarget`.
   case target(EmbeddedValue)
+  /// A `StreamReader`, which takes the rows itself.
+  case reader
 }
 
 /// Calls the handler of one subscription, and the function that filters its rows, in a session of their own.
@@ -53,6 +55,7 @@ final class HandlerRunner: @unchecked Sendable {
 
   private func deliver(_ block: MessageBlock) throws {
     switch handler {
+    case .reader: break
     case .target(let value):
       if options.needsOffset, let engine = value.cell.engine {
         _ = try engine.append(block.columns, message: Int64(block.offsets.upperBound - 1))

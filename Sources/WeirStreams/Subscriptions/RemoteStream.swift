@@ -82,7 +82,8 @@ package protocol RemoteStream: AnyObject, Sendable {
   /// - Throws: `.value` when the row is gone, or no publisher answers; `.interrupted`.
   func open(from offset: Int) throws -> Int
   /// Lets rows come.
-  func begin()
+  /// - Parameter didFail: called on any thread when no more can come.
+  func begin(didFail: @escaping @Sendable (KernelError) -> Void)
   func end()
 }
 
@@ -92,9 +93,10 @@ extension Table {
 
   /// Adds rows that have come from another site. Does not wait for subscriptions.
   /// - Parameter origin: whose statements wait for the rows; nil for none.
-  /// - Returns: whether their queues have room for more.
-  package func receive(_ columns: [Vector], for origin: RowOrigin?) throws -> Bool {
+  /// - Returns: a function that tells whether their queues have room for more.
+  package func receive(_ columns: [Vector], for origin: RowOrigin?) throws -> () -> Bool {
     let waits = try PostponedWaits().collecting { _ = try origin.acting { try append(columns) } }
-    return waits?.subscriptions.allSatisfy(\.hasRoom) ?? true
+    let crowded = waits?.subscriptions ?? []
+    return { crowded.allSatisfy(\.hasRoom) }
   }
 }

@@ -77,7 +77,7 @@ extension StreamHub {
     try status.number("workerId", .int) { $0.lastTurn > 0 ? $0.worker.number : nil }
     try status.text("topic", \.topic)
     try status.text("type") { _ in "tcp" }
-    try status.number("queueDepthLimit") { _ in limits.queueRowsMax }
+    try status.number("queueDepthLimit") { $0.queueRowsMax }
     try status.number("queueDepth") { $0.queueDepth() }
     try status.number("processedMsgCount") { $0.counts.processed }
     try status.number("lastMsgId") { $0.counts.lastOffset }

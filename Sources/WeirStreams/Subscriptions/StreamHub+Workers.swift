@@ -12,15 +12,17 @@ extension StreamHub {
       let hadWork = subscription.hasWork(isFlushing: schedule.flusherCount > 0)
       subscription.add(rows, from: scope?.origin)
       schedule.update(subscription)
-      if subscription.queueDepth() >= limits.queueRowsMax { subscription.isCrowded.store(true, ordering: .relaxed) }
+      if subscription.queueDepth() >= subscription.queueRowsMax {
+        subscription.isCrowded.store(true, ordering: .relaxed)
+      }
       // The first rows begin a time in which others may come. A subscription that had work before has woken its worker.
       if isFirst || !hadWork && subscription.hasWork(isFlushing: schedule.flusherCount > 0) { monitor.wakeAll() }
-      if let scope, scope.isCurrent { subscription.openQueue(upTo: limits.queueRowsMax, for: scope) }
+      if let scope, scope.isCurrent { subscription.openQueue(upTo: subscription.queueRowsMax, for: scope) }
     }
   }
 
   func hasRoom(for subscription: Subscription) -> Bool {
-    monitor.withLock { subscription.queueDepth() < limits.queueRowsMax }
+    monitor.withLock { subscription.queueDepth() < subscription.queueRowsMax }
   }
 
   /// Lets the thread that has appended rows wait while the queue is full. A handler does not wait for a queue whose
@@ -28,14 +30,15 @@ extension StreamHub {
   func waitForRoom(of subscription: Subscription) {
     guard subscription.isCrowded.load(ordering: .relaxed) else { return }
     monitor.withLock {
-      guard subscription.queueDepth() >= limits.queueRowsMax else {
+      guard subscription.queueDepth() >= subscription.queueRowsMax else {
         return subscription.isCrowded.store(false, ordering: .relaxed)
       }
       let own = StreamWorker.current.value
       own?.awaited = subscription.worker
       defer { own?.awaited = nil }
-      while subscription.queueDepth() >= limits.queueRowsMax {
+      while subscription.queueDepth() >= subscription.queueRowsMax {
         if let own, subscription.worker.waits(for: own) { return }
+        if let origin = RowOrigin.current, subscription.awaitedOrigins.contains(where: origin.belongs) { return }
         // The rows are there already: a statement that is to stop hears of it at its next step.
         do { try monitor.waitInterruptibly(for: "the handler of \(subscription.topic)") } catch { return }
       }

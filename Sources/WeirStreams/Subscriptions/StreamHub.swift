@@ -89,6 +89,11 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// - Returns: the topic.
   /// - Throws: `.value` when there is such a subscription, or no such offset; `.io` when no thread can be started.
   func subscribe(_ request: SubscriptionRequest, in session: SessionContext) throws -> String {
+    try add(request, in: session).topic
+  }
+
+  /// - Throws: as `subscribe`.
+  func add(_ request: SubscriptionRequest, in session: SessionContext) throws -> Subscription {
     try (session.output as? any EngineObserver)?.didSubscribe(SubscriptionOutline(request, in: session), in: session)
     let topic = request.topic(at: session.site)
     let runner = HandlerRunner(request, topic: topic, for: session)
@@ -99,26 +104,33 @@ package final class StreamHub: SiteService, @unchecked Sendable {
           "Subscription to table \(request.tableName) already exists on this node. "
             + "Change an actionName or cancel the existing subscription first. RefId: S03002")
       }
-      let subscription = Subscription(
-        topic, request, runner, worker(for: request.options.hash), self, storing: store)
+      let worker = request.options.readerRowsMax == nil ? worker(for: request.options.hash) : StreamWorker(number: -1)
+      let subscription = Subscription(topic, request, runner, worker, self, storing: store)
       register(subscription)
       return subscription
     }
     do {
-      for worker in limits.isPooling ? workers : [subscription.worker] { try start(worker) }
+      for worker in limits.isPooling ? workers : [subscription.worker] where !subscription.hasReader {
+        try start(worker)
+      }
       let first = request.offset == MessageBlock.stored ? subscription.offsetOfNextRun : request.offset
       let start = try request.remote?.open(from: first) ?? first
       var firstOffset = 0
       try request.table.observe(with: subscription) { firstOffset = try begin(subscription, at: start, $0) }
       try store?.begin(at: firstOffset)
-      request.remote?.begin()
+      request.remote?.begin { [monitor, weak subscription] error in
+        monitor.withLock {
+          subscription?.remoteFailure = error
+          monitor.wakeAll()
+        }
+      }
     } catch {
       monitor.withLock { forget(subscription) }
       request.table.remove(subscription)
       throw error
     }
     if isSynchronous { deliverHere() }
-    return topic
+    return subscription
   }
 
   private func storedOffset(
@@ -162,7 +174,7 @@ package final class StreamHub: SiteService, @unchecked Sendable {
 
   /// Called by a thread that has appended rows, when it holds no lock.
   func catchUp(_ subscription: Subscription) {
-    if isSynchronous { deliverHere() } else { waitForRoom(of: subscription) }
+    if isSynchronous, !subscription.hasReader { deliverHere() } else { waitForRoom(of: subscription) }
   }
 
   /// Hands the rows to a subscription that were there before it.
@@ -211,7 +223,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
     schedule.update(subscription)
   }
 
-  private func forget(_ subscription: Subscription) {
+  /// - Precondition: called under the monitor.
+  func forget(_ subscription: Subscription) {
     guard subscription.isActive else { return }
     subscription.close()
     schedule.update(subscription)

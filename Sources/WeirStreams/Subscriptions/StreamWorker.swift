@@ -8,7 +8,7 @@ final class StreamWorker: @unchecked Sendable {
   /// Who calls a handler now, also where the handler calls functions on several threads, or has submitted a job.
   static let current = TaskLocal<StreamWorker>(isInherited: true)
 
-  /// Below 0 for a thread that appends rows, and calls the handlers itself.
+  /// Below 0 for a thread that appends rows, and calls the handlers itself; also for a `StreamReader`.
   let number: Int
   /// The session whose rows these are, for a thread that appends them.
   let appender: SessionContext?

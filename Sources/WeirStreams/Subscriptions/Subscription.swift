@@ -93,6 +93,14 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   @exclusivity(unchecked) private(set) var stepOrigin: RowOrigin?
   /// Whether the queue may have no room. Also read without the monitor.
   let isCrowded = Atomic(false)
+  /// A writer waits while so many rows are queued.
+  @exclusivity(unchecked) var queueRowsMax: Int
+  /// Whether a `StreamReader` takes the rows. Its `worker` has no thread.
+  var hasReader: Bool { options.readerRowsMax != nil }
+  /// The sessions that the reader waits for. Their rows do not wait for the reader.
+  var awaitedOrigins: [RowOrigin] = []
+  /// The reason why `remote` brings no more rows.
+  var remoteFailure: KernelError?
   private(set) var isActive = true
   /// Who is at work for this subscription.
   private(set) var server: StreamWorker?
@@ -113,6 +121,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     (self.topic, tableName, actionName) = (topic, request.tableName, request.actionName)
     (table, options, remote) = (request.table, request.options, request.remote)
     (self.runner, self.worker, self.hub, self.storedOffset) = (runner, worker, hub, storedOffset)
+    queueRowsMax = request.options.readerRowsMax ?? hub.limits.queueRowsMax
     (lastCall, number) = (hub.now, hub.nextArrival())
   }
 

@@ -16,4 +16,6 @@ struct SubscriptionOptions: Sendable {
   var needsOffset = false
   /// The ids of the `StreamNode`s that the handler was given or names.
   var targets: [String] = []
+  /// The size of the queue of a `StreamReader`; nil for a subscription that a worker serves.
+  var readerRowsMax: Int?
 }

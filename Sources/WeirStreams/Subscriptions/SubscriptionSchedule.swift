@@ -38,11 +38,15 @@ final class SubscriptionSchedule {
   private var dueHeaps: StrideThrough<Int> { stride(from: 0, through: appendersHeap, by: 2) }
 
   /// Whether any worker may serve a subscription.
-  func isPooled(_ subscription: Subscription) -> Bool { isPooling && subscription.options.hash == nil }
+  func isPooled(_ subscription: Subscription) -> Bool {
+    isPooling && subscription.options.hash == nil && !subscription.hasReader
+  }
 
   /// Moves a subscription to where it belongs. Called after each change of its queues.
   func update(_ subscription: Subscription) {
-    guard subscription.isActive, !subscription.isBusy else { return move(subscription, to: nil) }
+    guard subscription.isActive, !subscription.isBusy, !subscription.hasReader else {
+      return move(subscription, to: nil)
+    }
     let worker = isPooled(subscription) ? pool : subscription.worker.number
     // The rows of other sites come by threads that call no handlers.
     if isSynchronous, subscription.remote == nil, subscription.hasWork(isFlushing: synchronousFlusherCount > 0) {
