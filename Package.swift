@@ -14,6 +14,7 @@ let package = Package(
   platforms: [.macOS(.v15)],
   products: [
     .library(name: "Weir", targets: ["Weir"]),
+    .library(name: "WeirFoundation", targets: ["WeirFoundation"]),
     .executable(name: "weir", targets: ["WeirMain"]),
     .executable(name: "weir-bench", targets: ["WeirBench"]),
     .executable(name: "weir-embedding", targets: ["EmbeddingExample"]),
@@ -76,7 +77,9 @@ let package = Package(
       dependencies: [
         "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables",
         "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirConnect",
+        "WeirStorage",
       ]),
+    .target(name: "WeirFoundation", dependencies: ["Weir"]),
     .target(name: "CTLS"),
     .target(name: "CPBKDF2"),
     .target(
@@ -109,7 +112,7 @@ let package = Package(
       name: "WeirC",
       dependencies: [
         "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
-        "WeirServer",
+        "WeirServer", "WeirSyntax",
       ]),
     .executableTarget(
       name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"],
@@ -143,7 +146,7 @@ let package = Package(
       exclude: ["Homes"]),
     .testTarget(name: "WeirSearchTests", dependencies: ["Weir", "WeirSearch", "WeirRuntime", "WeirHost"]),
     .testTarget(name: "WeirServerTests", dependencies: ["WeirServer", "WeirWire", "WeirRuntime", "WeirHost"]),
-    .testTarget(name: "WeirTests", dependencies: ["Weir", "WeirHost"]),
+    .testTarget(name: "WeirTests", dependencies: ["Weir", "WeirFoundation", "WeirHost"]),
     .testTarget(name: "WeirTidyTests", dependencies: ["WeirHost"]),
   ]
 )

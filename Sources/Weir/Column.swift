@@ -3,6 +3,10 @@ import WeirTables
 /// The number types of columns. BOOL and CHAR are stored as `Int8`, SHORT as `Int16`, INT as `Int32`, LONG as `Int64`;
 /// temporal types as the integer that counts their unit: DATE, MONTH, TIME, MINUTE, SECOND and DATETIME as `Int32`,
 /// TIMESTAMP, NANOTIME and NANOTIMESTAMP as `Int64`.
+///
+/// ```swift
+/// let sizes = try Value([100, Int32.columnNull] as [Int32])
+/// ```
 public protocol ColumnNumber: BitwiseCopyable, Sendable {
   /// The null of columns: the smallest integer, the most negative finite float.
   static var columnNull: Self { get }
@@ -43,6 +47,11 @@ extension Double: ColumnNumber {
 /// The numbers of a vector, read in place, on any thread. Later scripts do not change them.
 ///
 /// As a collection it gives nil for nulls; `withUnsafeBufferPointer` gives the stored numbers.
+///
+/// ```swift
+/// let column = try session.evaluate("1.5 NULL 2.5")?.column(of: Double.self)
+/// let first = column?[0]
+/// ```
 public struct Column<Number: ColumnNumber & Equatable>: RandomAccessCollection, @unchecked Sendable {
   // Unchecked: the owner is a header of its own, through which nobody writes.
   /// Keeps the memory.

@@ -2,6 +2,11 @@ import WeirTables
 
 /// A column of a table with a key, read by key on any thread: a snapshot of the time when `Value.keyedColumn` was
 /// called. Later scripts do not change it.
+///
+/// ```swift
+/// let last = try session["lastPrices"]?.keyedColumn("price", of: Double.self)
+/// let price = last?["IBM"]
+/// ```
 public struct KeyedColumn<Number: ColumnNumber & Equatable>: Sendable {
   @usableFromInline let rows: KeyedRowNumbers
   @usableFromInline let column: Column<Number>

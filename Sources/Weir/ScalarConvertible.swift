@@ -1,4 +1,8 @@
 /// One element of a column, as a typed function of the host program gets or gives it.
+///
+/// ```swift
+/// if case .number(let number) = 2.5.scalarElement { print(number) }
+/// ```
 public enum ScalarElement: Sendable {
   case null
   case bool(Bool)
@@ -9,6 +13,10 @@ public enum ScalarElement: Sendable {
 }
 
 /// A parameter or result type of a typed function: `Double`, `Int`, `Bool`, `String`, or an optional of them.
+///
+/// ```swift
+/// try session.register("half") { (number: Double) in number / 2 }
+/// ```
 public protocol ScalarConvertible: Sendable {
   /// The type of a column of results, as the language names it.
   static var scalarType: String { get }

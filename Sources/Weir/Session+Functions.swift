@@ -7,7 +7,7 @@ extension Session {
   /// ```swift
   /// try session.register("spread(bid, ask, [scale=1])") { arguments in
   ///   let scale = arguments[2].isNull ? 1 : arguments[2].number ?? 1
-  ///   return try Value(scale * ((arguments[1].number ?? 0) - (arguments[0].number ?? 0)))
+  ///   return Value(scale * ((arguments[1].number ?? 0) - (arguments[0].number ?? 0)))
   /// }
   /// ```
   ///

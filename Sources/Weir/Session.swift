@@ -16,9 +16,11 @@ public final class Session {
   package let context: SessionContext
   private let collector: LastValueSink
   /// Nil for a closed session.
-  private var workspace: Workspace?
+  private(set) var workspace: Workspace?
   /// How many scripts and calls run, one within the other.
   private var runCount = 0
+  /// The subscriptions of `subscribe`, which end with `close`.
+  var feeds: [RowFeed] = []
 
   /// A session that uses the machine's clock, disk and threads.
   /// - Parameter output: called for each `print` of a script, on its thread. The text may have several lines, and no
@@ -33,11 +35,11 @@ public final class Session {
     self.init(workspace: workspace, output: output)
   }
 
-  /// A session in the workspace of `other`, which must not be closed. To make it on another thread, hand over a
-  /// `Workspace`.
+  /// A session in the workspace of `other`; beside a closed session it is closed too. To make it on another thread,
+  /// hand over a `Workspace`.
   public convenience init(beside other: Session, output: @escaping (String) -> Void = { print($0) }) {
-    guard let workspace = other.workspace else { preconditionFailure("a session beside a closed one") }
-    self.init(workspace: workspace, output: output)
+    self.init(workspace: other.workspace ?? Workspace(), output: output)
+    if other.workspace == nil { close() }
   }
 
   private init(workspace: Workspace, output: @escaping (String) -> Void) {
@@ -57,25 +59,30 @@ public final class Session {
   /// - Throws: `WeirError`.
   @discardableResult
   public func evaluate(_ script: String, name: String = "script", timeLimit: Swift.Duration? = nil) throws -> Value? {
-    try values(of: script, name: name, timeLimit: timeLimit).last
+    try values(timeLimit: timeLimit) { try context.run(script, name: name) }.last
   }
 
   /// Runs a script, and gives the value of its last statement; nil when that has none.
   /// - Parameter show: gets the values of the statements before the last, in order with the printed lines.
   package func valueOfLastStatement(_ script: String, name: String, show: ((Value) -> Void)? = nil) throws -> Value? {
-    let values = try values(of: script, name: name, timeLimit: nil, show: show)
+    try valueOfLastStatement(show: show) { try context.run(script, name: name) }
+  }
+
+  /// The same for the statements that `script` runs.
+  func valueOfLastStatement(show: ((Value) -> Void)? = nil, _ script: () throws -> Void) throws -> Value? {
+    let values = try values(timeLimit: nil, show: show, script)
     return values.statementsSinceLast == 1 ? values.last : nil
   }
 
   private func values(
-    of script: String, name: String, timeLimit: Swift.Duration?, show: ((Value) -> Void)? = nil
+    timeLimit: Swift.Duration?, show: ((Value) -> Void)? = nil, _ script: () throws -> Void
   ) throws -> LastValueSink.Values {
     // The output of a script may evaluate another one.
     let outer = collector.values
     collector.values = LastValueSink.Values(show: show)
     defer { collector.values = outer }
     return try run(timeLimit) {
-      do { try context.run(script, name: name) } catch {
+      do { try script() } catch {
         collector.passOn()
         throw error
       }
@@ -103,8 +110,10 @@ public final class Session {
   }
 
   /// Ends the session: a running script stops, and variables and functions are gone. Later calls throw a `WeirError` of
-  /// kind `runtime`.
+  /// kind `runtime`. A sequence of `subscribe` ends after the rows that the session has written; as before a statement,
+  /// a call of a handler on their way gets one second. It keeps the workspace until its loop ends or it is released.
   public func close() {
+    finishFeeds()
     workspace = nil
     context.cancellation.request()
     release()
@@ -126,6 +135,11 @@ public final class Session {
 }
 
 /// Stops the running script of a session, from any thread.
+///
+/// ```swift
+/// let canceller = session.canceller
+/// Task.detached { canceller.cancel() }
+/// ```
 public struct Canceller: Sendable {
   private let cancellation: Cancellation
 

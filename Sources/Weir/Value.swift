@@ -5,6 +5,11 @@ import WeirTables
 ///
 /// Columns can be read in place (`column(of:)`) and filled without a copy (`init(count:type:fill:)`). Use a value on
 /// the thread of its session.
+///
+/// ```swift
+/// session["sizes"] = try Value([100, 200])
+/// let sum = try session.evaluate("sum(sizes)")?.integer
+/// ```
 public struct Value: CustomStringConvertible {
   /// The form of a value.
   public enum Form: String, Sendable { case scalar, vector, pair, matrix, set, dictionary, table, other }

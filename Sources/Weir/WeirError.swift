@@ -3,6 +3,14 @@ import WeirSyntax
 import WeirTables
 
 /// An error of a script, with its location.
+///
+/// ```swift
+/// do {
+///   try session.evaluate("1 +")
+/// } catch let error as WeirError where error.code == .syntax {
+///   print(error.place?.line ?? 0)
+/// }
+/// ```
 public struct WeirError: Error, CustomStringConvertible {
   /// A location in a script.
   public struct Place: Equatable, Sendable {
@@ -13,6 +21,16 @@ public struct WeirError: Error, CustomStringConvertible {
     public let column: Int
   }
 
+  /// The kinds of errors. The raw values are those of `kind`.
+  public enum Code: String, Sendable, CaseIterable {
+    case syntax, name, type, shape, value, range, overflow, memory, io, unsupported, interrupted, depth, arguments
+    case immutable, assertion, runtime, user, exit
+    /// An operator does not support its operands.
+    case operation = "operator"
+  }
+
+  /// `kind` for a `switch`, or for `catch let error as WeirError where error.code == .syntax`.
+  public var code: Code { Code(rawValue: kind) ?? .user }
   /// The kind of the error, such as `type`, `name` or `interrupted`; `exit` when the script called `exit`.
   public let kind: String
   /// The error message, one sentence.
@@ -49,6 +67,8 @@ public struct WeirError: Error, CustomStringConvertible {
     others = errors.dropFirst().map { WeirError([$0], in: context) }
     origin = (errors[0], context.sources)
   }
+
+  package init(_ code: Code, _ message: String) { self.init(kind: code.rawValue, message: message) }
 
   package init(kind: String, message: String) {
     self.kind = kind

@@ -8,11 +8,8 @@ import WeirTables
 /// A workspace can go to any thread, and each thread makes its own session in it:
 ///
 /// ```swift
-/// let workspace = try Workspace(home: "/var/lib/prices")
-/// Thread.detachNewThread {
-///   let session = Session(in: workspace)
-///   // ...
-/// }
+/// let workspace = try Workspace(home: directory)
+/// let (writer, reader) = (AsyncSession(in: workspace), Session(in: workspace))
 /// ```
 ///
 /// It ends with the last session in it, once nobody else holds it either. Then its jobs stop, its subscriptions get

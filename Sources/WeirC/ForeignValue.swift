@@ -25,24 +25,7 @@ final class ForeignValue: ForeignObject, @unchecked Sendable {
     } else {
       self.value = Value(content.copy())
     }
-    self.origin = ForeignValue.isPlain(content) ? nil : origin
-  }
-
-  private static func isPlain(_ cell: borrowing Cell) -> Bool {
-    switch cell.heapKind {
-    case .function: return cell.function is BuiltinFunction
-    case .code, .instance, .resource: return cell.isChart
-    case .vector: return cell.tuple.map(isPlain) ?? true
-    case .table: return cell.table?.columns.allSatisfy { ($0 as? AnyVector).map(isPlain) ?? true } ?? true
-    case .dictionary:
-      // Values that memory does not hold count as code.
-      return cell.elementType != .any || (try? cell.dictionary?.values as? AnyVector).map(isPlain) == true
-    default: return true
-    }
-  }
-
-  private static func isPlain(_ tuple: AnyVector) -> Bool {
-    !NestingLimit.isNearStackEnd && (0..<tuple.count).allSatisfy { tuple.withCell($0) { isPlain($0) } }
+    self.origin = SendableValue.isPlain(content) ? nil : origin
   }
 
   static func required(_ pointer: OpaquePointer?) throws -> ForeignValue { try WeirC.required(of(pointer), "value") }

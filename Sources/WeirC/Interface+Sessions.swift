@@ -80,12 +80,9 @@ package func weir_start_with(
       ForeignValue.taking(pointer)
     }
     return { session in
-      let globals = session.context.globals
-      let hidden = ArgumentSlab(count: names.count)
-      for (index, name) in names.enumerated() { hidden[index] = globals.value(name) ?? .missing }
-      for (name, value) in zip(names, values) { session[name] = value }
-      defer { for (index, name) in names.enumerated() { globals.set(name, hidden.cells[index].copy()) } }
-      let value = try session.valueOfLastStatement(script, name: "script", show: show == nil ? nil : pass)
+      let value = try session.withVariables(zip(names, values).map { ($0, $1) }) {
+        try session.valueOfLastStatement(script, name: "script", show: show == nil ? nil : pass)
+      }
       return value.map { ForeignValue($0, from: origin) }
     }
   }

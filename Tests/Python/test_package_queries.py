@@ -56,6 +56,19 @@ def test_values_are_bound_and_never_parsed(s: weir.Session) -> None:
         s.sql("exec n from t where n = ?", [1, 2])
 
 
+def test_the_parser_finds_the_parameters(s: weir.Session) -> None:
+    assert s.sql("$a + $b * $a", {"a": 2, "b": 3}) == 8
+    assert s.sql("limit = 1; 2 > limit ? ? : 0", [5]) == 5
+    assert s.sql("x = `a`b; x[?] /* ? */", [1]) == "b"
+    s.run("create database d; create table d.m (ts timestamp, name varchar(20))")
+    s.sql("insert into d.m values (?, ?) (2, 'it''s ?')", [1, "'`\n"])
+    assert s.sql("select name from d.m").fetchall() == [("'`\n",), ("it's ?",)]
+    s.sql("create view d.v as select name from d.m where name = ?", ["it's ?"])
+    assert s.sql("select * from d.v").fetchall() == [("it's ?",)]
+    with pytest.raises(weir.Error, match="has no value"):
+        s.sql("$a", {})
+
+
 def test_only_one_value_has_a_truth(s: weir.Session) -> None:
     assert [bool(s.run(text)) for text in ("[true]", "[false]", "[int()]", "array(INT)")] == [True, False, False, False]
     for text in ("1 2 3 > 5", "matrix([1], [2])"):

@@ -27,6 +27,7 @@ enum ModuleBorders {
       "WeirConnect",
     ],
     "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1"],
+    "WeirFoundation": ["Weir"],
     "WeirEditor": ["Weir"],
     "WeirFlink": ["WeirServer"],
     "WeirCommand": ["WeirFlink", "WeirEditor", "CEditLine", "CManual", "CConsole"],
@@ -43,6 +44,7 @@ enum ModuleBorders {
     "CLibrary": ["Glibc", "Musl", "Darwin"],
     "WeirHost": ["CLibrary", "CZlib"],
     "WeirServer": ["CTLS", "CPBKDF2"],
+    "WeirFoundation": ["FoundationEssentials", "Foundation"],
   ]
 
   static func allows(_ module: String, toImport imported: String) -> Bool {

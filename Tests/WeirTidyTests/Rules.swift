@@ -102,7 +102,9 @@ extension RepositoryFile {
   ]
 
   private func publicName(_ line: CodeLine) -> String? {
-    guard isSwift, let module, module != "Weir", line.words.contains("public") else { return nil }
+    guard isSwift, let module, module != "Weir", module != "WeirFoundation", line.words.contains("public") else {
+      return nil
+    }
     let isInlined =
       ["WeirTables", "WeirHost"].contains(module) && line.words.contains { Self.inlinedTypes.contains(String($0)) }
     return isInlined ? nil : "`public` outside of the front door"

@@ -5,6 +5,7 @@ import PackageDescription
 // instead of a path.
 let package = Package(
   name: "embedding",
+  platforms: [.macOS(.v15)],
   dependencies: [.package(name: "Weir", path: "../..")],
   targets: [.executableTarget(name: "embedding", dependencies: [.product(name: "Weir", package: "Weir")])]
 )

@@ -146,6 +146,23 @@ int weir_finish(weir_task *task, weir_value **result);
 /* Cancels the task and frees it, without waiting. */
 void weir_abandon(weir_task *task);
 
+/* Statements with parameters. A parameter is `?` or `$name`, and is a value wherever it stands. */
+
+typedef struct weir_statement weir_statement;
+
+/* Keeps a script for many runs. It is parsed once, by the first run, which reports its syntax errors. */
+int weir_prepare(weir_session *session, const char *script, weir_statement **statement);
+/* Runs a statement, as weir_run does a script. The name of a value is "?" for the next `?`, or "$name"; any other name
+ * makes a variable that exists only during the run. `names` may be NULL when all are "?". */
+int weir_execute(weir_statement *statement, const char *const *names, weir_value *const *values, size_t count,
+                 weir_value **result);
+weir_task *weir_start_execute(weir_statement *statement, const char *const *names, weir_value *const *values,
+                              size_t count);
+/* Frees a statement, before or after its session is closed. Its tasks go on. */
+void weir_finalize(weir_statement *statement);
+/* Gives the tokens of a script as a vector of strings, without blanks and comments. */
+int weir_tokens(const char *script, weir_value **result);
+
 /* Functions of the host program */
 
 /* The arguments are borrowed; an omitted one is NULL. A query passes whole columns. The function stores a value that

@@ -50,6 +50,14 @@ class Task(c_void_p):
         return Handle.of(lib.weir_finish, pointer)
 
 
+class Statement(c_void_p):
+    """Owns a `weir_statement`."""
+
+    def __del__(self) -> None:
+        if self:
+            lib.weir_finalize(self)
+
+
 _P = c_void_p
 # The result type and the parameter types of each function.
 _PROTOTYPES: dict[str, tuple[Any, ...]] = {
@@ -65,6 +73,10 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "start_call": (Task, _P, c_char_p, _P, c_size_t),
     "start_set": (Task, _P, c_char_p, _P),
     "start_get": (Task, _P, c_char_p),
+    "prepare": (c_int, _P, c_char_p, _P),
+    "start_execute": (Task, _P, _P, _P, c_size_t),
+    "finalize": (None, _P),
+    "tokens": (c_int, c_char_p, _P),
     "wait": (c_bool, _P, c_int),
     "cancel": (None, _P),
     "finish": (c_int, _P, _P),

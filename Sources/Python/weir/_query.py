@@ -1,53 +1,33 @@
-"""The text of `Session.sql`: its placeholders, and the frames that it names."""
+"""The query of `Session.sql`: its parameters, and the frames that it names."""
 
 from __future__ import annotations
 
-import re
 import sys
 from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ._convert import _is_instance
-from ._errors import refusal
+from ._native import Handle, c_string, lib
+from ._values import to_python
 
-_TOKEN = re.compile(
-    r"""(?P<comment>//[^\n]*|/\*.*?\*/|(?<!\S)--\s[^\n]*)|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`\w*|\w+|\.\.\.|\S""",
-    re.DOTALL,
-)
-# After one of these words comes a value, so a `?` there is not that of `a ? b : c`.
-_WORDS_BEFORE_VALUES = frozenset(
-    """select exec distinct from join on where and or not in between like by having limit offset case when then else
-    set values return""".split()
-)
+Parameters = Sequence[object] | Mapping[str, object]
 
 
 class Query:
-    """`text` has a variable in the place of each `?`, and `variables` has their values."""
+    """`values` has the parameters under the names that `weir_execute` takes."""
 
-    def __init__(self, text: str, parameters: Sequence[object]) -> None:
-        if isinstance(parameters, (str, bytes, Mapping)):
-            raise TypeError(f"the parameters must be a list, got {type(parameters).__name__}")
-        tokens = [token for token in _TOKEN.finditer(text) if not token["comment"]]
-        self._words = [token[0] for token in tokens]
-        places = [token.start() for index, token in enumerate(tokens) if self._is_placeholder(index)]
-        if len(places) != len(parameters):
-            raise refusal("arguments", f"the query has {len(places)} `?`, but got {len(parameters)} value(s)")
-        self.variables = {f"weirParameter{number}": value for number, value in enumerate(parameters, 1)}
-        for place, name in reversed(list(zip(places, self.variables, strict=True))):
-            text = f"{text[:place]} {name} {text[place + 1 :]}"
+    def __init__(self, text: str, parameters: Parameters) -> None:
+        if isinstance(parameters, (str, bytes)):
+            raise TypeError(f"the parameters must be a list or a dict, got {type(parameters).__name__}")
         self.text = text
+        self._words: list[str] = to_python(Handle.of(lib.weir_tokens, c_string(text, "a script"))).to_list()
+        if isinstance(parameters, Mapping):
+            self.values = [(f"${name}", value) for name, value in parameters.items()]
+        else:
+            self.values = [("?", value) for value in parameters]
 
     def _word(self, index: int) -> str:
         return self._words[index].lower() if 0 <= index < len(self._words) else ""
-
-    def _follows_value(self, index: int) -> bool:
-        before = self._word(index - 1)
-        if before == "?":
-            return self._is_placeholder(index - 1)
-        return before not in _WORDS_BEFORE_VALUES and bool(re.match(r"""[\w"'`)\]}]""", before))
-
-    def _is_placeholder(self, index: int) -> bool:
-        return self._word(index) == "?" and not self._follows_value(index)
 
     def frames(self, scope: Mapping[str, object]) -> dict[str, Any]:
         """The frames of `scope` whose names stand where a table may."""
@@ -65,7 +45,7 @@ class Query:
         if not (is_pandas or is_arrow or _is_instance(frame, "polars", "DataFrame")) or self._may_read_all(name):
             return frame
         # A parameter may name a column, as in `_$name`.
-        text = " ".join([self.text, *(value for value in self.variables.values() if isinstance(value, str))]).lower()
+        text = " ".join([self.text, *(value for _, value in self.values if isinstance(value, str))]).lower()
         columns = list(frame.column_names if is_arrow else frame.columns)
         kept = [index for index, column in enumerate(columns) if str(column).lower() in text] or [0][: len(columns)]
         if is_pandas:
@@ -76,8 +56,9 @@ class Query:
         for index, word in enumerate(self._words):
             before, after = self._word(index - 1), self._word(index + 1)
             is_count = before == "(" and after == ")"
-            is_product = self._follows_value(index) and after not in (",", "from") and self._word(index - 2) != "top"
-            if word == "*" and not is_count and not is_product or word.lower() in ("...", "natural", "$"):
+            follows_operand = before not in ("select", "exec", "distinct", ",", "(", ".")
+            is_product = follows_operand and after not in (",", "from") and self._word(index - 2) != "top"
+            if word == "*" and not is_count and not is_product or word.lower() in ("...", "natural") or "_$" in word:
                 return True
             # `df as t (a, b)` names the columns by their positions.
             if word == name and (before not in ("from", "join") or "(" in self._words[index + 2 : index + 4]):

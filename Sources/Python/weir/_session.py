@@ -10,15 +10,15 @@ import threading
 import time
 import weakref
 from collections import deque
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping
 from ctypes import byref, c_char_p
 from typing import Any, cast
 
 from . import _callbacks, _homes, _native, _subscription, _workers
 from ._callbacks import Functions, SessionHandle
 from ._errors import Error, Interrupted, refusal
-from ._native import Handle, Task, c_string, check, lib, pointers
-from ._query import Query, caller_variables
+from ._native import Handle, Statement, Task, c_string, check, lib, pointers
+from ._query import Parameters, Query, caller_variables
 from ._subscription import Subscription
 from ._values import Table, to_python
 
@@ -77,16 +77,27 @@ class Session:
         handles = [self._functions.convert(argument) for argument in arguments]
         return to_python(self._perform(lib.weir_start_call, text, pointers(handles), len(handles), timeout=timeout))
 
-    def sql(self, query: str, parameters: Sequence[object] = (), timeout: float | None = None) -> Any:
-        """Runs a query with a value for each `?`. It may name the caller's pandas, Polars and Arrow frames as tables.
+    def sql(self, query: str, parameters: Parameters = (), timeout: float | None = None) -> Any:
+        """Runs a query with a list of values for each `?`, or a dict of values for each `$name`.
 
-        A variable or shared table of the session hides a frame of its name. Frames and values do not stay.
+        It may name the caller's pandas, Polars and Arrow frames as tables. A variable or shared table of the session
+        hides a frame of its name. Frames and values do not stay.
         """
         return self._sql(Query(query, parameters), caller_variables(), timeout)
 
     def _sql(self, query: Query, scope: Mapping[str, object], timeout: float | None) -> Any:
         frames = {name: query.narrowed(name, frame) for name, frame in query.frames(scope).items() if name not in self}
-        return self._run_with(query.text, query.variables | frames, timeout=timeout)
+        _check_timeout(timeout)
+        arguments = [*query.values, *frames.items()]
+        names = (c_char_p * len(arguments))(*(c_string(name, "a name") for name, _ in arguments))
+        handles = [self._functions.convert(value) for _, value in arguments]
+
+        def start(session: SessionHandle) -> Task:
+            statement = Statement()
+            check(lib.weir_prepare(session, c_string(query.text, "a script"), byref(statement)))
+            return cast(Task, lib.weir_start_execute(statement, names, pointers(handles), len(handles)))
+
+        return to_python(self._perform(start, timeout=timeout))
 
     def _run_with(
         self,
@@ -419,7 +430,7 @@ def run(script: str, *arguments: object, timeout: float | None = None) -> Any:
     return default_session().run(script, *arguments, timeout=timeout)
 
 
-def sql(query: str, parameters: Sequence[object] = (), timeout: float | None = None) -> Any:
+def sql(query: str, parameters: Parameters = (), timeout: float | None = None) -> Any:
     """`Session.sql` in the default session."""
     return default_session()._sql(Query(query, parameters), caller_variables(), timeout)
 

@@ -24,7 +24,7 @@ if let bars = try session.evaluate("select wavg(price, qty) as vwap, sum(qty) as
 // A mistake of the script, with its place.
 do {
   try session.evaluate("select avg(prise) from trades", name: "report.dos")
-} catch let error as WeirError {
+} catch let error as WeirError where error.code == .name {
   print("\(error.place?.line ?? 0):\(error.place?.column ?? 0) \(error.message)")
 }
 
@@ -35,17 +35,17 @@ try writer.evaluate("share table(1 2 3 as id) as orders")
 let count = try reader.evaluate("exec count(*) from orders", timeLimit: .seconds(10))
 print("orders: \(count?.integer ?? 0)")
 
-// Dates and times are integers in the unit of their type.
-session["day"] = try Value(19_797, type: "DATE")
-session["times"] = try Value([1_710_495_000_000] as [Int64], type: "TIMESTAMP")
-let milliseconds = try session.evaluate("times - timestamp(day)")?.column(of: Int64.self)
-print("since midnight: \(milliseconds?[0] ?? 0)")
-
-// A function of the program as the handler of a stream.
-try session.register("onRows(rows)") { (arguments: [Value]) in
-  print("new rows: \(arguments[0].count)")
-  return .null
+// Values as parameters, and rows as Swift values.
+struct Trade: Codable {
+  var sym: String
+  var price: Double
+  var qty: Int
 }
-try session.evaluate("share streamTable(1:0, [`qty], [INT]) as ticks")
-try session.evaluate("subscribeTable(tableName=`ticks, handler=onRows, msgAsTable=true)")
-try session.evaluate("insert into ticks values (1 2); flushStreaming()")
+let name = "O'Hara"
+try session.append([Trade(sym: name, price: 9.5, qty: 50)], to: "trades")
+let found = try session.query("select * from trades where sym = \(name)", as: Trade.self)
+let volume = try session.prepare("exec sum(qty) from trades where sym = ? and price > $low")
+let shares = try volume.query("A", named: ["low": 10.55]).decode(Int.self)
+print("\(found[0].sym): \(found[0].price), A: \(shares)")
+
+try await printBars()

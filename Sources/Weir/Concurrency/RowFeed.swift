@@ -1,0 +1,147 @@
+import Synchronization
+import WeirRuntime
+import WeirStreams
+import WeirTables
+
+/// The subscription behind a ``RowBatches``. It keeps its workspace until it is closed.
+final class RowFeed: Sendable {
+  private let reader: StreamReader
+  private let workspace: Mutex<Workspace?>
+  private let closed = Atomic(false)
+  /// The task that reads the rows; before the loop, the one that has subscribed.
+  private let readingTask = Mutex<Int?>(nil)
+
+  /// The open feeds that a task reads.
+  private static let read = Mutex<[ObjectIdentifier: RowFeed]>([:])
+  private static var currentTask: Int? { withUnsafeCurrentTask { $0?.hashValue } }
+
+  /// Closes the feed when its holder goes.
+  final class Lease: Sendable {
+    let feed: RowFeed
+
+    init(_ feed: RowFeed) { self.feed = feed }
+    deinit { feed.close() }
+  }
+
+  init(_ reader: StreamReader, in workspace: Workspace?) {
+    self.reader = reader
+    self.workspace = Mutex(workspace)
+  }
+
+  var isClosed: Bool { closed.load(ordering: .acquiring) }
+
+  /// Runs `body`, in which the calling task waits for a session. Meanwhile that session's statements do not wait for
+  /// the feeds that the task reads.
+  static func waiting<Output>(for origin: RowOrigin, _ body: () async throws -> Output) async rethrows -> Output {
+    let task = currentTask
+    let feeds = read.withLock { Array($0.values) }
+    for feed in feeds { feed.setAwaited([origin], by: task) }
+    defer { for feed in feeds { feed.setAwaited([], by: task) } }
+    return try await body()
+  }
+
+  private func setAwaited(_ origins: [RowOrigin], by task: Int?) {
+    readingTask.withLock { if $0 == task { reader.setAwaited(origins) } }
+  }
+
+  /// Makes the calling task the one that reads.
+  func adopt() {
+    let task = Self.currentTask
+    guard readingTask.withLock({ exchange(&$0, with: task) }) != task else { return }
+    reader.setAwaited([])
+    Self.read.withLock { if !isClosed { $0[ObjectIdentifier(self)] = self } }
+  }
+
+  func liftLimit() { reader.liftLimit() }
+
+  func next() async throws -> Rows? {
+    adopt()
+    let rows = try await withTaskCancellationHandler {
+      try await BlockingWork.run { try self.take() }
+    } onCancel: {
+      close()
+    }
+    if rows == nil { try Task.checkCancellation() }
+    return rows
+  }
+
+  private func take() throws -> Rows? {
+    var rows: Rows?
+    defer {
+      if rows == nil {
+        close()
+        release()
+      }
+    }
+    do { rows = try reader.next().map { Rows($0) } } catch {
+      let error = ScriptError(error, at: .none)
+      throw WeirError(kind: error.kind.rawValue, message: error.text)
+    }
+    return rows
+  }
+
+  /// Takes no more rows; the queued ones can still be read. It may block.
+  func finish() { if isClosed { release() } else { reader.finish() } }
+
+  /// Unsubscribes at once. All that may block is left to another thread.
+  func close() {
+    guard !closed.exchange(true, ordering: .acquiringAndReleasing) else { return }
+    reader.close()
+    Self.read.withLock { $0[ObjectIdentifier(self)] = nil }
+    BlockingWork.startOrRun { self.release() }
+  }
+
+  /// Under the lock, so that no caller returns before the workspace is released.
+  private func release() {
+    workspace.withLock { workspace in
+      if workspace != nil { reader.disconnect() }
+      workspace = nil
+    }
+  }
+}
+
+extension Session {
+  /// Subscribes to a shared stream table, a time-series table (`db.t`), or a replicated table. The subscription begins
+  /// with this call, not with the loop.
+  ///
+  /// - Parameters:
+  ///   - start: a time-series table gives only its next rows.
+  ///   - capacity: a writer waits, after its rows are stored, while so many rows are unread. A session does not wait
+  ///     while the loop's own task awaits it; a child task has to use another session than the writer's. The rows of a
+  ///     replicated table wait on its nodes.
+  ///   - node: a node of the session's cluster that has the table; the subscription follows the leader.
+  /// - Throws: `WeirError` of kind `value` when there is no such table, node or row; `range` for a capacity below 1.
+  public func subscribe(
+    to table: String, from start: RowBatches.Start = .next, capacity: Int = RowBatches.defaultCapacity,
+    node: String? = nil
+  ) throws -> RowBatches {
+    let reader = try run {
+      guard capacity > 0 else { throw KernelError.range("the capacity is at least 1 row, got \(capacity)") }
+      let offset =
+        switch start {
+        case .next: MessageBlock.latest
+        case .first: MessageBlock.earliest
+        case .offset(let row) where row >= 0: row
+        case .offset(let row): throw KernelError.range("an offset is at least 0, got \(row)")
+        }
+      return try context.enterFromOutside {
+        try StreamReader(table, server: node, offset: offset, rowsMax: capacity, in: context)
+      }
+    }
+    let feed = RowFeed(reader, in: workspace)
+    feeds.removeAll(where: \.isClosed)
+    feeds.append(feed)
+    return RowBatches(lease: RowFeed.Lease(feed))
+  }
+
+  /// Ends the subscriptions, when the session's rows have passed the handlers and engines on their way to them.
+  func finishFeeds() {
+    let feeds = exchange(&feeds, with: [])
+    defer { for feed in feeds { feed.finish() } }
+    guard feeds.contains(where: { !$0.isClosed }) else { return }
+    for feed in feeds { feed.liftLimit() }
+    do { try run { try context.enterFromOutside { try context.site.services.settle() } } } catch {
+      context.site.settings.notify("weir: the subscriptions of a closed session may lack its last rows: \(error)")
+    }
+  }
+}

@@ -1,0 +1,114 @@
+import WeirTables
+
+/// Collects `Encodable` records as columns. It finds the column of a key once.
+final class TableDraft {
+  private struct ColumnDraft {
+    /// The elements, in the type of the target's column; nil for a column whose type follows from its values.
+    let vector: Vector?
+    var fields: [Field] = []
+    var swiftType: Any.Type = Field.self
+    var declared: ValueType?
+    var count: Int { vector?.count ?? fields.count }
+  }
+
+  /// The columns of the target, without rows.
+  private let shape: TableSnapshot?
+  private let takesOtherColumns: Bool
+  /// The columns that have a key, in the order of the keys.
+  private(set) var names: [String] = []
+  @exclusivity(unchecked) private var columns: [ColumnDraft] = []
+  @exclusivity(unchecked) private var slots = KeySlots()
+  @exclusivity(unchecked) private(set) var rowCount = 0
+  /// The error of a call of `Encoder` that cannot throw.
+  @exclusivity(unchecked) private var failure: WeirError?
+
+  /// - Parameter takesOtherColumns: whether a key that `target` does not have makes a new column.
+  init(like target: TableSnapshot?, takesOtherColumns: Bool) throws {
+    shape = try target.map { target in
+      TableSnapshot(differentNames: target.names, columns: try target.columns.map { try $0.emptyLike(capacity: 0) })
+    }
+    self.takesOtherColumns = takesOtherColumns
+  }
+
+  func add(_ records: some Sequence<some Encodable>) throws {
+    for record in records {
+      try Interruption.check(atRow: rowCount)
+      do { try FieldEncoder(draft: self, column: nil).encode(record) } catch {
+        if error is WeirError || error is KernelError { throw failure ?? error }
+        throw WeirError(.value, "row \(rowCount) cannot be encoded: \(error)")
+      }
+      if let failure { throw failure }
+      rowCount += 1
+    }
+  }
+
+  /// The columns that have a key.
+  func finished() throws -> TableSnapshot {
+    let vectors = try columns.indices.map { index -> Vector in
+      try fill(index)
+      let column = columns[index]
+      if let vector = column.vector { return vector }
+      let vector = try Field.emptyVector(for: column.fields, declared: column.declared)
+      for field in column.fields { try append(field, column.swiftType, to: vector, index) }
+      return vector
+    }
+    return try TableSnapshot(names: names, columns: vectors)
+  }
+
+  func column(of key: String) -> Int {
+    let slot = slots.slot(of: key)
+    guard slot == columns.count else { return slot }
+    let known = shape.flatMap { shape in shape.columnIndex(key).map { (shape.names[$0], shape.columns[$0]) } }
+    let name = known?.0 ?? key
+    if known == nil, !takesOtherColumns {
+      refuse(.name, "there is no column `\(key)` among \(shape?.names.joined(separator: ", ") ?? "")")
+    } else if names.contains(name) {
+      refuse(.name, "two keys name the column `\(name)`")
+    }
+    names.append(name)
+    columns.append(ColumnDraft(vector: known?.1))
+    return slot
+  }
+
+  func refuse(_ code: WeirError.Code, _ message: String) { failure = failure ?? WeirError(code, message) }
+
+  func location(_ column: Int) -> String { "column `\(names[column])`, row \(rowCount)" }
+
+  func write<Element: FieldConvertible>(_ element: Element, to column: Int) throws {
+    if let failure { throw failure }
+    let field: Field
+    do { field = try element.field } catch {
+      let cause = error as? WeirError
+      throw WeirError(cause?.code ?? .value, "\(location(column)): \(cause?.message ?? "\(error)")")
+    }
+    if columns[column].count != rowCount {
+      guard columns[column].count < rowCount else { throw WeirError(.shape, "\(location(column)): a second value") }
+      try fill(column)
+    }
+    if let vector = columns[column].vector { return try append(field, Element.self, to: vector, column) }
+    columns[column].fields.append(field)
+    guard let declared = Element.fieldType else { return }
+    let isUniform = columns[column].declared == nil || columns[column].swiftType == Element.self
+    columns[column].declared = columns[column].declared ?? declared
+    columns[column].swiftType = isUniform ? Element.self : Field.self
+  }
+
+  /// Adds a null for each earlier record that left the key out.
+  private func fill(_ column: Int) throws {
+    for _ in columns[column].count..<rowCount {
+      if let vector = columns[column].vector {
+        try append(.null, Field.self, to: vector, column)
+      } else {
+        columns[column].fields.append(.null)
+      }
+    }
+  }
+
+  private func append(_ field: Field, _ type: Any.Type, to vector: Vector, _ column: Int) throws {
+    guard try !field.append(to: vector) else { return }
+    throw WeirError(
+      .type,
+      "column `\(names[column])`, row \(vector.count): the \(type) \(field.shortText) cannot be stored as "
+        + vector.columnTypeName)
+  }
+}

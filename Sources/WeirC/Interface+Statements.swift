@@ -1,0 +1,106 @@
+import CWeir
+import Weir
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+// The functions of weir.h for statements with parameters. The header documents them.
+
+/// A `weir_statement`.
+private final class ForeignStatement: ForeignObject, @unchecked Sendable {
+  // Unchecked: only the thread of the session uses `unit`.
+  let session: ForeignSession
+  private let text: String
+  /// Nil before the first run, whose variables may decide how the text is read.
+  private var unit: PreparedUnit?
+
+  init(_ text: String, in session: ForeignSession) {
+    self.text = text
+    self.session = session
+  }
+
+  func run(_ arguments: [(name: String, value: Value)], in session: Session) throws -> Value? {
+    var positional: [Value] = []
+    var named: [String: Value] = [:]
+    var variables: [(name: String, value: Value)] = []
+    for argument in arguments {
+      switch argument.name.first {
+      case "?": positional.append(argument.value)
+      case "$": named[String(argument.name.dropFirst())] = argument.value
+      default: variables.append(argument)
+      }
+    }
+    return try session.withVariables(variables) {
+      let unit = try self.unit ?? PreparedUnit(text, name: "script", in: session.context)
+      self.unit = unit
+      let values = positional + unit.parameters.names.compactMap { named[$0] }
+      return try session.execute(unit, count: positional.count, names: named.keys) { values[$0] }
+    }
+  }
+}
+
+extension Session {
+  /// Runs `body` with variables that do not stay.
+  func withVariables(_ variables: [(name: String, value: Value)], _ body: () throws -> Value?) rethrows -> Value? {
+    let globals = context.globals
+    let hidden = ArgumentSlab(count: variables.count)
+    for (index, variable) in variables.enumerated() { hidden[index] = globals.value(variable.name) ?? .missing }
+    for (name, value) in variables { self[name] = value }
+    defer { for (index, variable) in variables.enumerated() { globals.set(variable.name, hidden.cells[index].copy()) } }
+    return try body()
+  }
+}
+
+@c @implementation
+package func weir_prepare(
+  _ session: OpaquePointer?, _ script: UnsafePointer<CChar>?, _ statement: ForeignResult?
+) -> Int32 {
+  statement?.pointee = nil
+  let session = ForeignSession.of(session)
+  return ForeignError.status(session) {
+    let result = try required(statement, "statement")
+    result.pointee = ForeignStatement(try requiredText(script, "script"), in: try required(session, "session"))
+      .retained()
+  }
+}
+
+@c @implementation
+package func weir_finalize(_ statement: OpaquePointer?) { ForeignStatement.taking(statement) }
+
+@c @implementation
+package func weir_start_execute(
+  _ statement: OpaquePointer?, _ names: UnsafePointer<UnsafePointer<CChar>?>?,
+  _ values: UnsafePointer<OpaquePointer?>?, _ count: Int
+) -> OpaquePointer? {
+  let statement = ForeignStatement.of(statement)
+  do {
+    let statement = try required(statement, "statement")
+    let origin = statement.session.origin
+    let arguments = try ForeignValue.all(values, count: count).enumerated().map { index, value in
+      (name: names == nil ? "?" : try requiredText(names?[index], "names"), value: try value.value(for: origin))
+    }
+    return try statement.session.start { session in
+      try statement.run(arguments, in: session).map { ForeignValue($0, from: origin) }
+    }.retained()
+  } catch {
+    return ForeignTask(failing: error, in: statement?.session).retained()
+  }
+}
+
+@c @implementation
+package func weir_execute(
+  _ statement: OpaquePointer?, _ names: UnsafePointer<UnsafePointer<CChar>?>?,
+  _ values: UnsafePointer<OpaquePointer?>?, _ count: Int, _ result: ForeignResult?
+) -> Int32 {
+  weir_finish(weir_start_execute(statement, names, values, count), result)
+}
+
+@c @implementation
+package func weir_tokens(_ script: UnsafePointer<CChar>?, _ result: ForeignResult?) -> Int32 {
+  ForeignValue.give(result) {
+    let source = SourceText(name: "script", text: try requiredText(script, "script"))
+    let tokens = tokenize(source, .withoutSession).dropLast()
+    let texts = tokens.map { source.text(SourceSpan(start: $0.start, end: $0.end)) }
+    return ForeignValue(Value(Cell.vector(try StringVector(texts))))
+  }
+}

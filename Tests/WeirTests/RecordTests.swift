@@ -1,0 +1,166 @@
+import Testing
+import Weir
+
+@Suite struct RecordTests {
+  enum Side: String, Codable { case buy, sell }
+
+  struct Trade: Codable, Equatable {
+    var time = Timestamp(1_710_495_000_000, .millisecond)
+    var sym = "A"
+    var side = Side.buy
+    var price: Double? = 10.5
+    var qty = 100
+  }
+
+  struct One<Element: Codable>: Codable { var x: Element }
+
+  static let trades = [Trade(), Trade(sym: "", side: .sell, price: nil, qty: -3)]
+  static let shape = "table(1:0, `qty`price`side`sym`time`note, [INT, FLOAT, SYMBOL, SYMBOL, TIMESTAMP, STRING])"
+
+  @Test func recordsMakeATableAndComeBack() throws {
+    let rows = try Rows(encoding: Self.trades)
+    #expect(rows.columnNames == ["time", "sym", "side", "price", "qty"])
+    #expect(rows.columnTypes == [.timestamp, .string, .string, .double, .long])
+    #expect(try Session().query("select * from \(rows)", as: Trade.self) == Self.trades)
+    #expect(try rows.map { try $0["QTY", as: Int8.self] } == [100, -3])
+    #expect(try rows[1].decode(Trade.self) == Self.trades[1])
+    #expect(try rows.column("price", as: Double?.self) == [10.5, nil])
+    #expect(try Rows(encoding: [Trade(price: nil)]).columnTypes[3] == .double)
+  }
+
+  @Test(arguments: [
+    "t = \(shape)", "share \(shape) as t", "share streamTable(\(shape)) as t", "t = keyedTable(`qty, \(shape))",
+    "t = database('', RANGE, -5 0 500).createPartitionedTable(\(shape), `p, `qty)",
+    "t = database('dfs://d', VALUE, 1 2).createPartitionedTable(\(shape), `p, `qty)",
+  ]) func recordsAreAppendedByName(script: String) throws {
+    try withHome { home in
+      let session = Session(in: try Workspace(home: home))
+      defer { session.close() }
+      try session.evaluate(script)
+      try session.append(Self.trades, to: "t")
+      try session.append([Trade](), to: "t")
+      #expect(try session.query("select * from t order by qty desc", as: Trade.self) == Self.trades)
+      #expect(try session.query("select note from t", as: String?.self) == [nil, nil])
+    }
+  }
+
+  @Test(arguments: ["'', RANGE, 0 500", "'', VALUE, 1 100", "'dfs://d', RANGE, 0 500", "'dfs://d', LIST, [1 100, 2 3]"])
+  func aRowWithoutAPartitionIsAnError(database: String) throws {
+    try withHome { home in
+      let session = Session(in: try Workspace(home: home))
+      defer { session.close() }
+      try session.evaluate("t = database(\(database)).createPartitionedTable(\(Self.shape), `p, `qty)")
+      expectError(.value, "`qty`, row 1", "no partition") { try session.append(Self.trades, to: "t") }
+      #expect(try session.query("select * from t").isEmpty)
+    }
+  }
+
+  @Test func skippedValuePartitionsAreReported() throws {
+    try withHome { home in
+      let session = Session(in: try Workspace(home: home, configuration: "newValuePartitionPolicy=skip"))
+      defer { session.close() }
+      try session.evaluate("t = database('dfs://d', VALUE, 1 100).createPartitionedTable(\(Self.shape), `p, `qty)")
+      expectError(.value, "1 row(s) have no partition") { try session.append(Self.trades, to: "t") }
+    }
+  }
+
+  @Test func recordsGoToTimeSeriesTables() throws {
+    struct Reading: Codable, Equatable {
+      var tbname = "c1"
+      var ts = Timestamp(1_710_495_000_000_001_000, .nanosecond)
+      var maxLoad: UInt8 = 200
+      var site = "it's"
+    }
+    let session = Session()
+    try session.evaluate(
+      "create database d precision 'us'; create stable d.s (ts timestamp, maxLoad tinyint unsigned) tags (site nchar(9))"
+    )
+    let readings = [Reading(), Reading(tbname: "c2", site: "b")]
+    try session.append(readings, to: "d.s")
+    #expect(try session.query("select tbname, * from d.s order by tbname", as: Reading.self) == readings)
+    expectError(.name, "nothing") { try session.append([["ts": 1], ["nothing": 1]].suffix(1), to: "d.c1") }
+    expectError(.name) { try session.append(readings, to: "d.missing") }
+    expectError(.name, "`missing`") { try session.append(readings, to: "missing") }
+  }
+
+  @Test func aStreamTableFillsItsOwnTime() throws {
+    let session = Session()
+    try session.evaluate("share streamTable(1:0, `x`at, [INT, TIMESTAMP]) as t; setStreamTableTimestamp(t, `at)")
+    try session.append([One(x: 1)], to: "t")
+    #expect(try session.query("select at from t", as: Timestamp.self).count == 1)
+  }
+
+  @Test func anErrorNamesColumnRowAndTypes() throws {
+    let session = Session()
+    func read<Element: Codable>(_ column: String, as type: Element.Type) throws -> [One<Element>] {
+      try session.query("table(\(raw: column) as x)", as: One<Element>.self)
+    }
+    expectError(.type, "`x`, row 1", "INT 300", "Int8") { try read("1 300", as: Int8.self) }
+    expectError(.type, "`x`, row 1", "INT null", "Int") { try read("1 NULL", as: Int.self) }
+    expectError(.type, "`x`, row 0", "DOUBLE", "Int") { try read("[1e300]", as: Int.self) }
+    expectError(.type, "row 0", "UInt") { try read("[-1]", as: UInt.self) }
+    expectError(.type, "row 0", "Float") { try read("[1e300]", as: Float.self) }
+    expectError(.type, "row 0", "LONG", "Double") { try read("[9007199254740993l]", as: Double.self) }
+    expectError(.type, "`x`, row 1", "STRING", "Side") { try read("`buy`hold", as: Side.self) }
+    expectError(.type, "`x`, row 0", "Trade") { try read("[1]", as: Trade.self) }
+    expectError(.name, "`x`") { try session.query("table(1 as y)", as: One<Int>.self) }
+    struct Sparse: Decodable { var x: Int? }
+    #expect(try session.query("table(1 as y)", as: Sparse.self).map(\.x) == [nil])
+    expectError(.shape, "2 columns") { try session.query("table(1 as x, 2 as y)", as: Int.self) }
+    expectError(.type, "no rows") { try session.query("x = 1") }
+    expectError(.type, "dictionary") { try session.query("dict(1 2, 3 4)") }
+  }
+
+  @Test func aValueThatDoesNotFitAppendsNothing() throws {
+    let session = Session()
+    try session.evaluate("t = table(1:0, [`x], [INT]); const fixed = table(1 as x); n = 1")
+    expectError(.type, "`x`, row 1", "Int 3000000000", "INT") {
+      try session.append([One(x: 1), One(x: 3_000_000_000)], to: "t")
+    }
+    expectError(.type, "Int32", "INT") { try session.append([One(x: Int32.min)], to: "t") }
+    expectError(.type, "Double", "INT") { try session.append([One(x: Double.nan)], to: "t") }
+    expectError(.range, "`x`, row 0") { try session.append([One(x: UInt64.max)], to: "t") }
+    expectError(.type, "`x`, row 0", "FieldConvertible") { try session.append([One(x: Trade())], to: "t") }
+    expectError(.type, "keys") { try session.append([1], to: "t") }
+    expectError(.type, "keys") { try session.append([[One(x: 1)]], to: "t") }
+    expectError(.name, "`time`") { try session.append([Trade()], to: "t") }
+    expectError(.name, "two keys") { try session.append([["x": 1, "X": 2]], to: "t") }
+    expectError(.immutable) { try session.append([One(x: 1)], to: "fixed") }
+    expectError(.type, "no table") { try session.append([One(x: 1)], to: "n") }
+    #expect(try session.query("t").isEmpty)
+  }
+
+  @Test func raggedRecordsGetNulls() throws {
+    let rows = try Rows(encoding: [["a": 1], ["b": 2], [:], ["a": 4]])
+    #expect(try rows.column("a", as: Int?.self) == [1, nil, nil, 4])
+    #expect(try rows.column("b", as: Int?.self) == [nil, 2, nil, nil])
+    expectError(.shape) { try Rows(encoding: [Trade]()) }
+    expectError(.type, "`x`, row 1") { try Rows(encoding: [["x": Mixed.number], ["x": Mixed.text]]) }
+  }
+
+  enum Mixed: Encodable {
+    case number, text
+
+    func encode(to encoder: any Encoder) throws {
+      if self == .number { try 1.encode(to: encoder) } else { try "a".encode(to: encoder) }
+    }
+  }
+
+  @Test func listsAreRowsOfArrayVectors() throws {
+    let session = Session()
+    let lists: [[Double?]] = [[1, 2], [nil], [3, nil]]
+    try session.evaluate("t = table(1:0, [`x], [DOUBLE[]])")
+    try session.append(lists.map(One.init), to: "t")
+    #expect(try session.query("t", as: One<[Double?]>.self).map(\.x) == lists)
+    #expect(try Rows(encoding: lists.map(One.init)).value["x"]?.isArrayVector == true)
+    #expect(try Rows(encoding: [One(x: ["a", ""])]).decode([String].self) == [["a", ""]])
+  }
+
+  @Test func rowsDoNotChangeWithTheirTable() throws {
+    let session = Session()
+    try session.evaluate("share table(1 2 as x) as t")
+    let rows = try session.query("t")
+    try session.evaluate("update t set x = 0; insert into t values (3)")
+    #expect(try rows.decode(Int.self) == [1, 2])
+  }
+}
