@@ -1,4 +1,4 @@
-// swift-tools-version: 6.1
+// swift-tools-version: 6.2
 import PackageDescription
 
 /// In debug builds, types check what they promise after each change: the functions `checkInvariants`.
@@ -150,6 +150,21 @@ let package = Package(
     .testTarget(name: "WeirTidyTests", dependencies: ["WeirHost"]),
   ]
 )
+
+// Debug builds check at run time that no two accesses to a property overlap. In the engine's release builds the checks
+// would slow inner loops and the compiler. Only from tools version 6.2 on can a package with this flag be a dependency.
+let hotModules: Set = [
+  "WeirTables", "WeirStorage", "WeirAnalytics", "WeirRuntime", "WeirBuiltins", "WeirStreams", "WeirSeries", "WeirRaft",
+  "WeirSearch", "WeirWide", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirSyntax", "WeirCluster",
+  "Weir",
+]
+// Their time goes to the engine or to waiting, and small code compiles sooner.
+let coldModules: Set = ["WeirCommand", "WeirEditor", "WeirFlink"]
+for (modules, flag) in [(hotModules, "-enforce-exclusivity=unchecked"), (coldModules, "-Osize")] {
+  for target in package.targets where modules.contains(target.name) {
+    target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags([flag], .when(configuration: .release))]
+  }
+}
 
 // One file that runs on any Linux of the same processor: see `.ci/release`. Only the linking of the command differs.
 if Context.environment["WEIR_STATIC"] != nil {

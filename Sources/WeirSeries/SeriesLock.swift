@@ -37,14 +37,14 @@ final class SeriesLock: @unchecked Sendable {
 
   private let lock = TaskLock()
   private let monitor = Monitor()
-  @exclusivity(unchecked) var holder = Holder()
-  @exclusivity(unchecked) private var claims: [String] = []
+  var holder = Holder()
+  private var claims: [String] = []
   /// The statements that wait to begin, in the order of their arrival.
-  @exclusivity(unchecked) private var queue: [(ticket: Int, scope: Scope)] = []
+  private var queue: [(ticket: Int, scope: Scope)] = []
   /// The states of the tasks with a claim that have released the lock.
   private var releasedHolders: [TaskID: Holder] = [:]
   private var nextTicket = 0
-  @exclusivity(unchecked) private(set) var isLent = false
+  private(set) var isLent = false
 
   var isHeldByThisTask: Bool { lock.isHeldByThisTask }
   var hasClaims: Bool { !claims.isEmpty }

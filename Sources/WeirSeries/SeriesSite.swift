@@ -71,15 +71,15 @@ package final class SeriesSite: @unchecked Sendable {
   /// With `--read-only`: the stores that streams of this process have written to.
   var locallyWritten: Set<ObjectIdentifier> = []
   /// Grows when a table or database is dropped.
-  @exclusivity(unchecked) var dropCount = 0
+  var dropCount = 0
   /// Grows when the columns of a view may have changed.
   var schemaVersion = 0
   /// Whether the script has ended without an interrupt.
   private var endsNormally = false
   /// When the first segment expires, in nanoseconds since 1970.
-  @exclusivity(unchecked) var nextExpiry = Int64.max
+  var nextExpiry = Int64.max
   /// Whether a flush runs, or waits for the end of claims.
-  @exclusivity(unchecked) var isFlushDue = false
+  var isFlushDue = false
   private(set) lazy var segments = SegmentDirectory(home.map { (directory($0), $0.disk) }, site.host.threads)
   let syncing: AlarmThread
   let notifying: AlarmThread

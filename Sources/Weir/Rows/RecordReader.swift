@@ -3,9 +3,9 @@ import WeirTables
 /// Decodes the rows of one table. It finds the column of a key once.
 final class RecordReader {
   let rows: Rows
-  @exclusivity(unchecked) private var slots = KeySlots()
+  private var slots = KeySlots()
   /// The column for each slot; nil where the table has none.
-  @exclusivity(unchecked) private var columns: [Int?] = []
+  private var columns: [Int?] = []
 
   /// The type that was asked for last, and whether it is read from one element. Finding that out is slow.
   private var known: (type: ObjectIdentifier, convertible: (any FieldConvertible.Type)?)?

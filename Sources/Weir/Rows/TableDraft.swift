@@ -16,11 +16,11 @@ final class TableDraft {
   private let takesOtherColumns: Bool
   /// The columns that have a key, in the order of the keys.
   private(set) var names: [String] = []
-  @exclusivity(unchecked) private var columns: [ColumnDraft] = []
-  @exclusivity(unchecked) private var slots = KeySlots()
-  @exclusivity(unchecked) private(set) var rowCount = 0
+  private var columns: [ColumnDraft] = []
+  private var slots = KeySlots()
+  private(set) var rowCount = 0
   /// The error of a call of `Encoder` that cannot throw.
-  @exclusivity(unchecked) private var failure: WeirError?
+  private var failure: WeirError?
 
   /// - Parameter takesOtherColumns: whether a key that `target` does not have makes a new column.
   init(like target: TableSnapshot?, takesOtherColumns: Bool) throws {

@@ -75,8 +75,8 @@ protocol ColumnRows: WindowRows {
 final class GroupStates<State: RunningState & ~Copyable> {
   private let initial: () -> State
   private let common: State.Common
-  @exclusivity(unchecked) private(set) var states = GroupStates.memory(0)
-  @exclusivity(unchecked) private(set) var count = 0
+  private(set) var states = GroupStates.memory(0)
+  private(set) var count = 0
   private var capacity = 0
 
   /// - Parameter initial: makes the state that a group begins with.

@@ -10,25 +10,25 @@ import WeirTables
 ///     exchange.matchNewOrders()
 final class Exchange {
   let rules: MarketRules
-  @exclusivity(unchecked) var account: TradingAccount
+  var account: TradingAccount
   /// The time of the present step, and its trading day; null before the first step.
-  @exclusivity(unchecked) private(set) var time = Int64.null
-  @exclusivity(unchecked) private(set) var day = Int64.null
+  private(set) var time = Int64.null
+  private(set) var day = Int64.null
   /// In the order of their first mention.
-  @exclusivity(unchecked) private(set) var instruments: [Instrument] = []
-  @exclusivity(unchecked) private var instrumentsBySymbol: [ByteKey: Instrument] = [:]
+  private(set) var instruments: [Instrument] = []
+  private var instrumentsBySymbol: [ByteKey: Instrument] = [:]
   /// All orders; the id is the index plus one.
-  @exclusivity(unchecked) private(set) var orders: [Order] = []
-  @exclusivity(unchecked) private(set) var changes: [OrderChange] = []
+  private(set) var orders: [Order] = []
+  private(set) var changes: [OrderChange] = []
   /// The choices that fills have depended on, in the order of their first use.
-  @exclusivity(unchecked) private(set) var choices: [OpenChoice] = []
+  private(set) var choices: [OpenChoice] = []
   /// The open orders, oldest first, among some that have ended.
-  @exclusivity(unchecked) private var recentOrders: [Order] = []
-  @exclusivity(unchecked) private var openCount = 0
+  private var recentOrders: [Order] = []
+  private var openCount = 0
   /// The orders that were made since `matchNewOrders`.
-  @exclusivity(unchecked) private var newOrders: [Order] = []
+  private var newOrders: [Order] = []
   /// Whether orders may still meet the bars of `day`.
-  @exclusivity(unchecked) private(set) var isDayOpen = false
+  private(set) var isDayOpen = false
 
   init(_ rules: MarketRules) {
     self.rules = rules
@@ -113,7 +113,7 @@ final class Exchange {
   /// The label of the orders by which contracts expire.
   static let deliveryLabel = "delivery"
   /// The indices in `changes` of those orders, which no callback gets.
-  @exclusivity(unchecked) private(set) var deliveries: Set<Int> = []
+  private(set) var deliveries: Set<Int> = []
 
   private func deliver(_ instrument: Instrument, at price: Double) {
     note(.delivery)

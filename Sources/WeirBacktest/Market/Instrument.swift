@@ -55,25 +55,25 @@ struct Turnover {
 final class Instrument {
   let symbol: String
   /// Nil for a future that `securityReference` does not have.
-  @exclusivity(unchecked) var contract: Contract?
-  @exclusivity(unchecked) var bar = Bar()
-  @exclusivity(unchecked) var limits = PriceLimits()
+  var contract: Contract?
+  var bar = Bar()
+  var limits = PriceLimits()
   /// The part of the volume of `bar` that fills have taken.
-  @exclusivity(unchecked) var takenVolume: Int64 = 0
+  var takenVolume: Int64 = 0
   /// The price at which the position is valued; 0 before the first bar or fill.
-  @exclusivity(unchecked) var lastPrice = 0.0
-  @exclusivity(unchecked) var long = Holding()
-  @exclusivity(unchecked) var short = Holding()
+  var lastPrice = 0.0
+  var long = Holding()
+  var short = Holding()
   /// Today's fills by `Direction.index`.
-  @exclusivity(unchecked) var today = [Turnover](repeating: Turnover(), count: 4)
+  var today = [Turnover](repeating: Turnover(), count: 4)
   /// Realized profit less fees.
-  @exclusivity(unchecked) var closedProfit = 0.0
+  var closedProfit = 0.0
   /// `profit` at the last close of a day.
-  @exclusivity(unchecked) var lastDayProfit = 0.0
+  var lastDayProfit = 0.0
   /// Oldest first.
-  @exclusivity(unchecked) var openOrders: [Order] = []
-  @exclusivity(unchecked) var wasTraded = false
-  @exclusivity(unchecked) var isInUniverse = false
+  var openOrders: [Order] = []
+  var wasTraded = false
+  var isInUniverse = false
 
   init(_ symbol: String, contract: Contract?) {
     self.symbol = symbol

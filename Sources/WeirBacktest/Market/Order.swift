@@ -43,11 +43,11 @@ final class Order {
   /// The later of the order's own time and the time at which it was made.
   let time: Int64
   /// The worst price of a fill; nil for a market order on a day without price limits.
-  @exclusivity(unchecked) var limit: Double?
-  @exclusivity(unchecked) var filled = Turnover()
+  var limit: Double?
+  var filled = Turnover()
   /// The cash that its open quantity has reserved.
-  @exclusivity(unchecked) var frozen = 0.0
-  @exclusivity(unchecked) var isOpen = false
+  var frozen = 0.0
+  var isOpen = false
 
   init(id: Int, _ request: OrderRequest, _ instrument: Instrument, time: Int64) {
     self.id = id

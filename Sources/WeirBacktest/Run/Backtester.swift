@@ -37,7 +37,7 @@ final class Backtester: @unchecked Sendable {
   /// The first and the last price of the benchmark.
   private var benchmarkPrices: (first: Double, last: Double)?
   /// Set while callbacks may run.
-  @exclusivity(unchecked) private var binding: Strategy.Binding?
+  private var binding: Strategy.Binding?
   /// The number of the exchange's changes that `onOrder` and `onTrade` have seen, and of its choices that were shown.
   private var reportedCount = 0
   private var noticeCount = 0

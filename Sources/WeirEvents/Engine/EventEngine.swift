@@ -27,21 +27,21 @@ final class EventEngine: ReportingEngine, TextRepresentable, @unchecked Sendable
   private let output: MonitorOutput
 
   /// In the order of their creation.
-  @exclusivity(unchecked) private(set) var subEngines: [SubEngine] = []
-  @exclusivity(unchecked) private var subEnginesByName: [ByteKey: SubEngine] = [:]
+  private(set) var subEngines: [SubEngine] = []
+  private var subEnginesByName: [ByteKey: SubEngine] = [:]
   /// The sub-engines with queued events.
-  @exclusivity(unchecked) private var busy: [SubEngine] = []
+  private var busy: [SubEngine] = []
   /// The types of the schema have their indices as numbers.
-  @exclusivity(unchecked) private var typeNumbers: [String: Int] = [:]
-  @exclusivity(unchecked) var receivedCount = 0
-  @exclusivity(unchecked) var emittedCount = 0
-  @exclusivity(unchecked) private(set) var lastFailure: HandlerFailure?
+  private var typeNumbers: [String: Int] = [:]
+  var receivedCount = 0
+  var emittedCount = 0
+  private(set) var lastFailure: HandlerFailure?
   /// Set before the lock is taken, so that it also stops a monitor that feeds itself on another task.
   private let isDropRequested = Atomic(false)
   /// `Int64.max` for never.
   private let nextWake = Atomic(Int64.max)
   /// The clock does not wake the engine before this time, so that tasks that wait for the lock get it between timers.
-  @exclusivity(unchecked) private var earliestWake = Int64.min
+  private var earliestWake = Int64.min
 
   /// - Throws: `.name` for a type without a class, `.type` for arguments of monitors that cannot leave the session.
   init(_ options: EventEngineOptions, by creator: SessionContext) throws {
@@ -260,7 +260,7 @@ struct HandlerFailure {
 /// Sends the prints of monitors to the session that has appended the event. Those of timers go to the terminal, and in
 /// a simulation to the creator.
 private final class MonitorOutput: OutputSink {
-  @exclusivity(unchecked) var caller: SessionContext?
+  var caller: SessionContext?
   private let engine: String
   private let simulatedOutput: (any OutputSink)?
 

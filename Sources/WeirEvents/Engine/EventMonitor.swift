@@ -15,11 +15,11 @@ final class EventMonitor: EngineScope, @unchecked Sendable {
   let parentNumber: Int?
   /// The number of its ancestor among `monitors`, or its own.
   let rootNumber: Int
-  @exclusivity(unchecked) var name = ""
+  var name = ""
   /// Nil while the constructor runs.
-  @exclusivity(unchecked) var instance: InstanceObject?
-  @exclusivity(unchecked) private(set) var listeners: [ByteKey: Listener] = [:]
-  @exclusivity(unchecked) var isEnded = false
+  var instance: InstanceObject?
+  private(set) var listeners: [ByteKey: Listener] = [:]
+  var isEnded = false
   /// For each name that was given more than once, the last number after it.
   private var repeatCounts: [ByteKey: Int] = [:]
   private var lastHandler: BoundMethod?

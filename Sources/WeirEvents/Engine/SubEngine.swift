@@ -19,24 +19,24 @@ final class SubEngine: @unchecked Sendable {
   let name: String
   let engine: EventEngine
   let session: SessionContext
-  @exclusivity(unchecked) private(set) var monitors: [ByteKey: EventMonitor] = [:]
+  private(set) var monitors: [ByteKey: EventMonitor] = [:]
   private var monitorsByInstance: [ObjectIdentifier: EventMonitor] = [:]
   private var monitorCount = 0
-  @exclusivity(unchecked) private var queue = PendingEvents()
+  private var queue = PendingEvents()
   let listeners = ListenerIndex()
   let timers: TimerQueue
   /// The greatest event time so far, in nanoseconds; nil before the first one and with the system's clock.
-  @exclusivity(unchecked) private(set) var eventTime: Int64?
+  private(set) var eventTime: Int64?
   /// Listeners whose timers start with the first event time.
   var waitingForTime: [Listener] = []
-  @exclusivity(unchecked) private(set) var counts = Counts()
+  private(set) var counts = Counts()
   /// Nanoseconds of the wall clock at the last event from outside.
-  @exclusivity(unchecked) private var lastArrival: Int64?
+  private var lastArrival: Int64?
   var lastFailure: HandlerFailure?
   /// Whether the engine has it in its list of those with queued events.
-  @exclusivity(unchecked) var isScheduled = false
-  @exclusivity(unchecked) private var isLoaded = false
-  @exclusivity(unchecked) private(set) var isStopped = false
+  var isScheduled = false
+  private var isLoaded = false
+  private(set) var isStopped = false
   private var innerBoard: EngineBoard?
 
   init(_ name: String, of engine: EventEngine) {

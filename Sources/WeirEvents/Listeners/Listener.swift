@@ -22,19 +22,19 @@ final class Listener: HeapObject, TextRepresentable {
   let number: Int
   let timer: Timer?
   /// Nil once the listener has ended.
-  @exclusivity(unchecked) var handler: Function?
+  var handler: Function?
   /// Nil where the type and the index decide alone.
-  @exclusivity(unchecked) var condition: EventCondition?
+  var condition: EventCondition?
   /// The number of calls until its end; nil for no limit.
-  @exclusivity(unchecked) var callsLeft: Int?
+  var callsLeft: Int?
   /// Its list in the `ListenerIndex`.
-  @exclusivity(unchecked) var place: ListenerIndex.Place?
+  var place: ListenerIndex.Place?
   /// The time of its timer on the sub-engine's clock.
-  @exclusivity(unchecked) var dueTime: Int64 = 0
+  var dueTime: Int64 = 0
   /// For `at`, the local time that `dueTime` stands for.
-  @exclusivity(unchecked) var dueLocalTime = Int64.min
+  var dueLocalTime = Int64.min
   /// Its index in the `TimerQueue`; nil while it is in none.
-  @exclusivity(unchecked) var timerIndex: Int?
+  var timerIndex: Int?
 
   init(_ name: String, of monitor: EventMonitor, number: Int, handler: Function, timer: Timer?) {
     self.name = name
@@ -56,9 +56,9 @@ extension Listener: IndexedHeapElement {
 
 /// Listeners by the times of their timers.
 final class TimerQueue {
-  @exclusivity(unchecked) private var heap = IndexedHeap<Listener>()
+  private var heap = IndexedHeap<Listener>()
   /// The time of the first timer. Kept here, because each event asks for it.
-  @exclusivity(unchecked) private(set) var nextTime: Int64?
+  private(set) var nextTime: Int64?
 
   func insert(_ listener: Listener, at time: Int64) {
     precondition(listener.timerIndex == nil, "a timer is started twice")

@@ -64,20 +64,20 @@ final class ListenerIndex {
 
   final class FieldLists {
     fileprivate let name: String
-    @exclusivity(unchecked) fileprivate var lists: [FieldKey: ListenerList] = [:]
+    fileprivate var lists: [FieldKey: ListenerList] = [:]
 
     fileprivate init(_ name: String) { self.name = name }
   }
 
   final class TypeLists {
-    @exclusivity(unchecked) fileprivate var plain = ListenerList()
-    @exclusivity(unchecked) fileprivate var fields: [FieldLists] = []
+    fileprivate var plain = ListenerList()
+    fileprivate var fields: [FieldLists] = []
   }
 
-  @exclusivity(unchecked) private var ofAnyType = ListenerList()
+  private var ofAnyType = ListenerList()
   /// By the numbers of the types.
-  @exclusivity(unchecked) private var types: [TypeLists] = []
-  @exclusivity(unchecked) private var addedCount = 0
+  private var types: [TypeLists] = []
+  private var addedCount = 0
 
   /// The number for the next listener.
   func nextNumber() -> Int {

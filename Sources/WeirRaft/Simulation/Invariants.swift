@@ -25,19 +25,19 @@ package final class Invariants {
   }
 
   let settings: RaftSettings
-  @exclusivity(unchecked) package private(set) var elections = 0
-  @exclusivity(unchecked) private var seen: [Seen]
+  package private(set) var elections = 0
+  private var seen: [Seen]
   /// By index.
-  @exclusivity(unchecked) private var committed = [Committed(entry: Entry(), inTerm: 0)]
+  private var committed = [Committed(entry: Entry(), inTerm: 0)]
   /// By term.
-  @exclusivity(unchecked) private var leaders: [Term: NodeID] = [:]
+  private var leaders: [Term: NodeID] = [:]
   /// By term and index of an entry: the digest of the log up to it, which is the same on all servers.
-  @exclusivity(unchecked) private var digests: [Int: UInt64] = [:]
+  private var digests: [Int: UInt64] = [:]
   /// By server and term.
-  @exclusivity(unchecked) private var promisedVotes: [Int: NodeID] = [:]
-  @exclusivity(unchecked) var contacts: Contacts
+  private var promisedVotes: [Int: NodeID] = [:]
+  var contacts: Contacts
   /// False when events are missing, such as those of an earlier process. The checks need all, so they are skipped.
-  @exclusivity(unchecked) package var knowsHistory = true
+  package var knowsHistory = true
 
   package init(serverCount: Int, settings: RaftSettings) {
     self.settings = settings

@@ -2,20 +2,20 @@ import WeirHost
 
 /// A server of a simulation with its disk and its clock.
 package final class SimulatedServer {
-  @exclusivity(unchecked) package internal(set) var node: RaftNode
-  @exclusivity(unchecked) package internal(set) var isUp = false
-  @exclusivity(unchecked) package var disk: SimulatedDisk
-  @exclusivity(unchecked) package var clock: SimulatedClock
+  package internal(set) var node: RaftNode
+  package internal(set) var isUp = false
+  package var disk: SimulatedDisk
+  package var clock: SimulatedClock
   /// Of its last step.
-  @exclusivity(unchecked) var effects = RaftEffects()
+  var effects = RaftEffects()
   /// Counts starts and crashes. Events of an earlier life are ignored.
-  @exclusivity(unchecked) var life = 0
+  var life = 0
   /// Until then it stands still.
-  @exclusivity(unchecked) package var pausedUntil: Int64 = 0
+  package var pausedUntil: Int64 = 0
   /// When its next `wake` comes; events for other times are out of date.
-  @exclusivity(unchecked) var wakeTime = Int64.max
+  var wakeTime = Int64.max
   /// Calls whose entries are to be applied.
-  @exclusivity(unchecked) package var waiting: [(index: LogIndex, term: Term, call: Int)] = []
+  package var waiting: [(index: LogIndex, term: Term, call: Int)] = []
 
   /// A server that is down.
   package init(id: NodeID, _ settings: RaftSettings, disk: SimulatedDisk, clock: SimulatedClock) {

@@ -10,7 +10,7 @@ package final class InstanceObject: HeapObject, InstanceRepresentable, @unchecke
   /// The text that the class's method gave, during the display of the instance.
   private var ownText: String?
   /// Set when this object only stands for an instance of another session.
-  @exclusivity(unchecked) package private(set) var proxy: (any InstanceProxy)?
+  package private(set) var proxy: (any InstanceProxy)?
 
   /// - Throws: errors of default values.
   init(_ classObject: ClassObject, _ session: SessionContext) throws {

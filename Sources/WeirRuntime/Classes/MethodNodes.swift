@@ -52,7 +52,7 @@ final class MethodCallNode: Node {
   let function: Node?
   let hint: String?
   /// The method of the last call, with its bound call.
-  @exclusivity(unchecked) private var lastCall: MethodInvocation?
+  private var lastCall: MethodInvocation?
 
   init(_ target: Node, _ name: String, _ arguments: [ArgumentNode], function: Node?, hint: String?, span: SourceSpan) {
     self.target = target

@@ -109,26 +109,25 @@ package final class Builtin: @unchecked Sendable {
   /// others.
   package let running: RunningForm?
   /// The parameters whose texts become names of databases on disk: later statements may write `catalog.schema.table`.
-  @exclusivity(unchecked) package private(set) var namesSchemas: [String] = []
+  package private(set) var namesSchemas: [String] = []
   /// The parameter that takes `x` of `x.f(…)`, where that is not the first one.
-  @exclusivity(unchecked) package private(set) var receiver: String?
+  package private(set) var receiver: String?
   /// Whether a script may define a function of this name although DolphinDB's manual lists it: an earlier release
   /// allowed that. See `FunctionCatalog.reserves`.
-  @exclusivity(unchecked) package private(set) var givesWay = false
+  package private(set) var givesWay = false
   /// Whether `pivot by` calls the function with the pivoted matrix instead of the source columns.
-  @exclusivity(unchecked) package private(set) var takesPivot = false
+  package private(set) var takesPivot = false
   /// Whether a tuple of scalars gives a vector, as it does for functions that convert to a type.
-  @exclusivity(unchecked) package private(set) var joinsScalars = false
+  package private(set) var joinsScalars = false
   /// Whether an array vector is a row for each element, which the function looks at by itself: `rowSum(bids)`.
-  @exclusivity(unchecked) package private(set) var takesRows = false
+  package private(set) var takesRows = false
   /// The arguments that the function takes row by row, where neither `axis` nor `rowwiseFrom` says so: each value
   /// depends on their elements at its position, and on the other arguments as a whole.
-  @exclusivity(unchecked) package private(set) var rowArguments: Range<Int>?
+  package private(set) var rowArguments: Range<Int>?
   /// Whether the function calls its first argument with the others from the row on where each has had a value.
-  @exclusivity(unchecked) package private(set) var startsBehindNulls = false
+  package private(set) var startsBehindNulls = false
   /// For `toArray` and its kin, which give the values of a group as one: makes the column out of the values of all
   /// groups and of where those of each begin.
-  @exclusivity(unchecked)
   package private(set) var groupList: (@Sendable (_ values: Vector, _ offsets: [Int]) -> Vector)?
   package let body: Body
 

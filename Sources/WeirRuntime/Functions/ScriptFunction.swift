@@ -2,13 +2,10 @@ import WeirSyntax
 import WeirTables
 
 /// The lowered body of a function, shared by all closures made of it.
-///
-/// Here, in vectors and in the session's stack the hot fields are exempt from the run-time check of exclusive access: a
-/// session runs on one thread, and no access of theirs calls out while it lasts.
 final class FunctionCode {
   /// Cells of a frame: the return slot, the parameters, then captured variables and other locals as they occur.
-  @exclusivity(unchecked) var frameSize = 1
-  @exclusivity(unchecked) var body: Action? {
+  var frameSize = 1
+  var body: Action? {
     didSet {
       bodyReference = body.map { .passUnretained($0) }
       blockReference = (body as? BlockAction).map { .passUnretained($0) }
@@ -18,20 +15,20 @@ final class FunctionCode {
     }
   }
   /// The value of a body that only returns one: it needs neither a statement nor the return slot.
-  @exclusivity(unchecked) private(set) var resultReference: Unmanaged<Node>?
+  private(set) var resultReference: Unmanaged<Node>?
   /// `body` without a reference count, for calls. It does not change after the unit was lowered.
-  @exclusivity(unchecked) private(set) var bodyReference: Unmanaged<Action>?
+  private(set) var bodyReference: Unmanaged<Action>?
   /// `body` when it is a block, whose statements a call runs itself.
-  @exclusivity(unchecked) private(set) var blockReference: Unmanaged<BlockAction>?
+  private(set) var blockReference: Unmanaged<BlockAction>?
   /// The default value of each parameter; nil for none.
   var defaults: [ConstantNode?] = [] {
     didSet { hasOptionalParameters = !defaults.isEmpty }
   }
-  @exclusivity(unchecked) private(set) var hasOptionalParameters = false
+  private(set) var hasOptionalParameters = false
   /// The parameters, all of which must have a value when the body runs.
   let requiredParameters: Int
   /// The slots of the captured variables, in the order of the closure's captures.
-  @exclusivity(unchecked) var captureSlots: [Int] = []
+  var captureSlots: [Int] = []
   /// Their names, in the same order.
   var captureNames: [String] = []
   /// The parameters and variables, which hide functions of their names.

@@ -241,8 +241,8 @@ final class QueryPlans {
   // MARK: Rows by key
 
   /// The look-up that gave the last answer.
-  @exclusivity(unchecked) private var recent: KeyLookup?
-  @exclusivity(unchecked) private var recentPlan: QueryPlan?
+  private var recent: KeyLookup?
+  private var recentPlan: QueryPlan?
 
   /// The answer by the look-up that gave the last one; nil when that does not fit.
   /// - Parameter source: the value behind `from`.

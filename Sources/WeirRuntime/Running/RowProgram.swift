@@ -45,7 +45,7 @@ package final class RowProgram {
   let results: [Int]
   let session: SessionContext
   /// The error that left the states half updated; nil while they are valid.
-  @exclusivity(unchecked) var failure: String?
+  var failure: String?
 
   init(columnCount: Int, steps: [Step], results: [Int], _ session: SessionContext) {
     self.columnCount = columnCount

@@ -5,7 +5,7 @@ package final class GlobalVariables {
   private var slots: [String: Int] = [:]
   private(set) package var names: [String] = []
   /// The values by slot. They move when a name is added, so no pointer may be kept across a call that runs a script.
-  @exclusivity(unchecked) private(set) package var cells: UnsafeMutablePointer<Cell>
+  private(set) package var cells: UnsafeMutablePointer<Cell>
   private var capacity = 64
   /// The names that `const` defined.
   package private(set) var constants: Set<String> = [] {
@@ -19,7 +19,7 @@ package final class GlobalVariables {
     didSet { originChanges += 1 }
   }
   /// Counts changes of `origin`: a variable that was not found there is looked up again only after a change.
-  @exclusivity(unchecked) private(set) var originChanges = 0
+  private(set) var originChanges = 0
 
   package init() { cells = .allocate(capacity: capacity) }
 

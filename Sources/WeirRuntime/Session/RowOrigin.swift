@@ -10,7 +10,7 @@ package final class RowOrigin: Sendable {
     package let origin: RowOrigin
     private let task = TaskID.current
     /// Read and written by `task` only.
-    @exclusivity(unchecked) fileprivate var isOver = false
+    fileprivate var isOver = false
 
     fileprivate init(_ origin: RowOrigin) { self.origin = origin }
 

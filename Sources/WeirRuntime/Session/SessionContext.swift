@@ -9,7 +9,7 @@ package final class SessionContext: TableReader {
   /// The host for the work of scripts. Services that keep files in the home directory use `site.host`.
   package var host: Host { isRemote ? site.remoteHost : site.host }
   /// Whether the rules for remote sessions hold: for files, logins and the process.
-  @exclusivity(unchecked) package var isRemote = false { didSet { principal.identity.isRemote = isRemote } }
+  package var isRemote = false { didSet { principal.identity.isRemote = isRemote } }
   /// The connection that the session serves, or that started it; nil for a local session.
   package internal(set) var peer: RemotePeer?
   /// Whether a cancellation counts only on a task that is itself asked to stop.
@@ -64,17 +64,17 @@ package final class SessionContext: TableReader {
   /// The user whose rights apply to the work of this session.
   package let principal: Principal
   /// The `EngineScope` of the monitor that runs in this session; nil in all other sessions.
-  @exclusivity(unchecked) package var engineScope: AnyObject?
+  package var engineScope: AnyObject?
   /// Identifies the session within its site.
   package let number: Int
   /// The command-line arguments of the script: `args`.
   package var scriptArguments: [String] = []
   /// How the last query accessed its rows; set only while `explainAccess` asks for it.
-  @exclusivity(unchecked) package var access: AccessReport?
+  package var access: AccessReport?
   /// The profile of the running queries; nil when none was requested.
-  @exclusivity(unchecked) var profile: QueryProfile?
+  var profile: QueryProfile?
   /// The number of rows that the last statement added, removed or matched.
-  @exclusivity(unchecked) package var matchedRowCount = 0
+  package var matchedRowCount = 0
   /// What calls and loops look at.
   let state: UnsafeMutablePointer<ExecutionState>
   /// The shared objects of the site.

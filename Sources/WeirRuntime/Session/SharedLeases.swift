@@ -53,13 +53,13 @@ final class SharedLease {
   private let objects: SharedObjects
   private let held: SharedLeases.Held
   /// When the session looked, as `objects` counts; -1 while it has nothing.
-  @exclusivity(unchecked) private var changes = -1
+  private var changes = -1
   /// The object, or `.missing`.
   private let cell: UnsafeMutablePointer<Cell>
   /// Calls that look at the object now, without counting references to it.
-  @exclusivity(unchecked) private var lookers = 0
+  private var lookers = 0
   /// Whether the object is an `UnreadableTable`, which only a full look-up may give out.
-  @exclusivity(unchecked) private var isUnreadable = false
+  private var isUnreadable = false
 
   fileprivate init(_ name: String, _ objects: SharedObjects, _ held: SharedLeases.Held) {
     self.name = name

@@ -18,18 +18,18 @@ final class SearchInvertedIndex {
     let entry: UInt64
   }
 
-  @exclusivity(unchecked) private var terms = SearchTermTable()
-  @exclusivity(unchecked) private var postings: [SearchPostings] = []
-  @exclusivity(unchecked) private var queue: [Queued] = []
-  @exclusivity(unchecked) private var queuedBytes: [UInt8] = []
+  private var terms = SearchTermTable()
+  private var postings: [SearchPostings] = []
+  private var queue: [Queued] = []
+  private var queuedBytes: [UInt8] = []
   /// The occurrences that are not in `postings` yet.
-  @exclusivity(unchecked) private var pending: [Occurrence] = []
+  private var pending: [Occurrence] = []
   /// A counter for each term, which is 0 outside of `movePending`.
-  @exclusivity(unchecked) private var counters: [UInt32] = []
+  private var counters: [UInt32] = []
   /// The number of terms in each row, as INT.
   let lengths: FixedVector
   /// The sum of the lengths of the live rows.
-  @exclusivity(unchecked) var totalLength = 0
+  var totalLength = 0
 
   /// The prefetched slots of so many occurrences stay in the cache.
   private static let queueMax = 256

@@ -72,13 +72,13 @@ final class SearchShardContents: @unchecked Sendable {
   let inverted: [SearchInvertedIndex?]
   /// For each of the schema's indexes the numbers of its vectors, row after row; nil for other indexes.
   private let vectors: [FixedVector?]
-  @exclusivity(unchecked) private(set) var liveBytes = 0
-  @exclusivity(unchecked) private(set) var isLive: [Bool] = []
-  @exclusivity(unchecked) private(set) var liveCount = 0
-  @exclusivity(unchecked) private var keys = SearchTermTable()
+  private(set) var liveBytes = 0
+  private(set) var isLive: [Bool] = []
+  private(set) var liveCount = 0
+  private var keys = SearchTermTable()
   /// The row of each key; -1 after a delete.
-  @exclusivity(unchecked) private var keyRows: [Int32] = []
-  @exclusivity(unchecked) private var scratch: [UInt8] = []
+  private var keyRows: [Int32] = []
+  private var scratch: [UInt8] = []
 
   init(_ schema: SearchSchema) throws {
     self.schema = schema

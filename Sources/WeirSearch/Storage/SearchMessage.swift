@@ -13,13 +13,13 @@ final class SearchMessage {
   }
 
   let schema: SearchSchema
-  @exclusivity(unchecked) var command = Command.add
+  var command = Command.add
   /// The text of each column; nil when it is not given.
   let values: UnsafeMutableBufferPointer<TextBytes?>
   /// Whether `decode` has ever met a field that the schema lacks.
-  @exclusivity(unchecked) private(set) var hasSkippedField = false
+  private(set) var hasSkippedField = false
   /// The column that the next field probably names.
-  @exclusivity(unchecked) private var expectedColumn = 0
+  private var expectedColumn = 0
   /// Holds the digits that `key` gives.
   private let digits = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: NumberText.integerBytesMax)
 

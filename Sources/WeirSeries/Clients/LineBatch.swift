@@ -29,10 +29,10 @@ final class LineMeasurement {
   /// The series in the order of their first points, with the numbers of those lines.
   var series: [(series: LineSeries, line: Int)] = []
   /// For each point the index in `series`.
-  @exclusivity(unchecked) var owners: [Int32] = []
+  var owners: [Int32] = []
   /// Nanoseconds since 1970.
-  @exclusivity(unchecked) var times: [Int64] = []
-  @exclusivity(unchecked) var fields: [LineField] = []
+  var times: [Int64] = []
+  var fields: [LineField] = []
   var fieldIndices: [[UInt8]: Int] = [:]
 
   init(_ name: String, line: Int) { (self.name, self.line) = (name, line) }
@@ -50,7 +50,7 @@ final class LineField {
   private let numbers: FixedVector?
   private let nullBits: Int64
   /// The length of the longest string, in the unit of the type.
-  @exclusivity(unchecked) var length = 1
+  var length = 1
   /// Whether some point lacks the field.
   private(set) var isSparse = false
 
@@ -102,9 +102,9 @@ final class LineSeries {
   let tags: [LineTag]
   let tableName: String
   /// The batch that has used the series last, and the indices of the measurement and the series there.
-  @exclusivity(unchecked) var use = (batch: 0, measurement: 0, series: Int32(0))
+  var use = (batch: 0, measurement: 0, series: Int32(0))
   /// The ordinal of the child in a super table, until a table is dropped. The lock of the site guards it.
-  @exclusivity(unchecked) var child: (family: ObjectIdentifier, dropCount: Int, ordinal: Int32)?
+  var child: (family: ObjectIdentifier, dropCount: Int, ordinal: Int32)?
 
   init(key: [UInt8], measurement: String, tags: [LineTag]) {
     (self.key, self.measurement, self.tags) = (key, measurement, tags)

@@ -8,13 +8,13 @@ import WeirTables
 /// A parser remembers the series of earlier batches, so that a known one costs a single lookup. One thread at a time
 /// uses it.
 package final class LineParser {
-  @exclusivity(unchecked) private var all: [LineSeries] = []
+  private var all: [LineSeries] = []
   /// Indices in `all`, by the hash of the key. After a collision the later one replaces the earlier one.
   private var known: [UInt64: Int] = [:]
   /// For each series the index of the one that followed it last. Agents send their series in the same order each time.
-  @exclusivity(unchecked) private var successors: [Int] = []
+  private var successors: [Int] = []
   /// The index of the series of the previous line.
-  @exclusivity(unchecked) private var previous = 0
+  private var previous = 0
   private var knownBytes = 0
   private var batchNumber = 0
 

@@ -13,14 +13,14 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   private let name: QualifiedName
   package let nodeID: String
   private let scope: SeriesLock.Scope
-  @exclusivity(unchecked) private var target: SeriesSite.Found
+  private var target: SeriesSite.Found
   /// The value of `SeriesSite.dropCount` at which `target` was looked up.
-  @exclusivity(unchecked) private var dropCount = -1
+  private var dropCount = -1
   /// Whether a row can be stored as it comes: the session shows UTC, and no text has to be measured.
-  @exclusivity(unchecked) private var takesRowsDirectly = false
-  @exclusivity(unchecked) private var record: SingleRowRecord?
+  private var takesRowsDirectly = false
+  private var record: SingleRowRecord?
   /// The version of the store that `record` belongs to.
-  @exclusivity(unchecked) private var version = -1
+  private var version = -1
 
   /// - Throws: `.name` when there is no such table.
   package init(_ name: QualifiedName, in session: SessionContext) throws {

@@ -18,27 +18,27 @@ final class RowStore {
   }
 
   /// As they are stored; all have `count` elements.
-  @exclusivity(unchecked) private(set) var columns: [Vector]
-  @exclusivity(unchecked) private(set) var count = 0
+  private(set) var columns: [Vector]
+  private(set) var count = 0
   /// Rows that were replaced or deleted.
   private(set) var deadCount = 0
   /// By the ordinal of the table; one for a normal table.
-  @exclusivity(unchecked) private(set) var lines: [Line]
+  private(set) var lines: [Line]
   /// The ordinal of each row's table; empty for a normal table.
-  @exclusivity(unchecked) private(set) var owners: [Int32] = []
+  private(set) var owners: [Int32] = []
   /// For a row that came behind all others of its table: the one that came before. Empty for a normal table.
-  @exclusivity(unchecked) private var previous: [Int32] = []
+  private var previous: [Int32] = []
   /// The name of its database.
   let database: String
   let isFamily: Bool
   /// Whether its tables are virtual ones. It has no rows then.
-  @exclusivity(unchecked) var isVirtual = false
+  var isVirtual = false
   /// Whether the second column belongs to the key.
   let hasSecondKey: Bool
   /// Streams have been told of the rows before this one.
-  @exclusivity(unchecked) var announcedCount = 0
+  var announcedCount = 0
   /// Whether rows wait for streams that need no single statements.
-  @exclusivity(unchecked) var isNoted = false
+  var isNoted = false
   /// Grows when columns change.
   private(set) var version = 0
   /// By the time of their first row.

@@ -15,7 +15,7 @@ final class SuperTable {
   /// By their ordinal; nil for those that were dropped.
   private(set) var members: [SeriesTable?] = []
   private var tagColumns: [Vector]?
-  @exclusivity(unchecked) private var index: ChildIndex?
+  private var index: ChildIndex?
 
   init(
     _ name: String, in database: SeriesDatabase, columns: [SeriesColumn], tags: [SeriesColumn], hasSecondKey: Bool,

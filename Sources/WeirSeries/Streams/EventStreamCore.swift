@@ -11,9 +11,9 @@ final class EventStreamCore: StreamCore {
     /// Nanoseconds since 1970.
     let created: Int64
     /// Nil where the clock makes the events, for nested windows, and until `windows(of:)` is called.
-    @exclusivity(unchecked) fileprivate(set) var windows: WindowStreamCore?
+    fileprivate(set) var windows: WindowStreamCore?
     /// Has rows that `windows` lacks.
-    @exclusivity(unchecked) fileprivate var front: IntervalFront?
+    fileprivate var front: IntervalFront?
     var nested: NestedWindows?
     /// The starts of windows whose beginning was an event.
     var opened = SortedTimes()
@@ -29,10 +29,10 @@ final class EventStreamCore: StreamCore {
 
   let plan: EventPlan
   private let frontRule: IntervalFront.Rule?
-  @exclusivity(unchecked) private(set) var groups: [Group] = []
+  private(set) var groups: [Group] = []
   private var numbers: [[Scalar]: Int] = [:]
   /// By the ordinal of a table: the partition that its last row was in; -1 for none.
-  @exclusivity(unchecked) private var numbersOfTables: [Int] = []
+  private var numbersOfTables: [Int] = []
   /// Found at the first event.
   private var way: BatchedEventQuery.Way?
   /// The results since the last output.

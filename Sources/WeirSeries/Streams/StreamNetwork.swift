@@ -13,7 +13,7 @@ final class StreamNetwork {
   /// In the order of their creation.
   private(set) var streams: [SeriesStream] = []
   /// By the store that they read.
-  @exclusivity(unchecked) private var readers: [ObjectIdentifier: StoreReaders] = [:]
+  private var readers: [ObjectIdentifier: StoreReaders] = [:]
   private(set) var feeds: [SeriesFeed] = []
   let deliveries = FeedDeliveries()
   let virtualReaders = VirtualReaders()
@@ -23,11 +23,11 @@ final class StreamNetwork {
   /// The streams by the store that they write to.
   private var writers: [ObjectIdentifier: [SeriesStream]] = [:]
   /// Stores with rows that streams have not been told of.
-  @exclusivity(unchecked) private var unannounced: [RowStore] = []
+  private var unannounced: [RowStore] = []
   /// Streams that may have something to write.
-  @exclusivity(unchecked) private var waiting: [SeriesStream] = []
+  private var waiting: [SeriesStream] = []
   /// When the clock wants the first stream, in nanoseconds since 1970.
-  @exclusivity(unchecked) private(set) var nextWake = Int64.max
+  private(set) var nextWake = Int64.max
 
   private var numbered: [Int: SeriesStream] = [:]
   /// Whether changes come from the journal, which has the output of the streams, too.

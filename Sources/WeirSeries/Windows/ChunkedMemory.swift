@@ -3,7 +3,7 @@ final class ChunkedMemory<Element: BitwiseCopyable> {
   /// Elements of one entry.
   private let width: Int
   /// Plain memory, so that finding an entry costs no check.
-  @exclusivity(unchecked) private var chunks: UnsafeMutablePointer<UnsafeMutablePointer<Element>>
+  private var chunks: UnsafeMutablePointer<UnsafeMutablePointer<Element>>
   private var chunkCount = 0
   private var chunkCapacity = 4
   private(set) var count = 0

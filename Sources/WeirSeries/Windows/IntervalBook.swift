@@ -13,18 +13,18 @@ final class IntervalBook: WindowBook {
   private let isTumbling: Bool
   let encoder: RowEncoder
   let finder: PartitionFinder
-  @exclusivity(unchecked) var lines: [Line] = []
+  var lines: [Line] = []
   /// For each partition the slice of its last row.
   let current: ChunkedMemory<Current>
   let slices: ChunkedMemory<Slice>
   /// For each slice the states of all aggregates.
   let states: ChunkedMemory<AggregateAccumulator>
   /// The stamp of each row, its inputs, and `trailerWords`.
-  @exclusivity(unchecked) var rows: ChunkedMemory<Word>
+  var rows: ChunkedMemory<Word>
   /// Entries of `rows` that nothing needs any more.
   var wasteCount = 0
   /// Slices that have changed since `takeChanges`.
-  @exclusivity(unchecked) var touched: [Int] = []
+  var touched: [Int] = []
   /// Slices that the present batch has made far before the end of their partition, and that `lines` does not have yet.
   private var lateSlices: [WindowID: Int] = [:]
   /// Slices without rows, which others can have.

@@ -110,7 +110,7 @@ struct PipelineStates: SavedStates {
 
 /// Rows that an engine gives for one batch, in their order.
 final class EngineResults {
-  @exclusivity(unchecked) private(set) var columns: [Vector] = []
+  private(set) var columns: [Vector] = []
 
   var rowCount: Int { columns.first?.count ?? 0 }
 
@@ -139,5 +139,5 @@ final class EngineResults {
   }
 
   /// Whether nobody else has the columns, so that rows can be added to them.
-  @exclusivity(unchecked) private var isOwn = false
+  private var isOwn = false
 }

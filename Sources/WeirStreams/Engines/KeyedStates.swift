@@ -15,8 +15,8 @@ final class KeyedStates {
   private let program: RowProgram
   /// The program for single rows; nil where they are computed as batches.
   let scalars: ScalarProgram?
-  @exclusivity(unchecked) private var groups: StateGroups
-  @exclusivity(unchecked) var purging: StatePurging?
+  private var groups: StateGroups
+  var purging: StatePurging?
 
   /// - Parameters:
   ///   - filter: computed behind the metrics.

@@ -1,7 +1,7 @@
 /// Plain values side by side, for loops over many rows: an array whose elements are read and written without checks.
 final class PlainMemory<Element: BitwiseCopyable> {
-  @exclusivity(unchecked) private(set) var base: UnsafeMutablePointer<Element>
-  @exclusivity(unchecked) private(set) var count = 0
+  private(set) var base: UnsafeMutablePointer<Element>
+  private(set) var count = 0
   private var capacity = 0
 
   init() { base = .allocate(capacity: 0) }

@@ -8,9 +8,9 @@ final class PostponedWaits {
   private static var current: PostponedWaits? {
     TaskID.heldEngine.pointee.map { Unmanaged.fromOpaque($0).takeUnretainedValue() }
   }
-  @exclusivity(unchecked) private var subscriptions: [Subscription] = []
-  @exclusivity(unchecked) private var known: Set<ObjectIdentifier> = []
-  @exclusivity(unchecked) private var others: [() -> Void] = []
+  private var subscriptions: [Subscription] = []
+  private var known: Set<ObjectIdentifier> = []
+  private var others: [() -> Void] = []
 
   /// - Returns: false when the task holds no engine, and can wait at once.
   static func postpone(_ subscription: Subscription) -> Bool {

@@ -14,7 +14,7 @@ final class ReactiveStateCore: SavedCore {
   /// Nil when there are several parts, or the only one computes single rows as batches.
   private let scalarRows: ScalarRows?
   /// In nanoseconds; nil where no group is ever purged.
-  @exclusivity(unchecked) private var purgeInterval: Int64?
+  private var purgeInterval: Int64?
   private var lastPurge: Int64
 
   /// - Parameters:

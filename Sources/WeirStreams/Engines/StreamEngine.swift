@@ -60,8 +60,8 @@ final class StreamEngine: RowReceiver, HeapObject, RowTarget, ReadableRows, Text
   private let threads: any Threads
   /// Knows its task, so that an engine that feeds itself gets an error and does not wait for ever.
   private let lock = TableLock()
-  @exclusivity(unchecked) private var rowCounts: [Int]
-  @exclusivity(unchecked) private var singleRow: SingleRow?
+  private var rowCounts: [Int]
+  private var singleRow: SingleRow?
   /// The number of values in a row; nil for a join, which takes no rows without their side.
   private let rowWidth: Int?
   /// Whether the core may get rows as scalars: snapshots and timings count batches.

@@ -68,10 +68,10 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   /// Rows that come before all others; nil when there are none left.
   private var history: RowHistory?
   /// Rows that wait for the end of the history.
-  @exclusivity(unchecked) private var later = BlockQueue<WaitingRows>()
+  private var later = BlockQueue<WaitingRows>()
   /// Rows that the filter has yet to see.
-  @exclusivity(unchecked) private var arrived = BlockQueue<WaitingRows>()
-  @exclusivity(unchecked) private var ready = BlockQueue<WaitingRows>()
+  private var arrived = BlockQueue<WaitingRows>()
+  private var ready = BlockQueue<WaitingRows>()
   /// The last rows of `ready`, while new ones are added to them without the monitor.
   private var openRows: AddedRows?
   /// The offset behind the last row that was added so; -1 while new rows need the monitor.
@@ -82,19 +82,19 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   /// these calls use it.
   private var openScope: RowOrigin.Scope?
   /// `openScope` without reference counting, for each append.
-  @exclusivity(unchecked) private var openScopeReference: Unmanaged<RowOrigin.Scope>?
+  private var openScopeReference: Unmanaged<RowOrigin.Scope>?
   /// By arrival number. Rows from before the subscription have the number 0 while they come from disk.
-  @exclusivity(unchecked) private var origins = PendingOrigins()
+  private var origins = PendingOrigins()
   /// The arrival numbers of the rows of the running step.
-  @exclusivity(unchecked) private var stepArrivals = 0..<0
+  private var stepArrivals = 0..<0
   /// The number of rows that the running step has taken from the queues.
-  @exclusivity(unchecked) private var stepRowCount = 0
+  private var stepRowCount = 0
   /// The origin of the rows of the running step. Only who is at work for the subscription reads it.
-  @exclusivity(unchecked) private(set) var stepOrigin: RowOrigin?
+  private(set) var stepOrigin: RowOrigin?
   /// Whether the queue may have no room. Also read without the monitor.
   let isCrowded = Atomic(false)
   /// A writer waits while so many rows are queued.
-  @exclusivity(unchecked) var queueRowsMax: Int
+  var queueRowsMax: Int
   /// Whether a `StreamReader` takes the rows. Its `worker` has no thread.
   var hasReader: Bool { options.readerRowsMax != nil }
   /// The sessions that the reader waits for. Their rows do not wait for the reader.
@@ -106,8 +106,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   private(set) var server: StreamWorker?
   var isBusy: Bool { server != nil }
   /// When a worker did something for it last, as the hub counts.
-  @exclusivity(unchecked) var lastTurn = 0
-  @exclusivity(unchecked) var entry = SubscriptionSchedule.Entry()
+  var lastTurn = 0
+  var entry = SubscriptionSchedule.Entry()
   /// The place of its oldest waiting rows among those of all subscriptions; 0 where none wait.
   var firstArrival: Int { ready.firstArrival ?? arrived.firstArrival ?? 0 }
   private(set) var counts = Counts()

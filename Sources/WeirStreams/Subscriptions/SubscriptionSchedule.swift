@@ -22,10 +22,10 @@ final class SubscriptionSchedule {
   private let isPooling: Bool
   /// The number that stands for the pool among those of the workers.
   private let pool: Int
-  @exclusivity(unchecked) private var heaps: [IndexedHeap<Subscription>]
+  private var heaps: [IndexedHeap<Subscription>]
   /// One at most for each thread that calls handlers.
-  @exclusivity(unchecked) private var busy: [Subscription] = []
-  @exclusivity(unchecked) private var turnCount = 0
+  private var busy: [Subscription] = []
+  private var turnCount = 0
 
   init(_ limits: StreamLimits) {
     (isPooling, pool) = (limits.isPooling, limits.workerCount)

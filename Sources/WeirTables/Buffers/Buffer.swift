@@ -16,7 +16,7 @@ package final class Buffer: @unchecked Sendable {
   /// The file that the memory belongs to; nil for memory of the pool.
   private let file: MappedFile?
   /// Whether a larger buffer has the memory now.
-  @exclusivity(unchecked) private var isTakenOver = false
+  private var isTakenOver = false
 
   /// The high-water mark in elements. Set directly only by a sole owner; with several owners use `claim`.
   package var used: Int {

@@ -13,7 +13,7 @@ extension HeapObject {
 
 /// A string. Shared by its cells; modified only while a single cell holds it (`Cell.appendText`).
 package final class StringObject: HeapObject, @unchecked Sendable {
-  @exclusivity(unchecked) package fileprivate(set) var value: String
+  package fileprivate(set) var value: String
 
   package init(_ value: String) { self.value = value }
 

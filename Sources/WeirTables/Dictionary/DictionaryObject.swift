@@ -5,19 +5,19 @@ import WeirHost
 /// Keys keep their insertion order, also in a dictionary that is not `ordered`: results must not depend on hash values.
 package final class DictionaryObject: HeapObject, @unchecked Sendable {
   // Unchecked: as `Vector`.
-  @exclusivity(unchecked) private var keyVector: Vector
-  @exclusivity(unchecked) private var valueVector: Vector
-  @exclusivity(unchecked) private var index: KeyIndex
+  private var keyVector: Vector
+  private var valueVector: Vector
+  private var index: KeyIndex
   /// Positions whose key was erased; they leave when the keys are next looked at as a whole.
-  @exclusivity(unchecked) private var erased: Set<Int> = []
+  private var erased: Set<Int> = []
   package let isOrdered: Bool
   /// Whether it was made by `syncDict`: other sessions share it instead of taking a copy.
   package let isSynchronized: Bool
   /// Of a dictionary that several sessions use; nil while it is one session's. Held while the members are looked at or
   /// replaced.
-  @exclusivity(unchecked) private var lock: RecursiveLock?
+  private var lock: RecursiveLock?
   /// Held for a whole change, which may call functions: other changes wait, readers do not.
-  @exclusivity(unchecked) private var writers: TableLock?
+  private var writers: TableLock?
 
   /// Makes the dictionary safe for several sessions. From then on reads give copies of the values, except tables.
   /// - Precondition: no other session has the dictionary yet.

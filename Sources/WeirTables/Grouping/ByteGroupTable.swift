@@ -9,10 +9,10 @@ final class ByteGroupTable: GroupTable {
   private let keys: ByteKeys
   private let groupsMax: Int
   // Unchecked: a table is filled by one thread, and only read afterwards.
-  @exclusivity(unchecked) private var table = weir_span_table()
+  private var table = weir_span_table()
   /// The slots, and after them room for half as many keys.
-  @exclusivity(unchecked) private var memory: Buffer?
-  @exclusivity(unchecked) private(set) var firstRows: [Int] = []
+  private var memory: Buffer?
+  private(set) var firstRows: [Int] = []
   /// The indices in a batch of the keys that were new.
   private let added = UnsafeMutablePointer<Int32>.allocate(capacity: ByteKeys.batchRows)
 

@@ -6,8 +6,8 @@ final class DirectGroupTable: GroupTable {
   private let groups: UnsafeMutablePointer<Int32>
   private let chunk = UnsafeMutablePointer<UInt64>.allocate(capacity: groupingChunkRows)
   // Unchecked: a table is used by one thread, and added to for every group.
-  @exclusivity(unchecked) private var groupKeys: [UInt64] = []
-  @exclusivity(unchecked) private(set) var firstRows: [Int] = []
+  private var groupKeys: [UInt64] = []
+  private(set) var firstRows: [Int] = []
 
   /// - Precondition: every combined key is below `range`.
   init(_ keys: CombinedKeys, range: Int) {

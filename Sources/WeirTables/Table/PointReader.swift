@@ -9,11 +9,11 @@ package final class PointReader {
   private let shape: (names: [String], key: TableKey)?
   /// The state of the table that the rest belongs to: objects inside of it, which are good only inside of `Table.look`,
   /// for that state.
-  @exclusivity(unchecked) private var stamp: UInt64 = 0
+  private var stamp: UInt64 = 0
   /// Nil while the table has none.
-  @exclusivity(unchecked) private var index: Unmanaged<RowIndex>?
-  @exclusivity(unchecked) private var rowCount = 0
-  @exclusivity(unchecked) private var keys: [KeyColumn] = []
+  private var index: Unmanaged<RowIndex>?
+  private var rowCount = 0
+  private var keys: [KeyColumn] = []
   /// As many as `names`, when there is an index.
   private let columns: UnsafeMutablePointer<Unmanaged<Vector>>
   private struct KeyColumn {
@@ -22,9 +22,9 @@ package final class PointReader {
   }
 
   /// The last result of `element`. It is reused when no other reference to it is left, which is the common case.
-  @exclusivity(unchecked) private var answer: FixedVector?
+  private var answer: FixedVector?
   /// The tag and the range of the values of the first key column, when the index holds integers.
-  @exclusivity(unchecked) private var integers: (tag: UInt64, range: ClosedRange<Int64>) = (0, 0...0)
+  private var integers: (tag: UInt64, range: ClosedRange<Int64>) = (0, 0...0)
 
   /// - Parameter shape: the column names and key that the table must have; a table with others is not read by this
   ///   reader.

@@ -411,7 +411,7 @@ private final class RowRuns: Sendable {
 final class RowIndexes: @unchecked Sendable {
   // Unchecked: the prefixes lie behind their gate, and are added to by the writer that holds the table's lock.
   /// Over the whole key.
-  @exclusivity(unchecked) private(set) var unique: RowIndex
+  private(set) var unique: RowIndex
   /// Each key has one row: not in a stream table that keeps the earlier rows of a key.
   private let isUnique: Bool
   private let prefixes = ReadMostly<[Int: RowIndex]>([:])

@@ -19,7 +19,7 @@ package protocol RowTarget: AnyObject {
 /// A `RowTarget` of another module. It names itself as one: for each row, a dynamic cast would be most of the work.
 open class RowReceiver {
   /// Set when the object is made, and the object itself.
-  @exclusivity(unchecked) package final unowned(unsafe) var target: (any RowTarget)?
+  package final unowned(unsafe) var target: (any RowTarget)?
 
   package init() {}
 }

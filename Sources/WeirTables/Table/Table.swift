@@ -198,16 +198,16 @@ package final class Table: HeapObject, Sendable {
   var hasColumnsWithoutNulls: Bool { !withoutNulls.isEmpty }
   let participants: TableParticipants
   /// Changes that the observers have not seen yet. Accessed by the thread that holds the lock.
-  @exclusivity(unchecked) private nonisolated(unsafe) var news: [RowChanges] = []
+  private nonisolated(unsafe) var news: [RowChanges] = []
   /// Rows that the observers read themselves, and have not been told of yet. Accessed by the thread that holds the
   /// lock.
-  @exclusivity(unchecked) private nonisolated(unsafe) var addedRows: AddedRows?
+  private nonisolated(unsafe) var addedRows: AddedRows?
   /// Read and written behind the gate.
-  @exclusivity(unchecked) private nonisolated(unsafe) var present: TableSnapshot
+  private nonisolated(unsafe) var present: TableSnapshot
   /// Identifies the columns and the index of `present` among those of all tables.
-  @exclusivity(unchecked) private nonisolated(unsafe) var stamp: UInt64
+  private nonisolated(unsafe) var stamp: UInt64
   /// Removed rows of `present`. While there are gaps, its columns and index have no other references.
-  @exclusivity(unchecked) private nonisolated(unsafe) var gaps: [Int] = []
+  private nonisolated(unsafe) var gaps: [Int] = []
   private let gate = ReaderGate()
   private let sharing = Atomic(false)
   private let hasSeveralUsers = Atomic(false)

@@ -8,7 +8,7 @@ package final class TableLock: @unchecked Sendable {
   /// The task that holds the lock keeps it between its statements.
   private let isKept = Atomic(false)
   /// Whether a statement of that task is at work.
-  @exclusivity(unchecked) private var isAtWork = false
+  private var isAtWork = false
 
   package init() {}
 

@@ -38,9 +38,9 @@ final class CellBlock: @unchecked Sendable {
 
 /// A tuple: a vector whose elements have any form and type. Copies share the elements.
 package final class AnyVector: Vector, @unchecked Sendable {
-  @exclusivity(unchecked) private var block: CellBlock
+  private var block: CellBlock
   /// Where this header's elements begin in the block.
-  @exclusivity(unchecked) private var start: Int
+  private var start: Int
   /// Whether it is a columnar tuple: the elements are the rows of one column, and `x[i]` selects columns.
   package var isColumnar = false
   /// The depth of nested tuples and dictionaries, this one included; an upper bound.

@@ -5,7 +5,7 @@ import WeirHost
 /// The element type is a run-time value (`storage`), not a generic parameter: a kernel switches on it once and then
 /// works on plain pointers, and no generic function crosses a module border.
 package final class FixedVector: Vector, @unchecked Sendable {
-  @exclusivity(unchecked) package private(set) var buffer: Buffer
+  package private(set) var buffer: Buffer
 
   /// `count` uninitialised elements, which the caller has to write.
   package init(_ type: ElementType, count: Int, capacity: Int = 0, scale: Int = 0) throws {

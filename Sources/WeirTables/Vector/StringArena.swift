@@ -31,9 +31,9 @@ package final class StringArena: @unchecked Sendable {
   /// For each chunk the address that the offset 0 would have if the chunk reached there.
   @usableFromInline let origins: UnsafeMutablePointer<UInt>
   private let adding = Mutex(())
-  @exclusivity(unchecked) package private(set) var used: Int
+  package private(set) var used: Int
   /// The offset behind the chunk that is being filled.
-  @exclusivity(unchecked) private var end: Int
+  private var end: Int
 
   /// Bytes of the smallest chunk: chunk `c` holds the offsets from `smallest << c - smallest` on, `smallest << c` of
   /// them.

@@ -4,8 +4,8 @@ import WeirHost
 @usableFromInline
 package final class StringVector: Vector, @unchecked Sendable {
   /// The references, as a vector of LONG; `raw` is its memory.
-  @exclusivity(unchecked) private var references: FixedVector
-  @usableFromInline @exclusivity(unchecked) package private(set) var arena: StringArena
+  private var references: FixedVector
+  @usableFromInline package private(set) var arena: StringArena
 
   /// `count` null strings of STRING or BLOB.
   package convenience init(_ type: ElementType = .string, count: Int) throws {

@@ -4,8 +4,8 @@ import WeirHost
 /// gathered rows share.
 package final class SymbolVector: Vector, @unchecked Sendable {
   /// The codes, as a vector of INT; `raw` points to its memory.
-  @exclusivity(unchecked) package private(set) var codes: FixedVector
-  @exclusivity(unchecked) package private(set) var dictionary: SymbolDictionary
+  package private(set) var codes: FixedVector
+  package private(set) var dictionary: SymbolDictionary
 
   /// `count` null symbols.
   package convenience init(count: Int) throws {

@@ -14,10 +14,10 @@ package class Vector: HeapObject, @unchecked Sendable {
   package final let scale: Int
   /// The tag of a cell that holds one of the elements in place.
   package final let scalarTag: UInt64
-  @exclusivity(unchecked) package final internal(set) var count: Int
+  package final internal(set) var count: Int
   /// The memory of the elements: fixed-width values, symbol codes, string references or cells. For an array vector that
   /// of its values.
-  @usableFromInline @exclusivity(unchecked) package final internal(set) var raw: UnsafeMutableRawPointer
+  @usableFromInline package final internal(set) var raw: UnsafeMutableRawPointer
   /// The column name that a table gets when it is made from this vector; nil for most vectors.
   package final var label: ColumnLabel?
 

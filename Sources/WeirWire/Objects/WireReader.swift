@@ -19,14 +19,14 @@ package final class WireReader {
   private static let reportBytes = 64 << 10
 
   private let source: any WireSource
-  @exclusivity(unchecked) private var chunk = UnsafeRawBufferPointer(start: nil, count: 0)
-  @exclusivity(unchecked) private var unreported = 0
+  private var chunk = UnsafeRawBufferPointer(start: nil, count: 0)
+  private var unreported = 0
   private var limit: Int
   /// The longest STRING; by default as in DolphinDB.
-  @exclusivity(unchecked) var textBytesMax = 256 << 10
+  var textBytesMax = 256 << 10
   /// The size of the message so far, after decompression.
-  @exclusivity(unchecked) package private(set) var consumed = 0
-  @exclusivity(unchecked) package var isBigEndian = false
+  package private(set) var consumed = 0
+  package var isBigEndian = false
 
   package init(_ source: any WireSource, limit: Int = .max) { (self.source, self.limit) = (source, limit) }
 

@@ -11,7 +11,7 @@ package final class WireWriter {
 
   private let sink: Sink
   private let buffer = UnsafeMutableRawPointer.allocate(byteCount: WireWriter.bufferBytes, alignment: 8)
-  @exclusivity(unchecked) private var count = 0
+  private var count = 0
   let isBigEndian: Bool
 
   package init(isBigEndian: Bool = false, to sink: @escaping Sink) {

@@ -6,11 +6,11 @@ import WeirTables
 ///
 /// The first value that is not null decides the type. Binary values are strings with the escapes of `ForeignBytes`.
 final class ParameterColumn {
-  @exclusivity(unchecked) private var numbers: FixedVector?
+  private var numbers: FixedVector?
   /// The elements at the end of `numbers` that have no value yet. A message may bring its values one by one.
-  @exclusivity(unchecked) private var room = UnsafeMutableBufferPointer<Int64>(start: nil, count: 0)
+  private var room = UnsafeMutableBufferPointer<Int64>(start: nil, count: 0)
   /// The type of `numbers`.
-  @exclusivity(unchecked) private var type = ElementType.void
+  private var type = ElementType.void
   private var strings: StringVector?
   /// The number of nulls before the first value.
   private var leadingNullCount = 0

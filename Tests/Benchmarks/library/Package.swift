@@ -1,4 +1,4 @@
-// swift-tools-version: 6.1
+// swift-tools-version: 6.2
 import PackageDescription
 
 // Weir's Swift library beside GRDB, which needs libsqlite3-dev. As a package of its own it adds no dependency.

@@ -33,12 +33,12 @@ final class RegexAutomaton {
   private let asciiSymbols = UnsafeMutablePointer<Int32>.allocate(capacity: 128)
   /// The bytes that can begin a match after the first character of a string.
   private let isFirstByte = UnsafeMutablePointer<Bool>.allocate(capacity: 256)
-  @exclusivity(unchecked) private var firstByteCount = 0
-  @exclusivity(unchecked) private var someFirstByte: Int32 = 0
+  private var firstByteCount = 0
+  private var someFirstByte: Int32 = 0
 
   /// One row of `width` entries per state. A state is named by the offset of its row, a multiple of 4. An entry is the
   /// next state plus flags, or -1 until it is computed. Row 0 is the dead state; the three initial states follow.
-  @exclusivity(unchecked) private var table: UnsafeMutablePointer<Int32>
+  private var table: UnsafeMutablePointer<Int32>
   private var rowCapacity = 8
   private let width: Int
   private var states: [State] = []
@@ -47,7 +47,7 @@ final class RegexAutomaton {
   /// Pairs of position and state from which no match ends. Without them, `a|a*b` would read a run of `a` to its end
   /// again for every match.
   /// - Source: Thomas Reps, "'Maximal-munch' tokenization in linear time".
-  @exclusivity(unchecked) private var failures: Set<Int> = []
+  private var failures: Set<Int> = []
   private var visits: [Int]
   private var visit = 0
 

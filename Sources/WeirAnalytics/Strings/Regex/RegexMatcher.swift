@@ -10,8 +10,8 @@ package final class RegexMatcher: @unchecked Sendable {
   private let pattern: String
   private let program: RegexProgram
   private let automata: (forward: RegexAutomaton, backward: RegexAutomaton)?
-  @exclusivity(unchecked) private var backtracker: RegexBacktracker
-  @exclusivity(unchecked) private var hasGroups = false
+  private var backtracker: RegexBacktracker
+  private var hasGroups = false
 
   /// Idle matchers, the most recently used last. They keep their states for the next call of a script's loop.
   private static let pool = Mutex<[(matcher: RegexMatcher, byteCount: Int)]>([])

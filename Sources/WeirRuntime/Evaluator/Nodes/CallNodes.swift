@@ -265,13 +265,13 @@ final class DynamicCallNode: Node {
   /// A function of the same name as the variable that is called, for when the variable holds none.
   let fallback: Function?
   /// The call as bound to the last function. A loop calls the same function repeatedly.
-  @exclusivity(unchecked) private var lastCall: Node?
+  private var lastCall: Node?
   /// `lastCall`, run without counting a reference to it.
-  @exclusivity(unchecked) private var lastReference: Unmanaged<Node>?
+  private var lastReference: Unmanaged<Node>?
   /// The address of its function, as a cell holds it.
-  @exclusivity(unchecked) private var lastBits: UInt64 = 0
+  private var lastBits: UInt64 = 0
   /// How many calls of this node run now, one inside the other.
-  @exclusivity(unchecked) private var depth = 0
+  private var depth = 0
 
   init(_ callee: Node, _ arguments: [ArgumentNode], fallback: Function?, span: SourceSpan) {
     self.callee = Operand(callee)

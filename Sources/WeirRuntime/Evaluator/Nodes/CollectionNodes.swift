@@ -125,7 +125,7 @@ final class ElementNode: Node {
   private var feedsAggregate = false
   /// The ends of `x[a:b]`, for which no pair is made.
   private let ends: (first: Node, second: Node)?
-  @exclusivity(unchecked) private var slices = TableSliceCache()
+  private var slices = TableSliceCache()
   /// Whether the element is read at once: there are no `ends`, and no aggregate takes it block by block.
   private var isPlain: Bool
   /// Whether target and index are variables or constants.

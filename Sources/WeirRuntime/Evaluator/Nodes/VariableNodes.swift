@@ -68,7 +68,7 @@ final class GlobalNode: Node {
   let slot: Int
   let name: String
   let isConstant: Bool
-  @exclusivity(unchecked) private var place = LeasePlace()
+  private var place = LeasePlace()
 
   init(slot: Int, name: String, isConstant: Bool = false, span: SourceSpan) {
     self.slot = slot
@@ -130,9 +130,9 @@ extension KernelError {
 final class LateNameNode: Node {
   let name: String
   /// That of the session's variable, had when the name is first looked up.
-  @exclusivity(unchecked) private var slot: Int?
-  @exclusivity(unchecked) private var originChanges = 0
-  @exclusivity(unchecked) private var place = LeasePlace()
+  private var slot: Int?
+  private var originChanges = 0
+  private var place = LeasePlace()
 
   init(name: String, span: SourceSpan) {
     self.name = name

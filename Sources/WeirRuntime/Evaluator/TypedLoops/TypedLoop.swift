@@ -25,8 +25,8 @@ final class TypedLoop {
   /// The address of the `ExecutionState` that may use the programs; 0 until the loop first runs.
   private let owner = Atomic<UInt>(0)
   /// The turns without a program since the last one was made or moved.
-  @exclusivity(unchecked) private var slowTurns: UInt64 = 0
-  @exclusivity(unchecked) private var programs: [Unmanaged<TypedProgram>] = []
+  private var slowTurns: UInt64 = 0
+  private var programs: [Unmanaged<TypedProgram>] = []
 
   init(isTopLevel: Bool) { self.isTopLevel = isTopLevel }
 

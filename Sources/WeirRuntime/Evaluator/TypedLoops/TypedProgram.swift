@@ -19,12 +19,12 @@ final class TypedProgram {
   let graph: LoopGraph
   let isTopLevel: Bool
   /// The cell of slot 0.
-  @exclusivity(unchecked) private(set) var variables: UnsafeMutablePointer<Cell>
-  @exclusivity(unchecked) var isRunning = false
+  private(set) var variables: UnsafeMutablePointer<Cell>
+  var isRunning = false
   let cursors: UnsafeMutablePointer<LoopCursor>
   /// All steps share them: none holds a value from one step to the next, and none owns a reference.
   let temporaries = TypedInstruction.Words.allocate(capacity: temporaryCount)
-  @exclusivity(unchecked) private(set) var entry: Address?
+  private(set) var entry: Address?
 
   private struct Stub {
     let request: StepRequest

@@ -28,7 +28,7 @@ final class StateSlots: SlotMetrics {
   private let aggregations: [Aggregation]
   private let items: [SplitExpression]
   /// The values of `arguments` for the current batch.
-  @exclusivity(unchecked) private var values: [Vector] = []
+  private var values: [Vector] = []
 
   /// - Returns: nil when an item has an aggregate without an incremental state.
   init?(_ items: [SelectItem], over shape: TableSnapshot, _ binder: QueryBinder) throws {

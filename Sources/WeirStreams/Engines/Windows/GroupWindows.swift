@@ -32,31 +32,31 @@ class GroupWindows {
   final let groups = PlainMemory<Group>()
   final let updates = PlainMemory<GroupUpdate>()
   final let chains = StepChains()
-  @exclusivity(unchecked) final var closed: ClosedWindows
+  final var closed: ClosedWindows
   /// Whether the results of `closed` have to be computed before another row is added.
-  @exclusivity(unchecked) final var isUrgent = false
+  final var isUrgent = false
   final private(set) var droppedCount = 0
   /// The time from which on windows of groups without rows may be due.
-  @exclusivity(unchecked) final var dueTime = Int64.max
+  final var dueTime = Int64.max
   /// The groups whose windows may end without another row of theirs.
-  @exclusivity(unchecked) final var ending = DueGroups()
+  final var ending = DueGroups()
   /// How often open windows are output, too; nil for never.
   final let updateRule: WindowUpdates?
   /// Groups whose open windows are output when the batch is done.
-  @exclusivity(unchecked) final var touched: [Int] = []
+  final var touched: [Int] = []
   /// When the batch came, in nanoseconds of the monotonic clock, when open windows are output by the clock.
   final var batchTime: Int64 = 0
   /// No row waits for longer than since then to be output.
   final var firstWaiting = Int64.max
   /// The groups with such rows, by `GroupUpdate.waitingSince`.
-  @exclusivity(unchecked) final var waiting = DueGroups()
+  final var waiting = DueGroups()
   /// The latest trading day, where a new one forgets the groups of the one before.
-  @exclusivity(unchecked) final var day = Int64.min
+  final var day = Int64.min
   /// Whether there are groups that were forgotten and have their number still.
-  @exclusivity(unchecked) final private(set) var hasForgotten = false
+  final private(set) var hasForgotten = false
   /// Slots that are free when the batch is done.
-  @exclusivity(unchecked) private final var retired: [Int32] = []
-  @exclusivity(unchecked) private final var journal: Journal?
+  private final var retired: [Int32] = []
+  private final var journal: Journal?
 
   /// - Parameters:
   ///   - spans: for each length of windows how many steps it has.

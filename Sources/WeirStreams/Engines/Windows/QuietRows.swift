@@ -21,10 +21,10 @@ final class QuietRows {
   private static let textTag = UInt64.max
 
   /// Whether rows are taken.
-  @exclusivity(unchecked) private(set) var isOpen = false
-  @exclusivity(unchecked) private(set) var count = 0
+  private(set) var isOpen = false
+  private(set) var count = 0
   /// The columns that no metric reads stay empty.
-  @exclusivity(unchecked) private var rows: TableSnapshot
+  private var rows: TableSnapshot
   private let shape: TableSnapshot
   /// For each column the tag of its scalars.
   private let tags = PlainMemory<UInt64>()

@@ -10,7 +10,7 @@ final class StepChains {
   }
 
   private let links = PlainMemory<Link>()
-  @exclusivity(unchecked) private var free: [Int32] = []
+  private var free: [Int32] = []
 
   /// Slot 0 is nobody's.
   init() { links.extend(to: 1, with: Link()) }

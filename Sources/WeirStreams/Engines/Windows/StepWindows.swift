@@ -29,10 +29,10 @@ final class StepWindows: GroupWindows {
   private let rules: Rules
   private let span: Int64
   /// That of the first row's time, when there was a row.
-  @exclusivity(unchecked) private var grid: EngineGrid
+  private var grid: EngineGrid
   /// The time that the grid was made from; nil before the first row.
   private var firstTime: Int64?
-  @exclusivity(unchecked) private var hasGrid = false
+  private var hasGrid = false
 
   init(_ rules: Rules, canTakeBack: Bool) {
     self.rules = rules

@@ -28,7 +28,7 @@ final class WindowCore: SavedCore {
   }
 
   private(set) var resultColumns: [Vector]
-  @exclusivity(unchecked) private(set) var metricCount: Int
+  private(set) var metricCount: Int
   private let definition: Definition
   /// So many rows that no window needs are kept for metrics that are added.
   private static let spareRowsMax = 50_000
@@ -38,16 +38,16 @@ final class WindowCore: SavedCore {
   private let windows: GroupWindows
   private var metrics: [any SlotMetrics] { states.metrics }
   /// For each of `metrics` the index of the length of its windows.
-  @exclusivity(unchecked) private var lengths: [Int]
+  private var lengths: [Int]
   private var fills: [[FilledColumn]]
   /// The columns of the rows, without rows.
   private let shape: TableSnapshot
-  @exclusivity(unchecked) private var groups: GroupNumbers
+  private var groups: GroupNumbers
   private let quietRows: QuietRows
   /// The column with the times, where single rows may be quiet: with one key at most, and without a clock.
   private let quietTimeColumn: Int?
   /// The result of `assignSlots` for a batch that `takeQuietly` has left to `take`.
-  @exclusivity(unchecked) private var urgentRow: Int?
+  private var urgentRow: Int?
   let usesClock: Bool
   private let ids = PlainMemory<Int32>()
   private let slots = PlainMemory<Int32>()

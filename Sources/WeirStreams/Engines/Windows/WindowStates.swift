@@ -5,10 +5,10 @@ import WeirTables
 final class WindowStates {
   let windows: GroupWindows
   /// One for each length of windows, then those that were added.
-  @exclusivity(unchecked) private(set) var metrics: [any SlotMetrics]
+  private(set) var metrics: [any SlotMetrics]
   let canTakeBack: Bool
   /// The error at which the states stopped within a batch.
-  @exclusivity(unchecked) private var failure: String?
+  private var failure: String?
   /// Rows that have their slots, and are not in the states yet.
   let quietRows: QuietRows
 
