@@ -12,8 +12,9 @@ extension SeriesSite {
   /// Gives a stream with `notify` its outbox. A process that only follows the journal leaves the sending to its writer.
   func openOutbox(of stream: SeriesStream) throws {
     guard let notice = (stream.core as? EventStreamCore)?.plan.notice, isRead || !isRepeating else { return }
-    let supervise = supervision
-    stream.outbox = try NoticeOutbox(notice, of: stream, at: self) { supervise(0) }
+    stream.outbox = try NoticeOutbox(notice, of: stream, at: self) { [weak self, weak site] in
+      if let site { self?.requestSupervision(within: 0, at: site) }
+    }
   }
 
   /// Tells the author of a new stream about the receivers that get nothing.
@@ -29,7 +30,9 @@ extension SeriesSite {
     guard let core = stream.core as? EventStreamCore else { return }
     let messages = core.messages.takeUnsent()
     guard outbox.sends else { return }
-    if stream.wakeTime != .max { supervision(stream.wakeTime.clampedDifference(site.host.clock.wallNanoseconds())) }
+    if stream.wakeTime != .max {
+      requestSupervision(within: stream.wakeTime.clampedDifference(site.host.clock.wallNanoseconds()), at: site)
+    }
     guard !messages.isEmpty else { return }
     let routes = outbox.routes.filter { $0.refusal == nil }
     do {
@@ -72,16 +75,16 @@ extension SeriesSite {
     notifying.stop()
   }
 
-  /// A function that has `supervise` called after so many nanoseconds at most. Any thread may call it.
-  private var supervision: @Sendable (Int64) -> Void {
-    { [weak self, weak site, notifying] delay in
-      do {
-        // The wall clock may be set meanwhile.
-        try notifying.ring(within: min(max(0, delay), 60_000_000_000)) { [weak self, weak site] in
-          if let site { self?.supervise(at: site) }
-        }
-      } catch { site?.settings.notify("weir: \(error)") }
-    }
+  /// Has `supervise` called after so many nanoseconds at most. Any thread may call it.
+  ///
+  /// Not a closure with weak captures: where Swift 6.3 inlines one, it destroys them before the call.
+  private func requestSupervision(within delay: Int64, at site: Site) {
+    do {
+      // The wall clock may be set meanwhile.
+      try notifying.ring(within: min(max(0, delay), 60_000_000_000)) { [weak self, weak site] in
+        if let site { self?.supervise(at: site) }
+      }
+    } catch { site.settings.notify("weir: \(error)") }
   }
 
   private func supervise(at site: Site) {
