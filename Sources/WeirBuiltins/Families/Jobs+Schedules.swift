@@ -40,7 +40,8 @@ extension StandardCatalog {
     try call.session.checkArgumentCount(function, 0)
     let description = try call.string(1, default: "")
     var request = JobRequest(
-      try PortableCall(function, from: call.session), description: description.isEmpty ? function.name : description)
+      try PortableCall(function, from: call.session),
+      description: description.isEmpty ? function.maskedName : description)
     if call.has(8) { request.whenOver = try completion(call) }
     (request.priority, request.parallelism) = (try call.int(9, default: 4), try call.int(10, default: 2))
     guard (0...8).contains(request.priority) else { throw call.invalid(9, "must be 0 to 8") }

@@ -123,7 +123,7 @@ extension StandardCatalog {
     for place in (index + 1)..<max(call.count, index + 1) { arguments.append(EmbeddedValue(call[place].copy())) }
     try call.session.checkArgumentCount(function, arguments.count)
     let target = try PortableCall(function, arguments, from: call.session)
-    var request = JobRequest(target, description: description.isEmpty ? function.name : description)
+    var request = JobRequest(target, description: description.isEmpty ? function.maskedName : description)
     change(&request)
     return .string(try call.session.site.jobs.submit(request, id: try call.string(0), at: call.session.site))
   }

@@ -4,7 +4,8 @@
 ///
 /// It does not use the lexer, because the script may be invalid. Each hidden character becomes `*`, so columns stay.
 package enum Secrets {
-  /// The functions whose strings may be passwords or tokens, without their modules.
+  /// The functions whose strings may be passwords or tokens, without their modules. A script's own function of such
+  /// a name counts too: a text does not show whether its session has run `use mqtt`.
   private static let functions: Set<String> = ["connect", "subscribe", "httpGet", "httpPost", "httpPut", "httpDelete"]
   private static let words = ["pass", "pwd", "secret", "token", "authorization", "key="].map { Array($0.utf8) }
   private static let star = UInt8(ascii: "*")
@@ -39,7 +40,10 @@ package enum Secrets {
     while index < bytes.count {
       index += 1
       guard bytes[index - 1] == UInt8(ascii: ":"), bytes[index...].starts(with: "//".utf8) else { continue }
-      let url = bytes[(index + 2)...].prefix { !"\"' \n".utf8.contains($0) }
+      // A URL that is a string of its own may have spaces.
+      let before = bytes[..<(index - 1)].last { !isWordByte($0) }
+      let ends = before.map("\"'".utf8.contains) == true ? "\"'\n" : "\"' \n"
+      let url = bytes[(index + 2)...].prefix { !ends.utf8.contains($0) }
       // A password may have `/` and `@` that nobody has escaped.
       if let end = url.lastIndex(of: UInt8(ascii: "@")), let colon = url[..<end].firstIndex(of: UInt8(ascii: ":")) {
         for hidden in colon + 1..<end { isHidden[hidden] = true }
@@ -71,6 +75,7 @@ package enum Secrets {
       hasCall = hasCall || isCall
       index = next
       if isCall, !isQuoted, depth == 0 {
+        // Behind the bracket, or behind the comma in `call(mqtt::connect, …)`.
         index = bytes[next...].prefix { $0 == UInt8(ascii: " ") }.endIndex + 1
         depth = 1
       } else if depth > 0, "({".utf8.contains(byte) {
@@ -88,7 +93,8 @@ package enum Secrets {
       guard word.count <= 10, functions.contains(String(decoding: word, as: UTF8.self)),
         let next = bytes[word.endIndex...].first(where: { $0 != UInt8(ascii: " ") })
       else { return false }
-      return "({".utf8.contains(next)
+      let isQualified = bytes[..<word.startIndex].last == UInt8(ascii: ":")
+      return (isQualified ? "({," : "({").utf8.contains(next)
     }
   }
 
@@ -106,4 +112,9 @@ package enum Secrets {
   private static func isWordByte(_ byte: UInt8) -> Bool {
     byte >= 0x80 || byte == UInt8(ascii: "_") || byte &- 0x30 <= 9 || (byte | 0x20) &- 0x61 < 26
   }
+}
+
+extension Function {
+  /// The name for a status table. That of a partial application has its arguments.
+  package var maskedName: String { Secrets.masked(name) }
 }
