@@ -61,11 +61,13 @@ package struct RecordColumns {
     }
   }
 
-  /// Adds rows of cells without quotes. An empty cell is null.
+  /// Adds rows of cells without quotes. An empty cell is null, and a row may end with a line ending.
   /// - Throws: `.value`
   package mutating func add(delimited bytes: TextBytes, by delimiter: UInt8, rowDelimiter: UInt8) throws {
     try addWhole { records in
-      for row in bytes.split(separator: rowDelimiter) {
+      for var row in bytes.split(separator: rowDelimiter) {
+        while row.last == 0x0A || row.last == 0x0D { row = row.dropLast() }
+        if row.isEmpty { continue }
         try Interruption.check(atRow: records.rowCount)
         let cells = row.split(separator: delimiter, omittingEmptySubsequences: false)
         guard cells.count == records.fields.count else {
@@ -115,7 +117,8 @@ package struct RecordColumns {
       let number =
         JSONNumber.isPlain(text) && !text.contains(UInt8(ascii: "."))
         ? ScalarParser.leadingInteger(text)
-        : type.isTemporal ? TemporalParser.parse(text, as: type) : NumberScan.slowDouble(text).flatMap(exactInteger)
+        : (type.isTemporal ? TemporalParser.parse(text, as: type) : nil)
+          ?? NumberScan.slowDouble(text).flatMap(exactInteger)
       guard let number, Cell.wrapped(number, to: type.storage) == number else { return .null(type) }
       return .integer(number, type)
     default: return try ScalarParser.parse(ForeignBytes.text(text), as: type, scale: scale)
