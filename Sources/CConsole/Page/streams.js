@@ -210,7 +210,7 @@ export class Streams {
       .join("\n");
     // The table of a subscription is the node before it, and the database goes above the name.
     const [, database, own] = name.match(
-      kind === "table" || kind === "stream" ? /^(?:([^.]*)\.)?([^]*)$/ : /^()(?:[^/]*\/(?=.))?([^]*)$/,
+      kind === "table" || kind === "stream" ? /^(?:([^.]*)\.)?([^]*)$/ : /^()(?:[^/]*\/(?=\S))?([^]*)$/,
     );
     card.replaceChildren(
       html("small", {}, database ? `${heading} in ${database}` : heading),

@@ -21,6 +21,8 @@ final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked S
     var rows = 0
     var failed = 0
     var badMessages: [BadMessage] = []
+    /// The number of failed messages before the last delivery.
+    var failedEarlier = 0
     /// The reason why the subscription has ended by itself; nil while it runs.
     var ending: String?
   }
@@ -73,7 +75,8 @@ final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked S
     node.targets = handler.targetIDs
     node.rows = counts.rows
     node.failedRows = counts.failed
-    node.error = status == "connected" ? counts.badMessages.last?.error ?? "" : status
+    let failure = counts.failed > counts.failedEarlier ? counts.badMessages.last?.error : nil
+    node.error = status == "connected" ? failure ?? "" : status
     return node
   }
 
@@ -118,6 +121,7 @@ final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked S
     defer { batch.removeAll() }
     let ending = state.withLock { counts in
       counts.received += batch.count
+      counts.failedEarlier = counts.failed
       return counts.ending
     }
     if let ending {
