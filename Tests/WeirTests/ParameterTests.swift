@@ -82,6 +82,7 @@ import WeirRuntime
     try withHome { home in
       let writer = Session(in: try Workspace(home: home))
       try writer.execute("create database d; use d; create stable s (ts timestamp, v int) tags (site varchar(20))")
+      try writer.execute("create table other using s tags (\("x"))")
       let insert = try writer.prepare("insert into c using s tags (?) values (?, ?)")
       for time in 1...4 { try insert.execute("it's ?", time, time == 2 ? nil : time as Int?) }
       try writer.execute("delete from c where ts = \(4); alter table c set tag site = \("`a`\n")")

@@ -177,6 +177,9 @@ package struct NameCollector {
         case .file: break
         }
       }
+    case .createSubtables(let children): visitAll(children.flatMap(\.clause.tagValues))
+    case .alterTable(let alter):
+      for case .setTags(let settings) in alter.changes { visitAll(settings.map(\.value)) }
     case .createStream(let create): if let query = create.query { visit(query) }
     case .createNamed(let create): if let query = create.query { visit(query) }
     default: visitControl(statement)
