@@ -9,6 +9,10 @@ extension ValueFunction {
     "ltrim": trim(1...1, sides: "leading"), "rtrim": trim(1...1, sides: "trailing"), "trim": trim(1...3, sides: "both"),
     "char_length": number(1...1) { $0.text(0).letterCount }, "ascii": number(1...1) { Int($0.text(0).first ?? 0) },
     "length": ValueFunction(1...1, taking: [.text]) { operands, _ in
+      // A VARBINARY is held as `\x` and two digits for each byte.
+      if operands[0].type.kind == .varbinary {
+        return .integers(operands, .bigint) { Int64(max(0, $0.text(0).count / 2 - 1)) }
+      }
       // An NCHAR has four bytes for each letter.
       let isWide = operands[0].type.kind == .nchar
       return .integers(operands, .bigint) { Int64(isWide ? $0.text(0).letterCount * 4 : $0.text(0).count) }
