@@ -68,7 +68,7 @@ public final class Session {
     try valueOfLastStatement(show: show) { try context.run(script, name: name) }
   }
 
-  /// The same for the statements that `script` runs.
+  /// Runs `script`, and gives the value of its last statement.
   func valueOfLastStatement(show: ((Value) -> Void)? = nil, _ script: () throws -> Void) throws -> Value? {
     let values = try values(timeLimit: nil, show: show, script)
     return values.statementsSinceLast == 1 ? values.last : nil

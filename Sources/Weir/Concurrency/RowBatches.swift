@@ -35,7 +35,7 @@ public struct RowBatches: AsyncSequence, Sendable {
 
   public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(lease: RowFeed.Lease(lease.feed), outer: lease) }
 
-  /// The same subscription, row by row: see ``Rows/decode(_:)``.
+  /// Gives the subscription row by row: see ``Rows/decode(_:)``.
   public func decoding<Record: Decodable>(_ type: Record.Type) -> DecodedRows<Record> { DecodedRows(batches: self) }
 }
 

@@ -28,7 +28,7 @@ public struct FixedDecimal: Sendable, Hashable, Comparable, Codable, LosslessStr
     self.init(unscaled: unscaled, scale: fraction.count)
   }
 
-  /// The same number with another scale; nil when digits would be lost, or there would be too many.
+  /// The number with another scale; nil when digits would be lost, or there would be too many.
   public func rescaled(to other: Int) -> FixedDecimal? {
     guard (0...DecimalScale.max(.decimal128)).contains(other) else { return nil }
     guard other < scale else {

@@ -25,7 +25,7 @@ public struct PreparedScript {
     try execute(values: values, named: named)
   }
 
-  /// The same with an array of values.
+  /// Runs the script with an array of values.
   @discardableResult
   public func execute(values: [any Bindable], named: [String: any Bindable] = [:]) throws -> Value? {
     try session.execute(unit, count: values.count, names: named.keys) { index in
@@ -39,7 +39,7 @@ public struct PreparedScript {
     try query(values: values, named: named)
   }
 
-  /// The same with an array of values.
+  /// Gives the rows of the script for an array of values.
   public func query(values: [any Bindable], named: [String: any Bindable] = [:]) throws -> Rows {
     guard let value = try execute(values: values, named: named) else {
       throw WeirError(.type, "the last statement of the script gives no rows")
@@ -82,7 +82,7 @@ extension Session {
     try run(timeLimit) { try prepare(script.text).query(values: script.values, named: script.named) }
   }
 
-  /// The same, with the rows as Swift values: see ``Rows/decode(_:)``.
+  /// Runs a script, and gives its rows as Swift values: see ``Rows/decode(_:)``.
   public func query<Record: Decodable>(
     _ script: Script, as type: Record.Type, timeLimit: Swift.Duration? = nil
   ) throws -> [Record] {

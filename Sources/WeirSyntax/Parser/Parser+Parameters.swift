@@ -6,7 +6,7 @@ package struct ScriptParameters: Sendable {
   /// The words after `$`, each once, in the order of the text.
   package private(set) var names: [String] = []
   /// The text with plain variables in the places of the parameters, where it defines a stream, view or topic with some.
-  /// Those keep their text, and the values of the variables in it.
+  /// Such a definition keeps its text, and the values of the variables in it.
   package private(set) var plainText: String?
   /// The end of the plain variables. It follows from the text, so that no column of another view has their name.
   private var suffix = ""
