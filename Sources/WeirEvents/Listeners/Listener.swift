@@ -1,3 +1,4 @@
+import WeirHost
 import WeirRuntime
 import WeirStreams
 import WeirTables
@@ -49,14 +50,14 @@ final class Listener: HeapObject, TextRepresentable {
   func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
 }
 
-extension Listener: IndexedHeapElement {
+extension Listener: MinHeapElement {
   func precedes(_ other: Listener) -> Bool { (dueTime, number) < (other.dueTime, other.number) }
   func didMove(to index: Int) { timerIndex = index }
 }
 
 /// Listeners by the times of their timers.
 final class TimerQueue {
-  private var heap = IndexedHeap<Listener>()
+  private var heap = MinHeap<Listener>()
   /// The time of the first timer. Kept here, because each event asks for it.
   private(set) var nextTime: Int64?
 

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirLog
 import WeirTables
 
@@ -55,16 +56,16 @@ extension SortedTimes: SavedState {
   init(saved decoder: inout ByteDecoder) throws { self.init(try decoder.words()) }
 }
 
-extension TimedHeap: SavedState {
+extension MinHeap<DueWindow>: SavedState {
   func save(_ encoder: inout ByteEncoder) {
-    encoder.add(words: entries.flatMap { [$0.time, Int64($0.partition), $0.start] })
+    encoder.add(words: elements.flatMap { [$0.time, Int64($0.partition), $0.start] })
   }
 
   init(saved decoder: inout ByteDecoder) throws {
     self.init()
     let words = try decoder.words()
     for place in stride(from: 0, to: words.count - words.count % 3, by: 3) {
-      push(Entry(time: words[place], partition: Int(words[place + 1]), start: words[place + 2]))
+      insert(DueWindow(time: words[place], partition: Int(words[place + 1]), start: words[place + 2]))
     }
   }
 }

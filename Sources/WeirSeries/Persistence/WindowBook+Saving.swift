@@ -1,3 +1,4 @@
+import WeirHost
 import WeirLog
 import WeirTables
 
@@ -92,7 +93,7 @@ extension WindowStreamCore {
       changes[partition] = Set(try decoder.words())
     }
     written = try decoder.states()
-    closing = try TimedHeap(saved: &decoder)
+    closing = try MinHeap(saved: &decoder)
     try clockRule.restore(&decoder)
     lateRows = try LateRows(saved: &decoder)
     historyEnd = try decoder.word()
@@ -111,7 +112,7 @@ extension ClockRule {
   }
 
   mutating func restore(_ decoder: inout ByteDecoder) throws {
-    delays = try TimedHeap(saved: &decoder)
+    delays = try MinHeap(saved: &decoder)
     waiting = try Set(saved: &decoder)
     due = try Set(saved: &decoder)
     nextStart = try decoder.number()

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// A window of a stream.
@@ -11,7 +12,7 @@ struct ClockRule {
   /// Nanoseconds after which an open window is written; nil without such a rule.
   private let delay: Int64?
   /// When open windows have to be written.
-  var delays = TimedHeap()
+  var delays = MinHeap<DueWindow>()
   var waiting: Set<WindowID> = []
   /// Open windows whose time has come.
   var due: Set<WindowID> = []
@@ -38,15 +39,15 @@ struct ClockRule {
   var isForced: Bool { interval != nil }
 
   var wakeTime: Int64 {
-    guard let interval else { return delays.firstTime ?? .max }
+    guard let interval else { return delays.first?.time ?? .max }
     return interval.end(of: nextStart).multipliedReportingOverflow(by: precision.nanosecondsPerTick).partialValue
   }
 
   /// Notes that an open window has changed.
   mutating func note(_ window: WindowID, now: Int64) {
     guard let delay, waiting.insert(window).inserted else { return }
-    delays.push(
-      TimedHeap.Entry(
+    delays.insert(
+      DueWindow(
         time: now.addingReportingOverflow(delay).partialValue, partition: window.partition, start: window.start))
   }
 

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// The open intervals of one partition of a trigger, while its rows come in time.
@@ -70,7 +71,7 @@ struct IntervalFront {
   init?(after core: WindowStreamCore?, _ rule: Rule) {
     guard let core, let latest = core.latest, let limit = core.threshold else { return }
     guard let book = core.book as? IntervalBook, !book.hasFloors, book.touched.isEmpty, core.changes.isEmpty,
-      core.unfilledGap == nil, core.closing.firstTime ?? .max >= limit, latest.magnitude < Self.ticksMax
+      core.unfilledGap == nil, core.closing.first?.time ?? .max >= limit, latest.magnitude < Self.ticksMax
     else { return nil }
     self.latest = latest
     firstOpen = rule.firstOpenStart(latest: latest)
@@ -175,7 +176,7 @@ struct IntervalFront {
         core.written[0].insert(window.start)
       } else if !words.isEmpty {
         let tick = core.query.program.closingTick(of: window)
-        core.closing.push(TimedHeap.Entry(time: tick, partition: 0, start: window.start))
+        core.closing.insert(DueWindow(time: tick, partition: 0, start: window.start))
       }
     }
   }

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// The border between the windows of a partition that are in memory and those that are not.
@@ -94,7 +95,7 @@ extension WindowStreamCore {
     guard !partitions.isEmpty else { return }
     collectChanges()
     keepRows(in: Set(partitions), from: { _ in .min }, of: { !isDropped($0) })
-    let open = Set(closing.entries.map { WindowID(partition: $0.partition, start: $0.start) })
+    let open = Set(closing.elements.map { WindowID(partition: $0.partition, start: $0.start) })
     for partition in partitions {
       let windows = (0..<book.windowCount(of: partition)).map { book.window($0, of: partition) }
       protectOutput(besides: windows, in: partition, open: open)
@@ -102,8 +103,8 @@ extension WindowStreamCore {
       guard options.trigger != .atOnce, let limit = threshold else { continue }
       // An open window may have another start now.
       for (place, window) in windows.enumerated() where !isClosed(place, partition, limit) {
-        closing.push(
-          TimedHeap.Entry(time: query.program.closingTick(of: window), partition: partition, start: window.start))
+        closing.insert(
+          DueWindow(time: query.program.closingTick(of: window), partition: partition, start: window.start))
       }
     }
   }

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 // Which windows are written, and which rows are no more.
@@ -129,8 +130,8 @@ extension WindowStreamCore {
       return isUnfinished && !window.isLeftOut ? .shown : .hidden
     }
     if options.trigger == .atOnce || isClosed(place, partition, limit) { return .shown }
-    closing.push(
-      TimedHeap.Entry(time: query.program.closingTick(of: window), partition: partition, start: window.start))
+    closing.insert(
+      DueWindow(time: query.program.closingTick(of: window), partition: partition, start: window.start))
     switch options.trigger {
     case .maxDelay: return due.contains(WindowID(partition: partition, start: window.start)) ? .shown : .unchanged
     case .continuousWindowClose: return window.start <= lastHistoryStart ?? .min ? .shown : .hidden

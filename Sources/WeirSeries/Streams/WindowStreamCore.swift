@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// A stream over windows: which of them are written, and which rows count.
@@ -31,7 +32,7 @@ final class WindowStreamCore: StreamCore {
   /// The starts of the windows that are written, by partition.
   var written: [SortedTimes] = []
   /// Windows that are not closed yet, by their last tick.
-  var closing = TimedHeap()
+  var closing = MinHeap<DueWindow>()
   var clockRule: ClockRule
   var lateRows = LateRows()
   /// The time of the last row that was stored before the stream was made, and is not counted.

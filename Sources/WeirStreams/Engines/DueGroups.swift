@@ -1,20 +1,21 @@
+import WeirHost
+
 /// The groups of an engine by the time at which something of them may be due, so that finding those costs nothing for
 /// the other groups.
 ///
 /// A group stays under its earliest time when it becomes due later. The caller tests each group that it takes, and adds
 /// it again if it still waits.
 struct DueGroups {
-  private struct Time: IndexedHeapElement {
+  private struct Time: MinHeapElement {
     let value: Int64
 
     func precedes(_ other: Time) -> Bool { value < other.value }
-    func didMove(to index: Int) {}
   }
 
   /// The time of each group; `Int64.max` for none.
   private var times: [Int64] = []
   private var buckets: [Int64: [Int]] = [:]
-  private var order = IndexedHeap<Time>()
+  private var order = MinHeap<Time>()
   private var isValid = true
 
   /// No group is due before this time; nil when none waits.

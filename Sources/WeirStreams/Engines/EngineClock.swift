@@ -13,7 +13,7 @@ final class EngineClock: @unchecked Sendable {
   private let notify: @Sendable (String) -> Void
   private var alarms: [ObjectIdentifier: Alarm] = [:]
   /// The alarms that have a time.
-  private var order = IndexedHeap<Alarm>()
+  private var order = MinHeap<Alarm>()
   private var alarmCount = 0
   private var task: (any RunningThread)?
   /// Stops the scripts that a wake runs.
@@ -21,7 +21,7 @@ final class EngineClock: @unchecked Sendable {
   private var isEnding = false
 
   /// A time at which an engine is not overdue yet. It is corrected when it comes first and the engine's is later.
-  private final class Alarm: IndexedHeapElement {
+  private final class Alarm: MinHeapElement {
     let engine: any NamedEngine
     let waking: Waking
     /// Orders engines of one name, which inner boards have.

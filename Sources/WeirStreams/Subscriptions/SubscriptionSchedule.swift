@@ -1,3 +1,5 @@
+import WeirHost
+
 /// Decides which subscription has the next step, without looking at the idle ones. Used under the monitor of the hub.
 ///
 /// A subscription with something to do is either busy or in one heap. Each worker has a heap of due subscriptions, by
@@ -22,14 +24,14 @@ final class SubscriptionSchedule {
   private let isPooling: Bool
   /// The number that stands for the pool among those of the workers.
   private let pool: Int
-  private var heaps: [IndexedHeap<Subscription>]
+  private var heaps: [MinHeap<Subscription>]
   /// One at most for each thread that calls handlers.
   private var busy: [Subscription] = []
   private var turnCount = 0
 
   init(_ limits: StreamLimits) {
     (isPooling, pool) = (limits.isPooling, limits.workerCount)
-    heaps = Array(repeating: IndexedHeap(), count: 2 * pool + 3)
+    heaps = Array(repeating: MinHeap(), count: 2 * pool + 3)
   }
 
   private func dueHeap(_ worker: Int) -> Int { 2 * worker }
@@ -132,7 +134,7 @@ final class SubscriptionSchedule {
   }
 }
 
-extension Subscription: IndexedHeapElement {
+extension Subscription: MinHeapElement {
   func precedes(_ other: Subscription) -> Bool {
     entry.rank == other.entry.rank ? number < other.number : entry.rank < other.entry.rank
   }
