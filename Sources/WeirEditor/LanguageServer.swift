@@ -27,16 +27,16 @@ package final class LanguageServer {
 
   let options: Options
   let workspace: EditorWorkspace
-  private let write: (String) -> Void
+  private let send: (JSONValue) -> Void
   private var reader = EditorMessageReader()
   private var phase = Phase.starting
   private var hasExited = false
   /// Whether the client shows Markdown, and symbols as a tree.
   private(set) var client = (showsMarkdown: true, nestsSymbols: false)
 
-  /// - Parameter write: sends the JSON text of a message to the client.
-  package init(host: Host, options: Options, write: @escaping (String) -> Void) {
-    (self.options, self.write, workspace) = (options, write, EditorWorkspace(host: host))
+  /// - Parameter send: takes a message to the client.
+  package init(host: Host, options: Options, send: @escaping (JSONValue) -> Void) {
+    (self.options, self.send, workspace) = (options, send, EditorWorkspace(host: host))
   }
 
   /// Serves until `exit` or the end of the input.
@@ -51,7 +51,7 @@ package final class LanguageServer {
       {
         _ = workspace.analysis(of: document)
         let complete = diagnostics(of: document)
-        if EditorJSON.array(complete).text != document.published { publish(complete, for: document) }
+        if JSONValue.array(complete).serialized != document.published { publish(complete, for: document) }
       }
       // Few editors report the changes of files that they have not opened.
       while phase == .serving, !input.waitForBytes(milliseconds: Self.idleMilliseconds) {
@@ -116,22 +116,20 @@ package final class LanguageServer {
     do { try observe(method, parameters) } catch { log("\(method): \(error.message)") }
   }
 
-  private func respond(to id: EditorJSON, with result: Result<EditorJSON, EditorRequestError>) {
+  private func respond(to id: JSONValue, with result: Result<JSONValue, EditorRequestError>) {
     send(.response(to: id, result))
   }
 
-  private func notify(_ method: String, _ parameters: EditorJSON) {
+  private func notify(_ method: String, _ parameters: JSONValue) {
     send(["jsonrpc": "2.0", "method": .string(method), "params": parameters])
   }
 
   /// Writes a warning to the editor's log.
-  func log(_ text: String) { notify("window/logMessage", ["type": .number(2), "message": .string(text)]) }
-
-  private func send(_ message: EditorJSON) { write(message.text) }
+  func log(_ text: String) { notify("window/logMessage", ["type": .whole(2), "message": .string(text)]) }
 
   // MARK: Requests
 
-  private func answer(_ method: String, _ parameters: JSONValue) throws(EditorRequestError) -> EditorJSON {
+  private func answer(_ method: String, _ parameters: JSONValue) throws(EditorRequestError) -> JSONValue {
     // Diagnostics wait for completion alone, which may not need a new analysis.
     if !method.contains("completion") { publishDiagnostics() }
     switch (phase, method) {
@@ -172,7 +170,7 @@ package final class LanguageServer {
     return EditorCursor(in: document, at: try document.text.offset(of: parameters.member("position")))
   }
 
-  private func initialize(_ parameters: JSONValue) -> EditorJSON {
+  private func initialize(_ parameters: JSONValue) -> JSONValue {
     phase = .serving
     let folders = (parameters.member("workspaceFolders")?.elements ?? []).compactMap { $0.member("uri")?.text }
     workspace.roots = (folders.isEmpty ? [parameters.member("rootUri")?.text ?? ""] : folders).compactMap(
@@ -192,10 +190,10 @@ package final class LanguageServer {
     return ["capabilities": Self.capabilities, "serverInfo": ["name": "weir", "version": .string(options.version)]]
   }
 
-  private static var capabilities: EditorJSON {
-    let synchronization: EditorJSON = ["openClose": true, "change": .number(2), "save": true]
-    let completion: EditorJSON = ["triggerCharacters": [".", ":"], "resolveProvider": true]
-    let signatures: EditorJSON = ["triggerCharacters": ["(", ","]]
+  private static var capabilities: JSONValue {
+    let synchronization: JSONValue = ["openClose": true, "change": .whole(2), "save": true]
+    let completion: JSONValue = ["triggerCharacters": [".", ":"], "resolveProvider": true]
+    let signatures: JSONValue = ["triggerCharacters": ["(", ","]]
     return [
       "positionEncoding": "utf-16", "textDocumentSync": synchronization, "completionProvider": completion,
       "signatureHelpProvider": signatures, "hoverProvider": true, "definitionProvider": true,
@@ -251,11 +249,11 @@ package final class LanguageServer {
     workspace.update(document)
   }
 
-  private func publish(_ diagnostics: [EditorJSON], for document: EditorDocument) {
-    let version = document.version.map(EditorJSON.number)
-    document.published = EditorJSON.array(diagnostics).text
+  private func publish(_ diagnostics: [JSONValue], for document: EditorDocument) {
+    let version = document.version.map(JSONValue.whole)
+    document.published = JSONValue.array(diagnostics).serialized
     notify(
       "textDocument/publishDiagnostics",
-      ["uri": .string(document.uri), "version": version, "diagnostics": .raw(document.published)])
+      ["uri": .string(document.uri), "version": version, "diagnostics": .array(diagnostics)])
   }
 }

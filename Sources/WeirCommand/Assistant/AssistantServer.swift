@@ -18,7 +18,7 @@ final class AssistantServer: Sendable {
   private final class Reply: Sendable {
     private let isBatch: Bool
     private let output: ByteStream
-    private let state: Mutex<(missing: Int, responses: [EditorJSON])>
+    private let state: Mutex<(missing: Int, responses: [JSONValue])>
 
     /// - Parameter count: the number of messages in a batch; nil for a single message.
     init(batchOf count: Int? = nil, to output: ByteStream) {
@@ -28,23 +28,23 @@ final class AssistantServer: Sendable {
     }
 
     /// - Parameter response: nil for a notification or a cancelled call.
-    func add(_ response: EditorJSON?) {
-      let complete = state.withLock { state -> [EditorJSON] in
+    func add(_ response: JSONValue?) {
+      let complete = state.withLock { state -> [JSONValue] in
         state.missing -= 1
         if let response { state.responses.append(response) }
         return state.missing == 0 ? state.responses : []
       }
       guard let first = complete.first else { return }
-      output.write((isBatch ? .array(complete) : first).text + "\n")
+      output.write((isBatch ? .array(complete) : first).serialized + "\n")
       output.flush()
     }
 
-    func refuse(_ id: EditorJSON, _ code: EditorRequestError.Code, _ message: String) {
+    func refuse(_ id: JSONValue, _ code: EditorRequestError.Code, _ message: String) {
       add(.response(to: id, .failure(EditorRequestError(code, message))))
     }
   }
 
-  private typealias Members = [(String, EditorJSON?)]
+  private typealias Members = [(String, JSONValue?)]
 
   private let tools: AssistantTools
   private let version: String
@@ -58,7 +58,7 @@ final class AssistantServer: Sendable {
   private static let statelessRevision = "2026-07-28"
   /// The revisions that `initialize` chooses from, the newest first.
   private static let handshakeRevisions = ["2025-11-25", "2025-06-18", "2025-03-26", "2024-11-05"]
-  private static var revisions: EditorJSON { .array(([statelessRevision] + handshakeRevisions).map { .string($0) }) }
+  private static var revisions: JSONValue { .array(([statelessRevision] + handshakeRevisions).map { .string($0) }) }
   private static let metaPrefix = "io.modelcontextprotocol/"
   private static let messageBytesMax = 16 << 20
 
@@ -117,19 +117,21 @@ final class AssistantServer: Sendable {
       return reply.refuse(id ?? .null, .invalidRequest, "a message needs a method")
     }
     guard let id else {
-      if method == "notifications/cancelled", let id = parameters.member("requestId")?.requestID { cancel(id.text) }
+      if method == "notifications/cancelled", let id = parameters.member("requestId")?.requestID {
+        cancel(id.serialized)
+      }
       return reply.add(nil)
     }
     do throws(EditorRequestError) {
       let isNamed = method == "initialize" ? false : try namesStatelessRevision(parameters)
       let isStateless = isNamed || method == "server/discover"
-      let meta = EditorJSON.object([(Self.metaPrefix + "serverInfo", identity)])
+      let meta = JSONValue.fields(present: [(Self.metaPrefix + "serverInfo", identity)])
       let common: Members = isStateless ? [("resultType", "complete"), ("_meta", meta)] : []
       guard method == "tools/call" else {
         let result = try answer(method, parameters, isStateless: isStateless)
-        return reply.add(.response(to: id, .success(.object(result + common))))
+        return reply.add(.response(to: id, .success(.fields(present: result + common))))
       }
-      calls.withLock { _ = $0.open.insert(id.text) }
+      calls.withLock { _ = $0.open.insert(id.serialized) }
       do { try lane.add { [self] in reply.add(call(id, parameters, adding: common)) } } catch {
         reply.refuse(id, .requestFailed, "\(error)")
       }
@@ -152,7 +154,7 @@ final class AssistantServer: Sendable {
     return true
   }
 
-  private var identity: EditorJSON { ["name": "weir", "version": .string(version)] }
+  private var identity: JSONValue { ["name": "weir", "version": .string(version)] }
 
   /// The result of a request that runs no tool.
   private func answer(
@@ -160,7 +162,7 @@ final class AssistantServer: Sendable {
   ) throws(EditorRequestError) -> Members {
     let offer: Members = [("capabilities", ["tools": [:]]), ("instructions", .string(tools.instructions))]
     // The tools depend on the options and the version of this process, so no client should cache them.
-    let caching: Members = isStateless ? [("ttlMs", .number(0)), ("cacheScope", "private")] : []
+    let caching: Members = isStateless ? [("ttlMs", .whole(0)), ("cacheScope", "private")] : []
     switch method {
     case "initialize":
       let revision = Self.handshakeRevisions.first { $0 == parameters.member("protocolVersion")?.text }
@@ -180,23 +182,23 @@ final class AssistantServer: Sendable {
   }
 
   /// - Returns: the response; nil for a call that was cancelled.
-  private func call(_ id: EditorJSON, _ parameters: JSONValue, adding common: Members) -> EditorJSON? {
+  private func call(_ id: JSONValue, _ parameters: JSONValue, adding common: Members) -> JSONValue? {
     let isWanted = calls.withLock { calls in
-      calls.running = id.text
+      calls.running = id.serialized
       tools.cancellation.reset()
-      return calls.open.contains(id.text)
+      return calls.open.contains(id.serialized)
     }
     guard isWanted, !hasStopped else { return nil }
-    let result = Result { () throws(EditorRequestError) -> EditorJSON in
+    let result = Result { () throws(EditorRequestError) -> JSONValue in
       let answer = try tools.call(parameters.member("name")?.text ?? "", parameters.member("arguments") ?? .null)
-      let content: EditorJSON = [["type": "text", "text": .string(answer.text)]]
-      return .object([("content", content), ("isError", .flag(answer.isError))] + common)
+      let content: JSONValue = [["type": "text", "text": .string(answer.text)]]
+      return .fields(present: [("content", content), ("isError", .bool(answer.isError))] + common)
     }
     let isOpen = calls.withLock { calls in
       calls.running = nil
       // Engines that the session has made share its cancellation, and work between the calls.
       tools.cancellation.reset()
-      return calls.open.remove(id.text) != nil
+      return calls.open.remove(id.serialized) != nil
     }
     return isOpen ? .response(to: id, result) : nil
   }

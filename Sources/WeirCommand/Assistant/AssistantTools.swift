@@ -49,19 +49,19 @@ final class AssistantTools: @unchecked Sendable {
   }
 
   /// The answer to `tools/list`.
-  var declarations: EditorJSON {
-    func tool(_ name: String, _ summary: String, required: String?, _ properties: EditorJSON) -> EditorJSON {
-      let schema: EditorJSON = [
+  var declarations: JSONValue {
+    func tool(_ name: String, _ summary: String, required: String?, _ properties: JSONValue) -> JSONValue {
+      let schema: JSONValue = [
         "type": "object", "properties": properties, "required": .array(required.map { [.string($0)] } ?? []),
       ]
-      let annotations: EditorJSON = ["readOnlyHint": .flag(name != "run_script"), "openWorldHint": false]
+      let annotations: JSONValue = ["readOnlyHint": .bool(name != "run_script"), "openWorldHint": false]
       return [
         "name": .string(name), "description": .string(summary), "inputSchema": schema, "annotations": annotations,
       ]
     }
-    func string(_ summary: String) -> EditorJSON { ["type": "string", "description": .string(summary)] }
+    func string(_ summary: String) -> JSONValue { ["type": "string", "description": .string(summary)] }
     let script = string("A script in DolphinDB's language, or statements of TDengine's SQL.")
-    let seconds: EditorJSON = [
+    let seconds: JSONValue = [
       "type": "number", "description": .string("Seconds after which it stops; at most \(Self.text(timeLimitSeconds))."),
     ]
     return [

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirEditor
 import WeirRuntime
 import WeirSearch
@@ -116,34 +117,34 @@ struct ConsoleCatalog {
   /// Whether the name of a time-series database or table needs no quotes.
   private static func isPlain(_ name: String) -> Bool { SessionContext.isIdentifier(name) && name == name.lowercased() }
 
-  var json: EditorJSON {
-    let variables = inspection.variables().prefix(Self.entriesMax).map { variable -> EditorJSON in
+  var json: JSONValue {
+    let variables = inspection.variables().prefix(Self.entriesMax).map { variable -> JSONValue in
       ["name": .string(variable.name), "kind": .string(variable.kind), "size": .string(variable.size)]
     }
     let functions = inspection.session.functions.sorted { $0.key < $1.key }.prefix(Self.entriesMax).map {
-      EditorJSON.string(SessionInspection.signature($0.key, $0.value))
+      JSONValue.string(SessionInspection.signature($0.key, $0.value))
     }
-    let groups = groups.map { group -> EditorJSON in
+    let groups = groups.map { group -> JSONValue in
       [
-        "name": .string(group.name), "count": .number(group.entries.count),
+        "name": .string(group.name), "count": .whole(group.entries.count),
         "tables": .array(group.entries.prefix(Self.entriesMax).map(Self.json)),
       ]
     }
     return [
       "variables": .array(variables), "functions": .array(functions), "groups": .array(groups),
-      "shared": .array(inspection.session.shared.names.prefix(Self.entriesMax).map(EditorJSON.string)),
-      "database": inspection.session.timeSeriesDatabase.map(EditorJSON.string),
-      "failures": .array(failures.map(EditorJSON.string)),
+      "shared": .array(inspection.session.shared.names.prefix(Self.entriesMax).map(JSONValue.string)),
+      "database": inspection.session.timeSeriesDatabase.map(JSONValue.string),
+      "failures": .array(failures.map(JSONValue.string)),
     ]
   }
 
-  private static func json(_ entry: Entry) -> EditorJSON {
-    let columns = entry.table.columns.map { column -> EditorJSON in
+  private static func json(_ entry: Entry) -> JSONValue {
+    let columns = entry.table.columns.map { column -> JSONValue in
       ["name": .string(column.name), "type": .string(column.type)]
     }
     return [
       "name": .string(entry.table.name), "kind": .string(entry.table.kind), "source": .string(entry.source),
-      "rowCount": entry.isDescribed ? .number(entry.table.rowCount) : nil, "columns": .array(columns),
+      "rowCount": entry.isDescribed ? .whole(entry.table.rowCount) : nil, "columns": .array(columns),
       "firstRows": .string(entry.query("*", " limit 1000")),
       "counting": entry.isDescribed ? nil : .string(entry.query("count(*) as n")),
     ]

@@ -36,33 +36,33 @@ final class ConsoleResult: @unchecked Sendable {
   private var pageRows: Int { min(100, max(1, Self.pageCellsMax / max(1, columns.count))) }
 
   /// The columns, the size and the first page.
-  func description(id: Int) throws -> EditorJSON {
-    let headings = zip(names, columns).map { name, column -> EditorJSON in
+  func description(id: Int) throws -> JSONValue {
+    let headings = zip(names, columns).map { name, column -> JSONValue in
       let isNumeric = column.storage != .array && (column.type.isNumeric || column.type.isDecimal)
       return [
         "name": .string(name), "type": .string(column.type.name + (column.storage == .array ? "[]" : "")),
-        "isNumeric": .flag(isNumeric && column.type != .bool),
+        "isNumeric": .bool(isNumeric && column.type != .bool),
       ]
     }
     return [
-      "kind": "grid", "result": .number(id), "columns": .array(headings), "rowCount": .number(rowCount),
-      "pageRows": .number(pageRows), "rows": Self.texts(try part(from: 0, count: pageRows, order: nil)),
+      "kind": "grid", "result": .whole(id), "columns": .array(headings), "rowCount": .whole(rowCount),
+      "pageRows": .whole(pageRows), "rows": Self.texts(try part(from: 0, count: pageRows, order: nil)),
     ]
   }
 
   /// The rows from `offset` on, in the order of `sort`, as lists of strings and nulls.
-  func page(_ request: JSONValue, on threads: any Threads) throws -> EditorJSON {
+  func page(_ request: JSONValue, on threads: any Threads) throws -> JSONValue {
     Self.texts(try part(from: try offset(request), count: pageRows, order: try order(request, threads)))
   }
 
   /// The next records of a CSV file, in which no string is a formula.
-  func records(_ request: JSONValue, on threads: any Threads) throws -> EditorJSON {
+  func records(_ request: JSONValue, on threads: any Threads) throws -> JSONValue {
     let offset = try offset(request)
     let count = max(1, Self.recordCellsMax / max(1, columns.count))
     let part = try part(from: offset, count: count, order: try order(request, threads))
     let writer = TextWriter(try TextFormat(delimiter: ","), escapesFormulas: true)
     let text = try writer.text(names: offset == 0 ? names : nil, part.map(ConsoleDisplay.flat))
-    return ["text": .string(text + "\n"), "end": .number(min(rowCount, offset + count))]
+    return ["text": .string(text + "\n"), "end": .whole(min(rowCount, offset + count))]
   }
 
   private func offset(_ request: JSONValue) throws -> Int {
@@ -93,18 +93,14 @@ final class ConsoleResult: @unchecked Sendable {
     return try columns.map { try $0.gather(rows) }
   }
 
-  private static func texts(_ columns: [Vector]) -> EditorJSON {
-    func text(_ column: Vector, _ row: Int) -> EditorJSON {
+  private static func texts(_ columns: [Vector]) -> JSONValue {
+    func text(_ column: Vector, _ row: Int) -> JSONValue {
       if column.storage != .array, column.storage != .any, column.isNull(at: row) { return .null }
       let text = ConsoleDisplay.cellText(column.cell(at: row))
       return .string(text.cut(toBytes: cellBytesMax))
     }
     return .array((0..<(columns.first?.count ?? 0)).map { row in .array(columns.map { text($0, row) }) })
   }
-}
-
-extension EditorJSON {
-  static func flag(_ value: Bool) -> EditorJSON { EditorJSON(booleanLiteral: value) }
 }
 
 extension String {

@@ -11,7 +11,7 @@ import WeirTables
 final class ConsoleResults: OutputSink, Sendable {
   private struct State {
     /// Sends an output to the page; nil between scripts.
-    var send: (@Sendable (EditorJSON) -> Void)?
+    var send: (@Sendable (JSONValue) -> Void)?
     var results: [Int: ConsoleResult] = [:]
     var charts: [Int: Chart] = [:]
     var lastID = 0
@@ -32,13 +32,13 @@ final class ConsoleResults: OutputSink, Sendable {
   private static let textBytesMax = 256 << 10
 
   /// The output for a notice, or for the print of a handler.
-  static func output(_ message: NoticeChannel.Message) -> EditorJSON {
+  static func output(_ message: NoticeChannel.Message) -> JSONValue {
     ["kind": .string(message.isPrint ? "background" : "notice"), "text": .string(message.text)]
   }
 
   /// Drops the results of the last script, and runs the next one. Its last outputs are the waiting notices.
   func collect(
-    with notices: NoticeChannel, sendingTo send: @escaping @Sendable (EditorJSON) -> Void, _ body: () throws -> Void
+    with notices: NoticeChannel, sendingTo send: @escaping @Sendable (JSONValue) -> Void, _ body: () throws -> Void
   ) rethrows {
     state.withLock { $0 = State(send: send, lastID: $0.lastID) }
     defer {
@@ -47,7 +47,7 @@ final class ConsoleResults: OutputSink, Sendable {
         state.send = nil
         return state.omittedCount
       }
-      if omittedCount > 0 { send(["kind": "omitted", "count": .number(omittedCount)]) }
+      if omittedCount > 0 { send(["kind": "omitted", "count": .whole(omittedCount)]) }
     }
     try body()
   }
@@ -64,24 +64,24 @@ final class ConsoleResults: OutputSink, Sendable {
   /// Draws a chart.
   /// - Parameter range: its points; nil for all.
   /// - Throws: `.value` for a chart of an earlier script.
-  func chart(_ id: Int?, range: Range<Int>? = nil) throws -> EditorJSON {
+  func chart(_ id: Int?, range: Range<Int>? = nil) throws -> JSONValue {
     guard let id, let chart = state.withLock({ $0.charts[id] }) else { throw Self.gone }
     let drawing = try ChartDrawing(chart, range: range)
-    let points = drawing.points.map { point -> EditorJSON in
-      let values = point.values.map { $0.map(EditorJSON.string) ?? .null }
+    let points = drawing.points.map { point -> JSONValue in
+      let values = point.values.map { $0.map(JSONValue.string) ?? .null }
       return [
-        "index": .number(point.index), "x": .raw(NumberText.fixed(point.x, digits: 2)),
+        "index": .whole(point.index), "x": .number(NumberText.fixed(point.x, digits: 2)),
         "label": .string(point.label.cut(toBytes: 100)), "values": .array(values),
       ]
     }
     return [
-      "kind": "chart", "result": .number(id), "svg": .string(drawing.svg), "points": .array(points),
-      "series": .array(drawing.seriesNames.map(EditorJSON.string)),
+      "kind": "chart", "result": .whole(id), "svg": .string(drawing.svg), "points": .array(points),
+      "series": .array(drawing.seriesNames.map(JSONValue.string)),
     ]
   }
 
   func show(_ value: borrowing Cell, in session: SessionContext) throws {
-    let turn = state.withLock { state -> (send: @Sendable (EditorJSON) -> Void, id: Int)? in
+    let turn = state.withLock { state -> (send: @Sendable (JSONValue) -> Void, id: Int)? in
       state.valueCount += 1
       state.lastID += 1
       guard let send = state.send, state.valueCount <= Self.valuesMax else {
@@ -128,5 +128,5 @@ final class WatchOutput: OutputSink, Sendable {
 
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) {}
 
-  func takeLast() -> EditorJSON { last.withLock { $0.take() }.map(EditorJSON.raw) ?? .null }
+  func takeLast() -> String? { last.withLock { $0.take() } }
 }

@@ -44,7 +44,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   /// The user of `remote` after its last request.
   private let user = Mutex(RemoteLogins.guest)
   private var language: LanguageServer?
-  private var languageOutput: [EditorJSON] = []
+  private var languageOutput: [JSONValue] = []
   /// Parses the messages, which is too much work for an event loop.
   private let inbox: WorkLane
   private let sessionLane: WorkLane
@@ -105,19 +105,19 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     }
   }
 
-  private func answer(_ id: EditorJSON, _ body: () throws -> EditorJSON) {
-    let answer: EditorJSON
+  private func answer(_ id: JSONValue, _ body: () throws -> JSONValue) {
+    let answer: JSONValue
     do { answer = ["id": id, "result": try body()] } catch {
       let errors = (error as? LocatedErrors)?.list ?? ScriptError.list(error).map { describe($0, in: nil) }
       answer = ["id": id, "errors": .array(errors)]
     }
-    link.answer(answer.text)
+    link.answer(answer.serialized)
     if remote.mustClose { link.end() }
   }
 
   private func perform(
-    _ action: Action, _ request: JSONValue, id: EditorJSON, file: ArraySlice<UInt8>
-  ) throws -> EditorJSON {
+    _ action: Action, _ request: JSONValue, id: JSONValue, file: ArraySlice<UInt8>
+  ) throws -> JSONValue {
     guard !remote.mustClose, action == .hello || action == .login || !remote.needsLogin else {
       throw KernelError.value("Login is required.")
     }
@@ -151,7 +151,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     try results.result(request.member("result")?.wholeNumber)
   }
 
-  private func zoom(_ request: JSONValue) throws -> EditorJSON {
+  private func zoom(_ request: JSONValue) throws -> JSONValue {
     guard let from = request.member("from")?.wholeNumber, let to = request.member("to")?.wholeNumber, from < to else {
       throw KernelError.value("`from` and `to` must be a range of points")
     }
@@ -160,14 +160,14 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
 
   // MARK: The page's session
 
-  private var status: EditorJSON {
+  private var status: JSONValue {
     [
-      "version": .string(version), "user": .string(remote.context.user), "needsLogin": .flag(remote.needsLogin),
+      "version": .string(version), "user": .string(remote.context.user), "needsLogin": .bool(remote.needsLogin),
       "keywords": .array(Keyword.allCases.filter { $0 != .none }.map { .string($0.rawValue) }),
     ]
   }
 
-  private func logIn(_ request: JSONValue) throws -> EditorJSON {
+  private func logIn(_ request: JSONValue) throws -> JSONValue {
     defer { user.withLock { $0 = remote.context.user } }
     try recording(.login, nil, in: remote) {
       try remote.logIn(try text("user", of: request), password: try text("password", of: request))
@@ -175,10 +175,12 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     return status
   }
 
-  private func run(_ request: JSONValue, id: EditorJSON) throws -> EditorJSON {
+  private func run(_ request: JSONValue, id: JSONValue) throws -> JSONValue {
     let script = try text("script", of: request)
     let linesBefore = min(max(0, request.member("linesBefore")?.wholeNumber ?? 0), 1 << 30)
-    let send: @Sendable (EditorJSON) -> Void = { [link] in link.push((["id": id, "output": $0] as EditorJSON).text) }
+    let send: @Sendable (JSONValue) -> Void = { [link] in
+      link.push(JSONValue.fields(["id": id, "output": $0]).serialized)
+    }
     defer { user.withLock { $0 = remote.context.user } }
     do {
       try results.collect(with: remote.context.notices, sendingTo: send) {
@@ -200,26 +202,26 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   }
 
   private struct LocatedErrors: Error {
-    let list: [EditorJSON]
+    let list: [JSONValue]
   }
 
   /// - Parameter script: the text of the request. An error in a function from elsewhere gets the range of its call.
-  private func describe(_ error: ScriptError, in script: SourceText?) -> EditorJSON {
+  private func describe(_ error: ScriptError, in script: SourceText?) -> JSONValue {
     let spans = [error.span] + error.calls.entries.map(\.span) + error.notes.map(\.span)
-    var range: EditorJSON?
+    var range: JSONValue?
     if let script, let span = spans.first(where: { $0 != .none && $0.file == script.file }) {
       let (start, end) = (script.position(of: span.start), script.position(of: max(span.start, span.end)))
-      range = .array([start.line, start.column, end.line, end.column].map(EditorJSON.number))
+      range = .array([start.line, start.column, end.line, end.column].map(JSONValue.whole))
     }
     return [
-      "kind": .string(error.kind.rawValue), "message": .string(error.text), "hint": error.hint.map(EditorJSON.string),
+      "kind": .string(error.kind.rawValue), "message": .string(error.text), "hint": error.hint.map(JSONValue.string),
       "range": range, "rendered": .string(DiagnosticRenderer.render(error, in: link.server.site.sources)),
     ]
   }
 
   /// Checks the part of the editor's text that Ctrl-Enter is to run.
   /// - Returns: without a selection, the first and last line of the statement at the cursor, from 1; else null.
-  private func choose(_ request: JSONValue) throws -> EditorJSON {
+  private func choose(_ request: JSONValue) throws -> JSONValue {
     let (before, selected) = (try text("before", of: request), try text("selected", of: request))
     let whole = before + selected + (try text("after", of: request))
     let start = UInt32(clamping: before.utf8.count)
@@ -232,14 +234,14 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
           return .null
         }
         guard let lines = try script.linesOfStatement(at: start) else { return .null }
-        return [.number(lines.lowerBound), .number(lines.upperBound)]
+        return [.whole(lines.lowerBound), .whole(lines.upperBound)]
       } catch { throw LocatedErrors(list: [describe(ScriptError(error, at: .none), in: source)]) }
     }
   }
 
   /// For each statement: its first line and column and its last line, from 1, and whether it changes nothing. Null for
   /// a text with syntax errors.
-  private func statements(in text: String) throws -> EditorJSON {
+  private func statements(in text: String) throws -> JSONValue {
     try remote.perform { session in
       let source = SourceText(name: Self.scriptName, text: text)
       let parsed = parseUnit(source, options: session.parserOptions())
@@ -249,7 +251,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
           let span = statement.span
           let (start, end) = (source.position(of: span.start), source.position(of: max(span.start + 1, span.end) - 1))
           let onlyReads = ReadingStatements.standard.contains(statement, in: session)
-          return .array([start.line, start.column, end.line].map(EditorJSON.number) + [.flag(onlyReads)])
+          return .array([start.line, start.column, end.line].map(JSONValue.whole) + [.bool(onlyReads)])
         })
     }
   }
@@ -269,18 +271,18 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
   // MARK: Beside it
 
   /// Runs a script in the second session, and gives its last value as `--json` writes it.
-  private func watch(_ script: String) throws -> EditorJSON {
+  private func watch(_ script: String) throws -> JSONValue {
     _ = watchOutput.takeLast()
     try recording(.watch, script, in: watcher) {
       let name = user.withLock { $0 }
       if watcher.context.user != name { watcher.context.user = name }
       try watcher.perform { try $0.run(script, name: "watch") }
     }
-    return watchOutput.takeLast()
+    return try watchOutput.takeLast().map { try JSONParser.document($0) } ?? .null
   }
 
   /// Gives messages to the language server, and returns those that it sends. It has the file rules of the session.
-  private func handleLanguage(_ messages: [JSONValue]) -> EditorJSON {
+  private func handleLanguage(_ messages: [JSONValue]) -> JSONValue {
     if language == nil {
       var options = LanguageServer.Options()
       options.version = version
@@ -288,7 +290,7 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
       options.topic = LanguageTopic.editorHelp
       var host = link.server.site.host
       host.disk = GuardedDisk(host.disk, link.server.site.settings.remote.files)
-      language = LanguageServer(host: host, options: options) { [unowned self] in languageOutput.append(.raw($0)) }
+      language = LanguageServer(host: host, options: options) { [unowned self] in languageOutput.append($0) }
     }
     defer { languageOutput = [] }
     for message in messages { language?.handle(message) }

@@ -43,7 +43,7 @@ struct FileImport {
   }
 
   /// - Returns: the columns and first rows, the nulls of each column, the notices, and the script for a variable.
-  func run(in remote: RemoteSession) throws -> EditorJSON {
+  func run(in remote: RemoteSession) throws -> JSONValue {
     let notices = NoticeChannel(hasClient: true)
     return try notices.actingByDefault {
       try remote.perform { session in
@@ -57,7 +57,7 @@ struct FileImport {
         }
         if let variable { session.globals.set(variable, table.cell.copy()) }
         return [
-          "table": try result.description(id: 0), "nullCounts": .array(nullCounts.map(EditorJSON.number)),
+          "table": try result.description(id: 0), "nullCounts": .array(nullCounts.map(JSONValue.whole)),
           "notices": .array(notices.take().map { .string(namingFile(in: $0.text, insteadOf: path)) }),
           "script": variable.map { .string(script(making: $0)) },
         ]

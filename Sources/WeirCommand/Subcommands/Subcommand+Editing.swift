@@ -36,7 +36,8 @@ extension CommandLineTool {
     options.scripts = { try ScriptFolder.files(in: $0, endings: Self.scriptEndings, on: host.disk) }
     if streams.input.isTerminal { streams.report("weir: waiting for the messages of an editor; Ctrl-D ends") }
     let server = LanguageServer(host: host, options: options) { message in
-      streams.output.write("Content-Length: \(message.utf8.count)\r\n\r\n\(message)")
+      let text = message.serialized
+      streams.output.write("Content-Length: \(text.utf8.count)\r\n\r\n\(text)")
       streams.output.flush()
     }
     do {

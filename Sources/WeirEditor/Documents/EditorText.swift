@@ -36,17 +36,17 @@ struct EditorText {
     return offset
   }
 
-  func range(of span: SourceSpan) -> EditorJSON { range(of: span.range) }
+  func range(of span: SourceSpan) -> JSONValue { range(of: span.range) }
 
-  func range(of range: Range<Int>) -> EditorJSON {
+  func range(of range: Range<Int>) -> JSONValue {
     ["start": position(of: range.lowerBound), "end": position(of: range.upperBound)]
   }
 
-  private func position(of offset: Int) -> EditorJSON {
+  private func position(of offset: Int) -> JSONValue {
     let offset = min(offset, bytes.count)
     let line = max(lineStarts.partitionPoint(where: { $0 <= offset }) - 1, 0)
     let character = bytes[lineStarts[line]..<offset].reduce(0) { $0 + Self.units($1) }
-    return .raw(#"{"line":\#(line),"character":\#(character)}"#)
+    return ["line": .whole(line), "character": .whole(character)]
   }
 
   /// The UTF-16 code units of the character that begins with a byte; 0 for a byte within a character.

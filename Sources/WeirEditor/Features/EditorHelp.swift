@@ -1,4 +1,5 @@
 import Weir
+import WeirAnalytics
 import WeirRuntime
 import WeirSeries
 import WeirSyntax
@@ -91,7 +92,7 @@ package struct EditorHelp {
   }
 
   /// The help as `MarkupContent`.
-  func markup(isMarkdown: Bool, withHeading: Bool = true) -> EditorJSON {
+  func markup(isMarkdown: Bool, withHeading: Bool = true) -> JSONValue {
     func code(_ text: String) -> String {
       // A fence is longer than any run of backquotes within it.
       let longest = text.split { $0 != "`" }.map(\.count).max() ?? 0

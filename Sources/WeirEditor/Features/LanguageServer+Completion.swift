@@ -17,7 +17,7 @@ private struct CompletionList {
   private let prefix: [UInt8]
   private var seen: Set<String> = []
   private var group = 0
-  private(set) var items: [EditorJSON] = []
+  private(set) var items: [JSONValue] = []
 
   init(prefix: String) { self.prefix = prefix.utf8.map { $0 | 0x20 } }
 
@@ -28,8 +28,8 @@ private struct CompletionList {
   mutating func add(_ name: String, _ kind: Kind, detail: @autoclosure () -> String? = nil, help: String? = nil) {
     guard matches(name), seen.insert(name).inserted else { return }
     items.append([
-      "label": .string(name), "kind": .number(kind.rawValue), "detail": detail().map(EditorJSON.string),
-      "sortText": .string("\(group)\(name)"), "data": help.map(EditorJSON.string),
+      "label": .string(name), "kind": .whole(kind.rawValue), "detail": detail().map(JSONValue.string),
+      "sortText": .string("\(group)\(name)"), "data": help.map(JSONValue.string),
     ])
   }
 
@@ -55,7 +55,7 @@ private struct CompletionList {
 }
 
 extension LanguageServer {
-  func completion(at cursor: EditorCursor) -> EditorJSON {
+  func completion(at cursor: EditorCursor) -> JSONValue {
     var list = CompletionList(prefix: cursor.prefix)
     if let table = cursor.indexedName {
       let offset = UInt32(cursor.offset)
@@ -188,15 +188,15 @@ extension LanguageServer {
   }
 
   /// Adds the help on a built-in to the item that the user has selected.
-  func resolveCompletion(_ item: JSONValue) -> EditorJSON {
+  func resolveCompletion(_ item: JSONValue) -> JSONValue {
     let name = item.member("label")?.text ?? ""
     let help = item.member("data")?.text.flatMap {
       $0 == "series" ? EditorHelp(seriesFunction: name) : EditorHelp(builtin: name)
     }
     return [
-      "label": .string(name), "kind": item.member("kind")?.number.map(EditorJSON.raw),
-      "detail": item.member("detail")?.text.map(EditorJSON.string),
-      "sortText": item.member("sortText")?.text.map(EditorJSON.string),
+      "label": .string(name), "kind": item.member("kind")?.number.map(JSONValue.number),
+      "detail": item.member("detail")?.text.map(JSONValue.string),
+      "sortText": item.member("sortText")?.text.map(JSONValue.string),
       "documentation": help?.markup(isMarkdown: client.showsMarkdown, withHeading: false),
     ]
   }

@@ -1,4 +1,5 @@
 import Weir
+import WeirAnalytics
 import WeirRuntime
 import WeirSyntax
 
@@ -8,20 +9,20 @@ extension LanguageServer {
   /// The most diagnostics of one document.
   private static let diagnosticsMax = 500
 
-  func diagnostics(of document: EditorDocument) -> [EditorJSON] {
+  func diagnostics(of document: EditorDocument) -> [JSONValue] {
     guard document.text.bytes.count <= EditorWorkspace.fileBytesMax else {
       let message = "a file of more than \(EditorWorkspace.fileBytesMax >> 20) MiB is not analysed"
-      return [["range": document.text.range(of: 0..<0), "severity": .number(3), "message": .string(message)]]
+      return [["range": document.text.range(of: 0..<0), "severity": .whole(3), "message": .string(message)]]
     }
     let analysis = workspace.partialAnalysis(of: document)
     let findings = workspace.findings(of: analysis)
     return placed(findings, in: analysis).prefix(Self.diagnosticsMax).map { finding, span, message in
       let error = finding.error
-      let related = error.notes.filter { $0.span != span }.compactMap { note -> EditorJSON? in
+      let related = error.notes.filter { $0.span != span }.compactMap { note -> JSONValue? in
         location(of: note.span, in: analysis, document).map { ["location": $0, "message": .string(note.text)] }
       }
       return [
-        "range": document.text.range(of: span), "severity": .number(severity(of: finding, in: analysis)),
+        "range": document.text.range(of: span), "severity": .whole(severity(of: finding, in: analysis)),
         "code": .string(error.kind.rawValue), "source": "weir", "message": .string(message),
         "relatedInformation": related.isEmpty ? nil : .array(related),
       ]

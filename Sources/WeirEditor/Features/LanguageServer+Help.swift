@@ -1,9 +1,10 @@
+import WeirAnalytics
 import WeirRuntime
 import WeirSyntax
 
 // Hover and signature help.
 extension LanguageServer {
-  func hover(at cursor: EditorCursor) -> EditorJSON? {
+  func hover(at cursor: EditorCursor) -> JSONValue? {
     let analysis = workspace.analysis(of: cursor.document)
     let target = target(at: cursor, in: analysis)
     guard let range = target?.range ?? cursor.word.map({ Int(cursor.tokens[$0].start)..<Int(cursor.tokens[$0].end) })
@@ -48,17 +49,17 @@ extension LanguageServer {
     return help(on: symbol, written: name.text, cursor, analysis).map { ($0, followsDot && method == nil ? 1 : 0) }
   }
 
-  func signatureHelp(at cursor: EditorCursor) -> EditorJSON? {
+  func signatureHelp(at cursor: EditorCursor) -> JSONValue? {
     guard let call = cursor.call else { return nil }
     let analysis = workspace.partialAnalysis(of: cursor.document, at: cursor.offset)
     guard let (help, implicit) = callee(of: call, cursor, analysis, at: UInt32(cursor.offset)) else { return nil }
     let named = help.parameters.firstIndex { $0.name.lowercased() == call.keyword?.lowercased() }
     let last = help.parameters.last?.label.contains("...") == true ? help.parameters.count - 1 : Int.max
-    let active = EditorJSON.number(named ?? min(last, call.argument + implicit))
-    let signature: EditorJSON = [
+    let active = JSONValue.whole(named ?? min(last, call.argument + implicit))
+    let signature: JSONValue = [
       "label": .string(help.heading), "parameters": .array(help.parameters.map { ["label": .string($0.label)] }),
       "documentation": help.markup(isMarkdown: client.showsMarkdown, withHeading: false),
     ]
-    return ["signatures": [signature], "activeSignature": .number(0), "activeParameter": active]
+    return ["signatures": [signature], "activeSignature": .whole(0), "activeParameter": active]
   }
 }

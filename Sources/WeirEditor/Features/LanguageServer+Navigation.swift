@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirHost
 import WeirRuntime
 import WeirSyntax
@@ -39,7 +40,7 @@ extension LanguageServer {
   }
 
   /// Nil for a span in a text that has no file, such as a function view.
-  func location(of span: SourceSpan, in analysis: ScriptAnalysis, _ document: EditorDocument) -> EditorJSON? {
+  func location(of span: SourceSpan, in analysis: ScriptAnalysis, _ document: EditorDocument) -> JSONValue? {
     if span.file == analysis.source.file {
       return ["uri": .string(document.uri), "range": document.text.range(of: span)]
     }
@@ -47,14 +48,14 @@ extension LanguageServer {
     return ["uri": .string(workspace.uri(of: source.name)), "range": EditorText(source.bytes).range(of: span)]
   }
 
-  func definition(at cursor: EditorCursor) -> EditorJSON? {
+  func definition(at cursor: EditorCursor) -> JSONValue? {
     let analysis = workspace.analysis(of: cursor.document)
     guard let target = target(at: cursor, in: analysis) else { return includedFile(at: cursor) }
     return location(of: target.symbol.span, in: analysis, cursor.document)
   }
 
   /// The start of the file whose name in `#include "…"` the cursor is in.
-  private func includedFile(at cursor: EditorCursor) -> EditorJSON? {
+  private func includedFile(at cursor: EditorCursor) -> JSONValue? {
     guard cursor.previous(3)?.kind == .hash, let name = cursor.previous(), cursor.offset < name.end else { return nil }
     let relative = String(cursor.source.text(name).dropFirst().dropLast())
     let path = FilePath.normalized(FilePath.join(FilePath.parent(of: cursor.document.path), relative))
@@ -69,19 +70,19 @@ extension LanguageServer {
       .map(\.span).sorted { $0.start < $1.start }
   }
 
-  func highlights(at cursor: EditorCursor) -> EditorJSON? {
+  func highlights(at cursor: EditorCursor) -> JSONValue? {
     let analysis = workspace.analysis(of: cursor.document)
     guard let symbol = target(at: cursor, in: analysis)?.symbol else { return nil }
     let spans = spans(of: SymbolKey(symbol, in: analysis), in: analysis)
     return .array(spans.map { ["range": cursor.document.text.range(of: $0)] })
   }
 
-  func references(at cursor: EditorCursor, withDefinition: Bool) -> EditorJSON? {
+  func references(at cursor: EditorCursor, withDefinition: Bool) -> JSONValue? {
     let own = workspace.analysis(of: cursor.document)
     guard let symbol = target(at: cursor, in: own)?.symbol else { return nil }
     let key = SymbolKey(symbol, in: own)
     let isLocal = [.parameter, .builtin].contains(symbol.kind) || key.path == nil
-    var locations: [EditorJSON] = []
+    var locations: [JSONValue] = []
     func collect(_ document: EditorDocument) {
       for span in spans(of: key, in: workspace.analysis(of: document)) {
         guard withDefinition || document.path != key.path || span.start != key.offset else { continue }
@@ -95,7 +96,7 @@ extension LanguageServer {
 
   /// The edits that rename a variable, parameter or function. Columns and members may be named where the analysis does
   /// not know their table or class, so they are refused.
-  func rename(at cursor: EditorCursor, to name: String) throws(EditorRequestError) -> EditorJSON {
+  func rename(at cursor: EditorCursor, to name: String) throws(EditorRequestError) -> JSONValue {
     let own = workspace.analysis(of: cursor.document)
     guard let symbol = target(at: cursor, in: own)?.symbol,
       [.variable, .constant, .parameter, .function].contains(symbol.kind)
@@ -104,18 +105,18 @@ extension LanguageServer {
       Keyword(rawValue: name) == nil
     else { throw EditorRequestError(.invalidParams, "`\(name)` is no name") }
     let key = SymbolKey(symbol, in: own)
-    var changes: [String] = []
+    var changes: [(String, JSONValue)] = []
     func collect(_ document: EditorDocument) {
-      let edits = spans(of: key, in: workspace.analysis(of: document)).map { span -> EditorJSON in
+      let edits = spans(of: key, in: workspace.analysis(of: document)).map { span -> JSONValue in
         ["range": document.text.range(of: span), "newText": .string(name)]
       }
-      if !edits.isEmpty { changes.append("\(EditorJSON.string(document.uri).text):\(EditorJSON.array(edits).text)") }
+      if !edits.isEmpty { changes.append((document.uri, .array(edits))) }
     }
     collect(cursor.document)
     if symbol.kind != .parameter, key.path != nil {
       forEachOtherScript(than: cursor.document, thatMayName: key, collect)
     }
-    return ["changes": .raw("{\(changes.joined(separator: ","))}")]
+    return ["changes": .fields(named: changes)]
   }
 
   /// Reads the scripts of the project, one at a time, that contain the name of a symbol and that of its file.
@@ -140,23 +141,23 @@ extension LanguageServer {
 
   // MARK: Outline
 
-  func symbols(of document: EditorDocument) -> EditorJSON {
+  func symbols(of document: EditorDocument) -> JSONValue {
     let analysis = workspace.analysis(of: document)
     func children(_ symbol: ScriptSymbol) -> [ScriptSymbol] {
       symbol.members.filter { $0.span.file == symbol.span.file && symbol.extent.range.contains(Int($0.span.start)) }
     }
-    func tree(_ symbol: ScriptSymbol) -> EditorJSON {
+    func tree(_ symbol: ScriptSymbol) -> JSONValue {
       let detail = symbol.definition == nil ? symbol.type : EditorHelp.heading(of: symbol, nil)
       return [
-        "name": .string(symbol.name), "detail": detail.map(EditorJSON.string), "kind": .number(symbol.kind.symbolKind),
+        "name": .string(symbol.name), "detail": detail.map(JSONValue.string), "kind": .whole(symbol.kind.symbolKind),
         "range": document.text.range(of: symbol.extent.through(symbol.span)),
         "selectionRange": document.text.range(of: symbol.span), "children": .array(children(symbol).map(tree)),
       ]
     }
-    func entry(_ symbol: ScriptSymbol, in parent: String?) -> EditorJSON {
+    func entry(_ symbol: ScriptSymbol, in parent: String?) -> JSONValue {
       [
-        "name": .string(symbol.name), "kind": .number(symbol.kind.symbolKind),
-        "location": location(of: symbol.extent, in: analysis, document), "containerName": parent.map(EditorJSON.string),
+        "name": .string(symbol.name), "kind": .whole(symbol.kind.symbolKind),
+        "location": location(of: symbol.extent, in: analysis, document), "containerName": parent.map(JSONValue.string),
       ]
     }
     // Clients refuse an empty name.
