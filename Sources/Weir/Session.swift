@@ -169,7 +169,8 @@ private final class LastValueSink: OutputSink {
 
   func show(_ value: borrowing Cell, in session: SessionContext) {
     passOn()
-    values.last = Value(value.deepCopy())
+    // As in an assignment, a table that nothing else refers to needs no copy.
+    values.last = Value(value.heapKind == .table && !value.isSharedObject ? value.copy() : value.deepCopy())
     values.statementsSinceLast = 0
   }
 

@@ -34,7 +34,7 @@ private final class ForeignStatement: ForeignObject, @unchecked Sendable {
       let unit = try self.unit ?? PreparedUnit(text, name: "script", in: session.context)
       self.unit = unit
       let values = positional + unit.parameters.names.compactMap { named[$0] }
-      return try session.execute(unit, count: positional.count, names: named.keys) { values[$0] }
+      return try session.execute(unit, count: positional.count, names: Array(named.keys)) { values[$0] }
     }
   }
 }

@@ -55,6 +55,45 @@ import Weir
     }
   }
 
+  @Test func keysFindTheirColumnsInAnyOrder() throws {
+    struct Record: Decodable, Equatable {
+      var a: Int?
+      var absent: Int?
+      var b: Double?
+      var c: Bool?
+      var d: String?
+    }
+    let session = Session()
+    session["nan"] = try Value([Double.nan, 2])
+    try session.evaluate("t = table(1 NULL as a, nan as b, [false, NULL] as c, ['', 'x'] as d, 7 8 as other)")
+    let expected = [Record(a: 1, c: false), Record(b: 2, d: "x")]
+    for columns in ["a, b, c, d", "d, c, b, a", "b, other, a, d, c", "a as A, b, c as C, d"] {
+      let rows = try session.prepare("select \(columns) from t").query()
+      #expect(try rows.decode(Record.self) == expected)
+      #expect(try rows.map { try $0.decode(Record.self) } == expected)
+    }
+  }
+
+  @Test func anEmptyTextOfATimeSeriesTableIsNotNull() throws {
+    let session = Session()
+    try session.evaluate("create database p; create table p.c (ts timestamp, s varchar(8))")
+    try session.evaluate("insert into p.c values ('2024-05-01 08:00:00', '') ('2024-05-01 08:00:01', null)")
+    #expect(try session.query("select s from p.c", as: String?.self) == ["", nil])
+  }
+
+  @Test(arguments: ["t", "select * from t", "select x from t", "table(x)", "same(t)", "d.t", "t[0:2]"])
+  func laterScriptsDoNotChangeRows(script: String) throws {
+    let session = Session()
+    try session.evaluate("def same(u) { return u }; x = 1 2; t = table(x); d = {'t': table(x)}")
+    let value = try #require(try session.prepare(script).execute())
+    let rows = try Rows(value)
+    session["held"] = value
+    try session.evaluate(
+      "x[0] = 5; update t set x = 6; insert into t values (7); d.t.append!(t); update held set x = 8; held.append!(t)")
+    #expect(try rows.decode(Int.self) == [1, 2])
+    #expect(try Rows(value).decode(Int.self) == [1, 2])
+  }
+
   @Test func skippedValuePartitionsAreReported() throws {
     try withHome { home in
       let session = Session(in: try Workspace(home: home, configuration: "newValuePartitionPolicy=skip"))

@@ -64,22 +64,30 @@ extension Field {
     }
   }
 
+  /// The common types are read without a cell, which costs a call for a number and an object for a string.
+  @inline(__always)
   init?(_ vector: Vector, at row: Int) {
-    switch vector.storage {
-    case .symbol, .string, .array:
-      guard !vector.isNull(at: row) else {
-        self = .null
-        return
-      }
-    default: break
-    }
-    // A cell would allocate an object for each string.
-    if vector.storage == .symbol {
+    switch (vector.storage, vector.type) {
+    case (.int8, .bool):
+      let flag = vector.pointer(Int8.self)[row]
+      self = flag.isNull ? .null : .bool(flag != 0)
+    case (.int32, .int):
+      let integer = vector.pointer(Int32.self)[row]
+      self = integer.isNull ? .null : .integer(Int64(integer))
+    case (.int64, .long):
+      let integer = vector.pointer(Int64.self)[row]
+      self = integer.isNull ? .null : .integer(integer)
+    case (.double, .double):
+      let number = vector.pointer(Double.self)[row]
+      self = number.isNull || number.isNaN ? .null : .number(number)
+    case (.string, .string):
+      let bytes = unsafeDowncast(vector, to: StringVector.self).bytes(at: row)
+      // A time-series table tells the empty text from null.
+      self = bytes.isEmpty && vector.isNull(at: row) ? .null : .text(String(decoding: bytes, as: UTF8.self))
+    case (.symbol, _) where !vector.isNull(at: row):
       self = .text(unsafeDowncast(vector, to: SymbolVector.self).symbol(at: row))
-    } else if vector.storage == .string, vector.type == .string {
-      self = .text(String(decoding: unsafeDowncast(vector, to: StringVector.self).bytes(at: row), as: UTF8.self))
-    } else {
-      self.init(vector.cell(at: row))
+    case (.array, _) where vector.isNull(at: row): self = .null
+    default: self.init(vector.cell(at: row))
     }
   }
 

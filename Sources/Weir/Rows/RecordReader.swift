@@ -3,6 +3,9 @@ import WeirTables
 /// Decodes the rows of one table. It finds the column of a key once.
 final class RecordReader {
   let rows: Rows
+  /// The column after the one that was read last. Keys mostly come in the order of the columns.
+  private var next = 0
+  /// The keys that came in another order.
   private var slots = KeySlots()
   /// The column for each slot; nil where the table has none.
   private var columns: [Int?] = []
@@ -10,14 +13,12 @@ final class RecordReader {
   /// The type that was asked for last, and whether it is read from one element. Finding that out is slow.
   private var known: (type: ObjectIdentifier, convertible: (any FieldConvertible.Type)?)?
 
-  init(_ rows: Rows) {
-    self.rows = rows
-    columns.reserveCapacity(rows.table.columns.count)
-  }
+  init(_ rows: Rows) { self.rows = rows }
 
   func record<Record: Decodable>(_ type: Record.Type, at row: Int) throws -> Record {
     if known?.type != ObjectIdentifier(type) { known = (ObjectIdentifier(type), type as? any FieldConvertible.Type) }
     let decoder = FieldDecoder(reader: self, row: row, column: nil)
+    next = 0
     do {
       guard let convertible = known?.convertible else { return try Record(from: decoder) }
       return try decoder.element(convertible, as: type)
@@ -26,9 +27,19 @@ final class RecordReader {
     }
   }
 
+  @inline(__always)
   fileprivate func column(of key: String) -> Int? {
+    guard next < rows.table.names.count, rows.table.names[next] == key else { return search(key) }
+    next += 1
+    return next - 1
+  }
+
+  private func search(_ key: String) -> Int? {
+    // An optional property asks for its key three times.
+    if next > 0, rows.table.names[next - 1] == key { return next - 1 }
     let slot = slots.slot(of: key)
     if slot == columns.count { columns.append(rows.table.columnIndex(key)) }
+    if let column = columns[slot] { next = column + 1 }
     return columns[slot]
   }
 

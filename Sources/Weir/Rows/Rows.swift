@@ -78,14 +78,25 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
   ///   property cannot hold an element. The message names the column, the row from 0, and both types.
   public func decode<Record: Decodable>(_ type: Record.Type) throws -> [Record] {
     let reader = RecordReader(self)
-    return try indices.map { try reader.record(type, at: $0) }
+    return try collect { try reader.record(type, at: $0) }
   }
 
   /// A copy of one column. Integers widen.
   /// - Throws: as the subscript of a row.
   public func column<Element: FieldConvertible>(_ name: String, as type: Element.Type) throws -> [Element] {
     let column = try requireColumn(name)
-    return try indices.map { try read(type, row: $0, column: column) }
+    return try collect { try read(type, row: $0, column: column) }
+  }
+
+  /// A value for each row. For a type that is unknown here, `map` would step through the rows by protocol calls.
+  @inline(__always)
+  private func collect<Result>(_ value: (_ row: Int) throws -> Result) rethrows -> [Result] {
+    try Array(unsafeUninitializedCapacity: endIndex) { values, count in
+      while count < endIndex {
+        values.initializeElement(at: count, to: try value(count))
+        count += 1
+      }
+    }
   }
 
   /// The rows as a table for a session. It shares their memory.

@@ -28,7 +28,7 @@ public struct PreparedScript {
   /// Runs the script with an array of values.
   @discardableResult
   public func execute(values: [any Bindable], named: [String: any Bindable] = [:]) throws -> Value? {
-    try session.execute(unit, count: values.count, names: named.keys) { index in
+    try session.execute(unit, count: values.count, names: named.isEmpty ? [] : Array(named.keys)) { index in
       try (index < values.count ? values[index] : named[parameterNames[index - values.count]])?.boundValue() ?? .null
     }
   }
@@ -51,7 +51,7 @@ public struct PreparedScript {
 extension Session {
   /// - Parameter value: gives the value for an index: first those of each `?`, then those of the unit's names.
   package func execute(
-    _ unit: PreparedUnit, count: Int, names: some Collection<String>, _ value: (Int) throws -> Value
+    _ unit: PreparedUnit, count: Int, names: [String], _ value: (Int) throws -> Value
   ) throws -> Value? {
     try valueOfLastStatement {
       try unit.check(count: count, names: names)

@@ -2,7 +2,7 @@ import WeirTables
 
 /// Receives the output of a session.
 package protocol OutputSink: AnyObject {
-  /// The value of a top-level expression statement.
+  /// The value of a top-level expression statement, as a reference of the statement's own.
   /// - Throws: `.interrupted` while a long text is made of it.
   func show(_ value: borrowing Cell, in session: SessionContext) throws
   /// What `print` was given; `text` is as the console shows it, without a final newline.

@@ -51,7 +51,7 @@ package final class PreparedUnit {
   }
 
   /// - Throws: `.arguments` unless there is one value for each parameter.
-  package func check(count: Int, names: some Collection<String>) throws {
+  package func check(count: Int, names: [String]) throws {
     guard count == parameters.count else {
       throw KernelError.arguments("the script has \(parameters.count) `?`, but got \(count) value(s)")
     }

@@ -50,7 +50,7 @@ struct Place {
 extension Cell {
   /// Whether the object of this heap cell has other references.
   /// - Precondition: `isHeap`.
-  var isSharedObject: Bool {
+  package var isSharedObject: Bool {
     var bits = bits
     return !withUnsafeMutablePointer(to: &bits) { pointer in
       // The bits are the one reference that this cell holds; looking at them through a reference takes none. A plain
