@@ -1,4 +1,4 @@
-/// A piece of a page. `ARCHITECTURE.md` describes the kinds of blocks under "The manual".
+/// A piece of a page. `Tests/README.md` describes the kinds of blocks under "The manual".
 enum PagePart: Equatable {
   case prose(String)
   /// A fenced block; `info` is the text after its opening fence.

@@ -70,15 +70,15 @@ import Testing
     #expect(RepositoryFile(path: "Sources/Weir/A.swift", text: text).declaredTypes == ["A", "C", "D", "E"])
   }
 
-  /// `ARCHITECTURE.md` is where newcomers begin: it must not send them to a place that has moved.
-  @Test func everyPathInTheArchitectureExists() throws {
+  /// Newcomers begin at these pages, which must not send them to a place that has moved.
+  @Test(arguments: ["ARCHITECTURE.md", "Tests/README.md"]) func everyPathForContributorsExists(name: String) throws {
     let files = RepositoryFile.all()
     let paths = NamedPaths(among: files)
-    let page = try #require(files.first { $0.path == "ARCHITECTURE.md" })
+    let page = try #require(files.first { $0.path == name })
     var folder = ""
     for (index, line) in page.text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
       for path in paths.missing(in: line, &folder) {
-        Issue.record("ARCHITECTURE.md:\(index + 1): there is no `\(path)`")
+        Issue.record("\(name):\(index + 1): there is no `\(path)`")
       }
     }
   }
