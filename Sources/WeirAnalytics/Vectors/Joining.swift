@@ -112,7 +112,8 @@ package enum Joining {
     guard let column = right.vector else {
       throw KernelError.type("a table can be joined with a table or a vector, not with a \(right.form)")
     }
-    return try Table(names: snapshot.names + [freeName(snapshot.names)], columns: snapshot.columns + [column])
+    let columns = snapshot.columns + [column.sharingHeader()]
+    return try Table(names: snapshot.names + [freeName(snapshot.names)], columns: columns)
   }
 
   private static func freeName(_ names: [String]) -> String {
