@@ -169,8 +169,8 @@ private final class LastValueSink: OutputSink {
 
   func show(_ value: borrowing Cell, in session: SessionContext) {
     passOn()
-    // As in an assignment, a table that nothing else refers to needs no copy.
-    values.last = Value(value.heapKind == .table && !value.isSharedObject ? value.copy() : value.deepCopy())
+    let isTemporary = value.isHeap && !value.isSharedObject
+    values.last = Value(value.copyForHost(isTemporary: isTemporary))
     values.statementsSinceLast = 0
   }
 

@@ -94,6 +94,14 @@ import Weir
     #expect(try Rows(value).decode(Int.self) == [1, 2])
   }
 
+  @Test(arguments: ["t", "table(lists as a)"]) func laterScriptsDoNotChangeTuplesInATable(script: String) throws {
+    let session = Session()
+    try session.evaluate("lists = [[1, 2], [3]]; t = table(lists as a)")
+    let value = try #require(try session.evaluate(script))
+    try session.evaluate("lists[0][0] = 53")
+    #expect(try Rows(value).decode([Int].self) == [[1, 2], [3]])
+  }
+
   @Test func skippedValuePartitionsAreReported() throws {
     try withHome { home in
       let session = Session(in: try Workspace(home: home, configuration: "newValuePartitionPolicy=skip"))

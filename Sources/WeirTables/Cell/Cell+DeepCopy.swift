@@ -9,6 +9,14 @@ extension Cell {
     }
   }
 
+  /// The value for a host program, which later scripts do not change: `deepCopy`, also of a table's tuple columns.
+  /// - Parameter isTemporary: whether nothing else refers to the value. As in an assignment, a table is then moved.
+  package func copyForHost(isTemporary: Bool) -> Cell {
+    guard let table, !table.isOneObject else { return deepCopy() }
+    if isTemporary, !table.snapshot.columns.contains(where: { $0.storage == .any }) { return copy() }
+    return .table(table.copyOfRows { ($0 as? AnyVector)?.deepCopy() ?? $0.sharingHeader() })
+  }
+
   /// What cannot change any more: the rows or members of now, of what several sessions write to; else the value itself.
   package func presentState() -> Cell {
     if let table, table.isOneObject { return .table(table.copyOfRows()) }

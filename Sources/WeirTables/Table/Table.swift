@@ -594,9 +594,9 @@ package final class Table: HeapObject, Sendable {
   var isOneObject: Bool { kind.isStream || kind == .multiVersion || isShared }
 
   /// A table of its own with the present rows. Both share their memory until one of them changes.
-  func copyOfRows() -> Table {
+  func copyOfRows(_ copyOfColumn: (Vector) -> Vector = { $0.sharingHeader() }) -> Table {
     var copy = snapshot
-    copy.columns = copy.columns.map { $0.sharingHeader() }
+    copy.columns = copy.columns.map(copyOfColumn)
     copy.index = copy.index?.borrowed()
     return Table(copy, kind: kind, key: copy.key, preparation: participants.preparation)
   }
