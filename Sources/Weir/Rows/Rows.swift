@@ -131,5 +131,8 @@ extension Rows: Bindable {
 }
 
 extension Vector {
-  var columnTypeName: String { type.name + (type.isDecimal ? "(\(scale))" : "") + (storage == .array ? "[]" : "") }
+  /// The type as a schema names it: `DECIMAL64(2)`, `INT[]`.
+  package var columnTypeName: String {
+    type.name + (type.isDecimal ? "(\(scale))" : "") + (storage == .array ? "[]" : "")
+  }
 }

@@ -1,3 +1,4 @@
+import Weir
 import WeirAnalytics
 import WeirEditor
 import WeirHost
@@ -40,7 +41,7 @@ final class ConsoleResult: @unchecked Sendable {
     let headings = zip(names, columns).map { name, column -> JSONValue in
       let isNumeric = column.storage != .array && (column.type.isNumeric || column.type.isDecimal)
       return [
-        "name": .string(name), "type": .string(column.type.name + (column.storage == .array ? "[]" : "")),
+        "name": .string(name), "type": .string(column.columnTypeName),
         "isNumeric": .bool(isNumeric && column.type != .bool),
       ]
     }

@@ -37,7 +37,7 @@ struct FileImport {
 
   /// The function that reads the file.
   private var loader: String {
-    if bytes.starts(with: "PAR1".utf8) { return "parquet::loadParquet" }
+    if bytes.starts(with: "PAR1".utf8), bytes.suffix(4).starts(with: "PAR1".utf8) { return "parquet::loadParquet" }
     return bytes.starts(with: "ARROW1\0".utf8) || bytes.starts(with: [255, 255, 255, 255])
       ? "feather::load" : "loadText"
   }
