@@ -437,6 +437,18 @@ def test_scripts_are_named_closed_opened_and_saved(console: Console, tmp_path: P
     expect(names(console)).to_have_text(["untitled", "sums", "mine.sql", "Draw a chart"])
 
 
+def test_undo_stays_within_a_script(console: Console) -> None:
+    console.editor.fill("")
+    console.editor.press_sequentially("a = 1")
+    console.editor.press("Alt+n")
+    console.editor.press_sequentially("b = 22")
+    console.editor.press("Control+a")
+    console.editor.press("Delete")
+    names(console).first.click()
+    console.editor.press("Control+z")
+    expect(console.editor).to_have_value("a = 1")
+
+
 def test_windows_do_not_overwrite_each_other(server: Server, browser: Browser) -> None:
     server.start()
     with browser.new_context() as context:

@@ -46,6 +46,10 @@ export class Editor {
 
   /** Shows another text. Undo does not lead back to the former one. */
   open(text, view = { from: 0, to: 0, top: 0 }) {
+    // Chromium keeps the steps of undo when the value is set, and drops them when the area leaves the page.
+    const hadFocus = document.activeElement === this.area;
+    this.area.parentNode.insertBefore(this.area, this.area.nextSibling);
+    if (hadFocus) this.area.focus();
     this.area.value = text;
     this.area.setSelectionRange(view.from, view.to);
     this.area.scrollTop = view.top;
