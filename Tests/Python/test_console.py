@@ -191,6 +191,47 @@ def test_logins_rights_and_files_are_the_servers(server: Server, connect: Connec
     assert "error" in user.ask("language", messages=messages)[-1]
 
 
+def choose(text):
+    """The request of Ctrl-Enter. One `|` marks the cursor, and two mark a selection."""
+    before, *selected, after = text.split("|")
+    return {"before": before, "selected": "".join(selected), "after": after}
+
+
+def test_no_part_runs_that_may_be_half_a_change(connect: Connect) -> None:
+    page = connect()
+    for text in [
+        "if (true) {\n|delete from w|\nwhere id = 1\n}",
+        "def f(w) { |delete from w where id > 0| and id < 2 }",
+        "for (i in 1..2) { |update w set v = 9| where id = i }",
+        "|delete from w|\nwhere id = ",
+        "|delete from w| where id = 1 and",
+        "|delete from w where id > 1|0",
+        "|update `w` set v = 7|\nwhere id = 1",
+        "|timer delete from w| where id = 1",
+        "// |delete from w| where id = 1",
+        "|update w set v = 5\n  - 1\nwhere id = 1",
+    ]:
+        assert "nothing has run" in page.refusal("choose", **choose(text)), text
+
+
+def test_the_cursor_chooses_its_own_statement(connect: Connect) -> None:
+    page = connect()
+    for text, lines in [
+        ("delete from w\n|", [1, 1]),
+        ("delete from w\n/*\n|select * from w\n*/", None),
+        ("delete from w\n\n|// note\n\nx = 1", None),
+        ("|// note\n\ndelete from w", None),
+        (".tables\n|delete from w where id = 1", [2, 2]),
+        ("|x = 1\n.tables", [1, 1]),
+        ("x = 1\n.tab|les", [2, 2]),
+        ("|delete from w\nselect * from w\nwhere id = 1", [1, 1]),
+        ("|for (i in 1..2) { delete from w }\nx = 1", [1, 1]),
+        ("if (true) { |delete from w where id = 1| }", None),
+        ("|delete from w;| where", None),
+    ]:
+        assert page.ask("choose", **choose(text)) == lines, text
+
+
 def test_the_topology_follows_rows_through_handlers_engines_and_streams(connect: Connect) -> None:
     page = connect()
     page.run("""

@@ -226,16 +226,15 @@ final class ConsoleSession: ConsoleDialogue, @unchecked Sendable {
     let whole = before + selected + (try text("after", of: request))
     let start = UInt32(clamping: before.utf8.count)
     return try remote.perform { session in
-      let source = session.addSource(whole, name: Self.scriptName)
-      let script = EditorScript(source, in: session)
+      let script = EditorScript(whole, name: Self.scriptName, in: session)
       do {
         guard selected.isEmpty else {
-          try script.check(selection: start..<UInt32(clamping: before.utf8.count + selected.utf8.count))
+          try script.check(from: start, to: UInt32(clamping: before.utf8.count + selected.utf8.count))
           return .null
         }
         guard let lines = try script.linesOfStatement(at: start) else { return .null }
         return [.whole(lines.lowerBound), .whole(lines.upperBound)]
-      } catch { throw LocatedErrors(list: [describe(ScriptError(error, at: .none), in: source)]) }
+      } catch { throw LocatedErrors(list: [describe(ScriptError(error, at: .none), in: script.source)]) }
     }
   }
 

@@ -9,26 +9,42 @@ struct EditorScript {
     var lines: ClosedRange<Int>
   }
 
-  private let source: SourceText
+  /// The text, with blanks in place of dot commands.
+  let source: SourceText
+  private let commandLines: Set<Int>
+  private let options: ParserOptions
   private let parsed: ParsedUnit
 
-  init(_ source: SourceText, in session: SessionContext) {
-    self.source = source
-    parsed = parseUnit(source, options: session.parserOptions())
+  init(_ text: String, name: String, in session: SessionContext) {
+    var lines = text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+      .map { String(Substring($0)) }
+    commandLines = Set(lines.indices.filter { ConsoleCommand(lines[$0]) != nil }.map { $0 + 1 })
+    for line in commandLines { lines[line - 1] = String(repeating: " ", count: lines[line - 1].utf8.count) }
+    source = session.addSource(lines.joined(separator: "\n"), name: name)
+    options = session.parserOptions()
+    parsed = parseUnit(source, options: options)
   }
 
-  /// The lines, from 1, of the statement at an offset or before it; nil for a text without statements.
+  /// The lines, from 1, of the statement at an offset, or right above an empty line; nil when there is none.
   /// - Throws: a syntax error that may belong to that statement: it stands next to it, or leaves a bracket open.
   func linesOfStatement(at offset: UInt32) throws -> ClosedRange<Int>? {
     let line = source.position(of: offset).line
-    if ConsoleCommand(source.line(line)) != nil { return line...line }
+    if commandLines.contains(line) { return line...line }
     let groups = groups
     guard !groups.isEmpty else {
       guard parsed.diagnostics.isEmpty else { throw refusal(forErrorAfter: 0) }
       return nil
     }
     let index = groups.lastIndex { $0.lines.lowerBound <= line } ?? 0
-    guard !parsed.diagnostics.isEmpty else { return groups[index].lines }
+    if !parsed.diagnostics.isEmpty { try checkErrors(around: index, in: groups) }
+    let group = groups[index]
+    let isRightBelow = line == group.lines.upperBound + 1 && source.line(line).allSatisfy(\.isWhitespace)
+    guard group.lines.contains(line) || isRightBelow else { return nil }
+    try check(from: group.span.start, to: group.span.end)
+    return group.lines
+  }
+
+  private func checkErrors(around index: Int, in groups: [Group]) throws {
     // The parser leaves out statements with errors, so their tokens lie in the gaps between the groups.
     var open: [UInt32] = []
     for gap in 0...index + 1 {
@@ -36,26 +52,52 @@ struct EditorScript {
       let kinds = tokenKinds(from: start, to: gap < groups.count ? groups[gap].span.start : UInt32(source.bytes.count))
       if gap >= index, !kinds.isEmpty { throw refusal(forErrorAfter: start) }
       for kind in kinds {
-        if [.leftParenthesis, .leftBracket, .leftBrace].contains(kind) { open.append(start) }
-        if [.rightParenthesis, .rightBracket, .rightBrace].contains(kind) { _ = open.popLast() }
+        if Self.openers.contains(kind) { open.append(start) }
+        if Self.closers.contains(kind) { _ = open.popLast() }
       }
     }
     if let start = open.last { throw refusal(forErrorAfter: start) }
-    return groups[index].lines
   }
 
-  /// - Throws: for a selection that has the start of a `delete` or `update`, and not its end.
-  func check(selection: Range<UInt32>) throws {
-    for statement in parsed.unit.statements
-    where selection.contains(statement.span.start) && statement.span.end > selection.upperBound {
-      switch statement.kind {
-      case .delete, .update:
-        throw ScriptError(
-          .syntax, "the selection ends inside this statement, so nothing has run", at: statement.span,
-          hint: "select all of it, or end it with `;`")
-      default: continue
-      }
+  /// Checks the last `delete` or `update` of a part. It is found by its tokens, so it may stand in a block, in a
+  /// comment, or in text with errors.
+  /// - Throws: when the text after the part may still belong to it.
+  func check(from start: UInt32, to end: UInt32) throws {
+    let (rest, length) = (part(from: start, to: UInt32(source.bytes.count)), end - start)
+    let tokens = tokenize(rest, .withoutSession)
+    let inside = tokens.indices.dropLast().prefix { tokens[$0].start < length }
+    let first = inside.reversed().prefix { tokens[$0].kind != .semicolon }.first {
+      [.delete, .update].contains(tokens[$0].keyword) && Self.afterVerb.contains(tokens[$0 + 1].kind)
     }
+    guard let first else { return }
+    var depth = 0
+    let inBlock = tokens[first...].prefix {
+      depth += Self.openers.contains($0.kind) ? 1 : Self.closers.contains($0.kind) ? -1 : 0
+      return depth >= 0
+    }
+    let change = part(from: start + tokens[first].start, to: start + inBlock[inBlock.endIndex - 1].end)
+    let span = parseUnit(change, options: options).unit.statements.first?.span
+    // A line that begins with a sign ends a statement, which so may have lost its `where`.
+    let clause = inBlock.dropFirst().first {
+      $0.kind == .semicolon || [.where, .select, .exec, .delete, .update].contains($0.keyword)
+    }
+    let losesCondition = clause.map { $0.keyword == .where && $0.start >= length && $0.hasNewlineBefore } == true
+    if let span, span.start == 0, tokens[first].start + span.end <= length, !losesCondition { return }
+    throw ScriptError(
+      .syntax, "what follows may belong to this statement, so nothing has run",
+      at: SourceSpan(start: start + tokens[first].start, end: end, file: source.file),
+      hint: "select all of it, or end it with `;`")
+  }
+
+  /// `from`, a hint or a table. Before other tokens, `delete` and `update` are names.
+  private static let afterVerb: [TokenKind] = [
+    .identifier, .leftBracket, .word, .closedWord, .doubleQuoted, .singleQuoted, .quotedColumn, .macro,
+  ]
+  private static let openers: [TokenKind] = [.leftParenthesis, .leftBracket, .leftBrace]
+  private static let closers: [TokenKind] = [.rightParenthesis, .rightBracket, .rightBrace]
+
+  private func part(from start: UInt32, to end: UInt32) -> SourceText {
+    SourceText(name: source.name, bytes: Array(source.bytes[Int(start)..<Int(max(start, end))]))
   }
 
   private var groups: [Group] {
@@ -75,8 +117,7 @@ struct EditorScript {
 
   /// The tokens between two offsets, without semicolons.
   private func tokenKinds(from start: UInt32, to end: UInt32) -> [TokenKind] {
-    let text = SourceText(name: source.name, bytes: Array(source.bytes[Int(start)..<Int(max(start, end))]))
-    return tokenize(text, .withoutSession).map(\.kind).filter { $0 != .semicolon && $0 != .endOfText }
+    tokenize(part(from: start, to: end), .withoutSession).map(\.kind).filter { $0 != .semicolon && $0 != .endOfText }
   }
 
   private func refusal(forErrorAfter offset: UInt32) -> ScriptError {
