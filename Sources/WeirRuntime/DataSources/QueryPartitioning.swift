@@ -3,7 +3,7 @@ import WeirSyntax
 import WeirTables
 
 /// Splits a query into data sources, one for each partition that it reads: `sqlDS`.
-package struct QueryPartitioning {
+package final class QueryPartitioning {
   private let code: CodeObject
   private let query: SelectStatement
   private let session: SessionContext

@@ -3,7 +3,7 @@ import WeirSyntax
 import WeirTables
 
 /// The clauses that all queries have, bound to the rows of their source.
-struct QueryBinding {
+final class QueryBinding {
   let statement: SelectStatement
   let source: SeriesSource
   let context: QueryContext

@@ -4,7 +4,7 @@ import WeirTables
 
 /// Divides a query with clauses of the script language, such as `context by`: a query on time-series tables filters
 /// the rows and computes what follows from single rows, and the script language arranges and aggregates them.
-struct QueryDivision {
+final class QueryDivision {
   private let query: SelectStatement
   private let isVariable: (String) -> Bool
   private let name: (SelectItem) -> String

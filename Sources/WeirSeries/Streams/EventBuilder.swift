@@ -3,7 +3,7 @@ import WeirSyntax
 import WeirTables
 
 /// Makes a stream whose trigger is apart from its query. Everything is checked before anything is made.
-struct EventBuilder {
+final class EventBuilder {
   private let run: StatementRun
   private let create: CreateStreamStatement
   private let event: StreamEvent

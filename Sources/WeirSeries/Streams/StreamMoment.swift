@@ -24,7 +24,7 @@ struct StreamMoment {
 }
 
 /// The query of a stream, which runs for each event.
-struct EventQuery {
+final class EventQuery {
   let statement: SelectStatement
   private let variables: CapturedVariables
   private let owner: QueryOwner

@@ -3,7 +3,7 @@ import WeirSyntax
 import WeirTables
 
 /// Finds or makes the table that a stream writes to, and says which of its columns and tags get what.
-struct TargetBuilder {
+final class TargetBuilder {
   private let create: CreateStreamStatement
   private let name: String
   private let database: SeriesDatabase

@@ -13,7 +13,7 @@ package struct SelectStatement: Sendable {
   package var top: TopClause?
   package var items: [SelectItem] = []
   /// Nil without `from`.
-  package var source: TableSource?
+  @Indirect package var source: TableSource?
   /// Several when separated by commas: each filters the rows that the previous one selected.
   package var conditions: [Expression] = []
   package var grouping: [GroupingClause] = []
@@ -21,7 +21,7 @@ package struct SelectStatement: Sendable {
   /// `window w as (…), …`: what `over w` refers to.
   package var namedWindows: [NamedWindow] = []
   package var order: [OrderItem] = []
-  package var limit: LimitClause?
+  @Indirect package var limit: LimitClause?
   /// `map` at the end.
   package var isMap = false
 
@@ -34,10 +34,10 @@ package struct SelectStatement: Sendable {
   package var every: Expression?
   package var window: WindowClause?
   /// Which windows count.
-  package var trueFor: TrueForClause?
-  package var fill: FillClause?
+  @Indirect package var trueFor: TrueForClause?
+  @Indirect package var fill: FillClause?
   /// `slimit n [soffset m]`.
-  package var partitionLimit: LimitClause?
+  @Indirect package var partitionLimit: LimitClause?
 
   /// The clauses behind `from` in the order in which they are written.
   package var clauses: [WrittenClause] = []
@@ -233,7 +233,7 @@ package struct WrittenClause: Sendable {
 }
 
 /// The window clause of a query on time-series tables.
-package enum WindowClause: Sendable {
+package indirect enum WindowClause: Sendable {
   /// `interval(length [, offset]) [sliding(step)]`.
   case interval(length: Expression, offset: Expression?, sliding: Expression?)
   /// `session(ts, tolerance)`.
@@ -245,7 +245,7 @@ package enum WindowClause: Sendable {
   /// `count_window(n [, sliding] [, a, b])`.
   case count(Expression, sliding: Expression?, columns: [Expression])
   /// `external_window ((select start, end, …) w)`.
-  indirect case external(SelectStatement, name: Identifier)
+  case external(SelectStatement, name: Identifier)
 
   /// Those whose values come from rows.
   package var expressions: [Expression] {

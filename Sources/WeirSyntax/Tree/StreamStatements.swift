@@ -8,9 +8,9 @@ package struct CreateStreamStatement: Sendable {
   /// See `ParserOptions.readsFormat2Statements`.
   package var isFormat2 = false
   package var options: [StreamOption]
-  package var event: StreamEvent?
+  @Indirect package var event: StreamEvent?
   /// Nil for an event that only notifies.
-  package var target: QualifiedName?
+  @Indirect package var target: QualifiedName?
   package var columns: [StreamColumn]
   /// Nil without `tags (…)`.
   package var tags: [StreamTag]?
@@ -18,7 +18,7 @@ package struct CreateStreamStatement: Sendable {
   /// `nodelay_create_subtable`: the children of the target are made with the stream.
   package var createsChildren = false
   /// Nil for an event that only notifies.
-  package var query: SelectStatement?
+  @Indirect package var query: SelectStatement?
   /// The statement as written, for `ins_streams.sql`.
   package var span: SourceSpan
   /// `explain create stream …` shows the plan and makes nothing.

@@ -209,7 +209,7 @@ package struct CreateNamedStatement: Sendable {
   package var name: QualifiedName
   package var options: [Argument]
   /// The query of a view or topic.
-  package var query: SelectStatement?
+  @Indirect package var query: SelectStatement?
   /// The table of a TSMA, or the TSMA that a recursive one is based on.
   package var table: QualifiedName?
   /// The source of a topic without a query: `as stable s`, `as database d`.
