@@ -73,7 +73,7 @@ package struct RowValues {
   }
 
   /// The number of values in each row of a table or matrix; nil for lists.
-  var commonWidth: Int? { if case .columns(let count) = layout { count } else { nil } }
+  package var commonWidth: Int? { if case .columns(let count) = layout { count } else { nil } }
 
   /// Whether `values` has the values of each row next to each other, in the order of the rows.
   var isStoredByRows: Bool { commonWidth ?? 1 == 1 }

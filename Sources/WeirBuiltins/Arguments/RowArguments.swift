@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirHost
 import WeirRuntime
 import WeirTables
 
@@ -59,7 +60,15 @@ enum RowArguments {
   /// A function of a row's values to as many values, in the form of the first argument.
   static func map(_ call: borrowing Call, _ body: (Vector) throws -> Vector) throws -> Cell {
     let rows = try rows(call, 0)
-    return try assembled((0..<rows.rowCount).mapRows { try body(try rows.row($0)) }, like: call[0])
+    guard let width = rows.commonWidth else {
+      return try assembled((0..<rows.rowCount).mapRows { try body(try rows.row($0)) }, like: call[0])
+    }
+    let threads = call.session.host.threads
+    let values = try rows.values.transposed(rows: rows.rowCount, columns: width, threads)
+    switch try LineResults(count: rows.rowCount, of: values, threads, { try body(values.slice($0 * width, width)) }) {
+    case .joined(let all, let width): return try columns(ofRows: all, rows.rowCount, width, like: call[0], threads)
+    case .separate(let results): return try assembled(results, like: call[0])
+    }
   }
 
   /// One vector per row as the form that the rows came from.
@@ -75,22 +84,25 @@ enum RowArguments {
       for row in rows { try result.append(.vector(row)) }
       return .vector(result)
     }
-    return try columns(of: rows, like: template)
+    return try columns(ofRows: try RowValues(rows: rows).values, rows.count, rows.first?.count ?? 0, like: template)
   }
 
   /// Rows of one length, turned into columns.
-  private static func columns(of rows: [Vector], like template: borrowing Cell) throws -> Cell {
-    let all = try RowValues(rows: rows)
-    let width = rows.first?.count ?? 0
-    let places = (0..<width).flatMap { column in rows.indices.map { $0 * width + column } }
-    let values = try all.values.gather(places)
-    let columns = (0..<width).map { values.slice($0 * rows.count, rows.count) }
+  /// - Parameter all: the rows one after the other.
+  private static func columns(
+    ofRows all: Vector, _ count: Int, _ width: Int, like template: borrowing Cell,
+    _ threads: any Threads = SerialThreads()
+  ) throws -> Cell {
+    // Rows of other lengths are cut, or filled with nulls.
+    let fitting = all.count == count * width ? all : try all.gather(Array(0..<count * width))
+    let values = try fitting.transposed(rows: width, columns: count, threads)
+    let columns = (0..<width).map { values.slice($0 * count, count) }
     if let table = template.table {
       return .table(try Table(names: Array(table.snapshot.names.prefix(width)), columns: columns))
     }
     if template.tuple != nil { return .vector(AnyVector(vectors: columns)) }
     if template.vector != nil, let only = columns.first { return .vector(only) }
-    let result = try MatrixObject(values: values, rows: rows.count, columns: width)
+    let result = try MatrixObject(values: values, rows: count, columns: width)
     if let matrix = template.matrix, matrix.columns == width {
       result.rowLabels = matrix.rowLabels
       result.columnLabels = matrix.columnLabels

@@ -4,6 +4,8 @@ import WeirTables
 
 /// Applies a function of columns to every form: a vector directly, a matrix column by column, a table to its numeric
 /// columns, a tuple to each vector, a dictionary to its values.
+///
+/// The columns of a large matrix go to several threads, so the function must be a kernel that runs no script code.
 enum SeriesForms {
   /// Runs `body` on every column of one argument.
   static func each(
@@ -40,9 +42,7 @@ enum SeriesForms {
       return try eachElement(tuple, body)
     case .matrix:
       let matrix = call[index].unsafeObject(as: MatrixObject.self)
-      let columns = AnyVector(capacity: matrix.columns)
-      for column in 0..<matrix.columns { columns.push(try body(matrix.column(column))) }
-      return try ResultAssembly.matrix(ofColumns: columns, like: matrix)
+      return try columns(like: matrix, call) { try body(matrix.column($0)) }
     case .table: return try eachColumn(of: call[index].unsafeObject(as: Table.self), numericOnly: numericOnly, body)
     case .dictionary: return try eachValue(call[index].unsafeObject(as: DictionaryObject.self), body)
     case .pair: return try body(call[index].unsafeObject(as: PairObject.self).elements)
@@ -53,6 +53,20 @@ enum SeriesForms {
       let result = try body(try Vector.repeating(call[index], count: 1))
       if let vector = result.vector, vector.count == 1 { return vector.cell(at: 0) }
       return result
+    }
+  }
+
+  /// A matrix of the result for each column, with the labels of `matrix`.
+  private static func columns(
+    like matrix: MatrixObject, _ call: borrowing Call, _ column: (Int) throws -> Cell
+  ) throws -> Cell {
+    let results = try LineResults(count: matrix.columns, of: matrix.values, call.session.host.threads) {
+      let result = try column($0)
+      return try result.vector ?? Vector.repeating(result, count: 1)
+    }
+    switch results {
+    case .joined(let values, _): return .matrix(try matrix.withValues(values))
+    case .separate(let columns): return try ResultAssembly.matrix(ofColumns: AnyVector(vectors: columns), like: matrix)
     }
   }
 
@@ -106,26 +120,17 @@ enum SeriesForms {
     if let left = call[first].matrix, let right = call[second].matrix,
       let aligned = try LabelledWindow.aligned(right, to: left)
     {
-      let columns = AnyVector(capacity: left.columns)
-      for column in 0..<left.columns {
-        columns.push(try body(left.column(column), aligned.column(aligned.columns == 1 ? 0 : column)))
-      }
-      return try ResultAssembly.matrix(ofColumns: columns, like: left)
+      return try columns(like: left, call) { try body(left.column($0), aligned.column(aligned.columns == 1 ? 0 : $0)) }
     }
     if let left = call[first].matrix {
-      let columns = AnyVector(capacity: left.columns)
-      for column in 0..<left.columns {
-        columns.push(try body(left.column(column), try counterpart(call, second, column, of: left.columns, left.rows)))
+      return try columns(like: left, call) {
+        try body(left.column($0), try counterpart(call, second, $0, of: left.columns, left.rows))
       }
-      return try ResultAssembly.matrix(ofColumns: columns, like: left)
     }
     if let right = call[second].matrix {
-      let columns = AnyVector(capacity: right.columns)
-      for column in 0..<right.columns {
-        columns.push(
-          try body(try counterpart(call, first, column, of: right.columns, right.rows), right.column(column)))
+      return try columns(like: right, call) {
+        try body(try counterpart(call, first, $0, of: right.columns, right.rows), right.column($0))
       }
-      return try ResultAssembly.matrix(ofColumns: columns, like: right)
     }
     if let table = call[first].table ?? call[second].table {
       return try tables(call, first, second, like: table.snapshot, body)

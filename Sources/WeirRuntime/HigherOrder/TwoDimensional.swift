@@ -41,9 +41,8 @@ struct TwoDimensional {
   func rows() throws -> [Vector] {
     switch kind {
     case .matrix(let matrix):
-      return try (0..<matrix.rows).map { row in
-        try matrix.values.gather((0..<matrix.columns).map { $0 * matrix.rows + row })
-      }
+      let values = try matrix.values.transposed(rows: matrix.rows, columns: matrix.columns)
+      return (0..<matrix.rows).map { values.slice($0 * matrix.columns, matrix.columns) }
     case .table(let table): return try TwoDimensional.across(table.columns)
     case .tuple(let tuple): return try TwoDimensional.across(try TwoDimensional.vectors(tuple))
     case .rowStructured(let vector): return try TwoDimensional.vectors(vector)
@@ -73,6 +72,13 @@ struct TwoDimensional {
     guard vectors.allSatisfy({ $0.count == length || $0.count == 1 }) else {
       throw KernelError.shape(
         "the columns differ in length: \(vectors.map { String($0.count) }.joined(separator: ", "))")
+    }
+    if let first = vectors.first, first.type.isNumeric,
+      vectors.allSatisfy({ $0.storage == first.storage && $0.type == first.type && $0.count == length }),
+      first.storage.isFixedWidth
+    {
+      let values = try Vector.joined(vectors).transposed(rows: length, columns: vectors.count)
+      return (0..<length).map { values.slice($0 * vectors.count, vectors.count) }
     }
     return try (0..<length).map { place in
       var values = VectorBuilder(capacity: vectors.count)

@@ -27,12 +27,9 @@ package enum MatrixAssembly {
 
   package static func transposed(_ matrix: MatrixObject) throws -> MatrixObject {
     let (rows, columns) = (matrix.rows, matrix.columns)
-    var places: [Int] = []
-    places.reserveCapacity(rows * columns)
-    for row in 0..<rows { for column in 0..<columns { places.append(column * rows + row) } }
     let result = try MatrixObject(
-      values: try matrix.values.gather(places), rows: columns, columns: rows, rowLabels: matrix.columnLabels,
-      columnLabels: matrix.rowLabels)
+      values: try matrix.values.transposed(rows: rows, columns: columns), rows: columns, columns: rows,
+      rowLabels: matrix.columnLabels, columnLabels: matrix.rowLabels)
     result.isIndexed = matrix.isIndexed
     return result
   }
