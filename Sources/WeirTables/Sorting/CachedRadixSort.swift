@@ -36,7 +36,8 @@ enum CachedRadixSort {
     }
     let differing = RadixDigit.differingBits(from: values[0].radixCode, values, count) & mask
     let bits = differing == 0 ? 0 : 64 - differing.leadingZeroBitCount - differing.trailingZeroBitCount
-    let width = count > fewMax ? manyBits : fewBits
+    // The highest bits of doubles are their exponent, so two small digits would leave most of them tied.
+    let width = count > (bits > 32 ? fewMax / 4 : fewMax) ? manyBits : fewBits
     let passes = (bits + width - 1) / width
     // Only the highest digits are sorted when that saves more than one pass; few elements are tied then.
     let highPasses = count > oneDigitMax ? 2 : 1

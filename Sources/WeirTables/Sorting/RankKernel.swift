@@ -79,33 +79,36 @@ private struct Runs {
   init(_ vector: Vector, ascending: Bool, ignoreNull: Bool, precision: Int?) throws {
     rowCount = vector.count
     let all = try SortKernel.order(keys: [SortKey(vector, descending: !ascending)])
-    order = ignoreNull && vector.hasNull ? all.filter { !vector.isNull(at: $0) } : all
+    let order = ignoreNull && vector.hasNull ? all.filter { !vector.isNull(at: $0) } : all
+    self.order = order
     try Interruption.check()
-    let isEqual = try Runs.equality(vector, precision)
-    var runs: [Int] = []
-    runs.reserveCapacity(order.count)
-    for place in order.indices {
-      try Interruption.check(atRow: place)
-      if place == 0 {
-        runs.append(0)
-      } else {
-        runs.append(runs[place - 1] + (isEqual(order[place - 1], order[place]) ? 0 : 1))
-      }
-    }
-    runOfPlace = runs
-  }
-
-  private static func equality(_ vector: Vector, _ precision: Int?) throws -> (Int, Int) -> Bool {
+    var runs = [Int](repeating: 0, count: order.count)
     if let precision {
       let values = try Numbers.doubles(vector)
       let tolerance = pow(10, -Double(precision))
-      return { abs(values.pointer(Double.self)[$0] - values.pointer(Double.self)[$1]) <= tolerance }
+      try Runs.markStarts(&runs, order) {
+        abs(values.pointer(Double.self)[$0] - values.pointer(Double.self)[$1]) <= tolerance
+      }
+    } else {
+      for part in try OrderedCodes.make(SortKey(vector)) {
+        try part.codes.withUnsafeBufferPointer { codes in try Runs.markStarts(&runs, order) { codes[$0] == codes[$1] } }
+      }
     }
-    let parts = try OrderedCodes.make(SortKey(vector))
-    return { left, right in parts.allSatisfy { $0.codes[left] == $0.codes[right] } }
+    for place in runs.indices.dropFirst() { runs[place] &+= runs[place &- 1] }
+    runOfPlace = runs
+  }
+
+  /// Writes 1 at each place whose row differs from that of the place before.
+  @inline(__always)
+  private static func markStarts(_ marks: inout [Int], _ order: [Int], isEqual: (Int, Int) -> Bool) throws {
+    for place in order.indices.dropFirst() {
+      try Interruption.check(atRow: place)
+      marks[place] |= isEqual(order[place &- 1], order[place]) ? 0 : 1
+    }
   }
 
   /// Calls `body` with each run's start and end, and each of its places.
+  @inline(__always)
   private func forEachPlace(_ body: (_ row: Int, _ start: Int, _ end: Int, _ place: Int) -> Void) throws {
     var start = 0
     while start < order.count {
