@@ -144,3 +144,19 @@ void weir_add_four_runs(const double *values, size_t length, weir_window_sum *he
     add_runs(values, length, heads, false, results);
   }
 }
+
+WEIR_CLONES
+void weir_count_in_windows(
+    const double *keys, size_t first, size_t count, size_t length, int64_t *restrict below, int64_t *restrict equal) {
+  for (size_t place = 0; place < count; place++) {
+    below[place] = 0;
+    equal[place] = 1;
+  }
+  for (size_t lag = 1; lag < length; lag++) {
+    for (size_t place = lag > first ? lag - first : 0; place < count; place++) {
+      double own = keys[first + place], other = keys[first + place - lag];
+      below[place] += other < own;
+      equal[place] += other == own;
+    }
+  }
+}

@@ -1,3 +1,4 @@
+import CKernels
 import WeirTables
 
 /// Median, percentile and rank within windows.
@@ -41,7 +42,11 @@ package enum WindowOrder {
       options.isPercent || options.ties == .average ? ranks : try ranks.cast(to: .int)
     }
     @Sendable func whole(_ values: Vector, _ extent: WindowExtent) throws -> Vector {
-      try typed(try ordered(values.type.isLiteral ? ValueRanks.of(values) : values, extent, measure))
+      let numbers = values.type.isLiteral ? try ValueRanks.of(values) : values
+      if case .rows(let length) = extent.kind, length <= countedRowsMax {
+        return try counted(numbers, length, extent, measure, options)
+      }
+      return try typed(try ordered(numbers, extent, measure))
     }
     return WindowFunction(whole: whole) { columns, extent in
       guard !columns[columns.count - 1].type.isLiteral else { return try .replaying(extent) { try whole($0[0], $1) } }
@@ -53,17 +58,57 @@ package enum WindowOrder {
 
   private static func rank(_ value: Double, among window: OrderedWindow, _ options: RankOptions) -> Double {
     let below = window.countBelow(value)
-    let upTo = window.countUpTo(value)
+    return rank(below: below, equal: window.countUpTo(value) - below, of: window.count, options)
+  }
+
+  /// Up to this length, comparing a row with its whole window is quicker than keeping the window in order.
+  private static let countedRowsMax = 256
+
+  private static func counted(
+    _ values: Vector, _ length: Int, _ extent: WindowExtent, _ measure: OrderMeasure, _ options: RankOptions
+  ) throws -> Vector {
+    let (numbers, keyVector) = (try values.doubles(), try FixedVector(.double, count: values.count))
+    let (input, keys) = (numbers.pointer(Double.self), keyVector.pointer(Double.self))
+    let nullKey: Double = measure.takesNulls ? .null : .nan
+    for row in 0..<values.count { keys[row] = input[row].hasValue ? input[row] : nullKey }
+    let isWhole = !options.isPercent && options.ties != .average
+    let result = try FixedVector(isWhole ? .int : .double, count: values.count)
+    let (least, blockRows) = (measure.least(extent.firstRow, extent.least), 1024)
+    let counts = try FixedVector(.long, count: 2 * blockRows)
+    let (below, equal) = (counts.pointer(Int64.self), counts.pointer(Int64.self) + blockRows)
+    var present = 0
+    for first in stride(from: 0, to: values.count, by: blockRows) {
+      try Interruption.check()
+      let count = min(blockRows, values.count - first)
+      weir_count_in_windows(keys, first, count, length, below, equal)
+      for place in 0..<count {
+        let row = first &+ place
+        present &+= (input[row].hasValue ? 1 : 0) &- (row >= length && input[row &- length].hasValue ? 1 : 0)
+        let hasRank = row >= extent.firstRow && present >= least && !keys[row].isNaN
+        let size = measure.takesNulls ? min(row &+ 1, length) : present
+        let rank = rank(below: Int(below[place]), equal: Int(equal[place]), of: size, options)
+        if isWhole {
+          result.pointer(Int32.self)[row] = hasRank ? Int32(rank) : .null
+        } else {
+          result.pointer(Double.self)[row] = hasRank ? rank : .null
+        }
+      }
+    }
+    return withExtendedLifetime((numbers, keyVector, counts)) { result }
+  }
+
+  @inline(__always)
+  private static func rank(below: Int, equal: Int, of count: Int, _ options: RankOptions) -> Double {
     // The ranks that equal values share run from `low` to `high`.
-    let low = options.isAscending ? below : window.count - upTo
-    let high = low + upTo - below - 1
+    let low = options.isAscending ? below : count - below - equal
+    let high = low + equal - 1
     let rank: Double
     switch options.ties {
     case .min: rank = Double(low)
     case .max, .first: rank = Double(high)
     case .average: rank = Double(low + high) / 2
     }
-    return options.isPercent ? (rank + 1) / Double(window.count) : rank
+    return options.isPercent ? (rank + 1) / Double(count) : rank
   }
 
   private static func function(_ measure: OrderMeasure) -> WindowFunction {
