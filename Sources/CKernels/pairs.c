@@ -78,7 +78,7 @@
 
 static inline double power(double x, double y) {
   if (EITHER_NULL(-DBL_MAX)) return -DBL_MAX;
-  double value = pow(x, y);
+  double value = weir_power(x, y);
   return isnan(value) ? -DBL_MAX : value;
 }
 

@@ -152,6 +152,9 @@ typedef enum {
 void weir_count_in_windows(
     const double *keys, size_t first, size_t count, size_t length, int64_t *below, int64_t *equal);
 
+/// `pow`, for scalars and vectors alike. A square and a root are rounded as well by one instruction.
+static inline double weir_power(double x, double y) { return y == 2 ? x * x : y == 0.5 && x > 0 ? sqrt(x) : pow(x, y); }
+
 /// A loop over `count` pairs of numbers of one type. A side whose flag is true has one number, for all rows.
 ///
 /// Null is the smallest integer, or the most negative finite float. Arithmetic with null and division by zero give

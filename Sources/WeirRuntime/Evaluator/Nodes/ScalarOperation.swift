@@ -199,7 +199,7 @@ enum PowerOperation: ScalarOperation {
     doubles(RawCell.long(left).floated, RawCell.long(right).floated)
   }
   static func doubles(_ left: Double, _ right: Double) -> RawCell {
-    let power = pow(left, right)
+    let power = weir_power(left, right)
     return .double(isNull(left, right) || power.isNaN ? nullDouble : power)
   }
 }
