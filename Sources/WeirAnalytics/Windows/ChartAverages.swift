@@ -112,18 +112,19 @@ package enum ChartAverages {
     .afterNulls(try .column(AdaptiveAverage(window: $1), like: $0))
   }
 
-  /// Intercept and slope of a regression line through each window, whose first row has x = 0.
-  package static func timeTrend(_ values: Vector, window: Int) throws -> (intercept: Vector, slope: Vector) {
-    let skipped = leadingNulls(values)
-    let rest = values.slice(skipped, values.count - skipped)
-    let places = try FixedVector(.double, count: rest.count)
-    for row in 0..<rest.count { places.pointer(Double.self)[row] = Double(row) }
-    let intercept = try WindowPairs.intercept(rest, places, .rows(window)).doubles()
-    let slope = try WindowPairs.slope(rest, places, .rows(window)).doubles()
-    for row in 0..<rest.count where slope.pointer(Double.self)[row].hasValue {
-      intercept.pointer(Double.self)[row] += slope.pointer(Double.self)[row] * Double(row - window + 1)
+  /// The intercept or the slope of a regression line through each window, whose first row has x = 0.
+  package static func timeTrend(_ values: Vector, window: Int, isSlope: Bool) throws -> Vector {
+    try afterNulls(values) { rest in
+      let places = try FixedVector(.double, count: rest.count)
+      for row in 0..<rest.count { places.pointer(Double.self)[row] = Double(row) }
+      let slope = try WindowPairs.slope(rest, places, .rows(window)).doubles()
+      if isSlope { return slope }
+      let intercept = try WindowPairs.intercept(rest, places, .rows(window)).doubles()
+      for row in 0..<rest.count where slope.pointer(Double.self)[row].hasValue {
+        intercept.pointer(Double.self)[row] += slope.pointer(Double.self)[row] * Double(row - window + 1)
+      }
+      return intercept
     }
-    return (try behindNulls(skipped, intercept), try behindNulls(skipped, slope))
   }
 
   /// The same for rows that come one after another, as a tuple.

@@ -73,8 +73,7 @@ extension StandardCatalog {
       for part in 0..<2 {
         result.push(
           try SeriesForms.each(call, 0, numericOnly: true) { column in
-            let trend = try ChartAverages.timeTrend(column, window: window)
-            return .vector(part == 0 ? trend.intercept : trend.slope)
+            .vector(try ChartAverages.timeTrend(column, window: window, isSlope: part == 1))
           })
       }
       return .vector(result)
