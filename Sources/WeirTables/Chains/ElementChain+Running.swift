@@ -2,6 +2,15 @@ import CKernels
 import WeirHost
 
 extension ElementChain {
+  /// Computes the vector or matrix that the chain stands for.
+  package func value(_ threads: any Threads) throws -> Cell {
+    guard let shape else { return .vector(try vector(threads)) }
+    return .matrix(
+      try MatrixObject(
+        values: try vector(threads), rows: shape.rows, columns: shape.columns, rowLabels: shape.rowLabels,
+        columnLabels: shape.columnLabels))
+  }
+
   /// Computes the chain for all rows.
   /// - Precondition: the chain is not a scalar.
   /// - Throws: `.memory`

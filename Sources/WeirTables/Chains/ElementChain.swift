@@ -1,6 +1,6 @@
 import WeirHost
 
-/// A fused elementwise expression over long numeric vectors, computed lazily.
+/// A fused elementwise expression over long numeric vectors or matrices, computed lazily.
 ///
 /// Step by step, each operator would write a vector larger than the caches, which the next one reads again. A chain
 /// runs all its operators on one block of rows while the block is in the cache, and pieces of the rows on several
@@ -20,8 +20,18 @@ package final class ElementChain: @unchecked Sendable {
   package let type: ElementType
   /// The number of rows; nil for a scalar.
   package let count: Int?
+  /// Nil unless the values are the cells of a matrix.
+  let shape: Shape?
 
-  private init(_ step: Step, _ type: ElementType, count: Int?) {
+  struct Shape {
+    let rows: Int
+    let columns: Int
+    var rowLabels: Vector?
+    var columnLabels: Vector?
+  }
+
+  private init(_ step: Step, _ type: ElementType, count: Int?, _ shape: Shape? = nil) {
+    self.shape = shape
     self.step = step
     self.type = type
     self.count = count
@@ -63,33 +73,40 @@ extension ElementChain {
   }
 
   private static func make(_ operation: BinaryOperation, _ left: ElementChain, _ right: ElementChain) -> ElementChain? {
-    if let leftCount = left.count, let rightCount = right.count, leftCount != rightCount { return nil }
+    if let leftCount = left.count, let rightCount = right.count {
+      guard leftCount == rightCount, left.shape?.rows == right.shape?.rows else { return nil }
+    }
     guard let type = NumericOperators.resultType(operation, left.type, right.type) else { return nil }
-    return ElementChain(.operation(operation, left, right), type, count: left.count ?? right.count)
+    var shape = left.shape ?? right.shape
+    shape?.rowLabels = left.shape?.rowLabels ?? right.shape?.rowLabels
+    shape?.columnLabels = left.shape?.columnLabels ?? right.shape?.columnLabels
+    return ElementChain(.operation(operation, left, right), type, count: left.count ?? right.count, shape)
   }
 
   /// The chain of `function` over a chain or a long numeric vector; else nil.
   package static func make(_ function: ElementFunction, _ argument: borrowing Cell) throws -> ElementChain? {
     guard isLong(argument), let operand = try operand(argument) else { return nil }
-    return ElementChain(.function(function, operand), .double, count: operand.count)
+    return ElementChain(.function(function, operand), .double, count: operand.count, operand.shape)
   }
 
   /// The elements of a long numeric vector where a mask of equal length is true, null elsewhere: for aggregates that
   /// skip nulls. Nil for other values.
   package static func masked(_ values: borrowing Cell, by mask: borrowing Cell) throws -> ElementChain? {
     guard isLong(values), let values = try operand(values), let mask = try operand(mask), mask.type == .bool,
-      mask.count == values.count
+      mask.count == values.count, values.shape == nil, mask.shape == nil
     else { return nil }
     return ElementChain(.masked(values: values, mask: mask), values.type, count: values.count)
   }
 
-  /// A chain, or a chain over a long numeric vector; nil for other values.
+  /// The chain of a long numeric vector, computed or not; nil for other values.
   package static func ofValues(_ value: borrowing Cell) throws -> ElementChain? {
-    isLong(value) ? try operand(value) : nil
+    guard isLong(value), let chain = try operand(value), chain.shape == nil else { return nil }
+    return chain
   }
 
   private static func isLong(_ value: borrowing Cell) -> Bool {
     if value.isChain { return true }
+    if value.heapKind == .matrix { return value.unsafeObject(as: MatrixObject.self).values.count >= rowsMin }
     return value.heapKind == .vector && value.unsafeObject(as: Vector.self).count >= rowsMin
   }
 
@@ -102,6 +119,12 @@ extension ElementChain {
       // A header of its own: what is written to the vector before the chain is done makes a copy.
       if vector.type.isNumeric { return column(vector.sharingHeader()) }
       return takesMoments && vector.type.isTemporal ? column(TemporalOperators.raw(vector)) : nil
+    }
+    // Indexed matrices are aligned by their labels first.
+    if let matrix = value.matrix, !matrix.isIndexed, let cells = try operand(.vector(matrix.values), takesMoments) {
+      let shape = Shape(
+        rows: matrix.rows, columns: matrix.columns, rowLabels: matrix.rowLabels, columnLabels: matrix.columnLabels)
+      return ElementChain(cells.step, cells.type, count: cells.count, shape)
     }
     guard !value.isHeap, value.elementType.isNumeric || takesMoments && value.elementType.isTemporal else { return nil }
     let scalar = try FlatOperand(value)
@@ -127,9 +150,9 @@ extension Cell {
     Cell(tag: chainTag, bits: UInt64(UInt(bitPattern: Unmanaged.passRetained(chain).toOpaque())))
   }
 
-  /// Computes the vector of a chain; other values are returned unchanged.
+  /// Computes the value of a chain; other values are returned unchanged.
   package consuming func withoutChain(_ threads: any Threads) throws -> Cell {
     guard isChain else { return self }
-    return .vector(try unsafeObject(as: ElementChain.self).vector(threads))
+    return try unsafeObject(as: ElementChain.self).value(threads)
   }
 }

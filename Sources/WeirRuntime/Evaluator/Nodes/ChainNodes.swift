@@ -10,7 +10,7 @@ enum ChainEvaluation {
     let scalar = operation.apply(scalars: left.raw, right.raw)
     if scalar.tag != noFastPath { return Cell(owning: scalar) }
     if let chain = try ElementChain.make(operation, left, right) {
-      return forChain ? .chain(chain) : .vector(try chain.vector(frame.session.host.threads))
+      return forChain ? .chain(chain) : try chain.value(frame.session.host.threads)
     }
     guard left.isChain || right.isChain else { return try OperatorKernel.apply(operation, left, right) }
     let threads = frame.session.host.threads
@@ -63,7 +63,7 @@ final class UnaryCallNode: Node {
       case nil: return try call(value, frame)
       case .function(let element):
         guard let chain = try ElementChain.make(element, value) else { return try call(value, frame) }
-        return feedsChain ? .chain(chain) : .vector(try chain.vector(frame.session.host.threads))
+        return feedsChain ? .chain(chain) : try chain.value(frame.session.host.threads)
       case .aggregate(let aggregate):
         guard value.isChain, let chain = try ElementChain.ofValues(value) else { return try call(value, frame) }
         return try aggregate.whole(chain, frame.session.host.threads)
