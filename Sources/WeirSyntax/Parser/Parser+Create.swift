@@ -121,6 +121,8 @@ extension Parser {
     column.isKey = take(.primary, .key) || take(.composite, .key)
     while isAt(.identifier), !endsLine(current), !startsColumnDefinition() {
       column.options.append(try parseWordOption())
+      // TDengine's `show create table` has the key after the options.
+      if take(.primary, .key) || take(.composite, .key) { column.isKey = true }
     }
     return column
   }
