@@ -28,6 +28,20 @@ import WeirTables
     #expect(filledCount > answeredCount / 3)
   }
 
+  @Test(arguments: ["1e-7", "1e-6"]) func randomQueriesGiveTheSameInParts(threshold: String) throws {
+    for round in 0..<UInt64(8 * Scale.factor) {
+      var generator = RandomQueries(seed: Scale.seed &* 1_000_003 &+ round)
+      let tables = generator.tables()
+      let whole = try QueryRunner(tables, plansQueries: true)
+      let parted = try QueryRunner(tables, plansQueries: true, settings: "spillThreshold=\(threshold)")
+      for _ in 0..<40 {
+        let query = generator.query()
+        guard let expected = whole.answer(query) else { continue }
+        #expect(parted.answer(query) == expected, "WEIR_TEST_SEED=\(Scale.seed), round \(round):\n\(tables)\n\(query)")
+      }
+    }
+  }
+
   /// Sites share the catalog of built-ins, but not the setting.
   @Test func eachSiteComparesNullsByItsOwnSetting() throws {
     let table = "t = table(1 NULL as x)"
@@ -69,23 +83,29 @@ import WeirTables
 }
 
 /// A session with some tables.
-private final class QueryRunner: OutputSink {
+final class QueryRunner: OutputSink {
   private static let catalog = FunctionCatalog(StandardCatalog.declarations)
   private let configuration: Configuration
   private lazy var session = SessionContext(
     at: Site(on: .system, settings: SiteSettings(configuration: configuration)), catalog: Self.catalog, output: self)
   private var columns: [[String]]?
+  /// The error of the last query.
+  private(set) var failure = ""
 
-  init(_ tables: String, plansQueries: Bool, isNullLowest: Bool = true) throws {
+  init(_ tables: String, plansQueries: Bool, isNullLowest: Bool = true, settings: String = "") throws {
     configuration = try Configuration(
-      "enableQueryPlanner=\(plansQueries)\nnullAsMinValueForComparison=\(isNullLowest)", path: "settings")
+      "enableQueryPlanner=\(plansQueries)\nnullAsMinValueForComparison=\(isNullLowest)\n\(settings)", path: "settings")
     try session.run(tables, name: "tables")
   }
 
   /// For each column its name and type, and then its cells; nil after an error.
   func answer(_ query: String) -> [[String]]? {
     columns = nil
-    do { try session.run(query, name: "query") } catch { return nil }
+    failure = ""
+    do { try session.run(query, name: "query") } catch {
+      failure = "\(error)"
+      return nil
+    }
     return columns
   }
 

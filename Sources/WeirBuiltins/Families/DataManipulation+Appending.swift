@@ -9,7 +9,7 @@ extension StandardCatalog {
       "append!(mutable obj, newData)", aliases: ["push!"],
       summary: "Adds values to a vector, tuple or set, entries to a dictionary, rows to a table, columns to a matrix.",
       example: Example("x = 1 2; x.append!(3); x", gives: "[1,2,3]")
-    ) { call in try Mutation.append(call) },
+    ) { call in try Mutation.append(call) }.takingParts(1),
     Builtin(
       "appendTuple!(mutable X, Y, [wholistic=false])",
       summary: "Adds the elements of the tuple `Y` to the tuple `X`, or `Y` as one element.",
@@ -112,6 +112,13 @@ extension StandardCatalog {
 /// Changes a variable's value in place.
 enum Mutation {
   static func append(_ call: borrowing Call) throws -> Cell {
+    if let spilled = call[1].spilledResult {
+      if let table = call[0].databaseTable {
+        _ = try spilled.append(to: table)
+        return call[0].copy()
+      }
+      call.arguments[1] = .table(try spilled.table())
+    }
     switch call[0].heapKind {
     case .vector: try appendNamed(call, to: call[0].unsafeObject(as: Vector.self))
     case .table: try appendRows(call, to: call[0].unsafeObject(as: Table.self))

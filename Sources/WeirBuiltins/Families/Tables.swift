@@ -26,7 +26,7 @@ extension StandardCatalog {
           throw KernelError(.name, "tableInsert: there is no table `\(name)`")
         }
         return .int(try insert(call, into: named))
-      },
+      }.takingParts(1),
       Builtin(
         "schema(table)",
         summary:
@@ -187,6 +187,10 @@ extension StandardCatalog {
 
   private static func insert(_ call: borrowing Call, into target: borrowing Cell) throws -> Int {
     guard let table = target.rowTarget else { throw call.expected(0, "a table") }
+    if let spilled = call[1].spilledResult {
+      if table.segmented != nil { return try spilled.append(to: table) }
+      call.arguments[1] = .table(try spilled.table())
+    }
     if let segmented = table.segmented { return try segmented.append(try call.table(1).snapshot.columns) }
     guard call.has(1) else { throw KernelError.arguments("tableInsert: rows are expected") }
     if call.count == 2 {

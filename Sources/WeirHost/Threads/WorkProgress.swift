@@ -1,24 +1,28 @@
 import Synchronization
 
-/// The progress of a long operation, for the progress bar of the prompt. Of two operations at a time the later one is
-/// shown.
+/// The progress of a long operation, for the progress bar of the prompt. While an operation runs within
+/// another one, or beside it, the share of the first is shown and stands still.
 package enum WorkProgress {
-  private static let total = Atomic(0)
-  private static let done = Atomic(0)
+  private struct State {
+    var total = 0
+    var done = 0
+    /// The number of operations that run.
+    var depth = 0
+  }
+
+  private static let state = Mutex(State())
 
   /// Runs `body`, which reports with `add` how many of `total` steps are done.
   package static func counting<Value>(to total: Int, _ body: () throws -> Value) rethrows -> Value {
-    done.store(0, ordering: .relaxed)
-    self.total.store(total, ordering: .relaxed)
-    defer { self.total.store(0, ordering: .relaxed) }
+    state.withLock { if $0.depth == 0 { $0 = State(total: total, depth: 1) } else { $0.depth += 1 } }
+    defer { state.withLock { $0.depth -= 1 } }
     return try body()
   }
 
-  package static func add(_ steps: Int) { done.wrappingAdd(steps, ordering: .relaxed) }
+  package static func add(_ steps: Int) { state.withLock { if $0.depth == 1 { $0.done &+= steps } } }
 
   /// The finished share, 0 to 1; nil when no operation reports.
   package static var share: Double? {
-    let total = total.load(ordering: .relaxed)
-    return total > 0 ? min(Double(done.load(ordering: .relaxed)) / Double(total), 1) : nil
+    state.withLock { $0.depth > 0 && $0.total > 0 ? min(Double($0.done) / Double($0.total), 1) : nil }
   }
 }

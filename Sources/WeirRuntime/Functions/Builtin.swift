@@ -130,6 +130,8 @@ package final class Builtin: @unchecked Sendable {
   /// groups and of where those of each begin.
   package private(set) var groupList: (@Sendable (_ values: Vector, _ offsets: [Int]) -> Vector)?
   package let body: Body
+  /// The argument that may be a `SpilledResult`, when a query is written there.
+  private(set) var partedArgument: Int?
 
   package init(
     _ signature: String, aliases: [String] = [], summary: String, example: Example? = nil, axis: AxisRule = .whole,
@@ -183,6 +185,12 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `givesWay`.
   package var givingWay: Builtin {
     givesWay = true
+    return self
+  }
+
+  /// Sets `partedArgument`.
+  package func takingParts(_ argument: Int) -> Builtin {
+    partedArgument = argument
     return self
   }
 

@@ -76,6 +76,12 @@ extension Lowerer {
       return argumentNodes(arguments.map(explained), scope)
     }
     var nodes = argumentNodes(arguments, scope)
+    if let index = (function as? BuiltinFunction)?.declaration.partedArgument {
+      let name = function.parameters.list[index].name
+      for (position, argument) in nodes.enumerated() where argument.keyword.map({ $0 == name }) ?? (position == index) {
+        (argument.node as? QueryNode)?.allowSpilledResult()
+      }
+    }
     guard function.parameters.list.first?.name == "func" else { return nodes }
     for (index, argument) in arguments.enumerated() where argument.keyword.map({ $0.text == "func" }) ?? (index == 0) {
       guard case .name(let name)? = argument.value?.kind, name.modulePath.isEmpty, let node = nodes[index].node,

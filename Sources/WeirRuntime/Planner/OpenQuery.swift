@@ -20,13 +20,57 @@ struct OpenQuery {
   /// - Parameters:
   ///   - implied: conditions of the query around, over the columns of the source. Rows that fail them may be left out.
   ///   - items: the items to compute, by their index; nil for all.
-  func result(implied: [Predicate] = [], items: [Int]? = nil) throws -> QueryResult {
+  func result(implied: [Predicate] = [], items: [Int]? = nil, for reader: ResultReader) throws -> QueryResult {
     switch source.kind {
-    case .segments(let view) where !node.needsPlanner: return try result(of: view, implied, items)
+    case .segments(let view) where !node.needsPlanner:
+      let (plan, segments) = try segments(of: view, implied, items)
+      if node.plans.outer?.isActive == true { return try QueryExecution(plan, segments.rows(), frame).run() }
+      return try SegmentExecution.result(plan, segments, frame, for: reader)
     case .rows(let rows) where !node.needsPlanner && (implied.isEmpty || looksUpKeys(rows)):
       frame.session.step(QuerySource.stepName(source.name)) { frame.session.profile?.add(rows: rows.rowCount) }
-      return try execution(over: rows, conditionsFrom: 0, items).run()
-    default: return try plannedResult(implied, items)
+      let query = try execution(over: rows, conditionsFrom: 0, items)
+      if node.plans.outer?.isActive == true { return try query.run() }
+      return try QueryExecution.result(query.plan, rows, frame, for: reader)
+    default:
+      if try !source.hasLargeSubquery || !canGoInParts(),
+        let result = try QueryAttempt.run(
+          shape, isSubquery: reader == .query, rowCount: { source.tableRowsMax }, canGoInParts: canGoInParts,
+          { try plannedResult(implied, items) })
+      {
+        return result
+      }
+      return try parted(implied, items, PartBudget(frame.session)).collected(for: reader)
+    }
+  }
+
+  func canGoInParts() throws -> Bool {
+    guard node.plans.outer?.isActive != true else { return false }
+    if case .segments = source.kind, !node.needsPlanner {
+      let plan = try node.plans.plan(for: source.layout, frame.session, isPartitioned: true)
+      return try SegmentExecution.canGoInParts(QueryExecution(plan, source.layout, frame))
+    }
+    guard try PartedQuery.takes(shape) else { return false }
+    return try frame.tolerating { try SplitConditions(shape.plan.terms, frame).movedCount }
+      == node.statement.conditions.count
+  }
+
+  /// - Precondition: `canGoInParts`.
+  func parted(_ implied: [Predicate], _ items: [Int]?, _ budget: PartBudget) throws -> PartedQuery {
+    if case .segments(let view) = source.kind, !node.needsPlanner {
+      let (plan, segments) = try segments(of: view, implied, items)
+      return try SegmentExecution(plan, segments, frame).parted(budget)
+    }
+    let split = try SplitConditions(shape.plan.terms, frame)
+    let plan = try LogicalPlan(source, frame).rewritten(
+      where: split.predicates + implied, reading: try reads(items), frame)
+    let rest = try execution(over: source.layout, conditionsFrom: 0, items)
+    let parts = PlanParts(plan, reading: ColumnReads(node.statement, items: try rest.items()), budget, frame)
+    return PartedQuery(shape: rest, budget: budget) { inOrder, take in
+      do {
+        try parts.scan(plan, inOrder: inOrder) { rows in
+          try take(try execution(over: rows, conditionsFrom: split.hasFailed ? 0 : split.movedCount, items))
+        }
+      } catch  where ScriptError(error, at: source.span).kind == .memory { throw split.firstError ?? error }
     }
   }
 
@@ -37,10 +81,15 @@ struct OpenQuery {
     let isWhole = split.movedCount == node.statement.conditions.count
     let plan = try LogicalPlan(source, frame).rewritten(
       where: split.predicates + (isWhole ? implied : []), reading: try reads(items), frame)
+    frame.session.attempt?.streamsJoins = {
+      guard try frame.tolerating({ try MergePlan.of(shape) != nil }) == true else { return false }
+      return try PartedJoin(plan, inOrder: NeededOrder(shape) != .none, frame)?.streams == true
+    }
     let found: RowSet
     do { found = try PlanExecution(frame).rows(plan) } catch {
       // A join may be too large because a condition that failed was skipped.
-      guard ScriptError(error, at: source.span).kind == .memory else { throw error }
+      guard ScriptError(error, at: source.span).kind == .memory, try frame.session.attempt?.canBeGivenUp() != true
+      else { throw error }
       throw split.firstError ?? ScriptError(error, at: source.span)
     }
     let order = isWhole && !split.hasFailed ? try NeededOrder(shape) : .rows
@@ -51,7 +100,9 @@ struct OpenQuery {
   }
 
   /// A query on one partitioned table goes partition by partition. Implied conditions only exclude partitions.
-  private func result(of view: any PartitionView, _ implied: [Predicate], _ items: [Int]?) throws -> QueryResult {
+  private func segments(
+    of view: any PartitionView, _ implied: [Predicate], _ items: [Int]?
+  ) throws -> (QueryPlan, SegmentSource) {
     let plan = try node.plans.plan(for: source.layout, frame.session, isPartitioned: true)
     let query = QueryExecution(plan, source.layout, frame)
     var tests: [PartitionPruning.Test] = []
@@ -63,9 +114,7 @@ struct OpenQuery {
       frame.session.profile.map(segments.describe)
       return segments
     }
-    let rest = try query.plan(conditionsFrom: 0, items: items)
-    guard node.plans.outer?.isActive == true else { return try SegmentExecution(rest, segments, frame).run() }
-    return try QueryExecution(rest, segments.rows(), frame).run()
+    return (try query.plan(conditionsFrom: 0, items: items), segments)
   }
 
   /// The clauses that remain for rows that the first conditions have left.
@@ -84,6 +133,15 @@ struct OpenQuery {
 }
 
 extension OpenSource {
+  /// Whether one of its subqueries is known not to run in memory.
+  var hasLargeSubquery: Bool {
+    switch kind {
+    case .rows, .segments: false
+    case .subquery(let table): table.readsLargeRows
+    case .join(_, _, let left, let right): left.hasLargeSubquery || right.hasLargeSubquery
+    }
+  }
+
   fileprivate var hasSubquery: Bool {
     switch kind {
     case .rows, .segments: false

@@ -40,6 +40,13 @@ final class ContextExecution {
       try result.gather(back)
       chosen = chosen.map { positions in back.map { positions[$0] } } ?? back
     }
+    if query.partOrder?.tracesRows == true {
+      let rows = SourceRows.compose(groups.rows, chosen) ?? []
+      query.partOrder?.rows = rows
+      if !ContextExecution.keepsSourceOrder(query.statement, clause) {
+        query.partOrder?.groupKeys = try keys.map { try $0.gather(rows) }
+      }
+    }
     return try query.finish(
       &result,
       alignedColumns: { index in

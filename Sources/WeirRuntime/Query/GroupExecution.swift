@@ -73,6 +73,11 @@ final class GroupExecution {
       }
     }
     if let positions { try result.gather(positions, query.session.host.threads) }
+    if query.partOrder?.tracesRows == true {
+      let times = keys.prefix(1).filter(\.type.isTemporal)
+      query.partOrder?.groupKeys = try times.map { key in try positions.map { try key.gather($0) } ?? key }
+      query.partOrder?.rows = SourceRows.compose(merged?.firstRows ?? groups.grouping.firstRows, positions)
+    }
     return sortColumns
   }
 

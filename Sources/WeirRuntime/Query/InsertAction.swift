@@ -17,6 +17,7 @@ final class InsertAction: Action {
     self.values = values
     self.query = query
     row = query == nil && columns.isEmpty && values.count == 1 && values[0].count > 1 ? values[0] : []
+    (query as? QueryNode)?.allowSpilledResult()
     super.init(span: span)
   }
 
@@ -35,18 +36,25 @@ final class InsertAction: Action {
 
   @inline(never)
   private func insertOtherForm(_ frame: Frame, _ table: any RowTarget) throws -> Int {
-    if let query { return try insert(try QuerySource.snapshot(try query.eval(frame), at: query.span).columns, table) }
+    if let query {
+      let value = try query.eval(frame)
+      if let spilled = value.spilledResult { return try spilled.append(to: table) { try prepared($0, table) } }
+      return try insert(try QuerySource.snapshot(value, at: query.span).columns, table)
+    }
     if values.count > 1 { return try insert(try rowGroups(frame), table) }
     return try table.appendValues(try completed(try group(frame), table))
   }
 
   /// - Returns: how many rows came in.
   private func insert(_ rows: [Vector], _ table: any RowTarget) throws -> Int {
+    try table.append(try prepared(rows, table))
+  }
+
+  private func prepared(_ rows: [Vector], _ table: any RowTarget) throws -> [Vector] {
     let columns = try arranged(rows, table) { type, scale in
       try Vector.nulls(type, count: rows.first?.count ?? 0, scale: scale)
     }
-    let read = try table.columnShape().readingMoments(columns)
-    return try table.append(read)
+    return try table.columnShape().readingMoments(columns)
   }
 
   /// Inserts one group with a value for each column. The values lie on the stack: loops insert rows one by one.

@@ -117,6 +117,12 @@ struct ColumnBuilder {
 
   init(capacity: Int) { self.capacity = capacity }
 
+  /// Begins with the type of `shape`, and with its dictionary of symbols.
+  init(like shape: Vector, capacity: Int) throws {
+    self.capacity = capacity
+    vector = try shape.emptySharingSymbols(capacity: capacity)
+  }
+
   /// - Parameter count: the rows of the group; a scalar is repeated for each.
   /// - Throws: `.shape` when a vector has another number of rows.
   mutating func add(_ value: borrowing Cell, count: Int) throws {

@@ -31,6 +31,7 @@ struct CandidateRows {
   /// The keys of `context by`; empty for a query without groups.
   private let groups: [PlannedExpression]
   private let order: [(value: PlannedExpression, item: OrderItem)]
+  private var bound: SortBound?
 
   /// - Parameter query: over the columns, without rows.
   /// - Returns: nil for a query that needs all its rows.
@@ -54,9 +55,9 @@ struct CandidateRows {
       let isKnown = { (name: String) in
         query.source.index(of: name) != nil || query.binder.lowerer.function(named: name) != nil
       }
-      guard !collector.names.isEmpty, collector.names.allSatisfy(isKnown), try key.isOfEachRow(query) else {
-        return nil
-      }
+      guard !collector.names.isEmpty, collector.names.allSatisfy(isKnown),
+        try key.isOfEachRow(query) || query.frame.tolerating({ try query.isColumnOfEachRow(key.expression) }) == true
+      else { return nil }
     }
   }
 
@@ -73,7 +74,7 @@ struct CandidateRows {
         keys.append((PlannedExpression(key.expression), key))
       } else {
         guard named.count == 1, case .name(let name) = key.expression.kind, named[0].names == [name.text],
-          query.source.index(of: name.text) == nil
+          [nil, named[0].column].contains(query.source.index(of: name.text))
         else { return nil }
         keys.append((named[0].value, key))
       }
@@ -109,19 +110,28 @@ struct CandidateRows {
   }
 
   /// Keeps the candidates among the rows of an execution.
-  func choose(in query: QueryExecution) throws {
+  /// - Precondition: the rows come after those of earlier calls.
+  mutating func choose(in query: QueryExecution) throws {
     func column(_ key: PlannedExpression) throws -> Vector? {
       try query.value(of: key).vector.flatMap { $0.count == query.rows.rowCount && !$0.storage.isNested ? $0 : nil }
     }
+    if let bound, let rows = try column(order[0].value).flatMap(bound.candidates) { query.rows.keep(rows) }
+    guard query.rows.rowCount > shown.count else { return }
     let keys = try groups.compactMap(column)
     let sortKeys = try order.compactMap { value, item in
       try column(value).map { SortKey($0, descending: item.isDescending, nullsFirst: item.nulls.map { $0 == .first }) }
     }
     // The whole query reports a key that is no column.
-    guard keys.count == groups.count, sortKeys.count == order.count, query.rows.rowCount > shown.count else { return }
+    guard keys.count == groups.count, sortKeys.count == order.count else { return }
     let threads = query.session.host.threads
     guard !keys.isEmpty else {
-      return query.rows.keep(try SortKernel.firstRows(shown.count, keys: sortKeys, threads: threads).sorted())
+      let best = try SortKernel.firstRows(shown.count, keys: sortKeys, threads: threads)
+      // The kernel finds the best of one column of numbers as fast by itself.
+      if let last = best.last, order.count > 1 || sortKeys[0].vector.type.isLiteral {
+        bound = try SortBound(
+          sortKeys[0].vector, at: last, isDescending: sortKeys[0].descending, keepsTies: order.count > 1)
+      }
+      return query.rows.keep(best.sorted())
     }
     let grouping = try RowGrouping.make(keys: keys, threads: threads)
     guard grouping.groupCount * shown.count < grouping.rowCount,

@@ -16,6 +16,9 @@ struct MergePlan {
   /// `count(1)`: an aggregate looks at no column, so that each partition gives the same value, and their number
   /// matters.
   private(set) var hasConstants = false
+  /// The aggregates that cannot be merged; only a `PartedQuery` without groups has any.
+  private(set) var wholes: [WholeAggregate.Plan] = []
+  private let takesWholes: Bool
   /// Variables that have to hold scalars.
   private var scalars: [Node] = []
   /// What `having` and `order by` may name besides; empty for the items.
@@ -29,6 +32,16 @@ struct MergePlan {
     return try made?.scalars.allSatisfy { try $0.eval(query.frame).isScalar } == true ? made : nil
   }
 
+  /// The plan of a `PartedQuery`, which also merges the cells of a pivot, and may have `wholes`.
+  static func ofParts(_ query: QueryExecution) throws -> MergePlan? {
+    let made = try query.plan.mergingOfParts ?? MergePlan(query, isOfParts: true)
+    query.plan.mergingOfParts = .some(made)
+    guard try made?.scalars.allSatisfy({ try $0.eval(query.frame).isScalar }) == true,
+      try made?.keys.allSatisfy({ try query.isColumnOfEachRow($0.expression) }) == true
+    else { return nil }
+    return made
+  }
+
   /// Whether each aggregate takes its value from one row, or counts the rows.
   var picksRows: Bool { aggregations.allSatisfy { $0.form.pick != nil || $0.arguments.isEmpty } }
 
@@ -37,10 +50,12 @@ struct MergePlan {
     keys.isEmpty && aggregations.allSatisfy { $0.form.pick == .first || $0.form.pick == .last }
   }
 
-  private init?(_ query: QueryExecution) throws {
+  private init?(_ query: QueryExecution, isOfParts: Bool = false) throws {
     let statement = query.statement
     let clause = query.plan.grouping
-    guard clause == nil || clause?.kind == .group, clause?.sets.isEmpty ?? true else { return nil }
+    takesWholes = isOfParts && clause == nil
+    let isPivot = isOfParts && clause?.kind == .pivot && statement.grouping.count == 1 && statement.having == nil
+    guard clause == nil || clause?.kind == .group || isPivot, clause?.sets.isEmpty ?? true else { return nil }
     let named = clause.map { query.keys(of: $0) } ?? []
     keys = named.map(\.value)
     for key in keys where !query.binder.isRowwise(key.expression) {
@@ -52,12 +67,18 @@ struct MergePlan {
     if clause == nil, statement.having != nil { return nil }
     let items = try query.items()
     for item in items where try item.names.count > 1 || !admit(item.value.expression, query) { return nil }
+    if isPivot {
+      // `order by` sees the columns of the pivot.
+      let texts = items.map { TreePrinter.metacode.text($0.value.expression) }
+      guard Set(texts) == Set(aggregations.map(\.text)) else { return nil }
+      return
+    }
     resultNames = Set(items.flatMap(\.names) + named.map(\.name))
     if let having = statement.having, try !admit(having, query) { return nil }
     for item in statement.order where item.expression.integerLiteral == nil && !isResultColumn(item.expression) {
       if try clause == nil || !admit(item.expression, query) { return nil }
     }
-    guard clause != nil || !aggregations.isEmpty else { return nil }
+    guard clause != nil || !aggregations.isEmpty || !wholes.isEmpty else { return nil }
   }
 
   /// Whether an expression is computed from keys and aggregates, which are noted.
@@ -83,6 +104,10 @@ struct MergePlan {
       let builtin = query.binder.lowerer.function(named: call.name) as? BuiltinFunction
     else { return false }
     if builtin.declaration.isElementwise { return try call.arguments.allSatisfy { try admit($0, query) } }
+    if takesWholes, let whole = try WholeAggregate.Plan(expression, call, name: builtin.declaration.name, query) {
+      if !wholes.contains(where: { $0.text == whole.text }) { wholes.append(whole) }
+      return true
+    }
     guard builtin.isAggregate, let form = builtin.declaration.merge, call.arguments.count == form.columnCount,
       let operands = query.binder.scalarsOfRowwiseArguments(call)
     else { return false }
@@ -98,6 +123,26 @@ struct MergePlan {
     aggregations.append(
       Aggregation(
         text: text, call: PlannedExpression(call), arguments: arguments.map { PlannedExpression($0) }, form: form))
+  }
+
+  /// Merges the groups of parts.
+  /// - Parameter columns: as `PartialAggregates.columns` gives them.
+  /// - Returns: nil when the types of the columns have no merging.
+  func merged(_ columns: [Vector], rowCount: Int, _ session: SessionContext) throws -> MergedGroups? {
+    let keys = Array(columns.prefix(keys.count))
+    let grouping =
+      try keys.isEmpty
+      ? RowGrouping.single(rowCount: rowCount) : RowGrouping.make(keys: keys, threads: session.host.threads)
+    var aggregates: [String: Vector] = [:]
+    var rest = columns.dropFirst(keys.count)
+    for aggregation in aggregations {
+      let count = aggregation.form.parts.count
+      guard let merged = try aggregation.form.merged(Array(rest.prefix(count)), grouping) else { return nil }
+      aggregates[aggregation.text] = merged
+      rest.removeFirst(count)
+    }
+    return MergedGroups(
+      keys: try keys.map { try $0.gather(grouping.firstRows) }, firstRows: grouping.firstRows, aggregates: aggregates)
   }
 
   private func isKey(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
@@ -119,15 +164,18 @@ struct MergePlan {
 struct MergedGroups {
   /// One value per group.
   let keys: [Vector]
-  let groupCount: Int
+  /// For each group the first of the partial groups that it was merged from.
+  let firstRows: [Int]
   /// One value per group, by the text of the call.
-  private let aggregates: [String: Vector]
+  var aggregates: [String: Vector]
 
-  fileprivate init(keys: [Vector], groupCount: Int, aggregates: [String: Vector]) {
+  fileprivate init(keys: [Vector], firstRows: [Int], aggregates: [String: Vector]) {
     self.keys = keys
-    self.groupCount = groupCount
+    self.firstRows = firstRows
     self.aggregates = aggregates
   }
+
+  var groupCount: Int { firstRows.count }
 
   func values(of expression: Expression) -> Vector? { aggregates[TreePrinter.metacode.text(expression)] }
 }
@@ -138,7 +186,7 @@ final class PartialAggregates {
   private var keys: [ColumnBuilder]
   /// For each aggregate of the plan a column for each that its parts compute.
   private var values: [[ColumnBuilder]]
-  private var rowCount = 0
+  private(set) var rowCount = 0
 
   init(_ plan: MergePlan) {
     self.plan = plan
@@ -185,22 +233,11 @@ final class PartialAggregates {
 
   /// Nil when there were no rows, or the types of the columns have no merging.
   func merged(_ session: SessionContext) throws -> MergedGroups? {
-    guard rowCount > 0 else { return nil }
-    let columns = try keys.map { try $0.finish() }
-    let grouping =
-      try columns.isEmpty
-      ? RowGrouping.single(rowCount: rowCount) : RowGrouping.make(keys: columns, threads: session.host.threads)
-    var aggregates: [String: Vector] = [:]
-    for (index, aggregation) in plan.aggregations.enumerated() {
-      guard let merged = try aggregation.form.merged(try values[index].map { try $0.finish() }, grouping) else {
-        return nil
-      }
-      aggregates[aggregation.text] = merged
-    }
-    return MergedGroups(
-      keys: try columns.map { try $0.gather(grouping.firstRows) }, groupCount: grouping.groupCount,
-      aggregates: aggregates)
+    try rowCount > 0 ? plan.merged(columns(), rowCount: rowCount, session) : nil
   }
+
+  /// The keys, and then the values of each aggregate.
+  func columns() throws -> [Vector] { try (keys + values.joined()).map { try $0.finish() } }
 
   // MARK: One part
 

@@ -12,8 +12,11 @@ final class PivotExecution {
   private var grouping: QueryGroups?
   /// For each group of rows its place.
   private var places: [Int] = []
+  /// The cells of rows that were read part by part; nil when the rows are at hand.
+  private let merged: MergedGroups?
 
-  init(_ query: QueryExecution, _ clause: GroupingClause) {
+  init(_ query: QueryExecution, _ clause: GroupingClause, merged: MergedGroups? = nil) {
+    self.merged = merged
     self.query = query
     self.clause = clause
   }
@@ -56,7 +59,7 @@ final class PivotExecution {
 
   private func makePlaces() throws {
     let keys = query.keys(of: clause)
-    let columns = try keys.map { try query.keyColumn($0.value) }
+    let columns = try merged?.keys ?? keys.map { try query.keyColumn($0.value) }
     let threads = query.session.host.threads
     // Rows are grouped once by all keys; what the keys have in common is found among the groups, which are few.
     let cells = try RowGrouping.make(keys: columns, threads: threads)
@@ -93,6 +96,7 @@ final class PivotExecution {
   // MARK: Values
 
   private func value(_ item: PlannedExpression) throws -> PivotValue {
+    if let values = merged?.values(of: item.expression) { return .matrix(try matrix(values)) }
     if let pivoted = try PivotedExpression(item.expression, query.binder) { return try value(pivoted, at: item.span) }
     return .matrix(try cells(item))
   }

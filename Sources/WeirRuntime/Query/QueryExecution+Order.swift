@@ -43,7 +43,8 @@ extension QueryExecution {
     let keys = zip(statement.order, columns).compactMap { item, column in
       column.map { SortKey($0, descending: item.isDescending, nullsFirst: item.nulls.map { $0 == .first }) }
     }
-    guard !keys.isEmpty else { return }
+    partOrder?.keys = keys
+    guard !keys.isEmpty, partOrder == nil else { return }
     let limited = try limitsGroups ? result.rowCount : rowRange(result.rowCount).upperBound
     if limited < result.rowCount { session.profile?.note("the first \(limited) of \(result.rowCount) rows") }
     let threads = session.host.threads

@@ -13,6 +13,8 @@ final class QueryExecution {
   var rows: SelectedRows
   /// The reason why the planner has not moved the conditions.
   var obstacle: String?
+  /// Nil unless the rows are one part of the source.
+  var partOrder: PartOrder?
   /// The items by the column of the result where each begins; empty unless the query sorts.
   private var placed: [(item: PlannedItem, column: Int)] = []
 
@@ -69,6 +71,7 @@ final class QueryExecution {
   /// The rest of a query whose rows are in groups already.
   func run(merged: MergedGroups) throws -> QueryResult {
     guard let group = plan.grouping else { return try MergedValues(self, merged).run() }
+    if group.kind == .pivot { return try PivotExecution(self, group, merged: merged).run() }
     return try GroupExecution(self, group, merged: merged).run()
   }
 
@@ -174,6 +177,7 @@ final class QueryExecution {
     // All names before the first value.
     for item in items where !item.isRowCount { _ = try item.value.bound(self) }
     if rows.areMany { try rows.prepare(try items.flatMap { try $0.isRowCount ? [] : $0.value.bound(self).columns }) }
+    session.attempt?.noteRun(of: self)
     var values: [ItemValue] = []
     values.reserveCapacity(items.count)
     for item in items {
@@ -237,14 +241,14 @@ final class QueryExecution {
   var limitsGroups: Bool { plan.grouping?.kind == .context }
 
   private func removeRepetitions(_ result: inout QueryResult) throws {
-    guard statement.isDistinct, !result.columns.isEmpty else { return }
+    guard statement.isDistinct, !result.columns.isEmpty, partOrder == nil else { return }
     let grouping = try RowGrouping.make(keys: result.columns, threads: session.host.threads)
     if grouping.groupCount < result.rowCount { try result.gather(grouping.firstRows, session.host.threads) }
   }
 
   private func limit(_ result: inout QueryResult) throws {
     let range = try rowRange(result.rowCount)
-    guard range != 0..<result.rowCount else { return }
+    guard range != 0..<result.rowCount, partOrder == nil else { return }
     result.columns = result.columns.map { $0.slice(range.lowerBound, range.count) }
   }
 

@@ -22,6 +22,8 @@ package struct NameCollector {
   private(set) var hasQualifiedName = false
   /// A function is embedded as a value.
   private(set) var hasEmbeddedFunction = false
+  /// A function with a higher-order suffix occurs, such as `f:E`.
+  private(set) var hasTemplate = false
   /// The names that stand in the place of a function.
   private(set) var calledNames: Set<String> = []
   /// The functions of calls such as `abs -x`.
@@ -81,7 +83,9 @@ package struct NameCollector {
     case .index(let target, let indices):
       visit(target)
       indices.forEach { visit($0) }
-    case .template(let function, _): visit(function)
+    case .template(let function, _):
+      hasTemplate = true
+      visit(function)
     case .lambda(let definition): visit(definition)
     case .between(let operand, let low, let high): visitAll([operand, low, high])
     case .over(let function, let clause):

@@ -10,7 +10,7 @@ final class QueryNode: Node {
   /// The tables of `with`, in their order.
   let commonTables: [CommonTableNode]
   /// The queries behind `union`, `except` and `intersect`, in the order of the text.
-  private let others: [Node]
+  let others: [Node]
   let plans: QueryPlans
   /// Whether the query has a join, a subquery as its table, or a subquery in its conditions.
   let needsPlanner: Bool
@@ -20,6 +20,7 @@ final class QueryNode: Node {
     statement.conditions = []
     statement.grouping = [GroupingClause(kind: .group, keys: [key], span: span)]
   }
+  private var reader = ResultReader.script
   /// No script can name a column like this.
   static let ownerColumn = "\u{0}owner"
   /// The one table of a query that may ask for rows by key; empty for any other query.
@@ -69,6 +70,9 @@ final class QueryNode: Node {
 
   /// Whether it gives a table, and can be opened before it runs.
   var isPlainTable: Bool { !statement.isExec && commonTables.isEmpty && !statement.hasHint("HINT_EXPLAIN") }
+
+  /// Lets the query give a `SpilledResult` in place of a table that does not fit.
+  func allowSpilledResult() { if !statement.isExec, others.isEmpty { reader = .writer } }
 
   /// Whether its conditions can join it with the query around.
   var canBeJoined: Bool {
@@ -120,6 +124,7 @@ final class QueryNode: Node {
       let (result, plan) = try result(frame, from: table)
       try frame.session.checkCancellation()
       let names = plan.uniqueNames(result.names)
+      if let rows = result.spilled { return Cell(object: SpilledResult(names: names, rows), kind: .resource) }
       guard !others.isEmpty else { return QueryNode.value(result, names, isExec: statement.isExec) }
       let combined = result.table(names)
       try combine(combined, frame)
@@ -139,15 +144,16 @@ final class QueryNode: Node {
   private func resultAtOnce(_ frame: Frame, from table: borrowing Cell) throws -> (QueryResult, QueryPlan) {
     if needsPlanner, let source {
       let query = try OpenQuery(self, source, frame)
-      return (try query.result(), query.shape.plan)
+      return (try query.result(for: reader), query.shape.plan)
     }
     switch try source?.open(plans, frame, from: table) ?? .rows(.none) {
     case .segments(let segments, let plan):
-      guard plans.outer?.isActive == true else { return (try SegmentExecution(plan, segments, frame).run(), plan) }
-      return (try QueryExecution(plan, segments.rows(), frame).run(), plan)
+      if plans.outer?.isActive == true { return (try QueryExecution(plan, segments.rows(), frame).run(), plan) }
+      return (try SegmentExecution.result(plan, segments, frame, for: reader), plan)
     case .rows(let rows):
       let plan = try plans.plan(for: rows, frame.session)
-      return (try QueryExecution(plan, rows, frame).run(), plan)
+      if plans.outer?.isActive == true { return (try QueryExecution(plan, rows, frame).run(), plan) }
+      return (try QueryExecution.result(plan, rows, frame, for: reader), plan)
     }
   }
 
@@ -164,6 +170,11 @@ final class QueryNode: Node {
     return .vector(result.columns[0])
   }
 
+  static func requireWidth(of other: TableSnapshot, _ own: TableSnapshot, _ name: String, at span: SourceSpan) throws {
+    guard other.columns.count != own.columns.count else { return }
+    throw ScriptError(.shape, "`\(name)` of \(own.columns.count) and \(other.columns.count) columns", at: span)
+  }
+
   /// Applies `union` and its like to the own rows and those of the other queries. Names and types stay those of the own
   /// columns.
   /// - Parameter rows: gives the rows of another query; nil when it has to be evaluated.
@@ -173,11 +184,7 @@ final class QueryNode: Node {
     for (operation, query) in zip(statement.setOperations, others) {
       let other = try rows(operation, query) ?? QuerySource.rows(of: try query.eval(frame), at: query.span)
       let own = result.snapshot
-      guard other.columns.count == own.columns.count else {
-        throw ScriptError(
-          .shape, "`\(operation.kind.rawValue)` of \(own.columns.count) and \(other.columns.count) columns",
-          at: query.span)
-      }
+      try QueryNode.requireWidth(of: other, own, operation.kind.rawValue, at: query.span)
       let columns: [Vector]
       if operation.kind == .union {
         try result.append(other.columns)

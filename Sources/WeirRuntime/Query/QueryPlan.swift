@@ -32,7 +32,9 @@ final class QueryPlan {
   var groups: GroupPlan?
   var context: ContextPlan?
   var merging: MergePlan??
+  var mergingOfParts: MergePlan??
   var sorting: SortPlan?
+  var isRepeatable: Bool?
   /// The conjuncts of the conditions, for the planner.
   private(set) lazy var terms = ConditionTerms(statement.conditions, scope, columns)
   /// The terms of a decorrelated subquery, where the columns of the query around follow the own ones.

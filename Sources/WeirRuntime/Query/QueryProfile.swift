@@ -41,6 +41,17 @@ package final class QueryProfile {
     return try body()
   }
 
+  /// The number of steps that have begun and not ended.
+  var depth: Int { path.count }
+
+  /// Runs `body` as a part of an enclosing step.
+  fileprivate func resume(_ depth: Int, _ body: () throws -> Void) rethrows {
+    let inner = path
+    path = Array(path.prefix(depth))
+    defer { path = inner }
+    try body()
+  }
+
   /// Runs a trial, and drops the steps that it has begun when it gives nil.
   func trying<Result>(_ body: () throws -> Result?) rethrows -> Result? {
     let parent = path[path.count - 1]
@@ -93,7 +104,7 @@ package final class QueryProfile {
 
   private static func time(_ nanoseconds: Int64) -> String { "\(thousandths(nanoseconds / 1_000)) ms" }
 
-  private static func memory(_ bytes: Int) -> String { "\(thousandths(Int64(bytes) / 1_000)) MB" }
+  static func memory(_ bytes: Int) -> String { "\(thousandths(Int64(bytes) / 1_000)) MB" }
 
   private static func thousandths(_ value: Int64) -> String {
     let digits = String(value % 1_000)
@@ -106,6 +117,13 @@ extension SessionContext {
   func step<Result: ~Copyable>(_ name: @autoclosure () -> String, _ body: () throws -> Result) rethrows -> Result {
     guard let profile else { return try body() }
     return try profile.run(name(), body)
+  }
+
+  /// Runs the work that a step does with a part, which one of its inputs has handed to it.
+  /// - Parameter depth: that of the profile in the step.
+  func atStep(_ depth: Int, _ body: () throws -> Void) rethrows {
+    guard let profile else { return try body() }
+    try profile.resume(depth, body)
   }
 
   /// Profiles the queries that `body` runs, and gives the profile as text.

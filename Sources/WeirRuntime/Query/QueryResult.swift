@@ -9,6 +9,8 @@ struct QueryResult {
   var isScalar = false
   /// What `exec … pivot by` gives in place of a table.
   var matrix: MatrixObject?
+  /// For `ResultReader.writer`: the rows of a result that does not fit, in place of the columns.
+  var spilled: SpilledRows?
 
   init() {}
 

@@ -99,7 +99,7 @@ extension QueryBinder {
   }
 
   /// Functions whose declarations do not tell that they are repeatable. Within one query the clock counts as such.
-  private static let repeatableFunctions: Set<String> = [
+  static let repeatableFunctions: Set<String> = [
     "today", "now", "keys", "values", "distinct", "size", "rows", "set", "symbol", "seq", "pair", "take", "til", "at",
     "any", "all", "split", "duration",
   ]

@@ -1,3 +1,4 @@
+import WeirHost
 import WeirSyntax
 import WeirTables
 
@@ -56,8 +57,44 @@ struct SegmentExecution {
     }
   }
 
-  func run() throws -> QueryResult {
-    var result = try run(by: try chooseWay())
+  /// The result of a query: computed in memory, or in parts when it does not fit.
+  static func result(
+    _ plan: QueryPlan, _ segments: SegmentSource, _ frame: Frame, for reader: ResultReader
+  ) throws -> QueryResult {
+    // The pieces keep what was read of them, and must go before the query runs again.
+    var execution = Optional(try SegmentExecution(plan, segments, frame))
+    guard let shape = execution?.shape else { preconditionFailure("the execution is there") }
+    let result = try QueryAttempt.run(shape, isSubquery: reader == .query) {
+      segments.chosen.reduce(0) { $0 + segments.view.rowCount(of: $1) }
+    } canGoInParts: {
+      try canGoInParts(shape)
+    } _: {
+      try execution.take().map { try $0.withLongCounts(try $0.run(by: try $0.chooseWay())) }
+    }
+    if let result = result.flatMap(\.self) { return result }
+    return try SegmentExecution(plan, segments, frame).parted(PartBudget(frame.session)).collected(for: reader)
+  }
+
+  static func canGoInParts(_ shape: QueryExecution) throws -> Bool {
+    try PartedQuery.takes(shape) && shape.frame.tolerating { try isFilteredByRow(shape) } == true
+  }
+
+  /// - Precondition: `canGoInParts`.
+  func parted(_ budget: PartBudget) throws -> PartedQuery {
+    let whole = try unitsOfGroups(rowsMax: budget.partRowsMin).flatMap { areSmall($0, for: budget) ? $0 : nil }
+    let units = whole?.map { $0.map { partitions[$0] } } ?? segments.units(rowsMax: budget.partRowsMin)
+    return PartedQuery(shape: shape, budget: budget, hasWholeKeys: whole != nil, complete: withLongCounts) { _, take in
+      func hand(_ rows: SourceRows) throws { try take(QueryExecution(plan, rows, frame)) }
+      try segments.forEach(units) { rows in try whole == nil ? rows.forEachPart(budget, hand) : hand(rows) }
+    }
+  }
+
+  private func areSmall(_ units: [[Int]], for budget: PartBudget) -> Bool {
+    units.allSatisfy { unit in budget.holds(rows: unit.reduce(0) { $0 + pieces[$1].rowCount }, bytes: 0) }
+  }
+
+  private func withLongCounts(_ counted: QueryResult) throws -> QueryResult {
+    var result = counted
     guard segments.view.countsAsLong, statement.items.contains(where: { Self.isCount($0.expression) }) else {
       return result
     }
@@ -76,20 +113,20 @@ struct SegmentExecution {
       return .together(because: "no more than one partition has rows")
     }
     if statement.isMap { return .map }
-    guard try isFilteredByRow() else {
+    guard try Self.isFilteredByRow(shape) else {
       return .together(because: "partitions together: a condition looks at other rows")
     }
     if canMerge, let merging = try MergePlan.of(shape) {
       let units = merging.hasConstants ? pieces.indices.map { [$0] } : units(Array(pieces.indices), of: pieces)
       if try units.count > 1 || skipsBlocks() { return .aggregates(merging, units: units) }
     }
-    return try unitsOfGroups().map { .groups(units: $0) } ?? .filtered
+    return try (plan.grouping == nil ? nil : unitsOfGroups()).map { .groups(units: $0) } ?? .filtered
   }
 
   private var hasBlocks: Bool { SegmentRows(segments.view.shape, pieces).hasBlocks }
 
   /// Whether there are so many rows that leaving some out early saves time.
-  private var isLarge: Bool { pieces.reduce(0) { $0 + $1.rowCount } > SegmentExecution.unitRowsMin || hasBlocks }
+  private var isLarge: Bool { rowCount > SegmentExecution.unitRowsMin || hasBlocks }
 
   /// Whether the query needs only some blocks, so that even a single unit is not read whole.
   private func skipsBlocks() throws -> Bool {
@@ -107,6 +144,12 @@ struct SegmentExecution {
     case .aggregates(let merging, let units):
       return try aggregates(merging, units) ?? run(by: try chooseWay(canMerge: false))
     case .groups(let units):
+      if shape.limitsGroups, statement.conditions.isEmpty, statement.having == nil, !isLimited {
+        // The results of the units and their concatenation; in parts the units are the same.
+        try frame.session.attempt?.require(bytes: rowCount * (try resultWidth()) * 5 / 2) {
+          areSmall(units, for: PartBudget(frame.session))
+        }
+      }
       var result = try QueryResult.joined(
         try units.map { try execution(plan.ofPartitions, pieces(of: $0)).run() }, frame.session)
       if let key = plan.ofPartitions.groups?.firstKeyColumn.map({ result.columns[$0] }), key.type.isTemporal,
@@ -115,8 +158,52 @@ struct SegmentExecution {
         try result.gather(order, frame.session.host.threads)
       }
       return try shape.finish(&result, alignedColumns: nil)
-    case .filtered: return try execution(plan.ofFilteredRows, selected()).run()
+    case .filtered:
+      let query = try execution(plan.ofFilteredRows, selected())
+      if pieces.count > 1, query.source.rowCount > Self.unitRowsMin {
+        try frame.session.attempt?.require(bytes: query.source.rowCount * (try leastWidth()))
+      }
+      return try query.run()
     }
+  }
+
+  private var rowCount: Int { pieces.reduce(0) { $0 + $1.rowCount } }
+  private var isLimited: Bool { statement.top != nil || statement.limit != nil }
+
+  private func width(_ columns: some Sequence<Int>) -> Int {
+    columns.reduce(0) { $0 + segments.view.shape.columns[$1].storage.width }
+  }
+
+  /// An estimate of the bytes in a row of the result.
+  private func resultWidth() throws -> Int {
+    try shape.items().reduce(0) { $0 + (($1.column ?? column($1.value.expression)).map { width([$0]) } ?? 8) }
+  }
+
+  private func areItemsColumns() throws -> Bool {
+    try shape.items().allSatisfy { $0.column ?? column($0.value.expression) != nil }
+  }
+
+  /// A lower bound of the bytes for each row when all rows are computed together.
+  private func leastWidth() throws -> Int {
+    // A query that cannot be bound reports that when it runs.
+    try frame.tolerating {
+      guard let clause = plan.grouping else {
+        guard statement.having == nil else { return 0 }
+        let items = Set(try shape.items().flatMap { try $0.isRowCount ? [] : $0.value.bound(shape).ownColumns })
+        // Rows that are sorted or compared have a number each.
+        let isArranged = try (statement.isDistinct || !statement.order.isEmpty) && areItemsColumns()
+        return width(items) + (isArranged ? MemoryLayout<Int32>.stride : 0)
+      }
+      let keys = Set(try shape.keys(of: clause).flatMap { try $0.value.bound(shape).ownColumns })
+      let groupIds = MemoryLayout<Int32>.stride
+      if clause.kind == .context, isLimited { return width(keys) + groupIds }
+      let names = shape.keys(of: clause).map(\.name)
+      let items = try shape.items().filter { !$0.isRowCount && !names.contains($0.value.expression.plainName ?? "") }
+      let values = Set(try items.flatMap { try $0.value.bound(shape).ownColumns }).subtracting(keys)
+      // `context by` has its values once more, in the order of the groups.
+      guard clause.kind == .context else { return width(keys.union(values)) + groupIds }
+      return width(keys) + 2 * width(values) + groupIds
+    } ?? 0
   }
 
   private func execution(_ plan: QueryPlan, _ pieces: [SegmentRows.Piece]) -> QueryExecution {
@@ -131,8 +218,9 @@ struct SegmentExecution {
   }
 
   /// Whether the conditions say of each row what they would say of it among fewer others.
-  private func isFilteredByRow() throws -> Bool {
-    try plan.conditions.allSatisfy { condition in
+  private static func isFilteredByRow(_ shape: QueryExecution) throws -> Bool {
+    let frame = shape.frame
+    return try shape.plan.conditions.allSatisfy { condition in
       if try condition.isOfEachRow(shape) || ColumnTests([condition.expression], shape.binder, frame) != nil {
         return true
       }
@@ -147,14 +235,15 @@ struct SegmentExecution {
   /// itself.
   /// - Parameter places: of the pieces, in their order; `isBorder` says whether a unit may end between two of them.
   private func units(
-    _ places: [Int], of pieces: [SegmentRows.Piece], isBorder: (Int, Int) -> Bool = { _, _ in true }
+    _ places: [Int], of pieces: [SegmentRows.Piece], rowsMax: Int = unitRowsMin,
+    isBorder: (Int, Int) -> Bool = { _, _ in true }
   ) -> [[Int]] {
     let looksUp = !statement.conditions.isEmpty && pieces.contains { $0.rows.keyed != nil }
     var units: [[Int]] = []
     var rows = 0
     for place in places {
       if let last = units.last?.last,
-        !isBorder(last, place) || !looksUp && rows + pieces[place].rowCount <= SegmentExecution.unitRowsMin
+        !isBorder(last, place) || !looksUp && rows + pieces[place].rowCount <= rowsMax
       {
         units[units.count - 1].append(place)
       } else {
@@ -173,10 +262,21 @@ struct SegmentExecution {
   /// Nil when the types of the columns have no merging.
   private func aggregates(_ merging: MergePlan, _ units: [[Int]]) throws -> QueryResult? {
     let partial = PartialAggregates(merging)
-    for unit in try merging.readsEndsOnly && isLarge ? outermost(units) : units {
-      let query = try filtered(pieces(of: unit))
-      guard try frame.session.step("aggregates of partitions", { try partial.add(query) }) else { return nil }
+    let read = try merging.readsEndsOnly && isLarge ? outermost(units) : units
+    let isMerging = try WorkProgress.counting(to: read.count) {
+      for (index, unit) in read.enumerated() {
+        if index > 0, index == (units.count + 7) / 8, partial.rowCount > Self.unitRowsMin {
+          // The first units show whether all groups will fit. In parts they stay in memory for as long as they do.
+          let bytes = try partial.columns().reduce(8 * partial.rowCount) { $0 + $1.byteCount }
+          try frame.session.attempt?.require(bytes: bytes / index * units.count)
+        }
+        let query = try filtered(pieces(of: unit))
+        guard try frame.session.step("aggregates of partitions", { try partial.add(query) }) else { return false }
+        WorkProgress.add(1)
+      }
+      return true
     }
+    guard isMerging else { return nil }
     return try frame.session.step("merge") { try partial.merged(frame.session).map { try shape.run(merged: $0) } }
   }
 
@@ -190,19 +290,24 @@ struct SegmentExecution {
 
   // MARK: Groups that lie in one partition each
 
-  /// Pieces that share no group with others; nil when groups reach over partitions.
-  private func unitsOfGroups() throws -> [[Int]]? {
-    guard statement.grouping.count == 1, segments.view.isExact, try isOrderedByResult() else { return nil }
-    let clause = statement.grouping[0]
-    guard clause.sets.isEmpty else { return nil }
-    let levels = coveredLevels(clause)
-    guard clause.kind == .group || clause.kind == .context, levels > 0 else { return nil }
+  /// Pieces that share no group, or no partition of `over`, with others; nil when these reach over partitions.
+  private func unitsOfGroups(rowsMax: Int = unitRowsMin) throws -> [[Int]]? {
+    guard statement.grouping.count <= 1, segments.view.isExact, try isOrderedByResult() else { return nil }
+    let clause = plan.grouping
+    var keys: [Expression] = []
+    if let clause, clause.sets.isEmpty, clause.kind == .group || clause.kind == .context {
+      keys = clause.keys.map(\.expression)
+    } else if clause == nil, case .keys(let own) = try RowIndependence(shape) {
+      keys = own.map(\.expression)
+    }
+    let levels = coveredLevels(keys)
+    guard levels > 0 else { return nil }
     var places = Array(pieces.indices)
-    if clause.kind == .context, !ContextExecution.keepsSourceOrder(statement, clause) {
+    if let clause, clause.kind == .context, !ContextExecution.keepsSourceOrder(statement, clause) {
       guard let sorted = try sortedByFirstKey(clause) else { return nil }
       places = sorted
     }
-    let units = units(places, of: pieces) { left, right in
+    let units = units(places, of: pieces, rowsMax: rowsMax) { left, right in
       (0..<levels).contains {
         segments.view.place(of: partitions[left], at: $0) != segments.view.place(of: partitions[right], at: $0)
       }
@@ -211,8 +316,8 @@ struct SegmentExecution {
   }
 
   /// How many levels, from the first on, have their column among the keys.
-  private func coveredLevels(_ clause: GroupingClause) -> Int {
-    let columns = clause.keys.compactMap { column($0.expression) }
+  private func coveredLevels(_ keys: [Expression]) -> Int {
+    let columns = keys.compactMap(column)
     return segments.view.levels.prefix { level in shape.source.index(of: level.column).map(columns.contains) ?? false }
       .count
   }
@@ -264,7 +369,7 @@ struct SegmentExecution {
     {
       return try leading(shown.count)
     }
-    let candidates = isLarge ? try CandidateRows(shape) : nil
+    var candidates = isLarge ? try CandidateRows(shape) : nil
     guard !statement.conditions.isEmpty || candidates != nil else { return pieces }
     let narrowed = try candidates?.narrow(pieces, shape, filtered: filtered) ?? pieces
     var left: [SegmentRows.Piece] = []

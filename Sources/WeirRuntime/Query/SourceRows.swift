@@ -37,6 +37,23 @@ struct SourceColumn {
     self.part = part
   }
 
+  private init(_ other: SourceColumn, like own: SourceColumn) {
+    content = other.content
+    type = other.isUncomputed ? own.type : other.type
+    hasLists = own.hasLists
+    isFolderKey = own.isFolderKey
+    keyLabel = own.keyLabel
+    part = other.part
+  }
+
+  /// A column with the elements of `other`, which expressions treat as they treat this one.
+  func replaced(by other: SourceColumn) -> SourceColumn { SourceColumn(other, like: self) }
+
+  /// Whether reading the column is an error; see `uncomputed`.
+  var isUncomputed: Bool {
+    if case .deferred(let column) = content { column.isUncomputed } else { false }
+  }
+
   /// All elements, which the lists of rows pick from.
   func vector() throws -> Vector {
     switch content {
@@ -72,10 +89,12 @@ final class DeferredColumn: Sendable {
   /// The number of partial reads after which the whole column is read and kept.
   private static let partialReadsMax = 4
 
-  init(_ make: @escaping @Sendable () throws -> Vector) {
-    self.make = make
+  init(uncomputed name: String) {
+    make = { throw KernelError(.name, "the column `\(name)` is not computed here") }
     stored = nil
   }
+
+  var isUncomputed: Bool { stored == nil }
 
   init(_ index: Int, of rows: SegmentRows) {
     make = { try rows.column(index) }

@@ -109,6 +109,8 @@ package final class SessionContext: TableReader {
   var canSpread = true
   /// Whether a function that came from another session could not be lowered here.
   var hasFailedDefinitions = false
+  /// The innermost query that runs in memory and may still go in parts.
+  var attempt: QueryAttempt?
 
   /// A session on a new site.
   package convenience init(host: Host, catalog: FunctionCatalog, output: any OutputSink) {

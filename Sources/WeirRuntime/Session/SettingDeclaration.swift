@@ -18,6 +18,9 @@ package struct SettingDeclaration: Sendable {
 
   private static let process = [
     Self("maxMemSize", "", "The most memory that the process may hold, in GB."),
+    Self("spillDir", "", "The folder of spill files; else `$TMPDIR` or `/var/tmp`."),
+    Self("maxSpillSize", "", "The most that it may hold, in GB."),
+    Self("spillThreshold", "", "For tests: the GB above which a step spills."),
     Self("localSite", "localhost:8848:local8848", "`host:port:alias` of this process in topics. No port is opened."),
     Self("marketHolidayDir", "marketHoliday", "The folder of trading calendars (`NAME.csv`), relative to the home."),
     Self("strictTradingCalendars", "false", "Whether a day after the last year of a trading calendar is an error."),

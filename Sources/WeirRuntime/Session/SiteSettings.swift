@@ -87,6 +87,8 @@ package struct Configuration: Sendable {
   package private(set) var plansQueries = true
   /// The most memory that the process may hold, in GB: `maxMemSize`.
   package private(set) var memoryMax: Double?
+  /// `spillThreshold` in bytes.
+  private(set) var spillThreshold: Int?
   package private(set) var outboundHosts = OutboundHosts()
   /// Whether conversions to DECIMAL cut surplus digits: `decimalRoundingMode`; nil when it is not set.
   private var truncatesDecimals: Bool?
@@ -163,11 +165,12 @@ package struct Configuration: Sendable {
             place + "logLevel is \(ProcessLog.Level.allCases.map(\.name).joined(separator: ", ")), got `\(value)`")
         }
         logLevel = level
-      case "maxMemSize":
+      case "maxMemSize", "maxSpillSize", "spillThreshold":
         guard let size = Double(value), size > 0 else {
-          throw KernelError.value(place + "maxMemSize is a number of GB, got `\(value)`")
+          throw KernelError.value(place + "\(name) is a number of GB, got `\(value)`")
         }
-        memoryMax = size
+        if name == "maxMemSize" { memoryMax = size }
+        if name == "spillThreshold" { spillThreshold = bytes(of: name) }
       case _ where Configuration.knownNames.contains(name): continue
       default:
         guard let nearest = Suggestion.nearest(to: name, among: Configuration.knownNames) else { continue }
@@ -188,6 +191,9 @@ package struct Configuration: Sendable {
 }
 
 extension Configuration {
+  /// The bytes of a setting in GB; nil when it is not set.
+  func bytes(of name: String) -> Int? { values[name].flatMap { Double($0) }.map { Int(min($0, 1e9) * 1_073_741_824) } }
+
   /// - Throws: `.value` for what is no such number.
   package func number(_ name: String, default usual: Int, least: Int = 1) throws -> Int {
     guard let text = values[name] else { return usual }

@@ -19,10 +19,20 @@ extension DatabaseTable {
       return RoutedRows(pieces: count > 0 ? [([], Array(0..<count))] : [], rowCount: count)
     }
     guard count > 0 else { return RoutedRows(pieces: [], rowCount: 0) }
-    let columns = try zip(definition.partitionColumns, definition.partitionFunctions).map { name, function in
+    return try route(levelValues: try levelValues(rows, definition))
+  }
+
+  /// For each level the values that it partitions the rows by.
+  func levelValues(_ rows: [Vector], _ definition: TableDefinition) throws -> [Vector] {
+    try zip(definition.partitionColumns, definition.partitionFunctions).map { name, function in
       let column = rows[definition.columns.firstIndex { $0.name == name } ?? 0]
       return try function.map { try database.call($0, column) } ?? column
     }
+  }
+
+  /// - Precondition: the table has partitions, and there is a row.
+  func route(levelValues columns: [Vector]) throws -> RoutedRows {
+    let count = columns[0].count
     var levels = database.levels
     var places = try zip(levels, columns).map { try $0.scheme.places(of: $1) }
     if database.newValues != .skip, zip(levels, places).contains(where: { $0.scheme.kind == .value && $1.contains(-1) })
@@ -89,7 +99,7 @@ extension DatabaseTable {
 
 extension PartitionScheme {
   /// As `partitions(of:)`; of symbols each different one is looked up once.
-  fileprivate func places(of values: Vector) throws -> [Int] {
+  func places(of values: Vector) throws -> [Int] {
     guard let symbols = values as? SymbolVector, symbols.dictionary.count < symbols.count else {
       return try partitions(of: values)
     }

@@ -13,10 +13,14 @@ package enum Quantiles {
     _ values: inout [Double], _ fraction: Double, _ interpolation: Interpolation = .linear
   ) -> Double {
     guard values.count > 0, fraction >= 0, fraction <= 1 else { return .null }
+    return value(&values, atRank: rank(of: fraction, among: values.count), interpolation)
+  }
+
+  /// The rank of a quantile, from 0 to `count - 1`.
+  package static func rank(of fraction: Double, among count: Int) -> Double {
     // The product of a fraction such as 0.54 with a count may miss a whole number by its last bit.
-    let exact = fraction * Double(values.count - 1)
-    let place = abs(exact - exact.rounded()) < 1e-9 ? exact.rounded() : exact
-    return value(&values, atRank: place, interpolation)
+    let exact = fraction * Double(count - 1)
+    return abs(exact - exact.rounded()) < 1e-9 ? exact.rounded() : exact
   }
 
   /// The value at a rank from 0 to `values.count - 1`, which may lie between two. Reorders `values`.

@@ -121,12 +121,16 @@ package final class PartitionScheme: Sendable {
     }
   }
 
+  /// The values as the scheme compares them: a timestamp as its date under a scheme of dates.
+  package func comparable(_ values: Vector) throws -> Vector {
+    type.isLiteral && values.type.isLiteral ? values : try values.cast(to: type == .symbol ? .string : type)
+  }
+
   /// The partition index of each value, converted to the scheme's type; -1 when no partition takes it. Null belongs to
   /// a partition only when the scheme names it.
   /// - Throws: `.type` when the values cannot be converted.
   package func partitions(of values: Vector) throws -> [Int] {
-    let converted =
-      type.isLiteral && values.type.isLiteral ? values : try values.cast(to: type == .symbol ? .string : type)
+    let converted = try comparable(values)
     if let function { return try function(converted) }
     if kind == .hash {
       return (0..<converted.count).map {

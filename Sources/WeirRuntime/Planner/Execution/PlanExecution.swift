@@ -12,6 +12,9 @@ struct PlanExecution {
     self.pairsMax = pairsMax
   }
 
+  /// An estimate for a row of a join: its key and ids, the row numbers of both sides, and a value.
+  private static let bytesOfJoinedRow = 40
+
   private var session: SessionContext { frame.session }
 
   func rows(_ plan: LogicalPlan) throws -> RowSet {
@@ -73,6 +76,9 @@ struct PlanExecution {
       let segments = try SegmentSource(view, name: source.name, tests, session)
       session.profile?.note(segments.share)
       rows = try segments.rows()
+      if let attempt = session.attempt, let streams = attempt.streamsJoins {
+        try attempt.require(bytes: rows.rowCount * PlanExecution.bytesOfJoinedRow, if: streams)
+      }
     case .subquery(let table):
       let implied = plan.filters.compactMap { $0.implied { .column($0 - first) } }
       rows = try table.rows(source.layout, implied: implied, unread: plan.unreadColumns)
@@ -94,6 +100,8 @@ struct PlanExecution {
       return Predicate(implied: key.right, among: KeySet(leftRows, column: column))
     }
     let rightRows = try rows(right, where: keys)
+    // These joins may call functions of the script.
+    if join.conditions == nil || join.source.window != nil { session.attempt?.noteEffects() }
     let joined = try join.source.joined(
       try leftRows.sourceRows(left.layout, in: .rows, frame), try rightRows.sourceRows(right.layout, in: .rows, frame),
       join.terms, frame)

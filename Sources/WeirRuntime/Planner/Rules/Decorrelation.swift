@@ -63,6 +63,9 @@ struct Decorrelation {
           keys.contains(where: { ($0.left.columns + $0.right.columns).contains { $0 >= first } })
         else { return nil }
         let pairsMax = max(Decorrelation.pairsMin, 2 * (query.source.tableRowsMax + rowCount))
+        // This join is no step of the query around.
+        let attempt = frame.session.attempt.take()
+        defer { frame.session.attempt = attempt }
         let found = try PlanExecution(frame, pairsMax: rowCount > 1 ? pairsMax : .max).rows(plan)
         return split.hasFailed ? nil : Matches(query: query, conditionCount: split.movedCount, found: found)
       }

@@ -50,6 +50,14 @@ struct ColumnReads {
     names.indices.filter { columns.contains($0) || words.contains(names[$0].lowercased()) }
   }
 
+  /// Whether the query may read a column of a table or of a join.
+  /// - Parameter name: the name there, which a join may have prefixed.
+  func mayName(_ column: Int, _ name: String) -> Bool {
+    let name = name.lowercased()
+    return columns.contains(column)
+      || words.contains { $0 == name || $0.hasSuffix("_" + name) || name.hasSuffix("_" + $0) }
+  }
+
   /// - Parameter name: the name in its table. A join may put the table's name and `_` before it.
   func contains(_ column: Int, _ name: String) -> Bool {
     let name = name.lowercased()

@@ -7,7 +7,9 @@ import WeirTables
 /// The query around applies its conditions again, so a subquery may leave out fewer rows than they do.
 final class DerivedTable {
   private let query: OpenQuery
-  private let columns: [ResultColumns.Column]
+  private var columns: [ResultColumns.Column]
+  /// Whether the subquery was given up in memory.
+  private var isLarge = false
   /// The tables of `with` that the subquery sees.
   private let commonTables: [String: CommonTableNode]
 
@@ -17,7 +19,7 @@ final class DerivedTable {
     self.commonTables = commonTables
   }
 
-  /// The source that a subquery is. One that cannot take over conditions is run at once.
+  /// The source that a subquery is. One that cannot take over conditions is run at once, if it fits.
   /// - Returns: nil when the node is no such query; it has not been evaluated then.
   static func open(_ node: Node, name: String?, _ frame: Frame) throws -> OpenSource? {
     let common = (node as? CommonTableNode).flatMap { $0.isInline ? $0 : nil }
@@ -31,8 +33,7 @@ final class DerivedTable {
       return (query, try frame.tolerating { try ResultColumns.of(query.shape) } ?? nil)
     }
     let table = DerivedTable(query, columns?.columns ?? [], tables)
-    guard columns != nil else {
-      let rows = try table.result(implied: [], items: nil)
+    if columns == nil, let rows = try table.resultIfItFits() {
       let snapshot = try TableSnapshot(names: try common?.names(for: rows.names) ?? rows.names, columns: rows.columns)
       return OpenSource(SourceRows(snapshot, name: name), name: name, span: node.span)
     }
@@ -45,6 +46,27 @@ final class DerivedTable {
   }
 
   var tableRowsMax: Int { query.source.tableRowsMax }
+  var readsLargeRows: Bool { isLarge || query.source.hasLargeSubquery }
+
+  /// Nil for a subquery that has to hand on parts. It then knows the names of its columns.
+  private func resultIfItFits() throws -> TableSnapshot? {
+    var names: [String]?
+    let canWait = { [self] () throws -> Bool in
+      try query.node.running(seeing: commonTables) {
+        names = try query.canGoInParts() ? query.frame.tolerating { try PartedQuery.names(query.shape) } ?? nil : nil
+        return names != nil
+      }
+    }
+    if try !query.source.hasLargeSubquery || !canWait(),
+      let rows = try QueryAttempt.run(
+        query.shape, rowCount: { self.tableRowsMax }, canGoInParts: canWait, { try result(implied: [], items: nil) })
+    {
+      return rows
+    }
+    columns = (names ?? []).map { ResultColumns.Column(name: $0, value: nil, item: nil, isRequired: true) }
+    isLarge = true
+    return nil
+  }
 
   /// A column without rows. Only a column of the source has a type before it is computed.
   private func placeholder(_ column: ResultColumns.Column) -> SourceColumn {
@@ -58,15 +80,77 @@ final class DerivedTable {
   ///   - implied: conditions over the columns of the result.
   ///   - unread: the columns of the result that nobody reads.
   func rows(_ layout: SourceRows, implied: [Predicate], unread: Set<Int>) throws -> SourceRows {
+    let (kept, items) = computed(without: unread)
+    return rows(layout, try result(implied: implied, items: items).columns, at: kept)
+  }
+
+  /// Hands on the same rows in at least one part.
+  func forEachPart(
+    _ layout: SourceRows, implied: [Predicate], unread: Set<Int>, inOrder: Bool, _ budget: PartBudget,
+    _ take: (SourceRows) throws -> Void
+  ) throws {
+    let (node, frame) = (query.node, query.frame)
+    let operations = node.statement.setOperations
+    let isDistinct = operations.last?.isAll == false
+    guard operations.allSatisfy({ $0.kind == .union && ($0.isAll || isDistinct) }),
+      try node.running(seeing: commonTables, query.canGoInParts)
+    else { return try take(try rows(layout, implied: implied, unread: unread)) }
+    let (kept, items) = computed(without: unread)
+    let distinct = isDistinct ? DistinctRows(keyCount: kept.count, isNumbered: inOrder, budget) : nil
+    func hand(_ columns: [Vector]) throws {
+      guard let distinct else { return try take(rows(layout, columns, at: kept)) }
+      try distinct.add(columns)
+    }
+    try frame.session.step("select") {
+      try node.running(seeing: commonTables) {
+        var shape: TableSnapshot?
+        try query.parted(implied.compactMap { $0.implied { columns[$0].value } }, items, budget).run(inOrder: inOrder) {
+          if !node.others.isEmpty, shape == nil || $0.rowCount > 0 { shape = try $0.table().snapshot.withoutRows }
+          try hand($0.columns)
+        }
+        for other in node.others {
+          try DerivedTable.forEachPart(of: other, inOrder: inOrder, budget, frame) { part in
+            guard let table = shape.map({ Table($0) }) else { return }
+            try QueryNode.requireWidth(of: part, table.snapshot, "union", at: other.span)
+            try table.append(part.columns)
+            shape = table.snapshot.withoutRows
+            try hand(table.snapshot.columns)
+          }
+        }
+        let sorter = RowSorter(budget)
+        try distinct?.finish { columns, numbers in
+          guard let numbers else { return try take(rows(layout, columns, at: kept)) }
+          try sorter.add(columns, keys: [SortKey(numbers)])
+        }
+        if isDistinct, inOrder { try sorter.finish { try take(rows(layout, $0, at: kept)) } }
+      }
+    }
+  }
+
+  /// Hands on the rows of a later branch of a union.
+  private static func forEachPart(
+    of node: Node, inOrder: Bool, _ budget: PartBudget, _ frame: Frame, _ take: (TableSnapshot) throws -> Void
+  ) throws {
+    guard let source = try open(node, name: nil, frame) else {
+      return try take(try QuerySource.rows(of: try node.eval(frame), at: node.span))
+    }
+    let plan = try LogicalPlan(source, frame)
+    try PlanParts(plan, reading: nil, budget, frame).scan(plan, inOrder: inOrder) { try take(try $0.table().snapshot) }
+  }
+
+  /// The columns that are computed, and their items; nil for all items.
+  private func computed(without unread: Set<Int>) -> (columns: [Int], items: [Int]?) {
     let kept = columns.indices.filter { columns[$0].isRequired || !unread.contains($0) }
-    let items = kept.count == columns.count ? nil : kept.compactMap { columns[$0].item }
-    let result = try result(implied: implied, items: items)
-    precondition(result.columns.count == kept.count, "a subquery gave other columns than it had planned")
+    return (kept, kept.count == columns.count ? nil : kept.compactMap { columns[$0].item })
+  }
+
+  private func rows(_ layout: SourceRows, _ vectors: [Vector], at kept: [Int]) -> SourceRows {
+    precondition(vectors.count == kept.count, "a subquery gave other columns than it had planned")
     var rows = layout
     rows.columns = columns.map { .uncomputed($0.name) }
-    for (index, vector) in zip(kept, result.columns) { rows.columns[index] = SourceColumn(vector: vector, part: 0) }
+    for (index, vector) in zip(kept, vectors) { rows.columns[index] = SourceColumn(vector: vector, part: 0) }
     rows.parts = [nil]
-    rows.rowCount = result.rowCount
+    rows.rowCount = vectors.first?.count ?? 0
     return rows
   }
 
@@ -75,7 +159,11 @@ final class DerivedTable {
     return try frame.session.step("select") {
       try node.running(seeing: commonTables) {
         let onSource = implied.compactMap { $0.implied { columns[$0].value } }
-        let table = try query.result(implied: onSource, items: items).table()
+        let result =
+          try isLarge
+          ? query.parted(onSource, items, PartBudget(frame.session)).collected(for: .query)
+          : query.result(implied: onSource, items: items, for: .query)
+        let table = try result.table()
         try node.combine(table, frame) { operation, other in
           guard operation.kind == .union, !implied.isEmpty else { return nil }
           return try DerivedTable.branch(other, of: table.snapshot, implied, frame)
@@ -108,7 +196,6 @@ final class DerivedTable {
 extension SourceColumn {
   /// A column that the planner has not computed. Reading it is an error.
   static func uncomputed(_ name: String) -> SourceColumn {
-    let column = DeferredColumn { throw KernelError(.name, "the column `\(name)` is not computed here") }
-    return SourceColumn(column, .void, part: 0)
+    SourceColumn(DeferredColumn(uncomputed: name), .void, part: 0)
   }
 }

@@ -1,0 +1,104 @@
+import WeirSyntax
+import WeirTables
+
+/// The order of the result of one part. A `QueryExecution` that has one records it here, and leaves `distinct`, the
+/// sort and `limit` to `PartedResult`.
+struct PartOrder {
+  /// Whether `groupKeys` and `rows` are wanted.
+  let tracesRows: Bool
+  /// The keys of `order by`.
+  var keys: [SortKey] = []
+  /// The values that order the groups where `order by` does not.
+  var groupKeys: [Vector] = []
+  /// For each row of the result the row of the part that orders it after `groupKeys`; nil for the same row.
+  var rows: [Int]?
+}
+
+/// `distinct`, `order by`, `top` and `limit` over the results of parts.
+final class PartedResult {
+  /// Whether the order of the rows can be seen: by the reader, or through a limit.
+  let needsOrder: Bool
+  /// Whether later rows cannot be in the result.
+  private(set) var isComplete = false
+  let sorter: RowSorter
+  private let shape: QueryExecution
+  private let budget: PartBudget
+  private let take: (QueryResult) throws -> Void
+  /// The rows that are shown of very many.
+  private let range: Range<Int>
+  private let isLimited: Bool
+  private var names: [String] = []
+  private var isSorting = false
+  private var passed = 0
+
+  /// The keys of `order by`, without rows.
+  private var directions: [SortKey] = []
+  /// For `distinct`: restores the order of the rows before it.
+  private var ordering: RowSorter?
+  private var distinct: DistinctRows?
+
+  private static let veryMany = 1 << 40
+
+  init(
+    _ shape: QueryExecution, inOrder: Bool, _ budget: PartBudget, take: @escaping (QueryResult) throws -> Void
+  ) throws {
+    self.shape = shape
+    self.budget = budget
+    self.take = take
+    isLimited = !shape.limitsGroups && (shape.statement.top != nil || shape.statement.limit != nil)
+    needsOrder = inOrder || isLimited
+    range = try isLimited ? shape.rowRange(Self.veryMany) : 0..<Self.veryMany
+    sorter = RowSorter(budget, needed: range.upperBound)
+  }
+
+  /// - Parameters:
+  ///   - keys: of `order by`.
+  ///   - origin: the values by which the rows of all parts have their order without `order by`; none when the parts
+  ///     come in that order.
+  func add(_ result: QueryResult, keys: [SortKey], origin: [Vector]) throws {
+    names = result.names
+    let (keys, origin) = needsOrder ? (keys, origin.map { SortKey($0) }) : ([], [])
+    guard shape.statement.isDistinct else { return try sort(result.columns, keys + origin) }
+    directions = try keys.map { SortKey(try Vector.empty(.int), descending: $0.descending, nullsFirst: $0.nullsFirst) }
+    let columns = result.columns + keys.map(\.vector)
+    guard !origin.isEmpty else { return try addDistinct(columns) }
+    ordering = ordering ?? RowSorter(budget)
+    try ordering?.add(columns, keys: origin)
+  }
+
+  private func addDistinct(_ part: [Vector]) throws {
+    distinct = distinct ?? DistinctRows(keyCount: part.count, isNumbered: needsOrder, budget)
+    try distinct?.add(part)
+  }
+
+  private func sort(_ columns: [Vector], _ keys: [SortKey]) throws {
+    // The last rows are known only at the end. So is the widest type that a function of the script gives.
+    isSorting = !keys.isEmpty || range.lowerBound > Self.veryMany / 2 || !shape.isRepeatable
+    guard !isSorting else { return try sorter.add(columns, keys: keys) }
+    let own = range.within(passed, count: columns[0].count)
+    passed += columns[0].count
+    try hand(columns.map { $0.slice(own.lowerBound, own.count) })
+    isComplete = passed >= range.upperBound
+    if isComplete { throw KernelError(.interrupted, "the query has all its rows") }
+  }
+
+  private func hand(_ columns: [Vector]) throws {
+    var result = QueryResult()
+    for (name, column) in zip(names, columns) { result.append(name, column) }
+    try take(result)
+  }
+
+  /// - Precondition: a result was added.
+  func finish() throws {
+    try ordering?.finish(addDistinct)
+    ordering = nil
+    try distinct?.finish { columns, numbers in
+      let keys = zip(columns.dropFirst(names.count), directions).map {
+        SortKey($0, descending: $1.descending, nullsFirst: $1.nullsFirst)
+      }
+      try sort(Array(columns.prefix(names.count)), keys + (numbers.map { [SortKey($0)] } ?? []))
+    }
+    distinct = nil
+    if isSorting { try sorter.finish(shown: { try isLimited ? shape.rowRange($0) : 0..<$0 }, hand) }
+  }
+}
