@@ -3,11 +3,15 @@ import WeirHost
 
 /// The state of an exported `ArrowArrayStream`: an `ArrowColumn` in batches.
 package final class ArrowBatches {
-  private let column: ArrowColumn
+  private var column: ArrowColumn
   private let batchRows: Int
   private let isStopped: () -> Bool
   /// The first row of the next batch; nil at the end. A column without rows gives one empty batch.
   private var nextRow: Int? = 0
+  /// Gives further rows when the column has ended; nil after the last ones.
+  var more: () throws -> ArrowColumn? = { nil }
+  /// The error of `more` that has failed the stream.
+  private(set) var failure: (any Error)?
 
   /// - Parameter isStopped: asked before each batch, on the consumer's thread; true fails the stream.
   package init(_ column: ArrowColumn, batchRows: Int = .max, isStopped: @escaping () -> Bool = { false }) {
@@ -53,9 +57,29 @@ package final class ArrowBatches {
   /// A released array marks the end; nil, a stop.
   private func next() -> ArrowArray? {
     guard !isStopped() else { return nil }
+    do {
+      if nextRow == nil, let next = try more() {
+        try column.requireLayout(of: next)
+        column = next
+        nextRow = 0
+      }
+    } catch {
+      failure = error
+      return nil
+    }
     guard let start = nextRow else { return ArrowArray() }
     let end = start + min(batchRows, column.length - start)
     nextRow = end < column.length ? end : nil
     return column.array(start..<end)
+  }
+}
+
+extension ArrowColumn {
+  /// A consumer reads all batches by the schema of the first.
+  fileprivate func requireLayout(of other: ArrowColumn) throws {
+    guard format == other.format, children.count == other.children.count else {
+      throw KernelError.type("the parts of the column `\(name)` have different types; convert it to one type")
+    }
+    for (own, theirs) in zip(children, other.children) { try own.requireLayout(of: theirs) }
   }
 }

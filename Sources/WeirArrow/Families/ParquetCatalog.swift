@@ -45,13 +45,19 @@ package enum ParquetCatalog {
       guard
         let compression = ParquetWriter.compressions.first(where: { $0 == method || ["", "none"].contains(method) })
       else { throw call.invalid(2, "must be \"snappy\", \"gzip\", \"zstd\" or \"lz4\", got '\(method)'") }
-      let (table, path) = (try call.table(0).snapshot, try call.string(1))
-      guard !table.columns.isEmpty else { throw call.invalid(0, "must have a column") }
+      let spilled = call[0].spilledResult
+      let table = try spilled == nil ? call.table(0).snapshot : nil
+      let path = try call.string(1)
+      guard table?.columns.isEmpty != true else { throw call.invalid(0, "must have a column") }
       return try naming(call) {
-        try ParquetWriter.write(table, to: path, compression: compression, in: call.session)
+        try ParquetWriter.write(
+          partCount: spilled?.partCount ?? 1, to: path, compression: compression, in: call.session
+        ) {
+          try table ?? TableSnapshot(names: spilled?.names ?? [], columns: spilled?.part($0) ?? [])
+        }
         return .missing
       }
-    },
+    }.takingParts(0),
     plugInFunction("loadPlugin(filePath)"),
     plugInFunction("installPlugin(pluginName, [pluginVersion], [pluginServerAddr])"),
   ]

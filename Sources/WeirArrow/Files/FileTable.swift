@@ -58,8 +58,8 @@ final class FileTable: SegmentedTable, PartitionView {
   private let state: Mutex<State>
   private let query: QueryNeeds
 
-  /// 64 MB of doubles.
-  private static let aheadCellsMax = 1 << 23
+  /// 64 MB of doubles, or a 16th of `maxMemSize`.
+  private static var aheadCellsMax: Int { min(1 << 23, MemoryLimit.bytes / 128) }
   /// The columns of a part with so many rows are worth a read for each thread.
   private static let splitRowsMin = 1 << 16
 

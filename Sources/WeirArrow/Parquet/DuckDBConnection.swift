@@ -59,10 +59,16 @@ final class DuckDBConnection {
   static func serial(on host: Host) throws -> DuckDBConnection {
     let process = Int(SystemProcess.id)
     if let database = serialDatabases.withLock({ $0[process] }) { return try DuckDBConnection(database, on: host) }
-    let connection = try DuckDBConnection(on: host)
-    try connection.run("set threads = 1")
+    let connection = try alone(on: host)
     let database = connection.database
     serialDatabases.withLock { $0[process] = $0[process] ?? database }
+    return connection
+  }
+
+  /// Connects to a new database that works on the calling thread alone.
+  static func alone(on host: Host) throws -> DuckDBConnection {
+    let connection = try DuckDBConnection(on: host)
+    try connection.run("set threads = 1")
     return connection
   }
 

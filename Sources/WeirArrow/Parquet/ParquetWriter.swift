@@ -16,10 +16,17 @@ enum ParquetWriter {
   private static let stagedCount = Atomic(0)
 
   /// Replaces the file as `UserFile` does: after a failure the old one is unchanged.
-  /// - Parameter compression: one of `compressions`.
-  static func write(_ table: TableSnapshot, to path: String, compression: String, in session: SessionContext) throws {
+  /// - Parameters:
+  ///   - compression: one of `compressions`.
+  ///   - part: gives the rows of a part, perhaps twice. There is at least one.
+  static func write(
+    partCount: Int, to path: String, compression: String, in session: SessionContext,
+    part: @escaping (Int) throws -> TableSnapshot
+  ) throws {
     let disk = session.host.disk
-    let connection = try DuckDBConnection(on: session.host)
+    // With threads of its own, DuckDB collects batches in memory and asks for them from there.
+    let connection = try partCount > 1 ? DuckDBConnection.alone(on: session.host) : DuckDBConnection(on: session.host)
+    let table = try part(0)
     let rows = try ArrowColumn.encoding(table, session.host.threads)
     let destination = try UserFile(path, on: disk)
     let number = stagedCount.add(1, ordering: .relaxed).newValue
@@ -29,13 +36,19 @@ enum ParquetWriter {
     // The open file stays without its name, so nothing is left when the process is killed.
     try disk.remove(stagedPath)
     let batches = ArrowBatches(rows, batchRows: batchRows) { [stop = session.cancellation] in stop.isRequested }
+    var waiting = 1..<partCount
+    batches.more = { try waiting.popFirst().map { try ArrowColumn.encoding(try part($0), session.host.threads) } }
     let statement = copyStatement(table, to: try staged.pathForDuckDB(), compression: compression)
     do { try connection.withView("weir_rows", of: batches) { try connection.run(statement) } } catch {
       try Interruption.check()
+      if let failure = batches.failure { throw failure }
       guard let failure = error as? DuckDBFailure else { throw error }
       throw KernelError(.io, "cannot write '\(path)': \(failure.message(naming: staged, path))")
     }
-    try requireNanoseconds(of: table, in: ParquetFooter(staged, path: path))
+    let footer = try ParquetFooter(staged, path: path)
+    if table.columns.contains(where: { $0.type == .nanotime }) {
+      for index in 0..<partCount { try requireNanoseconds(of: try part(index), in: footer) }
+    }
     try destination.replace { try copy(staged, to: $0) }
   }
 
