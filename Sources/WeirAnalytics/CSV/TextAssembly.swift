@@ -182,7 +182,7 @@ final class TextAssembly {
   }
 
   /// More different texts than this are strings, whatever the sample said: a dictionary would cost more than it saves.
-  private static let symbolsMax = 1 << 21
+  static let symbolsMax = 1 << 21
 
   private func symbols(
     _ column: TextColumn, _ buffer: FixedVector, _ total: Int, _ threads: any Threads

@@ -41,7 +41,7 @@ package struct TextFileSet: Sendable {
     for path in paths {
       try Interruption.check()
       do {
-        let loader = try loader(of: path)
+        let loader = try loader(of: path, isReadInParts: true)
         let indices = try first.map(loader.indices(ofColumnsIn:))
         let own = loader.sample(from: loader.body)
         if let indices { sample?.add(own, indices: indices) } else { (first, sample) = (loader, own) }
@@ -68,8 +68,10 @@ package struct TextFileSet: Sendable {
     notices = TextLoader.notices([first], columns)
   }
 
-  private func loader(of path: String) throws -> TextLoader {
-    try TextLoader(TextInput(host.disk.map(path), path: path), format, threads: host.threads)
+  private func loader(of path: String, isReadInParts: Bool = false) throws -> TextLoader {
+    var format = format
+    format.isReadInParts = isReadInParts
+    return try TextLoader(TextInput(host.disk.map(path), path: path), format, threads: host.threads)
   }
 
   /// Some columns of a part. Without any, the rows are only counted.

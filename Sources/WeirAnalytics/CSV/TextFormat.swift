@@ -13,6 +13,8 @@ package struct TextFormat: Sendable {
   package var hasHeader: Bool?
   /// Timestamps with an offset become the wall clock of this zone; nil for UTC, with a notice.
   package var zone: TimeZone?
+  /// Whether the file is read part by part, so that scanning it must not keep it in memory.
+  package var isReadInParts = false
   /// The delimiter of the values in an array cell.
   package var arrayDelimiter: UInt8 = UInt8(ascii: ",")
   /// Stand around an array cell.

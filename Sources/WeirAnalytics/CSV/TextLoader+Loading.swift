@@ -73,10 +73,10 @@ extension TextLoader {
     if text.hasLostBytes { throw DecodedText.shorterError(path) }
   }
 
-  private static func isNull(_ values: Vector) -> Bool { (0..<values.count).allSatisfy(values.isNull(at:)) }
+  static func isNull(_ values: Vector) -> Bool { (0..<values.count).allSatisfy(values.isNull(at:)) }
 
   /// An error for each temporal column without a moment, by its position. Zeros, as in `0000-00-00`, stand for nulls.
-  private func strangeMoments(
+  func strangeMoments(
     _ columns: [TextColumn], _ vectors: [Vector], _ assembly: TextAssembly
   ) -> [Int: KernelError] {
     var errors: [Int: KernelError] = [:]

@@ -14,6 +14,6 @@ package struct TextPart: Sendable {
   /// See `TextLoader`.
   let textNames: Set<Int>
   let format: TextFormat
-  /// The text of a file that had to be converted, so that this happens once for all parts; nil for a mapped one.
-  let converted: TextInput?
+  /// The text of a file that had to be converted, so that this happens once for all parts; nil to map it anew.
+  var converted: TextInput?
 }

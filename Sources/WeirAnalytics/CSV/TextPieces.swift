@@ -19,6 +19,8 @@ final class TextPieces {
   static let marginBytes = 64
   private static let wholeCopyBytesMax = 1 << 20
   private static let tailBytes = 64 << 10
+  /// A scan of a file that is read in parts keeps about so many bytes of it in memory.
+  private static let scannedBytesMax = 4 << 20
 
   /// Owns the memory of the pieces.
   private let file: MappedFile
@@ -31,6 +33,9 @@ final class TextPieces {
 
   /// Whether the file has become shorter since it was opened.
   var hasLostBytes: Bool { file.hasLostBytes }
+
+  /// Takes the pages of the file out of the resident memory.
+  func evict() { file.bytes.baseAddress.map { file.evict(from: $0, to: $0 + file.bytes.count) } }
 
   /// Of the file.
   var byteCount: Int { file.bytes.count }
@@ -48,8 +53,9 @@ final class TextPieces {
       addTail(isFollowed: isFollowed)
       return
     }
+    let evicted = format.isReadInParts && end == nil ? file : nil
     let end = base + bytes.count
-    let mapped = TextPieces.cut(base + start, end, format, threads)
+    let mapped = TextPieces.cut(base + start, end, format, evicting: evicted, threads)
     pieces = mapped
     let tailStart = mapped.last?.end ?? base + start
     tail = TextPieces.padded(UnsafeBufferPointer(start: tailStart, count: end - tailStart))
@@ -75,12 +81,13 @@ final class TextPieces {
 
   /// The text up to about `tailBytes` before its end, for as many threads as there are.
   private static func cut(
-    _ start: UnsafePointer<UInt8>, _ end: UnsafePointer<UInt8>, _ format: TextFormat, _ threads: any Threads
+    _ start: UnsafePointer<UInt8>, _ end: UnsafePointer<UInt8>, _ format: TextFormat, evicting file: MappedFile?,
+    _ threads: any Threads
   ) -> [TextPiece] {
     let last = end - tailBytes
     return cut(
       start, end, at: (1...threads.parallelism).map { start + (last - start) / threads.parallelism * $0 }, format,
-      threads)
+      evicting: file, threads)
   }
 
   /// The text in pieces of about `size` bytes: where each begins in the file, and its line breaks.
@@ -89,28 +96,43 @@ final class TextPieces {
     let bytes = file.bytes.bindMemory(to: UInt8.self)
     guard let base = bytes.baseAddress, bytes.count - start > size + TextPieces.tailBytes else { return [(start, 0)] }
     let targets = stride(from: start + size, to: bytes.count - TextPieces.tailBytes, by: size).map { base + $0 }
-    let pieces = TextPieces.cut(base + start, base + bytes.count, at: targets, format, threads)
+    let pieces = TextPieces.cut(base + start, base + bytes.count, at: targets, format, evicting: file, threads)
     // Behind the last target there is another part.
     return pieces.map { ($0.start - base, $0.rowsMax) } + [((pieces.last?.end ?? base + start) - base, 0)]
   }
 
   /// The text up to about the last of `targets`, which ascend, in pieces that each end at the last end of a record
   /// before one of them.
+  /// - Parameter file: the file whose pages go when they are scanned; nil to keep them.
   private static func cut(
     _ start: UnsafePointer<UInt8>, _ end: UnsafePointer<UInt8>, at targets: [UnsafePointer<UInt8>],
-    _ format: TextFormat, _ threads: any Threads
+    _ format: TextFormat, evicting file: MappedFile?, _ threads: any Threads
   ) -> [TextPiece] {
     let records = QuotedRecords(format, end: end)
     // Names are often quoted where nothing else is.
     let body = records.recordEnd(from: start) ?? start
-    let (pieces, quotes) = counted(between(start, targets.map { lineStart(notBehind: $0, start) }), body, threads)
+    let lineStarts = targets.map { lineStart(notBehind: $0, start) }
+    let (pieces, quotes) = counted(between(start, lineStarts), body, evicting: file, threads)
     guard quotes > 0 else { return pieces }
     var previous = start
     let borders = targets.map { target in
-      previous = records.border(from: previous, notBehind: target)
+      scan(from: previous, to: target, evicting: file) { previous = records.border(from: previous, notBehind: $1) }
       return previous
     }
-    return counted(between(start, borders), body, threads).pieces
+    return counted(between(start, borders), body, evicting: file, threads).pieces
+  }
+
+  /// Calls `body` with the start and the end of consecutive slices of some bytes.
+  private static func scan(
+    from start: UnsafePointer<UInt8>, to end: UnsafePointer<UInt8>, evicting file: MappedFile?,
+    _ body: (UnsafePointer<UInt8>, UnsafePointer<UInt8>) -> Void
+  ) {
+    guard let file else { return body(start, end) }
+    for first in stride(from: start, to: end, by: scannedBytesMax) {
+      let last = first + min(scannedBytesMax, end - first)
+      body(first, last)
+      file.evict(from: first, to: last)
+    }
   }
 
   private static func lineStart(
@@ -127,12 +149,17 @@ final class TextPieces {
 
   /// Counts line breaks, and the quotes behind the first record.
   private static func counted(
-    _ pieces: [TextPiece], _ body: UnsafePointer<UInt8>, _ threads: any Threads
+    _ pieces: [TextPiece], _ body: UnsafePointer<UInt8>, evicting file: MappedFile?, _ threads: any Threads
   ) -> (pieces: [TextPiece], quotes: Int) {
     let counts = UnsafeMutablePointer<(Int, Int)>.allocate(capacity: max(pieces.count, 1))
     defer { counts.deallocate() }
     threads.perform(count: pieces.count) { index in
-      counts[index] = ByteScan.count(10, FieldScanner.quote, from: pieces[index].start, to: pieces[index].end)
+      var total = (0, 0)
+      scan(from: pieces[index].start, to: pieces[index].end, evicting: file) { start, end in
+        let (lines, quotes) = ByteScan.count(10, FieldScanner.quote, from: start, to: end)
+        total = (total.0 + lines, total.1 + quotes)
+      }
+      counts[index] = total
     }
     var quotes = 0
     let counted = pieces.indices.map { index in

@@ -27,14 +27,22 @@ package struct TextWriter {
   package func write(
     names: [String]?, _ columns: [Vector], to path: String, on disk: any Disk, isAppending: Bool, byteOrderMark: Bool
   ) throws {
+    try write(names: names, to: path, on: disk, isAppending: isAppending, byteOrderMark: byteOrderMark) {
+      try $0(columns)
+    }
+  }
+
+  /// Writes rows that come in parts.
+  package func write(
+    names: [String]?, to path: String, on disk: any Disk, isAppending: Bool, byteOrderMark: Bool,
+    parts: (_ take: ([Vector]) throws -> Void) throws -> Void
+  ) throws {
     let destination = try TextDestination(path, on: disk)
     let head = (byteOrderMark ? DecodedText.byteOrderMark : []) + (try header(names))
-    let columns = try columns.map(escaped)
-    if isAppending {
-      try destination.append(head: head) { try records.write(columns, threads, to: $0) }
-    } else {
-      try destination.replace(head: head) { try records.write(columns, threads, to: $0) }
+    func produce(_ sink: UserFile.Sink) throws {
+      try withoutActuallyEscaping(sink) { sink in try parts { try records.write($0.map(escaped), threads, to: sink) } }
     }
+    if isAppending { try destination.append(head: head, produce) } else { try destination.replace(head: head, produce) }
   }
 
   private func header(_ names: [String]?) throws -> [UInt8] {

@@ -99,7 +99,7 @@ extension StandardCatalog {
         if try TextArguments.areJSON(inputs, call, .textChunkDS) {
           throw KernelError(.io, "'\(inputs[0].path)' holds JSON, which `loadText` reads only whole")
         }
-        var loaders = try TextArguments.loaders(inputs, call, .textChunkDS)
+        var loaders = try TextArguments.loaders(inputs, call, .textChunkDS, isReadInParts: true)
         let columns = try TextArguments.columns(call, .textChunkDS, &loaders)
         call.session.site.notifyOnce(TextLoader.notices(loaders, columns[0]))
         let sources = try zip(loaders, columns).flatMap { loader, columns in

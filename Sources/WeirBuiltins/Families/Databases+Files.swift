@@ -1,3 +1,5 @@
+import WeirAnalytics
+import WeirHost
 import WeirRuntime
 import WeirStorage
 import WeirTables
@@ -73,26 +75,97 @@ private enum DatabaseLoading {
     let database = try DatabasePaths.database(call, 0)
     guard !name.isEmpty else { throw KernelError.arguments("`tableName` is needed for a database on disk") }
     let databases = call.session.databases
-    func fill(_ table: DatabaseTable, _ rows: TableSnapshot) throws -> DatabaseTable {
-      let values = ordered(rows, as: try table.columnShape().names)
+    let made = try databases.reserving(database.tableNames.contains(name) ? [] : [name], in: database) {
+      () -> DatabaseTable? in
+      guard !database.tableNames.contains(name) else { return nil }
+      return try withRecords(call, in: database, for: nil) { records in
+        try databases.commit(in: database) { commit in
+          try fill(call, with: records, in: database) { first in
+            try commit.create(name, try Self.definition(call, database, columns, first))
+          }
+        }
+      }
+    }
+    if let made { return Cell(object: made, kind: .resource) }
+    let present = try databases.table(name, in: database)
+    let table = try withRecords(call, in: database, for: try present.columnShape()) { records in
+      try fill(call, with: records, in: database) { _ in present }
+    }
+    return Cell(object: table, kind: .resource)
+  }
+
+  private enum Records {
+    /// After `transform`.
+    case whole(Table)
+    /// Before `transform`.
+    case batches(TextBatches)
+  }
+
+  /// Reads large files in batches. `body` is called again when a late cell has widened a type.
+  private static func withRecords(
+    _ call: borrowing Call, in database: Database, for target: TableSnapshot?,
+    _ body: (Records) throws -> DatabaseTable
+  ) throws -> DatabaseTable {
+    // A SEQ database divides the number of all rows.
+    guard database.sequenceCount == nil else { return try body(.whole(try records(call, for: target))) }
+    guard hasTransform(call) else {
+      guard let batches = try TextArguments.batches(call, .loadTextEx, for: target) else {
+        return try body(.whole(try records(call, for: target)))
+      }
+      return try widening { try body(.batches(batches)) }
+    }
+    // `transform` may look at several rows, so it gets all of them when they fit.
+    var batches = try TextArguments.batches(call, .loadTextEx, for: nil) { $0 > MemoryLimit.bytes }
+    var read: Table?
+    do { if batches == nil { read = try TextArguments.table(call, .loadTextEx) } } catch let error as KernelError
+      where error.kind == .memory
+    {
+      batches = try TextArguments.batches(call, .loadTextEx, for: nil)
+      if batches == nil { throw error }
+    }
+    if let read { return try body(.whole(try transformed(read, call))) }
+    guard let batches else { preconditionFailure("the file was not read") }
+    // The types have to be final, because `transform` must not see a row twice.
+    try widening { try batches.forEach { _ in } }
+    return try body(.batches(batches))
+  }
+
+  private static func widening<Value>(_ body: () throws -> Value) throws -> Value {
+    while true {
+      do { return try body() } catch is TextBatches.WiderTypes { continue }
+    }
+  }
+
+  /// Appends the records in one commit.
+  /// - Parameter open: is given the first records, and gives the table.
+  private static func fill(
+    _ call: borrowing Call, with records: Records, in database: Database,
+    _ open: (TableSnapshot) throws -> DatabaseTable
+  ) throws -> DatabaseTable {
+    switch records {
+    case .whole(let all):
+      let table = try open(all.snapshot)
+      let values = ordered(all.snapshot, as: try table.columnShape().names)
       if let count = database.sequenceCount {
         try table.append(values, inParts: count)
       } else {
         try table.append(values)
       }
       return table
+    case .batches(let batches):
+      var target: (table: DatabaseTable, append: PartedAppend)?
+      try batches.forEach { batch in
+        let rows = try transformed(batch, call).snapshot
+        let table = try target?.table ?? open(rows)
+        let append = try target?.append ?? PartedAppend(to: table, call.session)
+        target = (table, append)
+        try append.add(ordered(rows, as: try table.columnShape().names))
+      }
+      guard let target else { preconditionFailure("a file gave no batch") }
+      call.session.site.notifyOnce(batches.notices)
+      _ = try target.append.commit()
+      return target.table
     }
-    let made = try databases.reserving(database.tableNames.contains(name) ? [] : [name], in: database) {
-      () -> DatabaseTable? in
-      guard !database.tableNames.contains(name) else { return nil }
-      let rows = try records(call, for: nil).snapshot
-      let definition = try Self.definition(call, database, columns, rows)
-      return try databases.commit(in: database) { try fill(try $0.create(name, definition), rows) }
-    }
-    if let made { return Cell(object: made, kind: .resource) }
-    let present = try databases.table(name, in: database)
-    let table = try fill(present, try records(call, for: try present.columnShape()).snapshot)
-    return Cell(object: table, kind: .resource)
   }
 
   /// The columns in the order of the table that they go to, when both have the same names.
@@ -104,8 +177,13 @@ private enum DatabaseLoading {
   /// The records of the file, transformed by the given function.
   /// - Parameter target: the columns that they go to.
   private static func records(_ call: borrowing Call, for target: TableSnapshot?) throws -> Table {
-    guard call.has(7), !call[7].isVoid else { return try TextArguments.table(call, .loadTextEx, for: target) }
-    let read = try TextArguments.table(call, .loadTextEx)
+    try transformed(try TextArguments.table(call, .loadTextEx, for: hasTransform(call) ? nil : target), call)
+  }
+
+  private static func hasTransform(_ call: borrowing Call) -> Bool { call.has(7) && !call[7].isVoid }
+
+  private static func transformed(_ read: Table, _ call: borrowing Call) throws -> Table {
+    guard hasTransform(call) else { return read }
     let made = try FunctionCall.apply(try call.function(7), call.session, .table(read))
     guard let table = made.table else {
       throw call.invalid(7, "must give a table, got \(ValueDescription.short(made))")

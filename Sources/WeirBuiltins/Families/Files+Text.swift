@@ -39,7 +39,8 @@ extension StandardCatalog {
         "saveText(table(1..2 as a), \"/tmp/weirExample.csv\")\nsum(loadText(\"/tmp/weirExample.csv\").a)", gives: "3")
     ) { call in
       try naming(call.name) {
-        let (names, columns) = try TextArguments.columns(ofObject: call)
+        let spilled = call[0].spilledResult
+        let (names, columns) = try spilled.map { ($0.names, []) } ?? TextArguments.columns(ofObject: call)
         let isSpreadsheet = try call.bool(6, default: false)
         let writer = TextWriter(
           try TextFormat(delimiter: try call.string(2, default: ",")), escapesFormulas: isSpreadsheet,
@@ -47,13 +48,15 @@ extension StandardCatalog {
         let bom = try call.string(5, default: "")
         guard bom.isEmpty || bom.lowercased() == "utf-8" else { throw call.invalid(5, "must be \"UTF-8\" or left out") }
         try writer.write(
-          names: try call.bool(4, default: true) ? names : nil, try columns.map(ConsoleDisplay.flat),
-          to: try call.string(1),
-          on: call.session.host.disk,
-          isAppending: try call.bool(3, default: false), byteOrderMark: isSpreadsheet || !bom.isEmpty)
+          names: try call.bool(4, default: true) ? names : nil, to: try call.string(1), on: call.session.host.disk,
+          isAppending: try call.bool(3, default: false), byteOrderMark: isSpreadsheet || !bom.isEmpty
+        ) { take in
+          guard let spilled else { return try take(try columns.map(ConsoleDisplay.flat)) }
+          try spilled.forEachPart { try take(try $0.map(ConsoleDisplay.flat)) }
+        }
         return .missing
       }
-    },
+    }.takingParts(0),
   ]
 }
 
@@ -82,16 +85,40 @@ enum TextArguments {
   static func table(_ call: borrowing Call, _ places: Places, for target: TableSnapshot? = nil) throws -> Table {
     let inputs = try inputs(call, places)
     if try areJSON(inputs, call, places) { return try jsonTable(inputs, call, places) }
-    var loaders = try loaders(inputs, call, places)
-    var described = try TextArguments.columns(call, places, &loaders)
-    if let target, target.columns.count == described[0].count {
-      for file in described.indices { fit(&described[file], to: target) }
-    }
+    let (loaders, described) = try describe(inputs, call, places, for: target)
     let (names, columns, read) = try TextLoader.load(loaders, described)
     call.session.site.notifyOnce(TextLoader.notices(loaders, read))
     // Reading takes several times the memory of what is read.
     if let rows = columns.first?.count, rows >= 1 << 20 { BufferPool.giveBackIdle() }
     return try Table(names: names, columns: columns)
+  }
+
+  /// The same records in batches; nil for files that are read at once.
+  /// - Parameter isWanted: is given the bytes of large files.
+  static func batches(
+    _ call: borrowing Call, _ places: Places, for target: TableSnapshot?, if isWanted: (Int) -> Bool = { _ in true }
+  ) throws -> TextBatches? {
+    let disk = call.session.host.disk
+    let bytes = try disk.paths(matching: try call.string(places.path)).reduce(0) {
+      $0 + (try disk.status(of: $1)?.size ?? 0)
+    }
+    guard let batchBytes = PartedAppend.partBytes(of: bytes, call.session), isWanted(bytes) else { return nil }
+    let inputs = try inputs(call, places)
+    if try areJSON(inputs, call, places) { return nil }
+    let (loaders, described) = try describe(inputs, call, places, for: target, isReadInParts: true)
+    return try TextBatches(loaders, described, batchBytes: batchBytes, on: disk)
+  }
+
+  private static func describe(
+    _ inputs: [TextInput], _ call: borrowing Call, _ places: Places, for target: TableSnapshot?,
+    isReadInParts: Bool = false
+  ) throws -> ([TextLoader], [[TextColumn]]) {
+    var loaders = try loaders(inputs, call, places, isReadInParts: isReadInParts)
+    var described = try TextArguments.columns(call, places, &loaders)
+    if let target, target.columns.count == described[0].count {
+      for file in described.indices { fit(&described[file], to: target) }
+    }
+    return (loaders, described)
   }
 
   /// The names and types that `table` finds without a schema.
@@ -177,9 +204,12 @@ enum TextArguments {
     return try paths.map { try TextInput(try disk.map($0), path: $0, encoding: encoding) }
   }
 
-  static func loaders(_ inputs: [TextInput], _ call: borrowing Call, _ places: Places) throws -> [TextLoader] {
+  static func loaders(
+    _ inputs: [TextInput], _ call: borrowing Call, _ places: Places, isReadInParts: Bool = false
+  ) throws -> [TextLoader] {
     let delimiter = try call.string(places.delimiter, default: "")
     var format = try TextFormat(delimiter: delimiter.isEmpty ? nil : delimiter)
+    format.isReadInParts = isReadInParts
     format.zone = call.session.timeSeriesZone
     format.skippedLines = try call.int(places.skipRows, default: 0)
     guard (0...1024).contains(format.skippedLines) else {

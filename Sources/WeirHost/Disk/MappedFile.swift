@@ -52,6 +52,16 @@ package final class MappedFile: @unchecked Sendable {
     madvise(UnsafeMutableRawPointer(mutating: bytes.baseAddress), bytes.count, MADV_SEQUENTIAL)
   }
 
+  /// Takes the pages of some bytes out of the resident memory. They are read again when they are touched.
+  /// - Precondition: nobody has written to the memory.
+  package func evict(from start: UnsafeRawPointer, to end: UnsafeRawPointer) {
+    guard owner == .mapping, let base = bytes.baseAddress else { return }
+    let page = sysconf(Int32(_SC_PAGESIZE))
+    let first = max(start - base, 0) / page * page
+    let last = min(end - base, bytes.count) / page * page
+    if first < last { madvise(UnsafeMutableRawPointer(mutating: base + first), last - first, MADV_DONTNEED) }
+  }
+
   /// Lets the file be read on when another process truncates it: for files that are not Weir's own.
   /// - Precondition: no other thread uses this object yet.
   package func watch() {
