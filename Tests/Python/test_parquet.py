@@ -11,6 +11,7 @@ import pytest
 
 import weir
 from test_package_tables import MOMENT, OUT
+from test_spill import OPEN, SORTED, TABLE
 
 
 @pytest.fixture
@@ -179,3 +180,16 @@ def test_a_changed_byte_of_the_footer_ends_no_process(s, tmp_path):
         except weir.Error:
             refused += 1
     assert refused > 10
+
+
+def test_files_take_and_give_rows_in_parts(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    answers = []
+    for name, settings in [("whole", {}), ("parts", {"spillThreshold": 1e-4, "spillDir": tmp_path / "spill"})]:
+        with weir.connect(config=settings) as session:
+            session.run(TABLE.replace("ROWS", "400") + "\n" + OPEN)
+            session.run(f'saveText(({SORTED}), "{name}.csv"); parquet::saveParquet(({SORTED}), "{name}.parquet")')
+            query = 'toStdJson(select usr, med(px), last(sym) from "FILE" group by usr)'
+            answers.append([session.run(query.replace("FILE", f"{name}.{end}")) for end in ["csv", "parquet"]])
+    assert (tmp_path / "parts.csv").read_bytes() == (tmp_path / "whole.csv").read_bytes()
+    assert answers[0] == answers[1]

@@ -1,0 +1,173 @@
+"""Queries and loads that do not fit into memory. `SpillTests.swift` compares many more queries on small tables."""
+
+import os
+import re
+import resource
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+import pytest
+
+from conftest import BINARY
+from test_notices import weir
+
+TINY = "spillThreshold=1e-4"
+SHORT = "maxMemSize=0.1"
+TABLE = """db = database("dfs://large", VALUE, 2024.01.01..2024.01.02)
+for (d in 0:30) {
+  i = long(d) * ROWS + 0..(ROWS - 1)
+  h = (i * i % 2147483579) * i % 2147483579
+  t = table(take(2024.01.01 + d, ROWS) as day, i as id, symbol("S" + string(h % 500)) as sym,
+    int(h / 211 % 1000000) as usr, h \\ 4 as px, int(h % 97) as qty)
+  if (d == 0) db.createPartitionedTable(t, `t, `day)
+  loadTable("dfs://large", `t).append!(t)
+}"""
+OPEN = 't = loadTable("dfs://large", `t); sectors = table("S" + string(0..499) as sym, 0..499 % 7 as sector)\n'
+
+
+def run(folder: Path, script: str, settings: str = "") -> subprocess.CompletedProcess[str]:
+    (folder / "weir.cfg").write_text(f"spillDir={folder / 'spill'}\n{settings}\n")
+    return weir(folder, script, "--config", "weir.cfg")
+
+
+def output(folder: Path, script: str, settings: str = "") -> str:
+    done = run(folder, script, settings)
+    assert (done.returncode, done.stderr) == (0, "")
+    return done.stdout
+
+
+@pytest.fixture(scope="module")
+def large(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("large")
+    output(folder, TABLE.replace("ROWS", "120000"))
+    return folder
+
+
+@pytest.fixture
+def small(tmp_path):
+    output(tmp_path, TABLE.replace("ROWS", "400"))
+    return tmp_path
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        "select * from t order by px limit 2000000, 10",
+        "select * from t order by sym desc, px limit 5000, 10",
+        "select * from t order by sym desc, px limit 10",
+        "select * from t order by string(usr) limit 10",
+        "select usr, sum(px) as v from t group by usr order by v desc, usr limit 5",
+        "select count(*) from (select distinct usr, sym from t)",
+        "select sector, sum(qty), max(px) from t join sectors on t.sym = sectors.sym group by sector",
+        "select sum(a.usr + b.qty), max(a.px) from t a join t b on a.id = b.id",
+        "select max(m) from (select mmax(px, 20, 1) - id as m from t context by sym)",
+        "select top 3 sym, med(px), med(id) from t group by sym",
+        "select med(px), quantile(id, 0.3), count(distinct usr) from t",
+    ],
+)
+def test_a_memory_limit_does_not_change_the_answer(large, query):
+    assert output(large, OPEN + query, SHORT) == output(large, OPEN + query)
+    assert list(large.glob("spill/*")) == []
+
+
+@pytest.mark.parametrize(
+    ("query", "message"),
+    [
+        ("r = select * from t", "the result of the query has more than"),
+        ("select med(px), med(id), med(usr) from t group by qty < 100", "the rows with the key `true` do not fit"),
+    ],
+)
+def test_what_has_to_fit_is_named(large, query, message):
+    assert message in run(large, OPEN + query, SHORT).stderr
+
+
+@pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGKILL])
+@pytest.mark.skipif(not Path("/proc/self/fd").exists(), reason="finds the open files in /proc")
+def test_a_spill_file_is_private_and_goes_with_the_process(large, how):
+    (large / "weir.cfg").write_text(f"spillDir={large / 'spill'}\n{SHORT}\n")
+    script = OPEN + "do { select * from t order by px limit 2000000, 1 } while (true)"
+    with subprocess.Popen([BINARY, "--home", "home", "--config", "weir.cfg", "-c", script], cwd=large) as child:
+        modes = []
+        while not modes and child.poll() is None:
+            time.sleep(0.01)
+            try:
+                links = Path(f"/proc/{child.pid}/fd").iterdir()
+                modes = [link.stat().st_mode for link in links if re.search("weir-spill.*deleted", os.readlink(link))]
+            except FileNotFoundError:
+                continue
+        child.send_signal(how)
+    assert {mode & 0o777 for mode in modes} == {0o600}
+    assert list((large / "spill").iterdir()) == []
+
+
+def test_a_full_disk_is_an_error(small):
+    script = OPEN + "select * from t order by px"
+    (small / "weir.cfg").write_text(f"spillDir={small / 'spill'}\n{TINY}\n")
+    done = subprocess.run(
+        [BINARY, "--home", "home", "--config", "weir.cfg", "-c", script],
+        cwd=small,
+        capture_output=True,
+        text=True,
+        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (100_000, 100_000)),
+    )
+    assert done.returncode == 1 and "cannot spill to" in done.stderr
+
+
+SORTED = "select * from t order by px, id"
+COPY = 'c = database("dfs://copy", VALUE, 0..1).createPartitionedTable(select top 1 * from t, `c, `qty)\n'
+SAME = "print(all(each(eqObj, (select * from A order by id).values(), (select * from t).values())))"
+
+
+@pytest.mark.parametrize("write", ["c.append!(QUERY)", "tableInsert(c, QUERY)", "insert into c QUERY"])
+def test_a_table_takes_a_result_in_parts(small, write):
+    script = OPEN + COPY + write.replace("QUERY", SORTED) + "\n" + SAME.replace("A", "c")
+    assert output(small, script, TINY).splitlines()[-1] == "true"
+
+
+def test_a_failed_append_changes_nothing(small):
+    query = "select day, id, sym, usr, px, iif(id == 11999, int(), qty) as qty from t"
+    assert "cannot contain NULL" in run(small, OPEN + COPY + f"c.append!({query})", TINY).stderr
+    state = 'c = loadTable("dfs://copy", `c); print(exec count(*) from c, schema(c).partitionSchema)'
+    assert output(small, state) == "0\n[0,1]\n"
+
+
+def write_records(folder: Path, last: str = "2024.01.09,20000,x,0.5") -> None:
+    """Only the last record makes `v` a DOUBLE."""
+    records = [f'2024.01.0{1 + i * i % 7},{i},"a\n{i % 9}",{i % 100}' for i in range(20000)]
+    (folder / "in.csv").write_text("\n".join(["day,id,s,v", *records, last, ""]))
+
+
+LOAD = """db = database("dfs://NAME", VALUE, 2024.01.01..2024.01.02)
+def marked(t) { print("rows " + string(rows(t))); return select day + 1 as day, id, s, v * 2 as v from t }
+for (i in 0:2) t = loadTextEx(db, `t, `day, "in.csv"OPTIONS)
+print(toStdJson(select * from t), schema(t).colDefs, sort(schema(t).partitionSchema))"""
+
+
+@pytest.mark.parametrize("options", ["", ", transform=marked"])
+def test_load_text_ex_gives_the_same_table_in_batches(tmp_path, options):
+    write_records(tmp_path)
+    script = LOAD.replace("OPTIONS", options)
+    assert output(tmp_path, script.replace("NAME", "a"), TINY) == output(tmp_path, script.replace("NAME", "b"))
+
+
+def test_a_bad_last_record_loads_nothing(tmp_path):
+    write_records(tmp_path, last="2024.01.09,1")
+    assert "line 40002" in run(tmp_path, LOAD.replace("OPTIONS", ""), TINY).stderr
+    state = 'print(existsTable("dfs://NAME", `t), size(schema(database("dfs://NAME")).partitionSchema))'
+    assert output(tmp_path, state) == "false\n2\n"
+
+
+def test_transform_sees_each_row_once_when_the_file_does_not_fit(tmp_path):
+    padding = "x" * 400
+    with (tmp_path / "in.csv").open("w") as file:
+        file.write("k,v,s\n")
+        file.writelines(f"{i % 5},{i},{padding}\n" for i in range(300_000))
+        file.write("7,0.5,x\n")
+    script = """def counted(t) { print(rows(t)); return select k + 1 as k, v from t }
+    t = loadTextEx(database("dfs://a", VALUE, 1..2), `t, `k, "in.csv", transform=counted)
+    print(exec count(*) from t where k in [5, 8]); print(exec sum(v) == 44999850000.5 from t)"""
+    *batches, count, is_sum = output(tmp_path, script, SHORT).split()
+    assert len(batches) > 1 and sum(map(int, batches)) == 300_001
+    assert (count, is_sum) == ("60001", "true")
