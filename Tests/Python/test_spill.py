@@ -159,15 +159,14 @@ def test_a_bad_last_record_loads_nothing(tmp_path):
     assert output(tmp_path, state) == "false\n2\n"
 
 
-def test_transform_sees_each_row_once_when_the_file_does_not_fit(tmp_path):
+def test_a_file_that_does_not_fit_is_loaded_unless_a_transform_needs_it_whole(tmp_path):
     padding = "x" * 400
     with (tmp_path / "in.csv").open("w") as file:
         file.write("k,v,s\n")
-        file.writelines(f"{i % 5},{i},{padding}\n" for i in range(300_000))
+        file.writelines(f"{i % 5},{i},{padding}{i}\n" for i in range(300_000))
         file.write("7,0.5,x\n")
-    script = """def counted(t) { print(rows(t)); return select k + 1 as k, v from t }
-    t = loadTextEx(database("dfs://a", VALUE, 1..2), `t, `k, "in.csv", transform=counted)
-    print(exec count(*) from t where k in [5, 8]); print(exec sum(v) == 44999850000.5 from t)"""
-    *batches, count, is_sum = output(tmp_path, script, SHORT).split()
-    assert len(batches) > 1 and sum(map(int, batches)) == 300_001
-    assert (count, is_sum) == ("60001", "true")
+    script = """t = loadTextEx(database("dfs://NAME", VALUE, 1..2), `t, `k, "in.csv"OPTIONS)
+    print(exec count(*) from t where k in [4, 7]); print(exec sum(v) == 44999850000.5 from t)"""
+    assert output(tmp_path, script.replace("NAME", "a").replace("OPTIONS", ""), SHORT).split() == ["60001", "true"]
+    whole = script.replace("NAME", "b").replace("OPTIONS", ", transform=t -> t")
+    assert "out of memory" in run(tmp_path, whole, SHORT).stderr

@@ -95,44 +95,32 @@ private enum DatabaseLoading {
   }
 
   private enum Records {
-    /// After `transform`.
     case whole(Table)
-    /// Before `transform`.
     case batches(TextBatches)
   }
 
-  /// Reads large files in batches. `body` is called again when a late cell has widened a type.
+  /// Reads files that do not fit in batches. `body` is called again when a late cell has widened a type.
   private static func withRecords(
     _ call: borrowing Call, in database: Database, for target: TableSnapshot?,
     _ body: (Records) throws -> DatabaseTable
   ) throws -> DatabaseTable {
-    // A SEQ database divides the number of all rows.
-    guard database.sequenceCount == nil else { return try body(.whole(try records(call, for: target))) }
-    guard hasTransform(call) else {
-      guard let batches = try TextArguments.batches(call, .loadTextEx, for: target) else {
-        return try body(.whole(try records(call, for: target)))
-      }
-      return try widening { try body(.batches(batches)) }
+    // A SEQ database divides the number of all rows, and `transform` may look at several.
+    guard database.sequenceCount == nil, !hasTransform(call) else {
+      return try body(.whole(try records(call, for: target)))
     }
-    // `transform` may look at several rows, so it gets all of them when they fit.
-    var batches = try TextArguments.batches(call, .loadTextEx, for: nil) { $0 > MemoryLimit.bytes }
+    let isForced = call.session.site.settings.configuration.values["spillThreshold"] != nil
+    var batches = try TextArguments.batches(call, .loadTextEx, for: target) { isForced || $0 > MemoryLimit.bytes }
     var read: Table?
-    do { if batches == nil { read = try TextArguments.table(call, .loadTextEx) } } catch let error as KernelError
+    do { if batches == nil { read = try records(call, for: target) } } catch let error as KernelError
       where error.kind == .memory
     {
-      batches = try TextArguments.batches(call, .loadTextEx, for: nil)
+      batches = try TextArguments.batches(call, .loadTextEx, for: target)
       if batches == nil { throw error }
     }
-    if let read { return try body(.whole(try transformed(read, call))) }
+    if let read { return try body(.whole(read)) }
     guard let batches else { preconditionFailure("the file was not read") }
-    // The types have to be final, because `transform` must not see a row twice.
-    try widening { try batches.forEach { _ in } }
-    return try body(.batches(batches))
-  }
-
-  private static func widening<Value>(_ body: () throws -> Value) throws -> Value {
     while true {
-      do { return try body() } catch is TextBatches.WiderTypes { continue }
+      do { return try body(.batches(batches)) } catch is TextBatches.WiderTypes { continue }
     }
   }
 
@@ -155,7 +143,7 @@ private enum DatabaseLoading {
     case .batches(let batches):
       var target: (table: DatabaseTable, append: PartedAppend)?
       try batches.forEach { batch in
-        let rows = try transformed(batch, call).snapshot
+        let rows = batch.snapshot
         let table = try target?.table ?? open(rows)
         let append = try target?.append ?? PartedAppend(to: table, call.session)
         target = (table, append)
@@ -168,6 +156,8 @@ private enum DatabaseLoading {
     }
   }
 
+  private static func hasTransform(_ call: borrowing Call) -> Bool { call.has(7) && !call[7].isVoid }
+
   /// The columns in the order of the table that they go to, when both have the same names.
   private static func ordered(_ rows: TableSnapshot, as names: [String]) -> [Vector] {
     let places = names.compactMap { rows.columnIndex($0) }
@@ -177,13 +167,8 @@ private enum DatabaseLoading {
   /// The records of the file, transformed by the given function.
   /// - Parameter target: the columns that they go to.
   private static func records(_ call: borrowing Call, for target: TableSnapshot?) throws -> Table {
-    try transformed(try TextArguments.table(call, .loadTextEx, for: hasTransform(call) ? nil : target), call)
-  }
-
-  private static func hasTransform(_ call: borrowing Call) -> Bool { call.has(7) && !call[7].isVoid }
-
-  private static func transformed(_ read: Table, _ call: borrowing Call) throws -> Table {
-    guard hasTransform(call) else { return read }
+    guard hasTransform(call) else { return try TextArguments.table(call, .loadTextEx, for: target) }
+    let read = try TextArguments.table(call, .loadTextEx)
     let made = try FunctionCall.apply(try call.function(7), call.session, .table(read))
     guard let table = made.table else {
       throw call.invalid(7, "must give a table, got \(ValueDescription.short(made))")
