@@ -124,8 +124,8 @@ extension TreePrinter {
     var plain = "\(columnName(column.name.text)) \(text(column.type))"
     if let source = column.source { plain += " from \(text(source))" }
     if let value = column.value { plain += " = \(text(value))" }
-    if column.isKey { plain += " primary key" }
-    return column.options.isEmpty ? plain : plain + "[\(text(column.options))]"
+    if !column.options.isEmpty { plain += "[\(text(column.options))]" }
+    return column.isKey ? plain + " primary key" : plain
   }
 
   private func text(_ subtable: CreateSubtable) -> String {
