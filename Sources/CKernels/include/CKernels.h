@@ -147,8 +147,8 @@ typedef enum {
   WEIR_ELEMENT_COUNT
 } weir_element;
 
-/// For `count` rows from `first`: how many keys in the window of `length` rows that ends with the row are below its own,
-/// and how many equal it. The row counts itself; another NaN does not count.
+/// For `count` rows from `first`: how many keys in the window of `length` rows that ends with the row are below its
+/// own, and how many equal it. The row counts itself; another NaN does not count.
 void weir_count_in_windows(
     const double *keys, size_t first, size_t count, size_t length, int64_t *below, int64_t *equal);
 

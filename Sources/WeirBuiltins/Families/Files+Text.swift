@@ -93,7 +93,7 @@ enum TextArguments {
     return try Table(names: names, columns: columns)
   }
 
-  /// The same records in batches; nil for files that are read at once.
+  /// The records of `table` in batches; nil for files that are read at once.
   /// - Parameter isWanted: is given the bytes of large files.
   static func batches(
     _ call: borrowing Call, _ places: Places, for target: TableSnapshot?, if isWanted: (Int) -> Bool = { _ in true }
