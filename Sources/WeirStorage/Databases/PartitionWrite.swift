@@ -60,8 +60,7 @@ struct PartitionWrite {
     var segments = present?.segments ?? []
     var absorbed: [DatabaseSegment] = []
     var count = columns.first?.count ?? 0
-    let mergesAll = !definition.sortColumns.isEmpty && definition.duplicates != .all
-    while let last = segments.last, mergesAll || merges && last.rowCount <= count {
+    while let last = segments.last, definition.dropsDuplicates || merges && last.rowCount <= count {
       absorbed.insert(last, at: 0)
       width = max(width, self.width(of: last))
       segments.removeLast()

@@ -65,19 +65,38 @@ package final class StagedAppend {
       try levelValues.isEmpty ? [([], Array(0..<groupCount))] : table.route(levelValues: levelValues).pieces
     guard !partitions.isEmpty else { return 0 }
     var count = 0
-    try table.write(partitions.map(\.labels)) { write in
-      try write.requireColumns(of: definition)
-      if write.definition.acceptsOlderRows, givenCount == definition.columns.count { write.noteNewShape() }
-      for (labels, groups) in partitions {
-        var rowCount = table.current.partitions[labels.joined(separator: "/")]?.rowCount ?? 0
-        try read(groups) { rows in
-          rowCount += rows[0].count
-          count += rows[0].count
-          try write.append(rows, to: labels, given: givenCount, merges: rowCount <= mergedRowsMax)
+    func add(mergedRowsMax: Int) throws {
+      count = 0
+      try table.write(partitions.map(\.labels)) { write in
+        try write.requireColumns(of: definition)
+        if write.definition.acceptsOlderRows, givenCount == definition.columns.count { write.noteNewShape() }
+        for (labels, groups) in partitions {
+          var rowCount = table.current.partitions[labels.joined(separator: "/")]?.rowCount ?? 0
+          var held: [[Vector]] = []
+          try read(groups) { rows in
+            rowCount += rows[0].count
+            count += rows[0].count
+            guard !definition.dropsDuplicates else { return held.append(rows) }
+            try write.append(rows, to: labels, given: givenCount, merges: rowCount <= mergedRowsMax)
+          }
+          // Each append to such a table writes the whole partition.
+          guard let columns = held.first?.indices else { continue }
+          let rows = try columns.map { column in try Vector.concatenated(held.map { $0[column] }) }
+          held = []
+          try write.append(rows, to: labels, given: givenCount)
         }
       }
+    }
+    // Merging writes old rows once more, for which a disk may have no room when it has for the new ones.
+    do { try add(mergedRowsMax: mergedRowsMax) } catch let error as KernelError where error.isDiskFull {
+      try add(mergedRowsMax: 0)
     }
     WrittenRows.dfs.add(count)
     return count
   }
+}
+
+extension TableDefinition {
+  /// Whether a partition has one row for each value of the sort columns, and so one segment.
+  var dropsDuplicates: Bool { !sortColumns.isEmpty && duplicates != .all }
 }
