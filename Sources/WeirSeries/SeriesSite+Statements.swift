@@ -60,10 +60,11 @@ extension SeriesSite: TimeSeriesStatements {
   }
 
   package func select(
-    _ query: SelectStatement, _ variables: CapturedVariables, in session: SessionContext
+    _ query: SelectStatement, _ variables: CapturedVariables, maySpill: Bool, in session: SessionContext
   ) throws -> Cell {
     try sleep(for: query, variables, in: session)
-    let (result, clock) = try run(query, variables, in: session)
+    let (result, clock) = try run(query, variables, maySpill: maySpill, in: session)
+    if result.spilled != nil { return try result.shownInParts(clock, PartBudget(session)) }
     let table = try result.table(clock)
     guard query.isExec, table.snapshot.columns.count == 1 else { return .table(table) }
     let column = table.snapshot.columns[0]
@@ -73,17 +74,18 @@ extension SeriesSite: TimeSeriesStatements {
 
   /// Takes snapshots of the tables under the lock, and runs the query without it.
   private func run(
-    _ query: SelectStatement, _ variables: CapturedVariables, in session: SessionContext
+    _ query: SelectStatement, _ variables: CapturedVariables, maySpill: Bool = false, in session: SessionContext
   ) throws -> (rows: SeriesResult, clock: SeriesClock) {
     let context = try withLock(on: scope(of: query.sourceNames, in: session)) {
       try awaitSourcesOfVirtualTables()
       if session.isPortable { try PortabilityCheck(session, tablesOf: self).require(query.statement) }
       var context = QueryContext(self, session, variables, precision(of: query, in: session))
       context.sources = QuerySources(query, context)
+      context.spillingSession = session
       return context
     }
-    let run = QueryRun(context: context)
-    let result = try context.caller?.whileLearning { try run.run(query) } ?? run.run(query)
+    let run = { try QueryRun(context: context).run(query, maySpill: maySpill) }
+    let result = try context.caller?.whileLearning(run) ?? run()
     return (result, SeriesClock(precision: result.precision, zone: context.clock.zone))
   }
 

@@ -44,7 +44,8 @@ extension StandardCatalog {
         let isSpreadsheet = try call.bool(6, default: false)
         let writer = TextWriter(
           try TextFormat(delimiter: try call.string(2, default: ",")), escapesFormulas: isSpreadsheet,
-          keepsStringsExact: call[0].table?.snapshot.isTimeSeries == true, threads: call.session.host.threads)
+          keepsStringsExact: spilled?.isTimeSeries ?? (call[0].table?.snapshot.isTimeSeries == true),
+          threads: call.session.host.threads)
         let bom = try call.string(5, default: "")
         guard bom.isEmpty || bom.lowercased() == "utf-8" else { throw call.invalid(5, "must be \"UTF-8\" or left out") }
         try writer.write(

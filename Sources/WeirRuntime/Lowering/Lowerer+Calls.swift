@@ -79,7 +79,7 @@ extension Lowerer {
     if let index = (function as? BuiltinFunction)?.declaration.partedArgument {
       let name = function.parameters.list[index].name
       for (position, argument) in nodes.enumerated() where argument.keyword.map({ $0 == name }) ?? (position == index) {
-        (argument.node as? QueryNode)?.allowSpilledResult()
+        (argument.node as? any SpillingNode)?.allowSpilledResult()
       }
     }
     guard function.parameters.list.first?.name == "func" else { return nodes }

@@ -489,10 +489,11 @@ extension TimeSeriesInsertAction {
 }
 
 /// A query on tables of time-series databases.
-final class TimeSeriesQueryNode: Node {
+final class TimeSeriesQueryNode: Node, SpillingNode {
   let query: SelectStatement
   let series: any TimeSeriesStatements
   let variables: CapturedNodes
+  private var maySpill = false
 
   init(_ query: SelectStatement, _ series: any TimeSeriesStatements, _ variables: CapturedNodes, span: SourceSpan) {
     self.query = query
@@ -500,6 +501,8 @@ final class TimeSeriesQueryNode: Node {
     self.variables = variables
     super.init(span: span)
   }
+
+  func allowSpilledResult() { maySpill = !query.isExec }
 
   override func eval(_ frame: Frame) throws -> Cell {
     do {
@@ -513,7 +516,7 @@ final class TimeSeriesQueryNode: Node {
 
   private func select(_ frame: Frame) throws -> Cell {
     try frame.session.followingRules(at: span) {
-      try series.select(query, try variables.values(frame), in: frame.session)
+      try series.select(query, try variables.values(frame), maySpill: maySpill, in: frame.session)
     }
   }
 }

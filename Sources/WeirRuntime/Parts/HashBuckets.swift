@@ -8,7 +8,7 @@ import WeirTables
 ///     try HashBuckets.forEach([buckets]) { sides in try run(sides[0]) }
 ///
 /// Rows that fit are never written, and are one bucket.
-final class HashBuckets {
+package final class HashBuckets {
   private let rows: SpilledRows
   /// The columns of the keys. Without keys, all rows stay in memory.
   private let keys: [Int]
@@ -23,7 +23,7 @@ final class HashBuckets {
   private static let bucketCount = 1 << bucketBits
   private static let depthMax = 4
 
-  init(keys: [Int], dropsRepetitions: Bool = false, _ budget: PartBudget, depth: Int = 0) {
+  package init(keys: [Int], dropsRepetitions: Bool = false, _ budget: PartBudget, depth: Int = 0) {
     self.dropsRepetitions = dropsRepetitions
     shrinksParts = dropsRepetitions
     rows = SpilledRows(budget)
@@ -32,6 +32,8 @@ final class HashBuckets {
   }
 
   var rowCount: Int { rows.rowCount }
+  /// Whether all rows are one bucket.
+  package var isWhole: Bool { !rows.isSpilled }
 
   /// The first row of each key.
   func firstOfEach(_ columns: [Vector]) throws -> [Vector] {
@@ -40,7 +42,7 @@ final class HashBuckets {
     return try columns.map { try $0.gather(grouping.firstRows, rows.budget.threads) }
   }
 
-  func add(_ part: [Vector]) throws {
+  package func add(_ part: [Vector]) throws {
     let columns = try shrinksParts && !part[0].isEmpty ? firstOfEach(part) : part
     // Rows that are dealt again may have one very frequent key.
     if depth == 0, columns[0].count * 4 > part[0].count * 3 { shrinksParts = false }
@@ -58,7 +60,7 @@ final class HashBuckets {
 
   /// Calls `body` at least once, with the columns of each side for the same keys.
   /// - Precondition: the sides have as many keys, and `hashAlike` holds for each of them.
-  static func forEach(_ sides: [HashBuckets], _ body: ([[Vector]]) throws -> Void) throws {
+  package static func forEach(_ sides: [HashBuckets], _ body: ([[Vector]]) throws -> Void) throws {
     let budget = sides[0].rows.budget
     let fits = budget.holds(
       rows: sides.reduce(0) { $0 + $1.rowCount }, bytes: sides.reduce(0) { $0 + $1.rows.heldBytes })
@@ -109,7 +111,7 @@ final class HashBuckets {
     _ buckets: Range<Int>, of sides: [HashBuckets], _ body: ([[Vector]]) throws -> Void
   ) throws {
     do { try body(try sides.map { try $0.read(buckets) }) } catch {
-      guard ScriptError(error, at: .none).kind == .memory else { throw error }
+      guard error.isOutOfMemory else { throw error }
       let pieces = sides.flatMap { side in
         side.rows.chunks.enumerated().map { (side: side, chunk: $0, count: $1.rowCount(buckets)) }
       }

@@ -3,7 +3,7 @@ import WeirTables
 
 /// The memory that one step of a query in parts may work with. Its estimates are generous, because they decide only the
 /// size of parts and buckets.
-struct PartBudget {
+package struct PartBudget {
   let session: SessionContext
   private(set) var bytes: Int
   /// The folder of spill files when `spillDir` is not set; nil for the system's.
@@ -16,8 +16,8 @@ struct PartBudget {
   private static let bytesOfRow = 48
 
   /// A share of the memory that is free once the caches are emptied.
-  init(_ session: SessionContext) {
-    if session.site.settings.configuration.spillThreshold == nil { BufferPool.giveBackIdle() }
+  package init(_ session: SessionContext) {
+    if !Self.isSet(in: session) { BufferPool.giveBackIdle() }
     self.init(session, bytesMax: Self.bytesRange.upperBound)
   }
 
@@ -41,14 +41,21 @@ struct PartBudget {
   }
 
   /// Whether an operator can run on so many rows, whose columns take `bytes`.
-  func holds(rows: Int, bytes: Int) -> Bool { rows <= 1 || Self.need(rows: rows, bytes: bytes) <= self.bytes }
+  package func holds(rows: Int, bytes: Int) -> Bool { rows <= 1 || Self.need(rows: rows, bytes: bytes) <= self.bytes }
 
   static func need(rows: Int, bytes: Int) -> Int { 2 * bytes + bytesOfRow * rows }
 
   /// The most rows of a part that a source hands on.
   var partRowsMax: Int { max(min(bytes / 128, 1 << 21), 1) }
   /// The rows up to which partitions, buckets and blocks go together: enough for several threads.
-  var partRowsMin: Int { min(partRowsMax, 1 << 18) }
+  package var partRowsMin: Int { min(partRowsMax, 1 << 18) }
 
   var threads: any Threads { session.host.threads }
+
+  package var isSet: Bool { Self.isSet(in: session) }
+
+  /// Whether `spillThreshold` decides what runs in parts.
+  package static func isSet(in session: SessionContext) -> Bool {
+    session.site.settings.configuration.spillThreshold != nil
+  }
 }

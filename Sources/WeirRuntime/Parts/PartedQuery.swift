@@ -65,13 +65,7 @@ struct PartedQuery {
   func collected(for reader: ResultReader) throws -> QueryResult {
     var first: QueryResult?
     let rows = SpilledRows(budget)
-    var isAdding = false
-    func add(_ columns: [Vector]) throws {
-      guard reader != .writer else { return try rows.append(columns) }
-      isAdding = true
-      try rows.add(columns)
-      isAdding = false
-    }
+    func add(_ columns: [Vector]) throws { try rows.collect(columns, maySpill: reader == .writer) }
     do {
       try run(inOrder: true) { part in
         guard let before = first else { return first = part }
@@ -79,11 +73,7 @@ struct PartedQuery {
         first?.columns = []
         try add(part.columns)
       }
-    } catch  where ScriptError(error, at: .none).kind == .memory && (isAdding || !rows.fits) {
-      throw KernelError(
-        .memory, "out of memory: the result of the query has more than \(rows.rowCount) rows, which do not fit",
-        hint: "aggregate or limit them, or give the query directly to `saveText` or `append!`")
-    }
+    } catch  where error.isOutOfMemory && !rows.fits { throw rows.tooMany }
     guard var result = first else { preconditionFailure("a query in parts gave no part") }
     if rows.isSpilled {
       try rows.flush()
@@ -174,7 +164,7 @@ struct PartedQuery {
     if let numbers, !query.limitsGroups || origin.isEmpty {
       origin.append(try order.rows.map { try numbers.gather($0) } ?? numbers)
     }
-    try result.add(part, keys: order.keys, origin: origin)
+    try result.add(part.columns, names: part.names, keys: order.keys, origin: origin)
   }
 
   private func eachPart(_ result: PartedResult) -> Step {

@@ -15,18 +15,20 @@ struct PartOrder {
 }
 
 /// `distinct`, `order by`, `top` and `limit` over the results of parts.
-final class PartedResult {
+package final class PartedResult {
   /// Whether the order of the rows can be seen: by the reader, or through a limit.
   let needsOrder: Bool
   /// Whether later rows cannot be in the result.
-  private(set) var isComplete = false
+  package private(set) var isComplete = false
   let sorter: RowSorter
-  private let shape: QueryExecution
+  private let isDistinct: Bool
+  /// Whether no row is handed on before the last part has come.
+  private let holdsRows: Bool
   private let budget: PartBudget
-  private let take: (QueryResult) throws -> Void
+  private let take: (_ names: [String], _ columns: [Vector]) throws -> Void
+  private let shown: ((_ count: Int) throws -> Range<Int>)?
   /// The rows that are shown of very many.
   private let range: Range<Int>
-  private let isLimited: Bool
   private var names: [String] = []
   private var isSorting = false
   private var passed = 0
@@ -39,28 +41,49 @@ final class PartedResult {
 
   private static let veryMany = 1 << 40
 
-  init(
-    _ shape: QueryExecution, inOrder: Bool, _ budget: PartBudget, take: @escaping (QueryResult) throws -> Void
+  /// - Parameters:
+  ///   - shown: gives the rows that a limit leaves of so many; nil without a limit.
+  ///   - typesMayWiden: whether a later part may have wider types.
+  package init(
+    isDistinct: Bool, shown: ((_ count: Int) throws -> Range<Int>)?, inOrder: Bool = true, typesMayWiden: Bool = false,
+    _ budget: PartBudget, take: @escaping (_ names: [String], _ columns: [Vector]) throws -> Void
   ) throws {
-    self.shape = shape
+    self.isDistinct = isDistinct
+    self.shown = shown
     self.budget = budget
     self.take = take
-    isLimited = !shape.limitsGroups && (shape.statement.top != nil || shape.statement.limit != nil)
-    needsOrder = inOrder || isLimited
-    range = try isLimited ? shape.rowRange(Self.veryMany) : 0..<Self.veryMany
+    needsOrder = inOrder || shown != nil
+    range = try shown?(Self.veryMany) ?? 0..<Self.veryMany
+    // The last rows are known only at the end. So are the widest types.
+    holdsRows = typesMayWiden || range.lowerBound > Self.veryMany / 2
     sorter = RowSorter(budget, needed: range.upperBound)
+  }
+
+  convenience init(
+    _ shape: QueryExecution, inOrder: Bool, _ budget: PartBudget, take: @escaping (QueryResult) throws -> Void
+  ) throws {
+    let isLimited = !shape.limitsGroups && (shape.statement.top != nil || shape.statement.limit != nil)
+    try self.init(
+      isDistinct: shape.statement.isDistinct, shown: isLimited ? { try shape.rowRange($0) } : nil, inOrder: inOrder,
+      typesMayWiden: !shape.isRepeatable, budget
+    ) { names, columns in
+      var result = QueryResult()
+      for (name, column) in zip(names, columns) { result.append(name, column) }
+      try take(result)
+    }
   }
 
   /// - Parameters:
   ///   - keys: of `order by`.
   ///   - origin: the values by which the rows of all parts have their order without `order by`; none when the parts
   ///     come in that order.
-  func add(_ result: QueryResult, keys: [SortKey], origin: [Vector]) throws {
-    names = result.names
+  /// - Throws: an error that stops the scan, when `isComplete`.
+  package func add(_ values: [Vector], names: [String], keys: [SortKey], origin: [Vector]) throws {
+    self.names = names
     let (keys, origin) = needsOrder ? (keys, origin.map { SortKey($0) }) : ([], [])
-    guard shape.statement.isDistinct else { return try sort(result.columns, keys + origin) }
+    guard isDistinct else { return try sort(values, keys + origin) }
     directions = try keys.map { SortKey(try Vector.empty(.int), descending: $0.descending, nullsFirst: $0.nullsFirst) }
-    let columns = result.columns + keys.map(\.vector)
+    let columns = values + keys.map(\.vector)
     guard !origin.isEmpty else { return try addDistinct(columns) }
     ordering = ordering ?? RowSorter(budget)
     try ordering?.add(columns, keys: origin)
@@ -72,24 +95,17 @@ final class PartedResult {
   }
 
   private func sort(_ columns: [Vector], _ keys: [SortKey]) throws {
-    // The last rows are known only at the end. So is the widest type that a function of the script gives.
-    isSorting = !keys.isEmpty || range.lowerBound > Self.veryMany / 2 || !shape.isRepeatable
+    isSorting = !keys.isEmpty || holdsRows
     guard !isSorting else { return try sorter.add(columns, keys: keys) }
     let own = range.within(passed, count: columns[0].count)
     passed += columns[0].count
-    try hand(columns.map { $0.slice(own.lowerBound, own.count) })
+    try take(names, columns.map { $0.slice(own.lowerBound, own.count) })
     isComplete = passed >= range.upperBound
     if isComplete { throw KernelError(.interrupted, "the query has all its rows") }
   }
 
-  private func hand(_ columns: [Vector]) throws {
-    var result = QueryResult()
-    for (name, column) in zip(names, columns) { result.append(name, column) }
-    try take(result)
-  }
-
   /// - Precondition: a result was added.
-  func finish() throws {
+  package func finish() throws {
     try ordering?.finish(addDistinct)
     ordering = nil
     try distinct?.finish { columns, numbers in
@@ -99,6 +115,6 @@ final class PartedResult {
       try sort(Array(columns.prefix(names.count)), keys + (numbers.map { [SortKey($0)] } ?? []))
     }
     distinct = nil
-    if isSorting { try sorter.finish(shown: { try isLimited ? shape.rowRange($0) : 0..<$0 }, hand) }
+    if isSorting { try sorter.finish(shown: shown ?? { 0..<$0 }) { try take(names, $0) } }
   }
 }

@@ -31,9 +31,10 @@ final class QueryAttempt {
   /// - Returns: nil when the query has to run in parts.
   static func run<Value>(
     _ shape: QueryExecution, isSubquery: Bool = false, rowCount: @escaping () -> Int,
-    canGoInParts: @escaping () throws -> Bool, _ body: () throws -> Value
+    canGoInParts isPartable: @escaping () throws -> Bool, _ body: () throws -> Value
   ) throws -> Value? {
     let session = shape.session
+    let canGoInParts = { try isPartable() && !shape.namesVector(ofLength: rowCount()) }
     if let threshold = session.site.settings.configuration.spillThreshold,
       PartBudget.need(rows: rowCount(), bytes: 0) > threshold, try canGoInParts()
     {
@@ -48,7 +49,7 @@ final class QueryAttempt {
       if attempt.hasEffects { reader?.noteEffects() } else { reader?.noteRun(of: shape) }
       return value
     } catch {
-      guard ScriptError(error, at: .none).kind == .memory, try attempt.canBeGivenUp() else {
+      guard error.isOutOfMemory, try attempt.canBeGivenUp() else {
         if attempt.hasEffects { reader?.noteEffects() } else { reader?.noteRun(of: shape) }
         throw error
       }
@@ -106,6 +107,19 @@ extension QueryExecution {
       try rows.forEachPart(budget) { try take(QueryExecution(plan, $0, frame)) }
     }
     return try query.collected(for: reader)
+  }
+
+  /// Whether the query names a variable with a value for each row, which parts of the rows cannot be aligned with.
+  fileprivate func namesVector(ofLength count: Int) throws -> Bool {
+    var words = NameCollector()
+    for item in statement.items { words.visit(item.expression) }
+    words.visit(statement.having)
+    return try words.operandNames.contains { name in
+      guard binder.columns.index(of: name) == nil,
+        let variable = binder.lowerer.variable(name, plan.scope, at: statement.span)
+      else { return false }
+      return try frame.tolerating { try variable.eval(frame).vector?.count == count } == true
+    }
   }
 
   /// Whether the clauses after `from` call only built-in functions without effects.

@@ -9,7 +9,7 @@ import WeirTables
 ///
 /// Rows that do not fit are written as sorted runs. The merge reads the blocks of all runs in the order of their first
 /// rows, and sorts them batch by batch. So it has no buckets that equal keys could overfill.
-final class RowSorter {
+package final class RowSorter {
   private let rows: SpilledRows
   /// The keys of the first row of each block, run after run.
   private let firstRows: SpilledRows
@@ -23,7 +23,7 @@ final class RowSorter {
   /// The merge holds a block of each run.
   private static let blocksOfRun = 1 << 10
 
-  init(_ budget: PartBudget, needed: Int = .max) {
+  package init(_ budget: PartBudget, needed: Int = .max) {
     rows = SpilledRows(budget)
     firstRows = SpilledRows(budget)
     self.needed = needed
@@ -33,7 +33,7 @@ final class RowSorter {
   var boundColumn: Int? { bound != nil && keys[0].column < width ? keys[0].column : nil }
 
   /// - Precondition: all parts have the same columns and keys.
-  func add(_ columns: [Vector], keys given: [SortKey]) throws {
+  package func add(_ columns: [Vector], keys given: [SortKey]) throws {
     if width == 0 {
       width = columns.count
       var next = width
@@ -76,7 +76,7 @@ final class RowSorter {
   /// Hands on the sorted rows in at least one part.
   /// - Parameter shown: gives the rows that are wanted of so many.
   /// - Precondition: a part was added.
-  func finish(shown: (Int) throws -> Range<Int> = { 0..<$0 }, _ take: ([Vector]) throws -> Void) throws {
+  package func finish(shown: (Int) throws -> Range<Int> = { 0..<$0 }, _ take: ([Vector]) throws -> Void) throws {
     if keys.isEmpty {
       let range = try shown(rows.rowCount)
       var passed = 0

@@ -169,7 +169,7 @@ extension Vector {
   }
 
   /// Consecutive numbers as a LONG vector.
-  static func rowNumbers(_ numbers: Range<Int>) throws -> Vector {
+  package static func rowNumbers(_ numbers: Range<Int>) throws -> Vector {
     let vector = try FixedVector(.long, count: numbers.count)
     let target = vector.pointer(Int.self)
     for index in 0..<numbers.count { target[index] = numbers.lowerBound &+ index }

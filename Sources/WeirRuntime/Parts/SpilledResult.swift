@@ -8,13 +8,16 @@ import WeirTables
 ///     try call[0].spilledResult?.forEachPart { columns in … }
 package final class SpilledResult: HeapObject {
   package let names: [String]
+  /// As `TableSnapshot.isTimeSeries`.
+  package let isTimeSeries: Bool
   private let rows: SpilledRows
 
   /// - Precondition: all rows are written, so that they can be read several times.
-  init(names: [String], _ rows: SpilledRows) {
+  package init(names: [String], _ rows: SpilledRows, isTimeSeries: Bool = false) {
     precondition(rows.isSpilled && rows.heldCount == 0, "rows in memory are a table")
     self.names = names
     self.rows = rows
+    self.isTimeSeries = isTimeSeries
   }
 
   package func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
@@ -23,7 +26,7 @@ package final class SpilledResult: HeapObject {
   package var partCount: Int { rows.chunks.count }
 
   /// All parts have the same types.
-  package func part(_ index: Int) throws -> [Vector] { try rows.read([(index, 0..<1)]) }
+  package func part(_ index: Int) throws -> [Vector] { try rows.read([rows.blocks(of: index)]) }
 
   package func forEachPart(_ take: ([Vector]) throws -> Void) throws {
     try WorkProgress.counting(to: partCount) {
@@ -47,6 +50,13 @@ package final class SpilledResult: HeapObject {
   /// All rows in memory.
   package func table() throws -> Table { try Table(names: names, columns: try rows.all()) }
 }
+
+protocol SpillingNode {
+  /// Lets the query give a `SpilledResult` in place of a table that does not fit.
+  func allowSpilledResult()
+}
+
+extension QueryNode: SpillingNode {}
 
 extension Cell {
   package var spilledResult: SpilledResult? { heapKind == .resource ? object as? SpilledResult : nil }

@@ -8,7 +8,7 @@ import WeirTables
 ///     let columns = try rows.read([(chunk: 0, blocks: 0..<2)])
 ///
 /// A later part may widen the type of a column, as a later group does. All rows are read with the widest type.
-final class SpilledRows {
+package final class SpilledRows {
   struct Chunk {
     fileprivate let columns: [SpilledColumn]
     /// The first row of each block, and the number of rows.
@@ -29,10 +29,10 @@ final class SpilledRows {
   private(set) var heldBytes = 0
   private var writtenCount = 0
 
-  init(_ budget: PartBudget) { self.budget = budget }
+  package init(_ budget: PartBudget) { self.budget = budget }
 
-  var rowCount: Int { heldCount + writtenCount }
-  var isSpilled: Bool { !chunks.isEmpty }
+  package var rowCount: Int { heldCount + writtenCount }
+  package var isSpilled: Bool { !chunks.isEmpty }
   /// Whether an operator can run on the rows that are held.
   var fits: Bool { budget.holds(rows: heldCount, bytes: heldBytes) }
 
@@ -113,32 +113,80 @@ final class SpilledRows {
   // MARK: Rows that keep their order
 
   /// Adds rows, and writes them when they are too many.
-  func append(_ columns: [Vector]) throws {
+  package func append(_ columns: [Vector]) throws {
     try add(columns)
     if !fits { try flush() }
   }
 
   /// Writes the rows that are held.
-  func flush() throws {
-    let cuts = [0, heldCount]
+  package func flush() throws {
+    let cuts = stride(from: 0, to: heldCount, by: ColumnSlices.partRows) + [heldCount]
     if heldCount > 0 { try write(try takeHeld(), cuts: cuts, way: "in order") }
   }
 
   /// Hands on the appended rows in at least one part. Rows that were never written can be taken once only.
-  func forEachPart(_ take: ([Vector]) throws -> Void) throws {
+  package func forEachPart(_ take: ([Vector]) throws -> Void) throws {
     guard isSpilled else { return try take(try takeHeld()) }
     try flush()
-    for chunk in chunks.indices { try take(try read([(chunk, 0..<1)])) }
+    for chunk in chunks.indices { try take(try read([blocks(of: chunk)])) }
   }
 
   /// The columns with their final types, without rows.
-  func noRows() throws -> [Vector] {
+  package func noRows() throws -> [Vector] {
     try heldCount == 0 ? shape : builders.map { try $0.finish().emptyLike(capacity: 0) }
   }
 
   /// All appended rows at once.
-  func all() throws -> [Vector] {
+  package func all() throws -> [Vector] {
     if isSpilled { try flush() }
-    return try isSpilled ? read(chunks.indices.map { ($0, 0..<1) }) : takeHeld()
+    do { return try isSpilled ? read(chunks.indices.map(blocks)) : takeHeld() } catch  where error.isOutOfMemory {
+      throw tooMany
+    }
   }
+
+  func blocks(of chunk: Int) -> (chunk: Int, blocks: Range<Int>) { (chunk, 0..<chunks[chunk].blockCount) }
+
+  /// Adds rows of a result.
+  /// - Parameter maySpill: false for a result that has to fit.
+  package func collect(_ columns: [Vector], maySpill: Bool) throws {
+    guard !maySpill else { return try append(columns) }
+    do { try add(columns) } catch  where error.isOutOfMemory { throw tooMany }
+  }
+
+  var tooMany: KernelError {
+    KernelError(
+      .memory, "out of memory: the result of the query has more than \(rowCount) rows, which do not fit",
+      hint: "aggregate or limit them, or give the query directly to `saveText` or `append!`")
+  }
+
+  /// The appended rows, to be read block by block and column by column.
+  /// - Parameter position: gives the position of a column of the source among the appended ones.
+  /// - Precondition: all parts had the same types.
+  package func source(position: @escaping @Sendable (Int) -> Int = { $0 }) throws -> any RowSource {
+    try flush()
+    let blocks = chunks.indices.flatMap { chunk in (0..<chunks[chunk].blockCount).map { (chunk, $0..<$0 + 1) } }
+    return Blocks(chunks: chunks, file: try file ?? SpillFile(budget), blocks: blocks, position: position)
+  }
+
+  // Unchecked: nothing that it reads changes.
+  private struct Blocks: RowSource, @unchecked Sendable {
+    let chunks: [Chunk]
+    let file: SpillFile
+    let blocks: [(chunk: Int, range: Range<Int>)]
+    let position: (Int) -> Int
+
+    var count: Int { blocks.count }
+    func rowCount(of part: Int) -> Int { chunks[blocks[part].chunk].rowCount(blocks[part].range) }
+
+    func open(_ part: Int) -> any PartitionRows {
+      ComputedRows(rowCount: rowCount(of: part)) { index in
+        let chunk = chunks[blocks[part].chunk]
+        return try chunk.columns[position(index)].read(blocks[part].range, cuts: chunk.cuts, file)
+      }
+    }
+  }
+}
+
+extension Error {
+  package var isOutOfMemory: Bool { ScriptError(self, at: .none).kind == .memory }
 }

@@ -17,7 +17,7 @@ final class InsertAction: Action {
     self.values = values
     self.query = query
     row = query == nil && columns.isEmpty && values.count == 1 && values[0].count > 1 ? values[0] : []
-    (query as? QueryNode)?.allowSpilledResult()
+    (query as? any SpillingNode)?.allowSpilledResult()
     super.init(span: span)
   }
 

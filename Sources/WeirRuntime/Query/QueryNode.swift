@@ -71,7 +71,6 @@ final class QueryNode: Node {
   /// Whether it gives a table, and can be opened before it runs.
   var isPlainTable: Bool { !statement.isExec && commonTables.isEmpty && !statement.hasHint("HINT_EXPLAIN") }
 
-  /// Lets the query give a `SpilledResult` in place of a table that does not fit.
   func allowSpilledResult() { if !statement.isExec, others.isEmpty { reader = .writer } }
 
   /// Whether its conditions can join it with the query around.

@@ -35,8 +35,10 @@ package protocol TimeSeriesStatements: AnyObject, Sendable {
   func run(_ statement: Statement, _ variables: CapturedVariables, in session: SessionContext) throws -> Cell
 
   /// - Parameter variables: also the ordinary tables that the query names by `TimeSeriesRows.tableName`.
-  /// - Returns: a table; for `exec` also a vector or scalar.
-  func select(_ query: SelectStatement, _ variables: CapturedVariables, in session: SessionContext) throws -> Cell
+  /// - Returns: a table; for `exec` also a vector or scalar; with `maySpill` also a `SpilledResult`.
+  func select(
+    _ query: SelectStatement, _ variables: CapturedVariables, maySpill: Bool, in session: SessionContext
+  ) throws -> Cell
 
   /// Adds rows to a table of a time-series database.
   /// - Parameter columns: names of columns for those of `rows`, in their order; empty for all columns of the target.

@@ -5,19 +5,20 @@ import WeirTables
 // that has empty ones gets a second key, which says where it is null.
 extension Vector {
   /// A LONG vector that is null where this one is, and 0 elsewhere; nil where the kernels need no such key.
-  fileprivate func nullKey() throws -> Vector? {
+  /// - Parameter isPart: whether other parts of the column must have as many keys.
+  func nullKey(isPart: Bool = false) throws -> Vector? {
     guard storage == .string else { return nil }
     let references = UnsafeBufferPointer(start: pointer(UInt64.self), count: count)
-    guard references.contains(StringReference.emptyText.bits) else { return nil }
+    guard isPart || references.contains(StringReference.emptyText.bits) else { return nil }
     return try nullFlags()
   }
 
   private func nullFlags() throws -> Vector { try FixedVector(words: (0..<count).map { isNull(at: $0) ? .null : 0 }) }
 
   /// The keys by which the kernels sort this column as the dialect does.
-  func sortKeys(isDescending: Bool, nullsFirst: Bool) throws -> [SortKey] {
+  func sortKeys(isDescending: Bool, nullsFirst: Bool, isPart: Bool = false) throws -> [SortKey] {
     // The kernels sort nulls of decimals as the least values, wherever they are asked for.
-    guard let nulls = try storage == .wide ? nullFlags() : nullKey() else {
+    guard let nulls = try storage == .wide ? nullFlags() : nullKey(isPart: isPart) else {
       return [SortKey(self, descending: isDescending, nullsFirst: nullsFirst)]
     }
     return [SortKey(nulls, nullsFirst: nullsFirst), SortKey(self, descending: isDescending)]

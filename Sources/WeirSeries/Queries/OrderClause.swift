@@ -31,7 +31,7 @@ struct OrderClause {
   }
 
   /// - Parameter result: with the hidden columns of `expressions` behind the others.
-  func keys(_ result: SeriesResult) throws -> [SortKey] {
+  func keys(_ result: SeriesResult, isPart: Bool = false) throws -> [SortKey] {
     try targets.indices.flatMap { index in
       guard let key = key(index, among: result.columns, hiddenCount: result.hiddenCount) else {
         throw ScriptError(.value, "there is no such column to order by", at: targets[index].item.expression.span)
@@ -39,7 +39,9 @@ struct OrderClause {
       let values = result.values[key.place]
       let keys =
         result.columns[key.place].type == .jsonMember ? try VectorExpression.sortKeys(ofMembers: values) : [values]
-      return try keys.flatMap { try $0.sortKeys(isDescending: key.isDescending, nullsFirst: key.nullsFirst) }
+      return try keys.flatMap {
+        try $0.sortKeys(isDescending: key.isDescending, nullsFirst: key.nullsFirst, isPart: isPart)
+      }
     }
   }
 

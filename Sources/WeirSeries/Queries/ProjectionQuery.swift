@@ -61,16 +61,27 @@ struct ProjectionQuery {
     return try SortKernel.firstRows(count, keys: try order.keys(result)).sorted()
   }
 
-  /// The values of the items for some partitions, and the number of rows in each.
-  private typealias Piece = (values: [Vector], counts: [Int])
+  /// The values of the items for some partitions.
+  private struct Piece {
+    let values: [Vector]
+    /// The number of rows in each partition.
+    let counts: [Int]
+    /// In a part: the number or the table of each partition's first row.
+    var firsts: [Word] = []
+  }
 
   private func result(_ pieces: [Piece]) throws -> SeriesResult {
     let (statement, counts) = (binding.statement, pieces.flatMap(\.counts))
     let isLimited = !binding.keys.isEmpty && (statement.limit != nil || statement.partitionLimit != nil)
-    return SeriesResult(
+    var result = SeriesResult(
       columns: columns, values: try .stacked(pieces.map(\.values)), count: counts.reduce(0, +),
       partitions: isLimited ? counts.indices.flatMap { repeatElement($0, count: counts[$0]) } : [],
       hiddenCount: hiddenCount)
+    if binding.source.isPart, !binding.keys.isEmpty {
+      let offsets = counts.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1) }
+      result.origin = [try FixedVector(words: pieces.flatMap(\.firsts)).repeatedRuns(offsets)]
+    }
+    return result
   }
 
   /// The partitions of some rows. Where a function looks at several rows, they lie in the order of their time, or the
@@ -78,6 +89,7 @@ struct ProjectionQuery {
   private func pieces(_ rows: SeriesSource.Rows, keys: [Vector]) throws -> [Piece] {
     let ticks = sequences.isEmpty || binding.source.isDescending ? nil : try times(rows)
     let order = try PartitionOrder(keys: keys, times: ticks, count: rows.count)
+    let firsts = binding.source.isPart ? order.firstRows.map { rows.numbers?.integer(at: $0) ?? rows.tables[$0] } : []
     var (rows, ranges) = (rows, order.partitions)
     if let arranged = order.rows { try rows.keep(arranged) }
     if ticks != nil, binding.source.hasSecondKey, sequences.contains(where: \.function.readsOneRowAtATime) {
@@ -88,7 +100,7 @@ struct ProjectionQuery {
       ranges = ranges.map(kept.positions)
       try rows.keep(kept)
     }
-    if binding.isRowWise || ranges.count < 2 { return [try piece(rows, ranges)] }
+    if binding.isRowWise || ranges.count < 2 { return [try piece(rows, ranges, firsts: firsts)] }
     // A function of the script language sees one partition at a time.
     return try ranges.map { range in
       var own = rows
@@ -97,7 +109,7 @@ struct ProjectionQuery {
     }
   }
 
-  private func piece(_ rows: SeriesSource.Rows, _ ranges: [Range<Int>]) throws -> Piece {
+  private func piece(_ rows: SeriesSource.Rows, _ ranges: [Range<Int>], firsts: [Word] = []) throws -> Piece {
     var (batch, counts) = (rows.batch(now: binding.context.now), ranges.map(\.count))
     if !sequences.isEmpty {
       let chosen = try SequenceCall.run(sequences, batch, times: try times(rows), ranges)
@@ -106,7 +118,7 @@ struct ProjectionQuery {
       batch.columns = columns + chosen.values + scripts
       (batch.count, counts) = (chosen.rows.count, chosen.counts)
     }
-    return (try expressions.map { try $0.values(batch) }, counts)
+    return Piece(values: try expressions.map { try $0.values(batch) }, counts: counts, firsts: firsts)
   }
 
   private func times(_ rows: SeriesSource.Rows) throws -> Vector {

@@ -25,7 +25,7 @@ extension QueryBinding {
 
   /// The partitions of some tables; nil unless the keys read only tags and `tbname`.
   func tablePartitions(_ tables: [Int]) throws -> TablePartitions? {
-    guard let snapshot = source.snapshot, source.areTags(keyColumns) else { return nil }
+    guard let snapshot = source.snapshot, source.part == nil, source.areTags(keyColumns) else { return nil }
     var numbers = [Word](repeating: 0, count: (tables.last ?? 0) + 1)
     guard !keys.isEmpty else { return TablePartitions(numbers: numbers, count: 1, keyValues: []) }
     let children = try snapshot.childRows(tables, now: context.now)
@@ -48,10 +48,12 @@ extension QueryBinding {
   /// Reads the rows of some tables that the conditions leave.
   /// - Parameter isInWorker: whether the caller is one of several threads already.
   /// - Precondition: `isRowWise`.
-  func reader(_ used: Set<Int>, tables: [Int], first: FirstRows? = nil, isInWorker: Bool = false) throws -> SourceReader
-  {
+  func reader(
+    _ used: Set<Int>, tables: [Int], ticks: ClosedRange<Int64>? = nil, first: FirstRows? = nil, isInWorker: Bool = false
+  ) throws -> SourceReader {
     let threads: any Threads = isInWorker ? SerialThreads() : context.site.site.host.threads
-    var parts = try source.parts(used.union(rowFilterColumns), ticks: bounds.range, tables: tables, threads: threads)
+    var parts = try source.parts(
+      used.union(rowFilterColumns), ticks: ticks ?? bounds.range, tables: tables, threads: threads)
     if rowFilter == nil, let first, let order = first.order, var scan = parts as? TableScan {
       scan.keepFirstRows(first.count, by: order)
       parts = scan
@@ -95,6 +97,7 @@ extension QueryBinding {
   /// The rows that the conditions leave.
   /// - Parameter first: lets other rows be left out. It does not count where all rows are needed at once.
   func filteredRows(_ used: Set<Int>, first: FirstRows? = nil) throws -> SeriesSource.Rows {
+    if let part = source.part { return part(self, used) }
     if isRowWise {
       let reader = try reader(used, tables: try tables(), first: first)
       return try reader.rows(threads: threads(forRows: reader.parts.rowCount), first: first)

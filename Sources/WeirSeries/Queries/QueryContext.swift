@@ -19,6 +19,8 @@ struct QueryContext {
   var caller: ScriptCaller?
   /// The snapshots of a query that runs without the lock of the site.
   var sources: QuerySources?
+  /// The session whose settings say where rows spill; nil for a query that has to fit.
+  var spillingSession: SessionContext?
   /// The views that the query is a part of; nil for none.
   var openViews: OpenViews?
   /// Whether the query is only checked, so that views may stand in with their columns and no rows.
@@ -59,6 +61,7 @@ struct QueryContext {
   func inside(_ view: SeriesView) -> QueryContext {
     var own = QueryContext(site, view.owner, view.variables, clock, now: nowNanoseconds)
     (own.sources, own.openViews, own.takesShapes) = (sources, openViews ?? OpenViews(), takesShapes)
+    own.spillingSession = spillingSession
     return own
   }
 

@@ -68,13 +68,18 @@ extension QueryRun {
 
   /// The rows of a subquery.
   func derived(_ query: SelectStatement, _ alias: String?) throws -> SeriesSource {
-    let result = try run(query)
+    let result = try run(query, maySpill: true)
     let columns = result.columns.map { SeriesSource.Column(name: $0.name, table: alias, type: $0.type) }
-    var source = SeriesSource(columns, result.values, count: result.count, result.precision)
+    let parts = try result.spilled?.source() ?? ColumnSlices(result.values, rowCount: result.count)
+    var source = SeriesSource(columns, result.precision) { _ in parts }
     if query.order.first?.isDescending == true, let time = source.timeColumn {
-      let times = result.values[time]
-      let ticks = times.pointer(Int64.self)
-      source.isDescending = (0..<result.count).dropFirst().allSatisfy { ticks[$0] <= ticks[$0 - 1] }
+      var previous = Int64.max
+      source.isDescending = try (0..<parts.count).allSatisfy { part in
+        try parts.open(part).column(time).words.allSatisfy { tick in
+          defer { previous = tick }
+          return tick <= previous
+        }
+      }
     }
     return source
   }

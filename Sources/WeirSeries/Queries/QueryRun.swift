@@ -7,22 +7,34 @@ import WeirTables
 struct QueryRun {
   let context: QueryContext
 
-  func run(_ statement: SelectStatement) throws -> SeriesResult {
-    var result = try single(try statement.inPlainForm(context))
+  func run(_ statement: SelectStatement) throws -> SeriesResult { try run(statement, maySpill: false) }
+
+  /// - Parameter maySpill: whether the caller takes `SeriesResult.spilled`.
+  func run(_ statement: SelectStatement, maySpill: Bool) throws -> SeriesResult {
+    var result = try single(try statement.inPlainForm(context), maySpill: maySpill || !statement.setOperations.isEmpty)
     for operation in statement.setOperations {
-      var other = try run(operation.query)
-      try other.convertTimes(to: max(result.precision, other.precision))
-      try result.convertTimes(to: other.precision)
-      try result.dropKinds()
-      try other.dropKinds()
-      let columns = try stacked(result, other, for: operation.kind)
-      let count = result.count
-      if operation.kind == .union {
-        result.values = columns
-        result.count += other.count
+      let (first, second) = (result, try run(operation.query, maySpill: true))
+      result = try context.attempt {
+        try combined(try first.whole(), try second.whole(), operation)
+      } inParts: {
+        try union(first, second, operation, $0)
       }
-      if let rows = try operation.rows(of: columns, first: count, SerialThreads()) { try result.keep(rows) }
     }
+    return try maySpill ? result : result.whole()
+  }
+
+  func combined(_ first: SeriesResult, _ second: SeriesResult, _ operation: SetOperation) throws -> SeriesResult {
+    var (result, other) = (first, second)
+    try other.convertTimes(to: max(result.precision, other.precision))
+    try result.convertTimes(to: other.precision)
+    try result.dropKinds()
+    try other.dropKinds()
+    let columns = try stacked(result, other, for: operation.kind)
+    if operation.kind == .union {
+      result.values = columns
+      result.count += other.count
+    }
+    if let rows = try operation.rows(of: columns, first: first.count, SerialThreads()) { try result.keep(rows) }
     return result
   }
 
@@ -45,19 +57,21 @@ struct QueryRun {
   }
 
   /// A query without set operations. It counts time in the finest precision among its sources and subqueries.
-  private func single(_ statement: SelectStatement) throws -> SeriesResult {
+  private func single(_ statement: SelectStatement, maySpill: Bool) throws -> SeriesResult {
     try QueryClauses.check(statement)
     let source = try statement.source.map { try self.source($0, statement, where: statement.conditions) }
     let finest = max(source?.precision ?? context.clock.precision, try context.precisionOfOperands(in: statement))
     let own = QueryRun(context: try context.counting(in: finest))
     let precision = own.context.clock.precision
-    var result = try source.map { try own.rows(statement, of: $0.counting(in: precision)) } ?? own.constants(statement)
+    var result =
+      try source.map { try own.rows(statement, of: $0.counting(in: precision), maySpill: maySpill) }
+      ?? own.constants(statement)
     result.precision = max(result.precision, precision)
     result.partitions = []
     return result
   }
 
-  private func rows(_ statement: SelectStatement, of source: SeriesSource) throws -> SeriesResult {
+  private func rows(_ statement: SelectStatement, of source: SeriesSource, maySpill: Bool) throws -> SeriesResult {
     var statement = try source.naming(source.expandingPicks(of: source.countingRows(of: statement)))
       .withSurroundedRange
     let limitsGroups = !statement.grouping.isEmpty && !statement.isDistinct && !context.owner.isFormat4
@@ -71,13 +85,17 @@ struct QueryRun {
         statement.partition = [driver]
       }
     }
-    var result = try unorderedRows(statement, of: source)
-    try finish(&result, statement, limitsEach: limitsEach)
-    return result
+    return try context.attempt {
+      var result = try unorderedRows(statement, of: source)
+      try finish(&result, statement, limitsEach: limitsEach)
+      return result
+    } inParts: {
+      try PartedRun(self, statement, source, limitsEach: limitsEach, $0)?.result(maySpill: maySpill)
+    }
   }
 
   /// The rows before `distinct`, `order by` and limits.
-  private func unorderedRows(_ statement: SelectStatement, of source: SeriesSource) throws -> SeriesResult {
+  func unorderedRows(_ statement: SelectStatement, of source: SeriesSource) throws -> SeriesResult {
     if case .external(let windows, let name) = statement.window {
       var result = try ExternalWindows(statement, windows, name: name, source, context, run: run).result()
       if statement.having != nil { try applyHaving(&result, at: statement.items.count) }
@@ -119,7 +137,7 @@ struct QueryRun {
     if statement.items.contains(where: { $0.expression.hasAggregate }) {
       let time = SeriesSource.Column(name: "", table: nil, type: .timestamp, isListed: false)
       let row = SeriesSource([time], [try Vector.repeating(.null, .time, count: 1)], count: 1, context.clock.precision)
-      return try rows(statement, of: row)
+      return try rows(statement, of: row, maySpill: false)
     }
     let items = try statement.items.map { try context.constants.bind($0.expression) }
     let row = RowBatch([], count: 1, now: context.now)
@@ -131,7 +149,7 @@ struct QueryRun {
   // MARK: Windows
 
   /// Whether a function among the items gives a value for each row, which depends on the rows before.
-  private func hasRowFunctions(_ statement: SelectStatement) throws -> Bool {
+  func hasRowFunctions(_ statement: SelectStatement) throws -> Bool {
     try statement.callsSequenceFunction
       || statement.items.map(\.expression).contains {
         try !$0.isOwn && !$0.hasAggregate && context.caller?.functionAlongRows($0) != nil
@@ -163,6 +181,7 @@ struct QueryRun {
       to: &values, query.items.map { ($0.expression.type, $0.isFilled) }, isEmpty: listed.windows.map { $0 < 0 },
       times: listed.starts, parts: listed.parts.map(\.rows), fillsNulls: !context.owner.isFormat4, context.clock)
     var result = SeriesResult(query.items, of: statement, values, try partitions(of: listed, table, statement))
+    if binding.source.isPart { result.origin = try table.firstRows.map { try $0.gather(listed.spread { $0 }) } }
     try result.spreadBins(
       in: statement.items.indices.filter { statement.items[$0].expression.calledFunctions.contains("histogram") })
     if statement.having != nil { try applyHaving(&result, at: statement.items.count) }
@@ -188,7 +207,7 @@ struct QueryRun {
   // MARK: Order and limits
 
   /// - Parameter limitsEach: whether `limit` counts the rows of each partition or group.
-  private func finish(_ result: inout SeriesResult, _ statement: SelectStatement, limitsEach: Bool) throws {
+  func finish(_ result: inout SeriesResult, _ statement: SelectStatement, limitsEach: Bool) throws {
     let threads = context.site.site.host.threads
     if statement.isDistinct {
       try result.keep(
@@ -230,7 +249,7 @@ struct QueryRun {
     return max(1, try range(limit, .max).upperBound)
   }
 
-  private func range(_ limit: LimitClause, _ count: Int) throws -> Range<Int> {
+  func range(_ limit: LimitClause, _ count: Int) throws -> Range<Int> {
     let offset = min(try context.count(limit.offset, "an offset") ?? 0, count)
     let length = try limit.count.map { try context.count($0, "a limit") ?? 0 } ?? .max
     return offset..<offset + min(length, count - offset)
@@ -243,7 +262,7 @@ extension WindowClause {
 
 extension TopClause {
   /// `top 3`, `top 2:5`
-  fileprivate var limit: LimitClause {
+  var limit: LimitClause {
     guard case .pair(let first?, let last?) = count.kind else { return LimitClause(count: count) }
     return LimitClause(
       count: Expression(.binary(.subtract, last, first), span: count.span), offset: first)

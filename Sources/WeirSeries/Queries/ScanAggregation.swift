@@ -13,7 +13,7 @@ struct ScanAggregation {
   /// - Returns: nil for a query that needs all rows of a window at once.
   init?(_ binding: QueryBinding, _ states: AggregateStates) {
     (self.binding, self.states) = (binding, states)
-    guard binding.isRowWise, states.areMergeable, query.program.minimum == nil,
+    guard binding.isRowWise, binding.source.part == nil, states.areMergeable, query.program.minimum == nil,
       query.program.rule.isWhole || query.program.rule.isInterval
     else { return nil }
   }

@@ -181,8 +181,26 @@ struct SeriesJoin {
     let (border, end) = (left.source.columns.count, left.source.columns.count + right.source.columns.count)
     let used = wanted.union(residual?.used ?? [])
     let isInner = kind == .inner || kind == .cross
-    let lefts = try rows(of: left, 0..<border, used, kind == .full || kind.keepsRight ? [] : conditions)
-    let rights = try rows(of: right, border..<end, used, isInner || kind.keepsRight ? conditions : [])
+    let sides = [
+      try scan(of: left, 0..<border, used, kind == .full || kind.keepsRight ? [] : conditions),
+      try scan(of: right, border..<end, used, isInner || kind.keepsRight ? conditions : []),
+    ]
+    return try context.attempt {
+      let rows = try sides.map { try $0.binding.filteredRows($0.used).batch(now: context.now) }
+      let batch = try joined(rows[0], rows[1], wanted).rows
+      return ColumnSlices(batch.columns, rowCount: batch.count)
+    } inParts: { budget in
+      let keys = [equalities.map(\.left), equalities.map(\.right)]
+      return try PartedSeriesJoin(kind: kind, sides: sides, keys: keys, wanted: wanted.sorted(), budget: budget).rows {
+        try joined($0, $1, wanted)
+      }
+    }
+  }
+
+  private func joined(
+    _ lefts: RowBatch, _ rights: RowBatch, _ wanted: Set<Int>
+  ) throws -> (rows: RowBatch, pairs: JoinedRows) {
+    let (border, end) = (left.source.columns.count, left.source.columns.count + right.source.columns.count)
     func joined(_ pairs: JoinedRows, _ used: Set<Int>) throws -> RowBatch {
       let leftRows = pairs.left ?? Array(pairs.right.indices)
       let values = try columns.indices.map { index -> Vector in
@@ -194,13 +212,13 @@ struct SeriesJoin {
       return RowBatch(values, count: leftRows.count, now: context.now)
     }
     let pairs = try nearness.map { try nearPairs($0, lefts, rights) } ?? equalPairs(lefts, rights, joined)
-    return ColumnSlices(try joined(pairs, wanted).columns, rowCount: pairs.right.count)
+    return (try joined(pairs, wanted), pairs)
   }
 
   /// - Parameter place: the indices of the side's columns among the joined ones.
-  private func rows(
+  private func scan(
     of side: RowScope, _ place: Range<Int>, _ used: Set<Int>, _ conditions: [Expression]
-  ) throws -> RowBatch {
+  ) throws -> PartedScan {
     var query = SelectStatement()
     query.conditions = conditions.flatMap(\.conjuncts).filter { condition in
       let scope = RowScope(source(), hasWindow: true)
@@ -210,7 +228,7 @@ struct SeriesJoin {
     }
     let binding = try QueryBinding(query, side.source, context)
     let own = used.filter(place.contains).map { $0 - place.lowerBound }
-    return try binding.filteredRows(binding.used.union(side.used).union(own)).batch(now: context.now)
+    return PartedScan(binding, binding.used.union(side.used).union(own))
   }
 
   private func keys(_ first: [Vector], _ second: [Vector], _ counts: (Int, Int)) throws -> JoinKeys {
@@ -276,5 +294,5 @@ extension JoinKind {
   /// Whether the join gives a group of rows for each row of one table.
   var isByWindow: Bool { self == .leftWindow || self == .rightWindow }
   /// Whether the right table decides which rows the join has.
-  fileprivate var keepsRight: Bool { [.right, .rightSemi, .rightAnti, .rightAsof, .rightWindow].contains(self) }
+  var keepsRight: Bool { [.right, .rightSemi, .rightAnti, .rightAsof, .rightWindow].contains(self) }
 }

@@ -1,3 +1,4 @@
+import WeirRuntime
 import WeirSyntax
 import WeirTables
 
@@ -14,11 +15,16 @@ struct SeriesResult {
   var isSingle = false
   /// The precision of its times, which `QueryRun` sets.
   var precision = TimePrecision.milliseconds
+  /// In the result of one part: values by which the rows of all parts sort into their order.
+  var origin: [Vector] = []
+  /// The rows of a result that does not fit. `values` has none then.
+  var spilled: SpilledRows?
 
   func batch(now: Int64) -> RowBatch { RowBatch(values, count: count, now: now) }
 
   mutating func keep(_ rows: [Int]) throws {
     values = try values.map { try $0.gather(rows) }
+    origin = try origin.map { try $0.gather(rows) }
     if !partitions.isEmpty { partitions = rows.map { partitions[$0] } }
     count = rows.count
   }

@@ -18,7 +18,7 @@ struct SeriesSnapshot {
   /// The names of the tables, then their tags, by ordinal.
   var childColumns: [Vector]
   /// The tables whose rows it has, ascending.
-  let tables: [Int]
+  var tables: [Int]
   let precision: TimePrecision
   /// The precision in which a query reads the times; no coarser than that of the database.
   var readPrecision: TimePrecision

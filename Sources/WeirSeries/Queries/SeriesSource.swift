@@ -30,6 +30,10 @@ struct SeriesSource {
   var isDescending = false
   /// The rows and tags of a table that a query reads. Streams have none: they follow the table.
   var snapshot: SeriesSnapshot?
+  /// Whether these are only some rows of the query, so that their result needs its `origin`.
+  var isPart = false
+  /// Gives the rows of a part that are read and filtered already.
+  var part: ((QueryBinding, _ used: Set<Int>) -> Rows)?
 
   /// The timestamps of the right table in a join whose left ones can be null.
   var drivingTimeColumn: Int?
@@ -134,6 +138,8 @@ struct SeriesSource {
     var columns: [Vector]
     /// For each row the ordinal of its child table.
     var tables: [Word]
+    /// In a part: the position of each row among all rows that the conditions leave.
+    var numbers: Vector?
     var count: Int { tables.count }
 
     func batch(now: Int64) -> RowBatch { RowBatch(columns, count: count, now: now) }
@@ -141,6 +147,7 @@ struct SeriesSource {
     mutating func keep(_ places: [Int]) throws {
       columns = try columns.map { $0.count == tables.count ? try $0.gather(places) : $0 }
       tables = places.map { tables[$0] }
+      numbers = try numbers?.gather(places)
     }
   }
 

@@ -32,7 +32,7 @@ struct SortedRows {
     values = PartialWindows.Rows(
       times: try order.arranged(times), seconds: try own.seconds.map(order.arranged),
       inputs: try own.inputs.map(order.arranged), isOrdered: keepsTablesApart || states.needOrder)
-    (tables, self.order) = (query.source.store == nil ? nil : rows.tables, order.rows)
+    (tables, self.order) = (query.source.store == nil ? rows.numbers?.words : rows.tables, order.rows)
     (partitions, self.keys) = (order.partitions, try keys.map { try $0.gather(order.firstRows) })
   }
 

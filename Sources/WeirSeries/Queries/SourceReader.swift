@@ -36,7 +36,7 @@ struct SourceReader {
   /// A condition on single rows, and the columns that it reads.
   typealias Filter = (condition: VectorExpression, columns: Set<Int>)
 
-  let parts: any RowSource
+  var parts: any RowSource
   private let source: SeriesSource
   /// Indices of the source's columns, with those of the key.
   private let used: Set<Int>
