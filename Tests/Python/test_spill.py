@@ -169,4 +169,28 @@ def test_a_file_that_does_not_fit_is_loaded_unless_a_transform_needs_it_whole(tm
     print(exec count(*) from t where k in [4, 7]); print(exec sum(v) == 44999850000.5 from t)"""
     assert output(tmp_path, script.replace("NAME", "a").replace("OPTIONS", ""), SHORT).split() == ["60001", "true"]
     whole = script.replace("NAME", "b").replace("OPTIONS", ", transform=t -> t")
-    assert "out of memory" in run(tmp_path, whole, SHORT).stderr
+    assert "`transform` gets all records at once" in run(tmp_path, whole, SHORT).stderr
+
+
+def test_a_file_that_fits_is_loaded_without_room_to_spill(tmp_path):
+    write_records(tmp_path)
+    script = LOAD.replace("OPTIONS", "")
+    narrow = output(tmp_path, script.replace("NAME", "a"), TINY + "\nmaxSpillSize=1e-5")
+    assert narrow == output(tmp_path, script.replace("NAME", "b"))
+
+
+def test_batches_keep_symbols_and_drop_duplicates(tmp_path):
+    write_records(tmp_path)
+    script = """db = database("dfs://NAME", VALUE, 2024.01.01..2024.01.02, engine="TSDB")
+    layout = table(`day`id`s`v as name, `DATE`SYMBOL`STRING`DOUBLE as type)
+    db.createPartitionedTable(table(1:0, layout.name, layout.type), `t, `day, sortColumns=`s`day, keepDuplicates=LAST)
+    for (name in `t`u) {
+      t = loadTextEx(db, name, `day, "in.csv", schema=layout, sortColumns=`s`day)
+      print(toStdJson(select * from t order by int(id)), schema(t).colDefs.typeString)
+    }"""
+    assert output(tmp_path, script.replace("NAME", "a"), TINY) == output(tmp_path, script.replace("NAME", "b"))
+
+
+def test_a_vector_for_each_row_keeps_a_query_whole(small):
+    script = OPEN + "w = 12000..1; print(exec sum(v) from (select qty * w as v from t))"
+    assert output(small, script, TINY) == output(small, script)

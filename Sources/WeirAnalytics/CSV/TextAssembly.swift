@@ -197,6 +197,7 @@ final class TextAssembly {
       sink(piece, column).pointee.symbols.forEach { codes.append(dictionary.code(adding: ForeignBytes.text($0))) }
       return codes
     }
+    if column.sample != nil, dictionary.count > TextAssembly.symbolsMax { return try manySymbols(column, buffer, total) }
     threads.perform(count: pieces.count) { piece in
       let codes = buffer.pointer(Int32.self) + starts[piece]
       let count = rows[piece]

@@ -4,10 +4,10 @@ import WeirTables
 /// The records of text files in batches, with the types and errors of `TextLoader.load`.
 ///
 ///     let batches = try TextBatches(loaders, columns, batchBytes: 32 << 20, on: disk)
-///     do { try batches.forEach { rows in … } } catch is TextBatches.WiderTypes { /* begin again */ }
+///     try batches.untilTypesFit { try batches.forEach { rows in … } }
 package final class TextBatches {
   /// A cell needs a wider type than the earlier batches had. The next call of `forEach` has this type.
-  package struct WiderTypes: Error {}
+  private struct WiderTypes: Error {}
 
   private let loaders: [TextLoader]
   /// The columns of each file.
@@ -32,14 +32,22 @@ package final class TextBatches {
 
   package var notices: [String] { TextLoader.notices(loaders, columns[0]) }
 
+  /// Runs `body` again as long as a late cell widens a type in its call of `forEach`.
+  package func untilTypesFit<Value>(_ body: () throws -> Value) throws -> Value {
+    while true {
+      do { return try body() } catch is WiderTypes { continue }
+    }
+  }
+
   /// Hands on at least one batch.
-  /// - Throws: `WiderTypes`, and the errors of `TextLoader.load`.
+  /// - Throws: the errors of `TextLoader.load`, and one that `untilTypesFit` catches.
   package func forEach(_ take: (Table) throws -> Void) throws {
     let names = columns[0].map { $0.name.isEmpty ? loaders[0].names[$0.index] : $0.name }
     var doubts: [Int: KernelError] = [:]
     var filled: Set<Int> = []
+    var symbols = [Set<Int>](repeating: [], count: names.count)
     try WorkProgress.counting(to: parts.count) {
-      for (index, (file, records)) in parts.enumerated() {
+      for (file, records) in parts {
         try Interruption.check()
         let loader = try TextLoader(records, on: disk, threads: loaders[file].threads)
         defer { loader.text.evict() }
@@ -47,7 +55,7 @@ package final class TextBatches {
         if widen(by: assembly, of: file) { throw WiderTypes() }
         let vectors = try assembly.vectors(loader.threads)
         try loader.requireAllBytes()
-        if index == 0, replaceManySymbols(vectors) { throw WiderTypes() }
+        if replaceManySymbols(vectors, seen: &symbols) { throw WiderTypes() }
         doubts.merge(loader.strangeMoments(columns[file], vectors, assembly)) { first, _ in first }
         filled.formUnion(vectors.indices.filter { vectors[$0].type.isTemporal && !TextLoader.isNull(vectors[$0]) })
         try take(try Table(names: names, columns: vectors))
@@ -66,11 +74,14 @@ package final class TextBatches {
     return isWider
   }
 
-  /// Makes STRING columns of symbols that nearly all differ in the first batch, and will be very many.
-  private func replaceManySymbols(_ vectors: [Vector]) -> Bool {
+  /// Makes STRING columns of those that were guessed to be symbols, and have too many.
+  /// - Parameter seen: for each column the hashes of its symbols so far.
+  private func replaceManySymbols(_ vectors: [Vector], seen: inout [Set<Int>]) -> Bool {
     let many = vectors.indices.filter { position in
-      guard let count = (vectors[position] as? SymbolVector)?.dictionary.count else { return false }
-      return count * 10 > vectors[position].count * 9 && count * parts.count > TextAssembly.symbolsMax
+      guard columns[0][position].sample != nil, let dictionary = (vectors[position] as? SymbolVector)?.dictionary
+      else { return false }
+      for code in 0..<dictionary.count { seen[position].insert(dictionary.text(of: Int32(code)).hashValue) }
+      return seen[position].count > TextAssembly.symbolsMax
     }
     for position in many {
       for file in columns.indices {

@@ -99,28 +99,21 @@ private enum DatabaseLoading {
     case batches(TextBatches)
   }
 
-  /// Reads files that do not fit in batches. `body` is called again when a late cell has widened a type.
+  /// Reads large files in batches. `body` is called again when a late cell has widened a type.
   private static func withRecords(
     _ call: borrowing Call, in database: Database, for target: TableSnapshot?,
     _ body: (Records) throws -> DatabaseTable
   ) throws -> DatabaseTable {
+    func whole() throws -> DatabaseTable { try body(.whole(try records(call, for: target))) }
     // A SEQ database divides the number of all rows, and `transform` may look at several.
-    guard database.sequenceCount == nil, !hasTransform(call) else {
-      return try body(.whole(try records(call, for: target)))
-    }
-    let isForced = call.session.site.settings.configuration.values["spillThreshold"] != nil
-    var batches = try TextArguments.batches(call, .loadTextEx, for: target) { isForced || $0 > MemoryLimit.bytes }
-    var read: Table?
-    do { if batches == nil { read = try records(call, for: target) } } catch let error as KernelError
-      where error.kind == .memory
+    guard database.sequenceCount == nil, !hasTransform(call),
+      let batches = try TextArguments.batches(call, .loadTextEx, for: target)
+    else { return try whole() }
+    do { return try batches.untilTypesFit { try body(.batches(batches)) } } catch let failure as KernelError
+      where failure.isSpillFailure || failure.isDiskFull
     {
-      batches = try TextArguments.batches(call, .loadTextEx, for: target)
-      if batches == nil { throw error }
-    }
-    if let read { return try body(.whole(read)) }
-    guard let batches else { preconditionFailure("the file was not read") }
-    while true {
-      do { return try body(.batches(batches)) } catch is TextBatches.WiderTypes { continue }
+      // Batches need room on disk besides that of the table.
+      do { return try whole() } catch  where error.isOutOfMemory { throw failure }
     }
   }
 
@@ -168,7 +161,13 @@ private enum DatabaseLoading {
   /// - Parameter target: the columns that they go to.
   private static func records(_ call: borrowing Call, for target: TableSnapshot?) throws -> Table {
     guard hasTransform(call) else { return try TextArguments.table(call, .loadTextEx, for: target) }
-    let read = try TextArguments.table(call, .loadTextEx)
+    let read: Table
+    do {
+      read = try TextArguments.table(call, .loadTextEx)
+    } catch let error as KernelError where error.kind == .memory {
+      throw KernelError(
+        .memory, error.text, hint: "`transform` gets all records at once; `textChunkDS` and `mr` take a file in pieces")
+    }
     let made = try FunctionCall.apply(try call.function(7), call.session, .table(read))
     guard let table = made.table else {
       throw call.invalid(7, "must give a table, got \(ValueDescription.short(made))")

@@ -95,15 +95,12 @@ enum TextArguments {
   }
 
   /// The records of `table` in batches; nil for files that are read at once.
-  /// - Parameter isWanted: is given the bytes of large files.
-  static func batches(
-    _ call: borrowing Call, _ places: Places, for target: TableSnapshot?, if isWanted: (Int) -> Bool = { _ in true }
-  ) throws -> TextBatches? {
+  static func batches(_ call: borrowing Call, _ places: Places, for target: TableSnapshot?) throws -> TextBatches? {
     let disk = call.session.host.disk
     let bytes = try disk.paths(matching: try call.string(places.path)).reduce(0) {
       $0 + (try disk.status(of: $1)?.size ?? 0)
     }
-    guard let batchBytes = PartedAppend.partBytes(of: bytes, call.session), isWanted(bytes) else { return nil }
+    guard let batchBytes = PartedAppend.partBytes(of: bytes, call.session) else { return nil }
     let inputs = try inputs(call, places)
     if try areJSON(inputs, call, places) { return nil }
     let (loaders, described) = try describe(inputs, call, places, for: target, isReadInParts: true)
