@@ -4,7 +4,7 @@ import WeirTables
 /// Stores the parsed cells of one column, for one piece of the file.
 struct ColumnSink {
   enum Kind: UInt8 {
-    case skipped, int, long, double, temporal, symbol, string, other
+    case skipped, short, int, long, float, double, temporal, symbol, string, other
     /// DOUBLE with decimal commas, whose points stand before thousands.
     case commaDouble
   }
@@ -67,6 +67,8 @@ struct ColumnSink {
   static func kind(_ column: TextColumn) -> Kind {
     if column.isArray { return .other }
     switch column.type {
+    case .short: return .short
+    case .float: return column.hasDecimalComma ? .other : .float
     case .int: return .int
     case .long: return .long
     case .double: return column.hasDecimalComma ? .commaDouble : .double
@@ -99,6 +101,12 @@ extension ColumnSink {
   }
   @inline(__always) mutating func storeDouble(_ value: Double, _ row: Int) {
     target.assumingMemoryBound(to: Double.self)[row] = value
+  }
+  @inline(__always) mutating func storeShort(_ value: Int16, _ row: Int) {
+    target.assumingMemoryBound(to: Int16.self)[row] = value
+  }
+  @inline(__always) mutating func storeFloat(_ value: Float, _ row: Int) {
+    target.assumingMemoryBound(to: Float.self)[row] = value
   }
   @inline(__always) mutating func storeCode(_ code: Int32, _ row: Int) {
     target.assumingMemoryBound(to: Int32.self)[row] = code
@@ -143,6 +151,14 @@ extension ColumnSink {
     let fits: Bool
     switch kind {
     case .skipped: return
+    case .short:
+      let value = whole(bytes).flatMap { Int16(exactly: $0) } ?? .null
+      storeShort(value, row)
+      fits = value != .null
+    case .float:
+      let value = try bytes.isEmpty ? .null(.float) : scalar(field.text)
+      storeFloat(value.isNull ? .null : Float(try value.asDouble()), row)
+      fits = !value.isNull
     case .int: fits = storeInt(whole(bytes) ?? .null, row)
     case .long: fits = storeLong(whole(bytes) ?? .null, row)
     case .double, .commaDouble:

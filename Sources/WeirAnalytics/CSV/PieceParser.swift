@@ -145,6 +145,16 @@ struct PieceParser {
     _ start: UnsafePointer<UInt8>, _ sink: UnsafeMutablePointer<ColumnSink>, _ row: Int
   ) -> UnsafePointer<UInt8>? {
     switch sink.pointee.kind {
+    case .short:
+      guard let (value, end) = NumberScan.integer(start), endsCell(end) else { return nil }
+      if value.magnitude > Int16.max || NumberScan.isCode(start) && sink.pointee.isSampled { return nil }
+      sink.pointee.storeShort(Int16(truncatingIfNeeded: value), row)
+      return end
+    case .float:
+      guard let (value, end) = NumberScan.double(start, powersOfTen), endsCell(end) else { return nil }
+      if NumberScan.isCode(start), sink.pointee.isSampled { return nil }
+      sink.pointee.storeFloat(Float(value), row)
+      return end
     case .int:
       guard let (value, end) = NumberScan.integer(start), endsCell(end) else { return nil }
       if NumberScan.isCode(start), sink.pointee.isSampled { return nil }
