@@ -49,6 +49,10 @@ package enum LZ4Block {
           continue
         }
         var length = matchMin
+        while position + length + 8 <= count - plainTail,
+          source.loadUnaligned(fromByteOffset: candidate + length, as: UInt64.self)
+            == source.loadUnaligned(fromByteOffset: position + length, as: UInt64.self)
+        { length += 8 }
         while position + length < count - plainTail,
           source.load(fromByteOffset: candidate + length, as: UInt8.self)
             == source.load(fromByteOffset: position + length, as: UInt8.self)

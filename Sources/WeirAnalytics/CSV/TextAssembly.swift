@@ -114,12 +114,16 @@ final class TextAssembly {
   /// The columns with all rows.
   func vectors(_ threads: any Threads) throws -> [Vector] {
     let total = rowCount
+    let texts = try (pieces.count > 1 ? threads : SerialThreads()).mapParallel(columns.count) { position in
+      ColumnSink.kind(columns[position]) == .string
+        ? try buffers[position].map { try strings(columns[position], $0, total) } : nil
+    }
     return try columns.indices.map { position in
       let column = columns[position]
+      if let strings = texts[position] { return strings }
       guard let buffer = buffers[position] else { return try joinedOthers(column) }
       switch ColumnSink.kind(column) {
       case .symbol: return try symbols(column, buffer, total, threads)
-      case .string: return try strings(column, buffer, total)
       default:
         closeGaps(buffer)
         return buffer.slice(0, total)
@@ -197,7 +201,7 @@ final class TextAssembly {
       sink(piece, column).pointee.symbols.forEach { codes.append(dictionary.code(adding: ForeignBytes.text($0))) }
       return codes
     }
-    if column.sample != nil, dictionary.count > TextAssembly.symbolsMax { return try manySymbols(column, buffer, total) }
+    if column.sample != nil, dictionary.count > Self.symbolsMax { return try manySymbols(column, buffer, total) }
     threads.perform(count: pieces.count) { piece in
       let codes = buffer.pointer(Int32.self) + starts[piece]
       let count = rows[piece]

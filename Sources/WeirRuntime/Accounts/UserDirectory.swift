@@ -38,9 +38,9 @@ package final class UserDirectory: Sendable {
   init(_ site: SiteSettings, on host: Host) {
     self.host = host
     settings = site.remote
-    catalogOfDatabase = { try site.databases(on: host.disk).schemas.catalog(of: $0) }
+    catalogOfDatabase = { try site.databases(on: host.disk, for: host).schemas.catalog(of: $0) }
     let keepsAccounts = site.remote.password != nil && site.remote.hashing != nil
-    let file = keepsAccounts ? AccountFile(besides: site.databases(on: host.disk)) : nil
+    let file = keepsAccounts ? AccountFile(besides: site.databases(on: host.disk, for: host)) : nil
     var state = State()
     var damage: KernelError?
     do { state.accounts = try file?.read() ?? AccountSet() } catch {

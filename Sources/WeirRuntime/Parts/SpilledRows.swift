@@ -43,10 +43,14 @@ package final class SpilledRows {
     if shape.isEmpty { shape = try columns.map { try $0.isEmpty ? $0 : $0.emptyLike(capacity: 0) } }
     guard !columns[0].isEmpty else { return }
     if builders.isEmpty { builders = columns.map { _ in ColumnBuilder(capacity: 0) } }
-    for (index, column) in columns.enumerated() {
-      try builders[index].add(.vector(column), count: column.count)
-      heldBytes += column.byteCount
+    let isLarge = columns[0].count * columns.count >= RowPieces.parallelRowsMin
+    let added = try (isLarge ? budget.threads : SerialThreads()).mapParallel(columns.count) { index in
+      var builder = builders[index]
+      try builder.add(.vector(columns[index]), count: columns[index].count)
+      return (builder: builder, bytes: columns[index].byteCount)
     }
+    builders = added.map(\.builder)
+    heldBytes += added.reduce(0) { $0 + $1.bytes }
     heldCount += columns[0].count
   }
 
@@ -69,14 +73,10 @@ package final class SpilledRows {
     let file = try file ?? SpillFile(budget)
     self.file = file
     try budget.session.step("spill \(way)") {
-      var written = [SpilledColumn?](repeating: nil, count: columns.count)
-      try written.withUnsafeMutableBufferPointer { written in
-        let places = written.baseAddress
-        try budget.threads.forEachParallel(columns.count) { index in
-          places?[index] = try SpilledColumn(arranged(columns[index]), cuts: cuts, file)
-        }
+      let written = try budget.threads.mapParallel(columns.count) {
+        try SpilledColumn(arranged(columns[$0]), cuts: cuts, file)
       }
-      chunks.append(Chunk(columns: written.compactMap(\.self), cuts: cuts))
+      chunks.append(Chunk(columns: written, cuts: cuts))
       writtenCount += cuts[cuts.count - 1]
       budget.session.profile?.add(rows: cuts[cuts.count - 1])
       budget.session.profile?.note("\(QueryProfile.memory(file.size)) on disk")
@@ -97,17 +97,15 @@ package final class SpilledRows {
     guard let file else { return try takeHeld() }
     let filled = pieces.filter { chunks[$0.chunk].rowCount($0.blocks) > 0 }
     let count = filled.reduce(first?[0].count ?? 0) { $0 + chunks[$1.chunk].rowCount($1.blocks) }
-    let columns = ParallelColumns(count: shape.count)
-    try budget.threads.forEachParallel(shape.count) { index in
+    return try budget.threads.mapParallel(shape.count) { index in
       var all = try ColumnBuilder(like: shape[index], capacity: count)
       if let first { try all.add(.vector(first[index]), count: first[index].count) }
       for (chunk, blocks) in filled {
         let values = try chunks[chunk].columns[index].read(blocks, cuts: chunks[chunk].cuts, file)
         try all.add(.vector(values), count: values.count)
       }
-      columns.set(index, try all.finish())
+      return try all.finish()
     }
-    return shape.indices.compactMap { columns[$0] }
   }
 
   // MARK: Rows that keep their order

@@ -90,7 +90,7 @@ package final class Site: Sendable {
   /// The databases on disk. Opened when a script first uses a database.
   package var databases: DatabaseCatalog {
     catalog.withLock { catalog in
-      let opened = catalog ?? settings.databases(on: host.disk)
+      let opened = catalog ?? settings.databases(on: host.disk, for: host)
       catalog = opened
       return opened
     }

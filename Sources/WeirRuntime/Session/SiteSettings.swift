@@ -53,11 +53,13 @@ package struct SiteSettings: Sendable {
     return values
   }
 
-  package func databases(on disk: any Disk) -> DatabaseCatalog {
-    .shared(
+  package func databases(on disk: any Disk, for host: Host? = nil) -> DatabaseCatalog {
+    // The catalog may outlive a simulation.
+    let threads: any Threads = host.flatMap { $0.isSimulated ? nil : $0.threads } ?? SerialThreads()
+    return .shared(
       DatabaseHome(
         directory, on: databaseDisk ?? disk, isReadOnly: isReadOnly, newValues: configuration.newValues,
-        call: PartitionCalls.values))
+        threads: threads, call: PartitionCalls.values))
   }
 }
 

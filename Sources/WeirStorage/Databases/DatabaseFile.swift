@@ -25,8 +25,20 @@ final class DatabaseFile: Sendable {
     isKept = Atomic(true)
   }
 
+  /// A column in the form in which it is written.
+  enum Content {
+    case packed(bytes: [UInt8], identity: ColumnFile.Identity)
+    case plain(EncodedColumn)
+
+    init(_ column: Vector) throws {
+      self =
+        try PackedColumn.encoded(column).map { .packed(bytes: $0.bytes, identity: $0.identity) }
+        ?? .plain(try EncodedColumn(column))
+    }
+  }
+
   /// Writes a new file. Its bytes may not be durable yet.
-  init(writing column: Vector, number: Int, path: String, on disk: any Disk) throws {
+  init(writing column: Content, number: Int, path: String, on disk: any Disk) throws {
     do {
       identity = try DatabaseFile.write(column, to: path, on: disk)
     } catch {
@@ -41,15 +53,16 @@ final class DatabaseFile: Sendable {
     if !isKept.load(ordering: .acquiring) { DatabaseFile.remove(path, on: disk) }
   }
 
-  private static func write(_ column: Vector, to path: String, on disk: any Disk) throws -> ColumnFile.Identity {
-    guard let (bytes, identity) = try PackedColumn.encoded(column) else {
-      return try ColumnFile.write(column, to: path, on: disk, syncs: false)
+  private static func write(_ column: Content, to path: String, on disk: any Disk) throws -> ColumnFile.Identity {
+    switch column {
+    case .plain(let encoded): return try ColumnFile.write(encoded, to: path, on: disk, syncs: false)
+    case .packed(let bytes, let identity):
+      try onDisk {
+        let file = try disk.open(path, .truncate)
+        try bytes.withUnsafeBytes { try ColumnFile.write($0, to: file, at: 0) }
+      }
+      return identity
     }
-    try onDisk {
-      let file = try disk.open(path, .truncate)
-      try bytes.withUnsafeBytes { try ColumnFile.write($0, to: file, at: 0) }
-    }
-    return identity
   }
 
   /// What cannot be removed now is, when the database is opened the next time.

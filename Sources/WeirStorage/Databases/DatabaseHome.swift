@@ -19,6 +19,8 @@ package final class DatabaseHome: Sendable {
   package let newValues: NewValuePolicy
   package let disk: any Disk
   let call: PartitionFunction.Caller
+  /// They sort and encode the columns of large writes.
+  let threads: any Threads
   private let state = Mutex(State())
 
   private struct State {
@@ -28,12 +30,14 @@ package final class DatabaseHome: Sendable {
   /// - Parameter call: runs the functions by which tables tell their partitions.
   package init(
     _ directory: String, on disk: any Disk, isReadOnly: Bool = false, newValues: NewValuePolicy = .add,
+    threads: any Threads = SerialThreads(),
     call: @escaping PartitionFunction.Caller = { function, _ in
       throw KernelError.unsupported("nothing here runs the partition function `\(function.call)`")
     }
   ) {
     (self.directory, self.disk, self.isReadOnly, self.newValues) = (directory, disk, isReadOnly, newValues)
     self.call = call
+    self.threads = threads
   }
 
   /// The directory, made and taken for this process.

@@ -113,7 +113,7 @@ struct PartitionWrite {
     if definition.acceptsOlderRows, given == definition.columns.count { noteNewShape() }
     for piece in routed.pieces {
       let isAll = piece.rows.count == rows.first?.count ?? 0
-      let own = isAll ? rows : try rows.map { try $0.gather(piece.rows) }
+      let own = isAll ? rows : try gathered(rows, piece.rows)
       try append(own, to: piece.labels, given: given, merges: merges)
     }
   }
@@ -201,13 +201,29 @@ struct PartitionWrite {
     }
   }
 
+  private func threads(forRows count: Int) -> any Threads {
+    count >= 4 * PackedColumn.blockRows ? table.database.threads : SerialThreads()
+  }
+
+  private func gathered(_ columns: [Vector], _ rows: [Int]) throws -> [Vector] {
+    try threads(forRows: rows.count).mapParallel(columns.count) { try columns[$0].gather(rows) }
+  }
+
   // MARK: Files
 
   /// - Parameter width: how many of the columns get files; the others are nulls.
   private mutating func segment(of columns: [Vector], _ labels: [String], width: Int = .max) throws -> DatabaseSegment {
     var files: [Int: DatabaseFile] = [:]
-    for index in definition.columns.indices where index < width && definition.levelTelling(index, levels) == nil {
-      files[definition.columns[index].number] = try write(columns[index], index, labels)
+    let (own, threads) = (definition.columns, threads(forRows: columns.first?.count ?? 0))
+    let stored = own.indices.filter { $0 < width && definition.levelTelling($0, levels) == nil }
+    // The files are written in one order, and only a few wait in memory.
+    let step = 2 * threads.parallelism
+    for first in stride(from: 0, to: stored.count, by: step) {
+      let some = Array(stored[first...].prefix(step))
+      let contents = try threads.mapParallel(some.count) {
+        try DatabaseFile.Content(try own[some[$0]].own(columns[some[$0]]))
+      }
+      for (index, content) in zip(some, contents) { files[own[index].number] = try write(content, own[index], labels) }
     }
     return DatabaseSegment(rowCount: columns.first?.count ?? 0, files: files)
   }
@@ -217,6 +233,12 @@ struct PartitionWrite {
   }
 
   private mutating func write(_ values: Vector, _ column: DatabaseColumn, _ labels: [String]) throws -> DatabaseFile {
+    try write(try DatabaseFile.Content(try column.own(values)), column, labels)
+  }
+
+  private mutating func write(
+    _ content: DatabaseFile.Content, _ column: DatabaseColumn, _ labels: [String]
+  ) throws -> DatabaseFile {
     try Interruption.check()
     let (database, number) = (table.database, table.takeFileNumber())
     let path = database.filePath(labels, table: table.number, column: column.number, file: number)
@@ -229,7 +251,7 @@ struct PartitionWrite {
         for count in 0...labels.count { directories.insert(database.partitionPath(Array(labels[..<count]))) }
       }
     }
-    let file = try DatabaseFile(writing: try column.own(values), number: number, path: path, on: database.disk)
+    let file = try DatabaseFile(writing: content, number: number, path: path, on: database.disk)
     files.append(file)
     return file
   }
@@ -238,7 +260,7 @@ struct PartitionWrite {
   private func sorted(_ columns: [Vector]) throws -> [Vector] {
     guard !definition.sortColumns.isEmpty else { return columns }
     let keys = definition.sortColumns.map { name in columns[definition.columns.firstIndex { $0.name == name } ?? 0] }
-    var order = try SortKernel.order(keys: keys.map { SortKey($0) })
+    var order = try SortKernel.order(keys: keys.map { SortKey($0) }, threads: table.database.threads)
     if definition.duplicates != .all {
       let rows = RowKeys(keys)
       let places = order.indices.filter { place in
@@ -247,7 +269,7 @@ struct PartitionWrite {
       }
       order = places.map { order[$0] }
     }
-    return order.elementsEqual(0..<(columns.first?.count ?? 0)) ? columns : try columns.map { try $0.gather(order) }
+    return order.elementsEqual(0..<(columns.first?.count ?? 0)) ? columns : try gathered(columns, order)
   }
 
   // MARK: Publishing

@@ -41,3 +41,16 @@ package enum RowPieces {
     try Interruption.check()
   }
 }
+
+extension Threads {
+  /// The values of `body` for `0..<count`, computed on several threads.
+  /// - Throws: the error of the lowest index.
+  package func mapParallel<Value>(_ count: Int, _ body: (Int) throws -> Value) throws -> [Value] {
+    var values = [Value?](repeating: nil, count: count)
+    try values.withUnsafeMutableBufferPointer { values in
+      let places = values.baseAddress
+      try forEachParallel(count) { places?[$0] = .some(try body($0)) }
+    }
+    return values.compactMap(\.self)
+  }
+}
