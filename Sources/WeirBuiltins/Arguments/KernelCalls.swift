@@ -53,6 +53,7 @@ func inPieces(_ vector: Vector, _ call: borrowing Call, _ kernel: (Vector) throw
     return try kernel(vector)
   }
   let threads = call.session.host.threads
+  if let mapped = try vector.mappingDictionary(threads, { try inPieces($0, call, kernel) }) { return mapped }
   let count = threads.parallelism
   var pieces = [Vector](repeating: vector, count: count)
   try pieces.withUnsafeMutableBufferPointer { [count] pieces in

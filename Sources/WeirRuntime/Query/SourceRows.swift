@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirStorage
 import WeirTables
 
 /// A column that a query can name: a vector of a table, and which list of rows picks from it.
@@ -65,7 +66,7 @@ struct SourceColumn {
   /// The elements at some positions; null for -1.
   func vector(at positions: [Int], _ threads: any Threads) throws -> Vector {
     if case .deferred(let column) = content, let few = try column.few(at: positions) { return few }
-    return try vector().gather(positions, threads)
+    return try vector().gather(positions, threads).withoutLargeDictionary()
   }
 
   /// The partitions that this is a column of; nil for any other source.

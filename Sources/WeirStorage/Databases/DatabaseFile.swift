@@ -12,12 +12,20 @@ final class DatabaseFile: Sendable {
   private let disk: any Disk
   private let isKept: Atomic<Bool>
   private let loaded = LoadedColumn()
-  /// The strings of a packed SYMBOL column.
-  private let symbols = LoadedColumn()
+  /// The strings of a packed column of symbols or strings.
+  private let strings = LoadedColumn()
   /// The footer of a packed file, or nil for another one; unknown until the file is read.
   private let footer = Mutex<PackedColumn??>(nil)
   /// The number of rows that were decoded for single queries since the whole column was.
   private let decodedRowCount = Atomic(0)
+  /// The same for the sections of a dictionary.
+  private let decodedSectionCount = Atomic(0)
+  private let shared = Mutex(SharedTexts())
+
+  /// The dictionary of packed strings, for as long as some result has it.
+  private struct SharedTexts {
+    weak var dictionary: TextDictionary?
+  }
 
   /// A file that the table has.
   init(number: Int, identity: ColumnFile.Identity, path: String, on disk: any Disk) {
@@ -78,7 +86,7 @@ final class DatabaseFile: Sendable {
   /// - Throws: `.io` when the file is damaged or missing; a process that only reads finds it missing when the one that
   ///   writes has removed it, which is passing.
   func column() throws -> Vector {
-    try loaded.column {
+    let column = try loaded.column {
       try reading { file in
         guard let packed = try packed(file) else {
           return (try ColumnFile.read(file, path, symbols: nil, identity: identity), isMapped: true)
@@ -86,6 +94,7 @@ final class DatabaseFile: Sendable {
         return (try values(in: [0..<packed.count], of: packed, file), isMapped: false)
       }
     }
+    return (column as? StringVector)?.withOwnArena() ?? column
   }
 
   /// Whether the column is in memory.
@@ -98,6 +107,9 @@ final class DatabaseFile: Sendable {
   func column(in ranges: [Range<Int>], of rowCount: Int) throws -> Vector {
     if loaded.present == nil, let packed = try packed(), packed.count == rowCount {
       let count = ranges.reduce(0) { $0 + $1.count }
+      if packed.type.storage == .string, count * 16 <= rowCount {
+        return try strings(at: Array(ranges.joined()), of: rowCount)
+      }
       if decodedRowCount.wrappingAdd(count, ordering: .relaxed).newValue <= rowCount {
         return try reading { try values(in: ranges, of: packed, $0) }
       }
@@ -113,6 +125,25 @@ final class DatabaseFile: Sendable {
     return SymbolVector(codes: codes, dictionary: symbols.dictionary)
   }
 
+  /// A few rows of a column of strings, at least one. They keep no dictionary in memory.
+  /// - Throws: as `column()`.
+  func strings(at rows: [Int], of rowCount: Int) throws -> Vector {
+    let values: Vector
+    if loaded.present == nil, let packed = try packed(), packed.count == rowCount, packed.type.storage == .string {
+      values = try reading { file in
+        try packed.strings(at: rows, of: file) { count in
+          let decoded = decodedSectionCount.wrappingAdd(count, ordering: .relaxed).newValue
+          guard decoded > packed.textSections.count else { return shared.withLock { $0.dictionary } }
+          decodedSectionCount.store(0, ordering: .relaxed)
+          return try strings(of: packed)?.textDictionary
+        }
+      }
+    } else {
+      values = try column().gather(rows)
+    }
+    return try values.withoutLargeDictionary(beyond: 0)
+  }
+
   /// The footer of a packed file; nil for another one.
   /// - Throws: as `column()`.
   func packed() throws -> PackedColumn? { try footer.withLock { $0 } ?? reading(packed) }
@@ -120,8 +151,16 @@ final class DatabaseFile: Sendable {
   /// The dictionary of a packed SYMBOL column; nil for another type.
   /// - Throws: as `column()`.
   func dictionary(of packed: PackedColumn) throws -> SymbolDictionary? {
-    guard packed.type == .symbol else { return nil }
-    return (try symbols.column { (try reading(packed.symbols), isMapped: false) } as? SymbolVector)?.dictionary
+    packed.type == .symbol ? (try strings(of: packed) as? SymbolVector)?.dictionary : nil
+  }
+
+  private func strings(of packed: PackedColumn) throws -> Vector? {
+    guard packed.type == .symbol || packed.type.storage == .string else { return nil }
+    return try strings.column {
+      let found = try shared.withLock { $0.dictionary }?.texts.slice(0, 0) ?? reading { try packed.strings($0) }
+      shared.withLock { $0.dictionary = found.textDictionary }
+      return (found, isMapped: false)
+    }
   }
 
   private func packed(_ file: MappedFile) throws -> PackedColumn? {
@@ -132,7 +171,7 @@ final class DatabaseFile: Sendable {
   }
 
   private func values(in ranges: [Range<Int>], of packed: PackedColumn, _ file: MappedFile) throws -> Vector {
-    try packed.values(in: ranges, of: file, symbols: try dictionary(of: packed))
+    try packed.values(in: ranges, of: file, strings: try strings(of: packed))
   }
 
   private func reading<Value>(_ body: (MappedFile) throws -> Value) throws -> Value {

@@ -40,7 +40,7 @@ final class DatabaseRows: PartitionRows {
     var column = try unsorted(index)
     if isMerged { column = try column.gather(try mergedOrder()) }
     // A query opens all its partitions at once, and must not hold their decoded blocks.
-    if partition.segments.count == 1, column.storage.isFixedWidth || column.storage == .symbol { return column }
+    if partition.segments.count == 1, column.isKeptByFile { return column }
     return columns.withLock { columns in
       if let known = columns[index] { return known }
       columns[index] = column
@@ -144,6 +144,7 @@ extension DatabaseRows {
   }
 
   func column(_ index: Int, at positions: [Int]) throws -> Vector {
+    if positions.count * 16 <= partition.rowCount, let strings = try strings(index, at: positions) { return strings }
     guard positions.count * 16 <= rowCount, !isLoaded(index), case let blocks = blocks, !blocks.isEmpty else {
       return try column(index).gather(positions)
     }
@@ -160,6 +161,35 @@ extension DatabaseRows {
     for number in blocks.indices { skipped.append(skipped[number] + (isRead[number] ? 0 : blocks[number].rows.count)) }
     let values = try self.rows(of: read.map { blocks[$0] }).unsorted(index)
     return try values.gather(rows.indices.map { rows[$0] - skipped[numbers[$0]] })
+  }
+
+  /// A few rows of packed strings; nil for another column.
+  private func strings(_ index: Int, at positions: [Int]) throws -> Vector? {
+    let column = definition.columns[index]
+    guard column.type.storage == .string, !column.isList, columns.withLock({ $0[index] == nil }),
+      case let files = partition.segments.compactMap({ $0.files[column.number] }), files.count == chosen.count,
+      try files.contains(where: { try $0.packed()?.type == column.type })
+    else { return nil }
+    let order = isMerged ? try mergedOrder() : nil
+    let ranges = chosen.indices.flatMap { segment in
+      (chosen[segment] ?? [0..<partition.segments[segment].rowCount]).map { Block(segment: segment, rows: $0) }
+    }
+    let ends = ranges.reduce(into: [Int]()) { $0.append(($0.last ?? 0) + $1.rows.count) }
+    var wanted = [[Int]](repeating: [], count: files.count)
+    let places = positions.map { position in
+      let row = order?[position] ?? position
+      let number = ends.partitionPoint(where: { $0 <= row })
+      let range = ranges[number]
+      wanted[range.segment].append(range.rows.upperBound - (ends[number] - row))
+      return (segment: range.segment, index: wanted[range.segment].count - 1)
+    }
+    let parts = try files.indices.map { segment in
+      try wanted[segment].isEmpty
+        ? column.nulls(0) : files[segment].strings(at: wanted[segment], of: partition.segments[segment].rowCount)
+    }
+    guard parts.count > 1 else { return parts[0] }
+    let starts = wanted.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1.count) }
+    return try Vector.concatenated(parts).gather(places.map { starts[$0.segment] + $0.index })
   }
 
   /// Whether `column` has nothing to read or copy.

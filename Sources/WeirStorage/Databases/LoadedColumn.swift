@@ -20,12 +20,12 @@ final class LoadedColumn: Sendable {
   func column(_ read: () throws -> (Vector, isMapped: Bool)) throws -> Vector {
     if let present { return present }
     let (column, isMapped) = try read()
-    let symbols = column as? SymbolVector
     state.withLock { state in
-      if column.storage.isFixedWidth || symbols != nil { state.held = column } else { state.shared = column }
+      if column.isKeptByFile { state.held = column } else { state.shared = column }
     }
     let bytes =
-      (isMapped ? 0 : column.count * column.storage.width) + (symbols?.dictionary.count ?? 0) * Self.bytesOfString
+      (isMapped ? 0 : column.count * column.storage.width) + (column.textDictionary?.byteCount ?? 0)
+      + ((column as? SymbolVector)?.dictionary.count ?? 0) * Self.bytesOfString
     if bytes > 0 { RecentColumns.add(self, bytes: bytes) }
     return column
   }
@@ -39,6 +39,20 @@ final class LoadedColumn: Sendable {
       state.shared = state.held ?? state.shared
       state.held = nil
     }
+  }
+}
+
+extension Vector {
+  /// Whether a `LoadedColumn` holds such a column for as long as the memory allows.
+  var isKeptByFile: Bool { storage.isFixedWidth || storage == .symbol || textDictionary != nil }
+
+  /// The same rows; as a copy, if they would keep a dictionary in memory of which they use little.
+  /// - Parameter share: the strings for each row that a dictionary may have.
+  package func withoutLargeDictionary(beyond share: Int = 16) throws -> Vector {
+    guard let dictionary = textDictionary, count * share < dictionary.count else { return self }
+    let own = try emptyLike(capacity: count)
+    try own.append(contentsOf: self)
+    return own
   }
 }
 

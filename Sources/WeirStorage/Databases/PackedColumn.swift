@@ -8,8 +8,10 @@ import WeirTables
 /// The file has the blocks, the strings of a SYMBOL column, the footer, and the trailer of `ColumnFile`. The footer has
 /// type, scale and number of rows, and for each block its end, its checksum and the range of its values.
 ///
+/// A column of strings has the mark `weircol3`. Its blocks have codes, and the sections after them `PackedTexts`.
+///
 ///     let column = try PackedColumn(file, path, identity: identity)
-///     let values = try column?.values(in: [0..<PackedColumn.blockRows], of: file, symbols: nil)
+///     let values = try column?.values(in: [0..<PackedColumn.blockRows], of: file, strings: nil)
 struct PackedColumn: Sendable {
   /// A block, or the strings of the symbols.
   struct Section: Sendable {
@@ -21,26 +23,27 @@ struct PackedColumn: Sendable {
 
   static let blockRows = 4096
   static let magic: FormatMark = "weircol2"
+  static let magicOfTexts: FormatMark = "weircol3"
 
   let path: String
   let type: ElementType
   let scale: Int
   let count: Int
-  /// The blocks, and after them the strings, which are empty unless the type is SYMBOL.
+  /// The blocks, and after them at least one section of strings, which is empty for numbers.
   private let sections: [Section]
 
-  var blocks: ArraySlice<Section> { sections.dropLast() }
+  var blocks: ArraySlice<Section> { sections.prefix((count - 1) / PackedColumn.blockRows + 1) }
 
   /// The type in which the elements of a storage are encoded; nil for those that stay in their memory layout.
   private static func plainType(_ storage: Storage) -> ElementType? {
     switch storage {
     case .int8: .char
     case .int16: .short
-    case .int32, .symbol: .int
+    case .int32, .symbol, .string: .int
     case .int64: .long
     case .float: .float
     case .double: .double
-    case .wide, .string, .any, .array: nil
+    case .wide, .any, .array: nil
     }
   }
 
@@ -50,8 +53,10 @@ struct PackedColumn: Sendable {
   /// - Returns: nil for a short column, a type without an encoding, and values that do not shrink by a quarter.
   static func encoded(_ column: Vector) throws -> (bytes: [UInt8], identity: ColumnFile.Identity)? {
     guard column.count >= blockRows, column.type != .void, let plain = plainType(column.storage) else { return nil }
-    let encoded = try EncodedColumn(column)
-    let width = plain.storage.width
+    let texts = try (column as? StringVector).flatMap(PackedTexts.init)
+    guard column.storage != .string || texts != nil else { return nil }
+    let encoded = try EncodedColumn(texts?.codes ?? column)
+    let (width, storedWidth) = (plain.storage.width, column.storage.width)
     var (file, footer) = (ByteEncoder(), ByteEncoder())
     footer.add(column.type.rawValue)
     footer.add(Int16(column.scale))
@@ -80,13 +85,14 @@ struct PackedColumn: Sendable {
         try decode($0, at: FilePlace(""), plain, count: values.count, into: decoded.raw)
       }
       guard withExtendedLifetime((values, decoded), { memcmp(values.raw, decoded.raw, values.count * width) == 0 }),
-        (file.bytes.count + block.bytes.count) * 4 <= (first + 4 * blockRows) * width * 3
+        (file.bytes.count + block.bytes.count) * 4 <= (first + 4 * blockRows) * storedWidth * 3
       else { return nil }
       try add(block.bytes, plain.isFloating ? range(ofDoubles: try wide.doubles()) : range(of: wide))
     }
-    guard file.bytes.count * 4 <= column.count * width * 3 else { return nil }
-    try add(column.storage == .symbol ? encoded.withSection(1) { Array($0) } : [], .min ... .max)
-    let (trailer, identity) = ColumnFile.closing(footer, with: magic)
+    try texts?.forEachSection(add)
+    guard file.bytes.count * 4 <= (column.count * storedWidth + (texts?.bytesOfRows ?? 0)) * 3 else { return nil }
+    if texts == nil { try add(column.storage == .symbol ? encoded.withSection(1) { Array($0) } : [], .min ... .max) }
+    let (trailer, identity) = ColumnFile.closing(footer, with: texts == nil ? magic : magicOfTexts)
     file.add(trailer)
     return (file.bytes, identity)
   }
@@ -114,12 +120,15 @@ struct PackedColumn: Sendable {
   init?(_ file: MappedFile, _ path: String, identity: ColumnFile.Identity?) throws {
     defer { withExtendedLifetime(file) {} }
     guard !file.bytes.suffix(ColumnFile.magic.bytes.count).elementsEqual(ColumnFile.magic.bytes) else { return nil }
-    let (footer, start) = try ColumnFile.footer(of: file.bytes, path, identity, endingIn: PackedColumn.magic)
+    let hasTexts = !file.bytes.suffix(PackedColumn.magic.bytes.count).elementsEqual(PackedColumn.magic.bytes)
+    let mark = hasTexts ? PackedColumn.magicOfTexts : PackedColumn.magic
+    let (footer, start) = try ColumnFile.footer(of: file.bytes, path, identity, endingIn: mark)
     var decoder = ByteDecoder(footer, at: start)
     let number = try decoder.number(UInt8.self)
     guard let type = ElementType(rawValue: number), PackedColumn.plainType(type.storage) != nil else {
       throw start.newer("the unknown type \(number)")
     }
+    guard hasTexts == (type.storage == .string) else { throw start.damaged("its mark is not that of \(type.name)") }
     self.path = path
     self.type = type
     scale = Int(try decoder.number(Int16.self))
@@ -136,11 +145,14 @@ struct PackedColumn: Sendable {
       sections.append(
         Section(end: end, checksum: entry.loadUnaligned(fromByteOffset: 8, as: UInt32.self), range: least...greatest))
     }
-    guard count > 0, sections.count == (count - 1) / PackedColumn.blockRows + 2, sections.last?.end == start.offset
-    else {
+    let others = sections.count - ((count - 1) / PackedColumn.blockRows + 1)
+    guard count > 0, others == 1 || hasTexts && others > 1, sections.last?.end == start.offset else {
       throw start.damaged("its blocks are not those of \(count) rows")
     }
     self.sections = sections
+    let codes = hasTexts ? sections.suffix(others).map(\.range) : []
+    guard codes.map(\.lowerBound) == ([0] + codes.map(\.upperBound)).dropLast(), codes.last?.upperBound ?? 0 <= count
+    else { throw start.damaged("its strings are out of order") }
   }
 
   /// The bytes of a section.
@@ -164,22 +176,83 @@ struct PackedColumn: Sendable {
     }
   }
 
-  /// The strings of a SYMBOL column, as a column without rows.
-  func symbols(_ file: MappedFile) throws -> SymbolVector {
+  /// The strings that the codes of the column stand for, as a column without rows.
+  func strings(_ file: MappedFile) throws -> Vector {
+    guard type == .symbol else { return try dictionary(Array(textSections), file).texts.slice(0, 0) }
     let symbols = try SymbolVector(count: 0)
     let (bytes, place) = try bytes(sections.count - 1, of: file)
     try withExtendedLifetime(file) { try SymbolStrings.decode(bytes, at: place, into: symbols.dictionary) }
     return symbols
   }
 
+  /// The indices of the sections of `PackedTexts`.
+  var textSections: Range<Int> { blocks.count..<sections.count }
+
+  private func dictionary(_ chosen: [Int], _ file: MappedFile) throws -> TextDictionary {
+    let own = try chosen.map { try self.bytes($0, of: file) }
+    let count = chosen.reduce(0) { $0 + sections[$1].range.count - 1 }
+    return try withExtendedLifetime(file) { try PackedTexts.dictionary(own, count: count) }
+  }
+
+  /// The strings of a few rows. Only their blocks of codes and their sections are decoded.
+  /// - Parameters:
+  ///   - rows: at least one.
+  ///   - whole: is told the number of these sections, and may give the whole dictionary to be used instead.
+  func strings(at rows: [Int], of file: MappedFile, whole: (Int) throws -> TextDictionary?) throws -> Vector {
+    let (size, first) = (PackedColumn.blockRows, blocks.count)
+    var isRead = [Bool](repeating: false, count: sections.count)
+    for row in rows { isRead[row / size] = true }
+    let read = (0..<first).filter { isRead[$0] }
+    let all = try numbers(in: read.map { $0 * size..<min(($0 + 1) * size, count) }, of: file, as: .int)
+    // For each block the rows before it that are not read; for each section the same of its strings.
+    var skipped = [Int](repeating: 0, count: sections.count)
+    for (place, block) in read.enumerated() { skipped[block] = (block - place) * size }
+    let codes = try FixedVector(.int, count: rows.count)
+    let (source, target) = (all.pointer(Int32.self), codes.pointer(Int32.self))
+    for (place, row) in rows.enumerated() { target[place] = source[row - skipped[row / size]] }
+    withExtendedLifetime(all) {}
+    let ends = textSections.map { Int32(clamping: sections[$0].range.upperBound) }
+    try require(codes, below: Int(ends[ends.count - 1]) + 1)
+    let homes = rows.indices.map { place in first + ends.partitionPoint(where: { $0 < target[place] }) }
+    for home in homes { isRead[home] = true }
+    let chosen = textSections.filter { isRead[$0] }
+    if let dictionary = try whole(chosen.count) { return try dictionary.strings(type, codes: codes) }
+    var taken = 0
+    for section in chosen {
+      skipped[section] = Int(sections[section].range.lowerBound) - taken
+      taken += sections[section].range.count - 1
+    }
+    for place in rows.indices { target[place] -= Int32(skipped[homes[place]]) }
+    return try dictionary(chosen, file).strings(type, codes: codes)
+  }
+
   /// Decodes some rows.
   /// - Parameters:
   ///   - ranges: of whole blocks.
-  ///   - symbols: the dictionary of a SYMBOL column.
+  ///   - strings: what `strings(_:)` gives, for symbols and strings.
   /// - Throws: `.io` for a damaged block, `.memory`, `.interrupted`.
-  func values(in ranges: [Range<Int>], of file: MappedFile, symbols: SymbolDictionary?) throws -> Vector {
+  func values(in ranges: [Range<Int>], of file: MappedFile, strings: Vector?) throws -> Vector {
+    let values = try numbers(in: ranges, of: file, as: strings == nil ? type : .int)
+    if let texts = strings?.textDictionary {
+      try require(values, below: texts.count)
+      return try texts.strings(type, codes: values)
+    }
+    guard let symbols = (strings as? SymbolVector)?.dictionary else { return values }
+    try require(values, below: symbols.count)
+    return SymbolVector(codes: values, dictionary: symbols)
+  }
+
+  /// An invalid code would crash the process.
+  private func require(_ codes: FixedVector, below bound: Int) throws {
+    let largest = withExtendedLifetime(codes) {
+      UnsafeBufferPointer(start: codes.pointer(UInt32.self), count: codes.count).reduce(0, max)
+    }
+    guard largest < bound else { throw FilePlace(path).damaged("there is no symbol \(largest)") }
+  }
+
+  private func numbers(in ranges: [Range<Int>], of file: MappedFile, as type: ElementType) throws -> FixedVector {
     guard let plain = PackedColumn.plainType(type.storage) else { preconditionFailure("the type has been checked") }
-    let result = try FixedVector(symbols == nil ? type : .int, count: ranges.reduce(0) { $0 + $1.count }, scale: scale)
+    let result = try FixedVector(type, count: ranges.reduce(0) { $0 + $1.count }, scale: scale)
     var target = result.raw
     for range in ranges {
       precondition(range.lowerBound % PackedColumn.blockRows == 0 && range.upperBound <= count, "no whole blocks")
@@ -189,16 +262,10 @@ struct PackedColumn: Sendable {
         let rows = min(PackedColumn.blockRows, count - first)
         precondition(first + rows <= range.upperBound, "no whole blocks")
         try PackedColumn.decode(bytes, at: place, plain, count: rows, into: target)
-        if let symbols {
-          // An invalid code would crash the process.
-          let codes = UnsafeBufferPointer(start: target.assumingMemoryBound(to: UInt32.self), count: rows)
-          let largest = codes.reduce(0, max)
-          guard largest < symbols.count else { throw place.damaged("there is no symbol \(largest)") }
-        }
         target += rows * plain.storage.width
       }
     }
-    return withExtendedLifetime(file) { symbols.map { SymbolVector(codes: result, dictionary: $0) } ?? result }
+    return withExtendedLifetime(file) { result }
   }
 
   /// Writes the elements of a block in their own width.

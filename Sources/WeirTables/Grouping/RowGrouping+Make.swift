@@ -31,7 +31,14 @@ struct GroupNumbering {
 
   func group(byOne key: Vector) throws -> RowGrouping {
     switch key.storage {
-    case .string, .wide: return try group(ByteKeys(key))
+    case .string, .wide:
+      guard let dictionary = key.textDictionary, let strings = key as? StringVector,
+        let codes = try dictionary.codes(of: strings, threads)
+      else { return try group(ByteKeys(key)) }
+      // A table of all codes is quicker than one of hashes, also for a dictionary that is nearly as long as the rows.
+      let keys = CombinedKeys(KeyCodes(ids: codes, count: dictionary.count))
+      guard dictionary.count <= min(4 * rows, 1 << 20) else { return try group(keys) }
+      return try grouping { DirectGroupTable(keys, range: dictionary.count) }
     case .any: return try groupCells(key)
     case .array: throw KernelError.type("a column of array vectors cannot be a group key")
     default: return try group(CombinedKeys(KeyCodes(key, threads)))

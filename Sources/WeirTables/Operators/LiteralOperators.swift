@@ -111,6 +111,11 @@ enum LiteralOperators {
       let isEquality = operation == .equal || operation == .notEqual
       let answers = SIMD4<Int8>([-1, 0, 1, 1].map { operation.holds($0) ? 1 : 0 })
       let unequal = answers[2]
+      if isEquality, steps == (1, 0), StringReference(bits: references.1[0]).length == 0 {
+        let equal = answers[1]
+        for row in 0..<count { target[row] = StringReference(bits: references.0[row]).length == 0 ? equal : unequal }
+        return withExtendedLifetime(first) { result }
+      }
       try Interruption.inChunks(count) { start, end in
         var row = start
         while row < end {

@@ -41,8 +41,9 @@ package final class StringArena: @unchecked Sendable {
   @inlinable static var smallestBits: Int { 6 }
   private static let chunkCount = 36 - smallestBits
 
-  /// The file whose bytes the first chunks are; nil when all chunks are the arena's own.
-  private let file: MappedFile?
+  /// The file or dictionary whose bytes the first chunks are; nil when all chunks are the arena's own.
+  private let owner: AnyObject?
+  package var dictionary: TextDictionary? { owner.flatMap { $0 as? TextDictionary } }
   /// The first chunk that is the arena's own.
   private let ownChunks: Int
 
@@ -50,7 +51,7 @@ package final class StringArena: @unchecked Sendable {
   package init(capacity: Int = 64) {
     origins = .allocate(capacity: StringArena.chunkCount)
     origins.initialize(repeating: 0, count: StringArena.chunkCount)
-    file = nil
+    owner = nil
     ownChunks = 0
     let first = StringArena.chunk(at: max(capacity, 1) - 1)
     used = StringArena.start(of: first)
@@ -60,12 +61,12 @@ package final class StringArena: @unchecked Sendable {
     if capacity > StringArena.size(of: first) { open(first + 1) } else { open(first) }
   }
 
-  /// An arena over a mapped file, whose strings start at offset 0.
-  /// - Precondition: `bytes` is a part of `file`, and not empty.
-  package init(_ file: MappedFile, _ bytes: UnsafeRawBufferPointer) {
+  /// An arena over a mapped file or a dictionary, whose strings start at offset 0.
+  /// - Precondition: `bytes` is a part of `owner`, and not empty.
+  package init(_ owner: AnyObject, _ bytes: UnsafeRawBufferPointer) {
     origins = .allocate(capacity: StringArena.chunkCount)
     origins.initialize(repeating: 0, count: StringArena.chunkCount)
-    self.file = file
+    self.owner = owner
     ownChunks = StringArena.chunk(at: bytes.count - 1) + 1
     for chunk in 0..<ownChunks { origins[chunk] = UInt(bitPattern: bytes.baseAddress) }
     end = StringArena.start(of: ownChunks)

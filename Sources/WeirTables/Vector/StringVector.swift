@@ -58,6 +58,12 @@ package final class StringVector: Vector, @unchecked Sendable {
   package override func sharingHeader() -> Vector {
     StringVector(type, references: references.sharingHeader(), arena: arena)
   }
+
+  /// The same rows for a reader whose additions must not stay with a shared dictionary.
+  package func withOwnArena() -> StringVector {
+    arena.dictionary.map { StringVector(type, references: references.sharingHeader(), arena: $0.arena()) } ?? self
+  }
+
   package override func cell(at index: Int) -> Cell {
     .literal(String(decoding: bytes(at: index), as: UTF8.self), type)
   }
@@ -132,26 +138,24 @@ package final class StringVector: Vector, @unchecked Sendable {
   /// - Precondition: there is a part.
   package static func concatenated(_ parts: [StringVector], on threads: any Threads) throws -> Vector {
     guard isKnownUniquelyReferenced(&parts[0].arena) else { return try Vector.concatenated(parts) }
-    let (first, arena) = (parts[0], parts[0].arena)
-    let references = try FixedVector(.long, count: parts.reduce(0) { $0 + $1.count })
-    var target = references.pointer(UInt64.self)
-    target.update(from: first.pointer(UInt64.self), count: first.count)
-    target += first.count
-    for part in parts.dropFirst() {
-      try threads.forEachParallel(threads.parallelism) { [target] piece in
-        let rows = RowPieces.range(piece, of: threads.parallelism, rows: part.count)
-        try part.copy(rows, into: arena, references: target + rows.lowerBound)
-      }
-      target += part.count
-    }
-    return StringVector(first.type, references: references, arena: arena)
+    let references = try FixedVector(.long, count: 0, capacity: parts.reduce(0) { $0 + $1.count })
+    try references.append(contentsOf: parts[0].references)
+    let all = StringVector(parts[0].type, references: references, arena: parts[0].arena)
+    for part in parts.dropFirst() { try all.copy(part, on: threads) }
+    return all
   }
 
   /// Appends the strings of another arena. After an error the vector is not to be used.
-  private func copy(_ strings: StringVector) throws {
+  package func copy(_ strings: StringVector, on threads: (any Threads)? = nil) throws {
     let target = try references.extend(strings.count).assumingMemoryBound(to: UInt64.self)
     adopt()
-    try strings.copy(0..<strings.count, into: arena, references: target)
+    guard let threads, strings.count >= 1 << 12 else {
+      return try strings.copy(0..<strings.count, into: arena, references: target)
+    }
+    try threads.forEachParallel(threads.parallelism) { [arena] piece in
+      let rows = RowPieces.range(piece, of: threads.parallelism, rows: strings.count)
+      try strings.copy(rows, into: arena, references: target + rows.lowerBound)
+    }
   }
 
   /// Adds some strings to another arena, and writes their references there.

@@ -24,7 +24,7 @@ extension SymbolVector {
 extension Vector {
   /// The elements at positions that an INT vector gives.
   /// - Precondition: all are in `0..<count`.
-  fileprivate func gather(codes: FixedVector) throws -> Vector {
+  func gather(codes: FixedVector) throws -> Vector {
     let positions = codes.pointer(Int32.self)
     func gathered<Element: BitwiseCopyable>(_ element: Element.Type, as type: ElementType) throws -> FixedVector {
       let result = try FixedVector(type, count: codes.count, scale: scale)

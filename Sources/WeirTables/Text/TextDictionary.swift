@@ -1,0 +1,110 @@
+import WeirHost
+
+/// Distinct strings that the rows of columns share. Each lies after four bytes with its code, so a reference tells its
+/// code wherever it is copied to. Code 0 is null.
+///
+///     let dictionary = try TextDictionary(count: 3, byteCount: records.count) { $0.copyBytes(from: records) }
+///     let column = try dictionary?.strings(.string, codes: codes)
+package final class TextDictionary: @unchecked Sendable {
+  // Unchecked: nothing changes.
+  private let bytes: FixedVector
+  /// By code.
+  private let references: FixedVector
+
+  package static let headerBytes = 4
+  /// Kernels may read whole vector registers.
+  private static let paddingBytes = 64
+
+  package var count: Int { references.count }
+  package var byteCount: Int { bytes.count + references.count * 8 }
+
+  /// - Parameters:
+  ///   - count: of the strings, with null.
+  ///   - fill: writes a record for each string but null: its length in four bytes, and its bytes.
+  /// - Returns: nil for bytes that are not such records.
+  package init?(count: Int, byteCount: Int, _ fill: (UnsafeMutableRawBufferPointer) throws -> Void) throws {
+    let bytes = try FixedVector(.char, count: byteCount + Self.paddingBytes)
+    let references = try FixedVector(.long, count: count)
+    let (start, target) = (bytes.raw, references.pointer(UInt64.self))
+    try fill(UnsafeMutableRawBufferPointer(start: start, count: byteCount))
+    (start + byteCount).initializeMemory(as: UInt8.self, repeating: 0, count: Self.paddingBytes)
+    target[0] = 0
+    var offset = 0
+    for code in 1..<count {
+      let length = Int(start.loadUnaligned(fromByteOffset: offset, as: UInt32.self))
+      guard length > 0, length <= min(byteCount - offset - Self.headerBytes, StringReference.lengthMax) else {
+        return nil
+      }
+      start.storeBytes(of: UInt32(truncatingIfNeeded: code), toByteOffset: offset, as: UInt32.self)
+      target[code] = StringReference(offset: offset + Self.headerBytes, length: length).bits
+      offset += Self.headerBytes + length
+    }
+    guard offset == byteCount else { return nil }
+    self.bytes = bytes
+    self.references = references
+  }
+
+  /// An arena with these strings. What is added to it goes with it.
+  func arena() -> StringArena { StringArena(self, UnsafeRawBufferPointer(start: bytes.raw, count: bytes.count)) }
+
+  /// The strings by their codes.
+  package var texts: StringVector { StringVector(.string, references: references.sharingHeader(), arena: arena()) }
+
+  /// The same with null for the codes that do not occur.
+  fileprivate func texts(among codes: FixedVector) throws -> StringVector {
+    let own = try FixedVector(.long, count: count)
+    let (source, target, used) = (references.pointer(UInt64.self), own.pointer(UInt64.self), codes.pointer(Int32.self))
+    target.update(repeating: 0, count: count)
+    for row in 0..<codes.count { target[Int(used[row])] = .max }
+    for code in 0..<count { target[code] &= source[code] }
+    return withExtendedLifetime(codes) { StringVector(.string, references: own, arena: arena()) }
+  }
+
+  /// - Precondition: `codes` is of INT, and all are below `count`.
+  package func strings(_ type: ElementType, codes: FixedVector) throws -> Vector {
+    try StringVector(type, references: references, arena: arena()).gather(codes: codes)
+  }
+
+  /// The code of each row of a column over `arena()`; nil when it has other strings too.
+  func codes(of column: StringVector, _ threads: any Threads) throws -> FixedVector? {
+    let source = column.pointer(UInt64.self)
+    // An empty text that is not null has an offset before all strings, which wraps around here.
+    let first = StringReference(offset: Self.headerBytes, length: 0).bits
+    let span = StringReference(offset: bytes.count, length: 0).bits - first
+    var farthest: UInt64 = 0
+    for row in 0..<column.count { farthest = max(farthest, source[row] == 0 ? 0 : source[row] &- first) }
+    guard farthest < span else { return nil }
+    let codes = try FixedVector(.int, count: column.count)
+    let (start, target) = (bytes.raw, codes.pointer(Int32.self))
+    try RowPieces.forEachChunk(rows: column.count, threads) { _, rows in
+      for row in rows {
+        let offset = StringReference(bits: source[row]).offset
+        let code = start.loadUnaligned(fromByteOffset: max(offset &- Self.headerBytes, 0), as: Int32.self)
+        target[row] = code & Int32(truncatingIfNeeded: (0 &- offset) >> 63)
+      }
+    }
+    return withExtendedLifetime((self, column)) { codes }
+  }
+}
+
+extension Vector {
+  /// The dictionary that a column of strings was read with.
+  package final var textDictionary: TextDictionary? {
+    storage == .string ? (self as? StringVector)?.arena.dictionary : nil
+  }
+
+  /// Applies a function of single strings once to each distinct string of a column with a `textDictionary`.
+  /// - Parameter kernel: gives an element for each string.
+  /// - Returns: nil where that saves nothing, or the kernel refuses a string: then the rows decide the error.
+  package final func mappingDictionary(_ threads: any Threads, _ kernel: (Vector) throws -> Vector) throws -> Vector? {
+    guard let dictionary = textDictionary, type == .string, dictionary.count * 4 <= count * 3,
+      let strings = self as? StringVector, let codes = try dictionary.codes(of: strings, threads)
+    else { return nil }
+    let texts = try dictionary.texts(among: codes)
+    do { return try kernel(texts).gather(codes: codes) } catch let error as KernelError
+      where error.kind != .interrupted && error.kind != .memory
+    {
+      return nil
+    }
+  }
+}
