@@ -1,3 +1,4 @@
+import WeirHost
 import WeirSyntax
 import WeirTables
 
@@ -115,7 +116,13 @@ struct ColumnBuilder {
   private let capacity: Int
   private var vector: Vector?
 
-  init(capacity: Int) { self.capacity = capacity }
+  /// They copy many strings; nil for the caller alone.
+  private var threads: (any Threads)?
+
+  init(capacity: Int, threads: (any Threads)? = nil) {
+    self.capacity = capacity
+    self.threads = threads
+  }
 
   /// Begins with the type of `shape`, and with its dictionary of symbols.
   init(like shape: Vector, capacity: Int) throws {
@@ -139,6 +146,9 @@ struct ColumnBuilder {
 
   private mutating func add(_ part: Vector) throws {
     guard let present = vector else { return try start(part) }
+    if let threads, present.type == part.type, let all = present as? StringVector, let strings = part as? StringVector {
+      return try all.copy(strings, on: threads)
+    }
     if present.type == part.type, present.scale == part.scale { return try present.append(contentsOf: part) }
     if part.type == .void {
       return try present.append(contentsOf: Vector.nulls(present.type, count: part.count, scale: present.scale))

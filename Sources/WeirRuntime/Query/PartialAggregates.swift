@@ -1,3 +1,4 @@
+import WeirHost
 import WeirSyntax
 import WeirTables
 
@@ -142,7 +143,8 @@ struct MergePlan {
       rest.removeFirst(count)
     }
     return MergedGroups(
-      keys: try keys.map { try $0.gather(grouping.firstRows) }, firstRows: grouping.firstRows, aggregates: aggregates)
+      keys: try keys.map { try $0.gather(grouping.firstRows, session.host.threads) }, firstRows: grouping.firstRows,
+      aggregates: aggregates)
   }
 
   private func isKey(_ expression: Expression, _ query: QueryExecution) throws -> Bool {
@@ -188,9 +190,9 @@ final class PartialAggregates {
   private var values: [[ColumnBuilder]]
   private(set) var rowCount = 0
 
-  init(_ plan: MergePlan) {
+  init(_ plan: MergePlan, threads: (any Threads)? = nil) {
     self.plan = plan
-    keys = plan.keys.map { _ in ColumnBuilder(capacity: 0) }
+    keys = plan.keys.map { _ in ColumnBuilder(capacity: 0, threads: threads) }
     values = plan.aggregations.map { $0.form.parts.map { _ in ColumnBuilder(capacity: 0) } }
   }
 
@@ -200,10 +202,11 @@ final class PartialAggregates {
   func add(_ query: QueryExecution) throws -> Bool {
     guard query.rows.rowCount > 0 else { return true }
     let columns = try plan.keys.map { try query.keyColumn($0) }
-    let grouping = columns.isEmpty ? nil : try RowGrouping.make(keys: columns, threads: query.session.host.threads)
+    let threads = query.session.host.threads
+    let grouping = columns.isEmpty ? nil : try RowGrouping.make(keys: columns, threads: threads)
     let count = grouping?.groupCount ?? 1
     for (index, column) in columns.enumerated() {
-      try keys[index].add(.vector(try column.gather(grouping?.firstRows ?? [])), count: count)
+      try keys[index].add(.vector(try column.gather(grouping?.firstRows ?? [], threads)), count: count)
     }
     if let grouping { try prepareSums(grouping, query) }
     for (index, aggregation) in plan.aggregations.enumerated() {

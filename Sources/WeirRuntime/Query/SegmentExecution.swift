@@ -261,7 +261,7 @@ struct SegmentExecution {
 
   /// Nil when the types of the columns have no merging.
   private func aggregates(_ merging: MergePlan, _ units: [[Int]]) throws -> QueryResult? {
-    let partial = PartialAggregates(merging)
+    let partial = PartialAggregates(merging, threads: frame.session.host.threads)
     let read = try merging.readsEndsOnly && isLarge ? outermost(units) : units
     let isMerging = try WorkProgress.counting(to: read.count) {
       for (index, unit) in read.enumerated() {
