@@ -78,13 +78,19 @@ enum CachedRadixSort {
     _ mask: UInt64, _ counters: UnsafeMutablePointer<Int>
   ) {
     var start = 0
-    while start < count {
+    while start &+ insertionMax < count {
       let first = values[start].radixCode
-      var end = start &+ 1
+      var end = start &+ insertionMax
+      guard (values[end].radixCode ^ first) & high == 0 else {
+        start &+= 1
+        continue
+      }
       while end < count, (values[end].radixCode ^ first) & high == 0 { end &+= 1 }
-      if end &- start > 1 { sortStretch(values + start, other + start, end &- start, mask, counters, false) }
+      sortStretch(values + start, other + start, end &- start, mask, counters, false)
       start = end
     }
+    // One pass sorts all short runs: finding their ends would be as many branches that cannot be predicted.
+    insert(values, count, mask)
   }
 
   /// Turns counts into first places.

@@ -1,4 +1,5 @@
 import CKernels
+import WeirHost
 
 /// The rank of equal values.
 package enum TiesMethod: String, Sendable {
@@ -78,8 +79,15 @@ private struct Runs {
 
   init(_ vector: Vector, ascending: Bool, ignoreNull: Bool, precision: Int?) throws {
     rowCount = vector.count
-    let all = try SortKernel.order(keys: [SortKey(vector, descending: !ascending)])
-    let order = ignoreNull && vector.hasNull ? all.filter { !vector.isNull(at: $0) } : all
+    let parts = try SortKernel.packed([SortKey(vector, descending: !ascending)])
+    var order = try SortKernel.order(parts, rows: vector.count, SerialThreads())
+    if ignoreNull, vector.hasNull, let part = parts.last,
+      let null = ascending ? order.first(where: vector.isNull) : order.last(where: vector.isNull)
+    {
+      part.codes.withUnsafeBufferPointer { codes in
+        order.removeAll { codes[$0] == codes[null] && vector.isNull(at: $0) }
+      }
+    }
     self.order = order
     try Interruption.check()
     var runs = [Int](repeating: 0, count: order.count)
@@ -90,7 +98,7 @@ private struct Runs {
         abs(values.pointer(Double.self)[$0] - values.pointer(Double.self)[$1]) <= tolerance
       }
     } else {
-      for part in try OrderedCodes.make(SortKey(vector)) {
+      for part in parts {
         try part.codes.withUnsafeBufferPointer { codes in try Runs.markStarts(&runs, order) { codes[$0] == codes[$1] } }
       }
     }

@@ -9,12 +9,11 @@ package enum SortKernel {
   /// - Throws: `.shape` when the keys differ in length, `.type` when a key has no order, `.memory`.
   package static func order(keys: [SortKey], threads: any Threads = SerialThreads()) throws -> [Int] {
     guard let rows = keys.first?.vector.count else { return [] }
-    return try withSortedRows(keys, threads) { sorted in
-      try .build(rows) { target in
-        guard let base = target.baseAddress else { return }
-        try sorted.write(to: base, threads)
-      }
-    }
+    return try withSortedRows(keys, threads) { try $0.array(rows, threads) }
+  }
+
+  static func order(_ keys: [OrderedCodes], rows: Int, _ threads: any Threads) throws -> [Int] {
+    try withSortedRows(keys, rows, threads) { try $0.array(rows, threads) }
   }
 
   package static func order(keys: [(vector: Vector, descending: Bool, nullsFirst: Bool?)]) throws -> [Int] {
@@ -119,6 +118,13 @@ struct RowPermutation {
     values = nil
     rowMask = .max
     self.count = count
+  }
+
+  fileprivate func array(_ rows: Int, _ threads: any Threads) throws -> [Int] {
+    try .build(rows) { target in
+      guard let base = target.baseAddress else { return }
+      try write(to: base, threads)
+    }
   }
 
   @inline(__always)
