@@ -160,3 +160,25 @@ void weir_count_in_windows(
     }
   }
 }
+
+WEIR_CLONES void weir_weigh_windows(
+    const double *values, size_t count, const double *weights, size_t length, double *means) {
+  for (size_t first = 0; first < count; first += chunk_rows) {
+    size_t rows = count - first < chunk_rows ? count - first : chunk_rows;
+    double sums[chunk_rows], totals[chunk_rows];
+    for (size_t row = 0; row < rows; row++) sums[row] = totals[row] = 0;
+    for (size_t place = 0; place < length; place++) {
+      double weight = weights[place];
+      if (!(weight > NULL_DOUBLE)) continue;
+      for (size_t row = 0; row < rows; row++) {
+        double value = values[first + place + row], product = value * weight;
+        sums[row] += value > NULL_DOUBLE ? product : 0;
+        totals[row] += value > NULL_DOUBLE ? weight : 0;
+      }
+    }
+    for (size_t row = 0; row < rows; row++) {
+      double mean = sums[row] / totals[row];
+      means[first + row] = fabs(mean) <= DBL_MAX ? mean : NULL_DOUBLE;
+    }
+  }
+}

@@ -152,6 +152,10 @@ typedef enum {
 void weir_count_in_windows(
     const double *keys, size_t first, size_t count, size_t length, int64_t *below, int64_t *equal);
 
+/// The weighted means of `count` windows of `length` rows, of which the first begins at `values`. Missing values and
+/// weights are left out.
+void weir_weigh_windows(const double *values, size_t count, const double *weights, size_t length, double *means);
+
 /// `pow`, for scalars and vectors alike. A square and a root are rounded as well by one instruction.
 static inline double weir_power(double x, double y) { return y == 2 ? x * x : y == 0.5 && x > 0 ? sqrt(x) : pow(x, y); }
 

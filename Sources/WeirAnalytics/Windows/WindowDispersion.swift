@@ -1,3 +1,4 @@
+import CKernels
 import WeirTables
 
 /// The dispersion of the values in windows.
@@ -15,7 +16,17 @@ package enum WindowDispersion {
   /// The average with a weight for each position in the window; the last weight belongs to the current row. Nulls and
   /// their weights are left out.
   package static func weightedByPlace(_ values: Vector, _ weights: Vector) throws -> Vector {
-    try RunningColumn.values(values, PlaceWeightedMean(try Numbers.array(weights)))
+    let (weights, numbers) = (try Numbers.array(weights), try values.doubles())
+    let result = try FixedVector(.double, count: numbers.count)
+    let (source, target) = (numbers.pointer(Double.self), result.pointer(Double.self))
+    let first = weights.isEmpty ? numbers.count : min(weights.count - 1, numbers.count)
+    target.update(repeating: .null, count: first)
+    let step = max(16, (1 << 22) / max(weights.count, 1))
+    for row in stride(from: first, to: numbers.count, by: step) {
+      try Interruption.check()
+      weir_weigh_windows(source + (row - first), min(step, numbers.count - row), weights, weights.count, target + row)
+    }
+    return withExtendedLifetime(numbers) { result }
   }
 
   /// The same for rows that come one after another.
