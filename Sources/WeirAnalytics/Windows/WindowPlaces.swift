@@ -8,6 +8,7 @@ package enum WindowPlaces {
   /// - Parameters:
   ///   - pick: the row that the window of a row gives.
   ///   - distance: how many rows before the last one of a full window that is.
+  @inline(__always)
   private static func picking(
     _ pick: @escaping @Sendable (WindowExtent, Int) -> Int, distance: @escaping @Sendable (_ window: Int) -> Int
   ) -> WindowFunction {
@@ -21,6 +22,7 @@ package enum WindowPlaces {
     }
   }
 
+  @inline(__always)
   private static func picked(_ values: Vector, _ extent: WindowExtent, _ pick: (Int) -> Int) throws -> Vector {
     try values.gather(
       (0..<values.count).mapRows { row in

@@ -127,7 +127,7 @@ extension Aggregate {
 
 extension Collection where Element == Double {
   /// Nil without values. When all values are equal it is exactly this value, which a sum divided by its count may miss.
-  package var mean: Double? {
+  @inlinable package var mean: Double? {
     guard let first else { return nil }
     return first + reduce(0) { $0 + ($1 - first) } / Double(count)
   }
