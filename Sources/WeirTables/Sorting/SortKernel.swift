@@ -161,18 +161,18 @@ struct RowPermutation {
   }
 }
 
-/// The order of few rows, by comparing them.
+/// The order of few rows: by the digits of one key, or by comparing several.
 enum ComparisonOrder {
   static func withRows<Result>(
     _ keys: [OrderedCodes], _ rows: Int, _ body: (RowPermutation) throws -> Result
   ) throws -> Result {
-    try BufferPool.withScratch(RadixSort.Entry.self, rows) { entries in
+    try BufferPool.withScratch(RadixSort.Entry.self, 2 * rows) { entries in
       let first = keys[0]
       for row in 0..<rows { entries[row] = RadixSort.Entry(code: first.codes[row], row: row) }
       var buffer = UnsafeMutableBufferPointer(start: entries, count: rows)
       let others = keys.dropFirst()
       if others.isEmpty {
-        buffer.sort { $0.code != $1.code ? $0.code < $1.code : $0.row < $1.row }
+        CachedRadixSort.sort(entries, entries + rows, rows, .max, intoOther: false)
       } else {
         buffer.sort { left, right in
           if left.code != right.code { return left.code < right.code }
