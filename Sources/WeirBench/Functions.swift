@@ -5,7 +5,8 @@ import WeirSeries
 import WeirTables
 
 /// `weir-bench functions [ROWS] [WORD]`: times every built-in that goes row by row and has WORD in its name, of both
-/// languages, on columns of each kind that its example takes. Prints nanoseconds for a row, slowest first.
+/// languages, on columns of each kind that its example takes. Moving, cumulative and row functions also get a matrix of
+/// 1,000 rows, and windows of 20. Prints nanoseconds for a row or cell, slowest first.
 ///
 /// The calls come from the examples of the declarations, with a column in place of one argument. Other vectors of
 /// that argument's length are repeated beside it.
@@ -17,6 +18,12 @@ func benchmarkFunctions(_ words: [String]) throws {
   for function in LanguageCatalog.declarations
   where function.goesRowByRow && function.running == nil && !function.isAggregate && isWanted(function.name) {
     sweep.time(function)
+  }
+  for function in LanguageCatalog.declarations where isWanted(function.name) && !function.isElementwise {
+    let isRowFunction = function.name.hasPrefix("row") && function.name.dropFirst(3).first?.isUppercase == true
+    if isRowFunction || function.running != nil && !function.isAggregate {
+      sweep.timeAlongLines(function, takesVectors: !isRowFunction)
+    }
   }
   for function in SeriesFunctionDeclaration.rowByRow where isWanted(function.name) { sweep.time(function) }
   sweep.report()
@@ -49,6 +56,13 @@ private struct FunctionSweep {
       ofTIMESTAMP = 2020.01.01T00:00:00.000 + rand(2000000000, rowCount) * 50l
       """
     try script.evaluate(columns)
+    try script.evaluate(
+      """
+      besideDOUBLE = rand(1.0, rowCount); lines = min(1000, rowCount); cells = rowCount / lines * lines
+      ofMatrix = ofDOUBLE[0:cells]$lines:(rowCount / lines)
+      besideMatrix = besideDOUBLE[0:cells]$lines:(rowCount / lines)
+      timesDOUBLE = 1..rowCount; timesMatrix = 1..lines
+      """)
     try series.evaluate(columns)
     try series.evaluate(
       """
@@ -85,6 +99,27 @@ private struct FunctionSweep {
       var own = arguments
       own[index] = column
       return "assert size(\(function.name)(\(own.joined(separator: ", ")))) == rowCount"
+    }
+  }
+
+  /// Puts columns in place of the parameters `X`, `Y` and `T`.
+  mutating func timeAlongLines(_ function: Builtin, takesVectors: Bool) {
+    guard let written = arguments(of: function.name, in: function.example?.script ?? ""),
+      let parameters = arguments(of: function.name, in: function.signature)
+    else { return untimed.append(function.name) }
+    time(function.name, in: script, (takesVectors ? [("DOUBLE", "DOUBLE")] : []) + [("matrix", "Matrix")]) { kind in
+      var hasColumn = false
+      let own = zip(written, parameters + repeatElement("", count: written.count)).map { argument, parameter in
+        switch parameter.filter(\.isLetter) {
+        case "X", "Y", "S", "args", "funcArgs", "high", "low", "close":
+          defer { hasColumn = true }
+          return (hasColumn ? "beside" : "of") + kind
+        case "T": return "times" + kind
+        case "window": return "20"
+        default: return argument
+        }
+      }
+      return "assert \(hasColumn); result = \(function.name)(\(own.joined(separator: ", ")))"
     }
   }
 
