@@ -130,6 +130,15 @@ import WeirHost
     #expect(try sandbox.weir(script, after: unpack) == "[9010,8109,24320,7882.25,4505,9010,8999]\n3010\n")
   }
 
+  @Test func packedStringsOpenWhole() throws {
+    let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/packed-texts/home.tar.gz';"
+    let script = """
+      t = select * from loadTable("dfs://packed", `pt)
+      [t.size(), count(t.page), nunique(t.page, true), sum(strlen(t.page))]; t.page[8998]; string(t.body[8999])
+      """
+    #expect(try Sandbox().weir(script, after: unpack) == "[9000,8100,630,79713]\n/päge/598\nbody 2\n")
+  }
+
   @Test(arguments: ["", "--read-only"]) func aPendingVersionOfATableCounts(options: String) throws {
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/pending/home.tar.gz';"
     let script = #"exec v from loadTable("dfs://d", `a); exec v from loadTable("dfs://d", `b)"#

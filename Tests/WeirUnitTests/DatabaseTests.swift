@@ -322,8 +322,11 @@ import WeirTables
       try DatabaseTests.rows([Int](repeating: 1, count: count), Array(0..<count))
     }
     try table.append(rows(5000))
-    let used = memory.usedBytes
-    memory.inject(DiskFaults(capacityBytes: used + 160_000))
+    let (used, twin) = (memory.usedBytes, MemoryDisk())
+    let other = try DatabaseTests.make(on: twin)
+    let before = twin.usedBytes
+    try other.append(rows(6000))
+    memory.inject(DiskFaults(capacityBytes: used + (twin.usedBytes - before) * 4 / 3))
     let error = #expect(throws: KernelError.self) { try table.append(rows(20_000)) }
     #expect(error?.isDiskFull == true)
     #expect(memory.usedBytes == used)

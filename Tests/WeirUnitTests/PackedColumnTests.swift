@@ -64,8 +64,25 @@ import WeirTables
     #expect(packedCount >= 16)
   }
 
-  @Test func aChangedOrCutFileIsReported() throws {
-    let column = try StringVector((0..<Self.rowCount).map { "s\($0 / 2000)" }).cast(to: .symbol)
+  @Test(arguments: [ElementType.string, .blob]) func stringsComeBack(type: ElementType) throws {
+    let padding = String(repeating: "é", count: 200)
+    let kinds: [(Int) -> String] = [
+      { _ in "" }, { $0 == 8999 ? "last" : "" }, { $0 % 5 == 3 ? "" : "n\($0 % 700)" }, { padding + String($0) },
+    ]
+    for text in kinds {
+      let (texts, disk) = ((0..<Self.rowCount).map(text), MemoryDisk())
+      let column = try StringVector(texts).cast(to: type)
+      try Self.table(on: disk, like: column).append([column])
+      let read = try Self.table(on: disk).rows(in: nil).columns[0]
+      #expect(read.type == type && (0..<read.count).map { read.text(at: $0) } == texts)
+      #expect((0..<read.count).allSatisfy { read.isNull(at: $0) == texts[$0].isEmpty })
+      let path = try #require(try Self.files(below: "/home/weir/dfs/packed", on: disk).first)
+      #expect(try disk.copiedContents(of: path).suffix(8).elementsEqual("weircol3".utf8))
+    }
+  }
+
+  @Test(arguments: [ElementType.symbol, .string]) func aChangedOrCutFileIsReported(type: ElementType) throws {
+    let column = try StringVector((0..<Self.rowCount).map { "s\($0 / 2000)" }).cast(to: type)
     let disk = MemoryDisk()
     try Self.table(on: disk, like: column).append([column])
     let path = try #require(try Self.files(below: "/home/weir/dfs/packed", on: disk).first)
