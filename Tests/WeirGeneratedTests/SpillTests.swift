@@ -35,6 +35,7 @@ import Testing
     "select count(distinct id), nunique(s), last(px) from t", "select * from base order by s, px desc",
     "select last(k), count(*) from (select k, px from t union select k, y from u)",
     "select med(px) from (select k, px from t union all select k, y from u) group by k",
+    "select id, px * 2 as v from t order by v desc", "select id, cumsum(px) as v from t context by k order by v",
   ]
   private static let streaming = [
     "select id, px from t order by px desc limit 10", "select id, s from t order by s limit 3",

@@ -35,8 +35,10 @@ final class QueryBinder {
     defer { (scope.columns, scope.isSealed) = outer }
     let hasKeys = !columns.folderKeys.isEmpty || !columns.keyLabels.isEmpty
     let expression = hasKeys ? try KeyComparisons(columns: columns).rewrite(expression) : expression
+    // An earlier error belongs to an expression whose failure the caller has tolerated.
+    let known = lowerer.errors.count
     let node = lowerer.lower(expression, scope)
-    if let error = lowerer.errors.first { throw error }
+    if lowerer.errors.count > known { throw lowerer.errors[known] }
     let own = columns.used.sorted()
     guard !columns.subqueries.isEmpty else { return BoundExpression(node: node, columns: own, ownColumns: own) }
     defer { columns.subqueries = [] }
