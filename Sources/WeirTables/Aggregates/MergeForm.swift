@@ -62,7 +62,11 @@ package struct MergeForm: Sendable {
   }
 
   private static func counts(_ part: Aggregate, _ slots: @escaping SlotsMaker) -> MergeForm {
-    MergeForm([part], slots: slots) { try Aggregate.sum.byGroup($0, $1)?.cast(to: .int) }
+    MergeForm([part], slots: slots) { values, grouping in
+      guard let sums = try Aggregate.sum.byGroup(values, grouping) else { return nil }
+      let isLarge = sums.type == .long && (0..<sums.count).contains { sums.pointer(Int64.self)[$0] > Int32.max }
+      return try isLarge ? sums : sums.cast(to: .int)
+    }
   }
 
   // MARK: Moments
