@@ -13,13 +13,10 @@ import os
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING
+from typing import Any, Protocol
 
 from ._errors import Error
 from ._values import Table
-
-if TYPE_CHECKING:
-    from ._session import Session
 
 _SUBSCRIBE = """def (name, action, first, f, rows, seconds) {
   return subscribeTable(tableName=name, actionName=action, offset=first, handler=f, msgAsTable=true, batchSize=rows,
@@ -38,6 +35,15 @@ _of_thread: dict[int, Subscription] = {}
 _NO_HANDLER = contextlib.nullcontext()
 
 
+class _Session(Protocol):
+    """The part of `Session` that a subscription uses."""
+
+    _subscriptions: set[Subscription]
+
+    def run(self, script: str, *arguments: object) -> Any: ...
+    def session(self) -> contextlib.AbstractContextManager[_Session]: ...
+
+
 def handler_waits() -> contextlib.AbstractContextManager[None]:
     """Marks the time in which the calling thread, if it runs a handler, waits for a session."""
     subscription = _of_thread.get(threading.get_ident())
@@ -49,7 +55,7 @@ class Subscription:
 
     __module__ = "weir"
 
-    def __init__(self, session: Session, table: str, handler: Callable[[Table], object]) -> None:
+    def __init__(self, session: _Session, table: str, handler: Callable[[Table], object]) -> None:
         self.error: BaseException | None = None
         self._session, self._table, self._handler = session, table, handler
         self._action = f"python{next(_numbers)}"

@@ -228,7 +228,7 @@ class Table(Value):
         return pandas.DataFrame(series, copy=True)
 
     def _repr_html_(self) -> str:
-        from ._jupyter import table_html
+        from ._html import table_html
 
         return table_html(self.columns, self._handle)
 
