@@ -96,6 +96,11 @@ package func weir_execute(
 }
 
 @c @implementation
+package func weir_new_planner(_ result: ForeignResult?) -> Int32 {
+  ForeignValue.give(result) { ForeignValue(Value(DistributedPlan.planner())) }
+}
+
+@c @implementation
 package func weir_tokens(_ script: UnsafePointer<CChar>?, _ result: ForeignResult?) -> Int32 {
   ForeignValue.give(result) {
     let source = SourceText(name: "script", text: try requiredText(script, "script"))

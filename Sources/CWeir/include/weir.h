@@ -162,6 +162,8 @@ weir_task *weir_start_execute(weir_statement *statement, const char *const *name
 void weir_finalize(weir_statement *statement);
 /* Gives the tokens of a script as a vector of strings, without blanks and comments. */
 int weir_tokens(const char *script, weir_value **result);
+/* Gives the function that divides a query into steps for `weir.dask`. Its arguments may change with each version. */
+int weir_new_planner(weir_value **result);
 
 /* Functions of the host program */
 

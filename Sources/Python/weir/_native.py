@@ -77,6 +77,7 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "start_execute": (Task, _P, _P, _P, c_size_t),
     "finalize": (None, _P),
     "tokens": (c_int, c_char_p, _P),
+    "new_planner": (c_int, _P),
     "wait": (c_bool, _P, c_int),
     "cancel": (None, _P),
     "finish": (c_int, _P, _P),

@@ -127,9 +127,14 @@ struct MergePlan {
   }
 
   /// Merges the groups of parts.
-  /// - Parameter columns: as `PartialAggregates.columns` gives them.
+  /// - Parameters:
+  ///   - columns: as `PartialAggregates.columns` gives them.
+  ///   - otherwise: merges the values of an aggregate whose type the form does not take.
   /// - Returns: nil when the types of the columns have no merging.
-  func merged(_ columns: [Vector], rowCount: Int, _ session: SessionContext) throws -> MergedGroups? {
+  func merged(
+    _ columns: [Vector], rowCount: Int, _ session: SessionContext,
+    otherwise: (MergeForm, [Vector]) throws -> Vector? = { _, _ in nil }
+  ) throws -> MergedGroups? {
     let keys = Array(columns.prefix(keys.count))
     let grouping =
       try keys.isEmpty
@@ -138,7 +143,8 @@ struct MergePlan {
     var rest = columns.dropFirst(keys.count)
     for aggregation in aggregations {
       let count = aggregation.form.parts.count
-      guard let merged = try aggregation.form.merged(Array(rest.prefix(count)), grouping) else { return nil }
+      let (form, values) = (aggregation.form, Array(rest.prefix(count)))
+      guard let merged = try form.merged(values, grouping) ?? otherwise(form, values) else { return nil }
       aggregates[aggregation.text] = merged
       rest.removeFirst(count)
     }
@@ -189,9 +195,12 @@ final class PartialAggregates {
   /// For each aggregate of the plan a column for each that its parts compute.
   private var values: [[ColumnBuilder]]
   private(set) var rowCount = 0
+  /// Whether means and spreads of decimals are merged too, which may change their last digits.
+  private let takesDecimals: Bool
 
-  init(_ plan: MergePlan, threads: (any Threads)? = nil) {
+  init(_ plan: MergePlan, takesDecimals: Bool = false, threads: (any Threads)? = nil) {
     self.plan = plan
+    self.takesDecimals = takesDecimals
     keys = plan.keys.map { _ in ColumnBuilder(capacity: 0, threads: threads) }
     values = plan.aggregations.map { $0.form.parts.map { _ in ColumnBuilder(capacity: 0) } }
   }
@@ -311,7 +320,7 @@ final class PartialAggregates {
     for argument in aggregation.arguments {
       let value = try query.value(of: argument)
       guard let vector = value.vector, vector.count == query.rows.rowCount,
-        aggregation.form.parts.count == 1 || vector.type.isNumeric
+        aggregation.form.parts.count == 1 || vector.type.isNumeric || takesDecimals && vector.type.isDecimal
       else { return nil }
       columns.append(vector)
     }
