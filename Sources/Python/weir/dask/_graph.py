@@ -1,0 +1,242 @@
+"""The steps of a plan as operations on Dask frames. Steps between two moves of rows are one task for each partition."""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+import dask
+import dask.dataframe
+import pandas
+import pyarrow
+
+from .._errors import refusal
+from . import _frames
+from ._job import Job, Plan, plan_of_task
+
+# So many partitions of partial aggregates are merged in one.
+_GROUP_FAN_IN = 16
+_DEALING = ("deal", "dealGroups")
+
+
+class _Read(NamedTuple):
+    """A partition of one of the frames of a task: a parcel, or with a schema the user's rows."""
+
+    frame: str
+    schema: Any = None
+
+
+class _Call(NamedTuple):
+    step: int
+    inputs: tuple[_Call | _Read, ...]
+
+
+@dataclasses.dataclass(frozen=True)
+class _Task:
+    """The work for one partition. It is no tuple, because Dask would look into that."""
+
+    work: _Call | _Read
+    frames: tuple[str, ...]
+    digest: str
+    target_count: int = 1
+    is_last: bool = False
+    # The types of the user's frame; None for a task that gives a parcel.
+    schema: Any = None
+
+    def run(self, number: Any, job: Job, *partitions: Any) -> Any:
+        partition, frames = int(number.iloc[0, 0]), dict(zip(self.frames, partitions, strict=True))
+        with plan_of_task(job, self.digest) as plan:
+            offsets: list[int] = []
+
+            def tables(work: _Call | _Read) -> list[Any]:
+                if isinstance(work, _Read):
+                    rows = frames[work.frame]
+                    return _frames.unpack(rows) if work.schema is None else [_frames.to_arrow(rows, work.schema)]
+                # A step that deals within a task has one target.
+                count = self.target_count if work is self.work else 1
+                rows, offsets[:] = plan.run(work.step, partition, count, list(map(tables, work.inputs)))
+                return [rows]
+
+            [rows] = tables(self.work)
+            if not len(rows):
+                return _empty_parcel() if self.schema is None else _frames.empty_frame(self.schema)
+        table = job.finish(rows) if self.is_last else rows.arrow()
+        if self.schema is not None:
+            return _frames.to_pandas(table, self.schema)
+        return _frames.pack(table, offsets or [0, len(table)], partition)
+
+
+def _empty_parcel() -> Any:
+    return _frames.pack(None, [], 0)
+
+
+def _number(partition: int) -> Any:
+    return pandas.DataFrame({"partition": [partition]})
+
+
+def _unchanged(rows: Any) -> Any:
+    return rows
+
+
+def _schemas(parcel: Any) -> Any:
+    schemas = [_frames.empty_table(table.schema) for table in _frames.unpack(parcel)]
+    return pandas.Series([_frames.to_bytes(table).to_pybytes() for table in schemas], dtype=object)
+
+
+def _opened(parcel: Any, schema: Any) -> Any:
+    tables = _frames.unpack(parcel)
+    return _frames.to_pandas(tables[0], schema) if tables else _frames.empty_frame(schema)
+
+
+class _Stage(NamedTuple):
+    """Work that has no tasks yet, with the frames that it reads."""
+
+    work: _Call | _Read
+    frames: dict[str, Any]
+    partition_count: int
+
+    @classmethod
+    def reading(cls, frame: Any, schema: Any = None) -> _Stage:
+        frame = frame.clear_divisions()
+        return cls(_Read(frame._name, schema), {frame._name: frame}, frame.npartitions)
+
+
+class Graph:
+    """Plans a job. A query that cannot be computed apart is refused here."""
+
+    def __init__(self, job: Job, frames: Mapping[str, Any], partitions: int | None) -> None:
+        if partitions is not None and not (isinstance(partitions, int) and partitions > 0):
+            raise ValueError(f"partitions must be a positive integer, got {partitions!r}")
+        self._job, self._frames, self._partitions = job, frames, partitions
+        self._shipped = dask.delayed(job, name=f"weir-job-{job.token}", traverse=False)
+        plan = Plan(job)
+        plan.close()
+        self._plan, self._steps = plan, plan.steps
+        self._stages: dict[int, _Stage] = {}
+        self._last = self._stage(len(self._steps) - 1)
+
+    def _is_whole(self, index: int) -> bool:
+        step = self._steps[index]
+        return step.kind == "gather" or step.kind == "map" and all(map(self._is_whole, step.inputs))
+
+    def _stage(self, index: int) -> _Stage:
+        if index not in self._stages:
+            stage = self._new_stage(index)
+            # A step with several readers would otherwise run in the tasks of each.
+            if sum(step.inputs.count(index) for step in self._steps) > 1:
+                stage = _Stage.reading(self._parcels(stage))
+            self._stages[index] = stage
+        return self._stages[index]
+
+    def _new_stage(self, index: int) -> _Stage:
+        step = self._steps[index]
+        if step.kind == "files":
+            return _Stage(_Call(index, ()), {}, len(step.details) or 1)
+        if step.kind == "append":
+            parcels = [self._parcels(self._stage(number)) for number in step.inputs]
+            return _Stage.reading(dask.dataframe.concat(parcels, ignore_unknown_divisions=True))
+        if step.kind == "frame":
+            name, *columns = step.details
+            frame, schema = self._frames[name], self._job.schemas[name]
+            labels = dict(zip(schema.names, frame.columns, strict=True))
+            chosen = frame[[labels[column] for column in columns]]
+            # The tasks have to know the number of partitions. Dask joins narrow files once a step reads them.
+            chosen = self._map(_unchanged, chosen, meta=chosen._meta).optimize(fuse=False)
+            inputs = [_Stage.reading(chosen, pyarrow.schema(map(schema.field, columns)))]
+        elif step.kind == "gather":
+            inputs = [self._gathered(self._stage(step.inputs[0]))]
+        else:
+            inputs = self._inputs(index)
+        frames = {name: frame for stage in inputs for name, frame in stage.frames.items()}
+        count = max((stage.partition_count for stage in inputs), default=1)
+        return _Stage(_Call(index, tuple(stage.work for stage in inputs)), frames, count)
+
+    def _inputs(self, index: int) -> list[_Stage]:
+        """The inputs of a step, after they have moved. Both sides of a join get the same number of targets."""
+        numbers = self._steps[index].inputs
+        dealing = [number for number in numbers if self._steps[number].kind in _DEALING]
+        count = max(map(self._target_count, dealing), default=1)
+        inputs = []
+        for number in numbers:
+            stage = self._stage(number)
+            if number in dealing:
+                stage = self._shuffled(stage, count)
+            elif self._is_whole(number) and not self._is_whole(index):
+                stage = _Stage.reading(self._parcels(stage))
+            inputs.append(stage)
+        return inputs
+
+    def _target_count(self, index: int) -> int:
+        fan_in = _GROUP_FAN_IN if self._steps[index].kind == "dealGroups" else 1
+        return self._partitions or -(-self._stage(index).partition_count // fan_in)
+
+    def _gathered(self, stage: _Stage) -> _Stage:
+        return stage if stage.partition_count == 1 else _Stage.reading(self._parcels(stage).repartition(npartitions=1))
+
+    def _shuffled(self, stage: _Stage, count: int) -> _Stage:
+        if count == 1:
+            return self._gathered(stage)
+        parcels = self._parcels(stage, target_count=count)
+        return _Stage.reading(parcels.set_index("target", divisions=list(range(count + 1))))
+
+    def _parcels(self, stage: _Stage, **options: Any) -> Any:
+        if isinstance(stage.work, _Read):
+            # The pieces of a union get the numbers of their new partitions.
+            numbers = self._numbers(stage.partition_count)
+            return self._map(_renumbered, numbers, stage.frames[stage.work.frame], meta=_empty_parcel())
+        return self._tasks(stage, _empty_parcel(), **options)
+
+    def _tasks(self, stage: _Stage, meta: Any, **options: Any) -> Any:
+        task = _Task(stage.work, tuple(stage.frames), self._plan.digest, **options)
+        return self._map(
+            task.run, self._numbers(stage.partition_count), self._shipped, *stage.frames.values(), meta=meta
+        )
+
+    @staticmethod
+    def _numbers(count: int) -> Any:
+        return dask.dataframe.from_map(_number, range(count), meta=_number(0)[:0])
+
+    @staticmethod
+    def _map(function: Any, *arguments: Any, meta: Any) -> Any:
+        options = {"align_dataframes": False, "enforce_metadata": False, "clear_divisions": True}
+        return dask.dataframe.map_partitions(function, *arguments, meta=meta, **options)
+
+    def result(self, meta: Any) -> tuple[Any, Any]:
+        """The user's frame, and its Arrow schema."""
+        if meta is not None:
+            schema = _frames.schema_of(dask.dataframe.utils.make_meta(meta))
+        elif self._plan.knows_columns:
+            schema = self._plan.shape.arrow().schema
+        else:
+            parcels = self._tasks(self._last, _empty_parcel(), is_last=True).persist()
+            schema = self._common_schema(self._map(_schemas, parcels, meta=pandas.Series(dtype=object)).compute())
+            return self._map(functools.partial(_opened, schema=schema), parcels, meta=_frames.meta_of(schema)), schema
+        return self._tasks(self._last, _frames.meta_of(schema), is_last=True, schema=schema), schema
+
+    def _common_schema(self, found: Any) -> Any:
+        schemas = [_frames.from_bytes(data).schema for data in found]
+        if not schemas:
+            return self._job.finish(self._plan.shape).schema
+        try:
+            return pyarrow.unify_schemas(schemas, promote_options="permissive")
+        except pyarrow.ArrowException as error:
+            raise refusal("type", f"the partitions of the result have different types: {error}") from error
+
+    def explain(self) -> str:
+        lines = ["step  partitions"]
+        shown: dict[int, int] = {}
+        for index, step in enumerate(self._steps):
+            inputs = [shown[number] for number in step.inputs]
+            if not step.text and len(inputs) == 1:
+                shown[index] = inputs[0]
+                continue
+            shown[index] = len(lines)
+            origin = "" if inputs in ([], [len(lines) - 1]) else f" (of {', '.join(map(str, inputs))})"
+            lines.append(f"{len(lines):<4}  {self._stages[index].partition_count:<10}  {step.text.strip()}{origin}")
+        return "\n".join(lines)
+
+
+def _renumbered(number: Any, parcel: Any) -> Any:
+    return parcel.assign(source=int(number.iloc[0, 0]))
