@@ -60,7 +60,7 @@ package struct FlinkRun {
       session.cancellation.reset()
     }
     collector.finish(in: session)
-    var errors = collector.refusals.errors
+    var errors = collector.refusals.reported
     for (index, input) in request.inputs.enumerated() {
       let jobs = collector.jobs.filter { $0.input == index }
       if !collector.readInputs.contains(index) {
@@ -72,7 +72,7 @@ package struct FlinkRun {
       }
       if try isLive(input.path) {
         let text =
-          "live input has no exact counterpart in Flink: '\(input.path)' is no regular file; save its rows in one"
+          "live input is not translated to Flink: '\(input.path)' is no regular file; save its rows in one"
         errors.append(ScriptError(.unsupported, text, at: .none))
       }
     }
@@ -113,7 +113,7 @@ package struct FlinkRun {
         return []
       }
     }
-    guard refusals.errors.isEmpty else { throw UnitErrors(refusals.errors) }
+    guard refusals.errors.isEmpty else { throw UnitErrors(refusals.reported) }
     let settings =
       request.cluster.map { FlinkCluster.settings(host: $0.host, port: $0.port) } ?? FlinkCluster.localSettings
     all[0].insert(contentsOf: settings.map(FlinkJobWriter.setting), at: 0)

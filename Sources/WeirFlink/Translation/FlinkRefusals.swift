@@ -2,7 +2,7 @@ import WeirHost
 import WeirRuntime
 import WeirSyntax
 
-/// The parts of a script that have no exact counterpart in Flink.
+/// The parts of a script that are not translated to Flink.
 final class FlinkRefusals {
   private var found: [ScriptError] = []
   /// The functions of the script, in small letters.
@@ -17,6 +17,15 @@ final class FlinkRefusals {
 
   /// In the order of the script.
   var errors: [ScriptError] { found.sorted { ($0.span.file, $0.span.start) < ($1.span.file, $1.span.start) } }
+
+  /// The errors for the user. The last refusal names the other way to many machines.
+  var reported: [ScriptError] {
+    var sorted = errors
+    guard let last = sorted.lastIndex(where: { $0.kind == .unsupported }) else { return sorted }
+    let way = "`weir.dask` runs queries and functions without translating them: see docs/scale-out.md"
+    sorted[last].hint = sorted[last].hint.map { "\($0). \(way)" } ?? way
+    return sorted
+  }
 
   /// An empty list for one definition of the present statement.
   func forDefinition() -> FlinkRefusals {
@@ -40,7 +49,7 @@ final class FlinkRefusals {
   /// - Parameter error: a `KernelError.unsupported` has only the subject of the sentence. Others are kept as they are.
   func add(_ error: any Error, at span: SourceSpan) {
     var refusal = ScriptError(error, at: span == .none ? statement : span)
-    if (error as? KernelError)?.kind == .unsupported { refusal.text += " has no exact counterpart in Flink" }
+    if (error as? KernelError)?.kind == .unsupported { refusal.text += " is not translated to Flink" }
     if !found.contains(where: { $0.span == refusal.span && $0.text == refusal.text }) { found.append(refusal) }
   }
 
