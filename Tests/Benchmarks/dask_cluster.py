@@ -1,14 +1,15 @@
 """Times four queries of `weir.dask` over Parquet files, on local workers of one thread and 2 GB each.
 
-usage: python dask_cluster.py [--rows N] [--folder DIR] [QUERY ...]    (100 million trades; needs weirdb[dask])
+usage: python dask_cluster.py [--rows N] [--folder DIR] [--ordered] [QUERY ...]    (needs weirdb[dask])
 
 The peer of `bars` and `join` is the same query on Dask's own frames. The peer of `factor` and `asof` only shuffles the
 same columns by symbol. Each side is timed once, from its plan to a sum over each partition of its result, after a run
-on ten files. The results have no order (`ordered=False`); the column `ordered` has the time with that of one process.
-A further run compares the rows with those of one process, which needs about 80 bytes of memory for each trade.
+on ten files. As the peers' results, Weir's have no order. With `--ordered` they do, and `moved` also counts the rows
+that wait for their shuffle. A further run compares the rows with those of one process, which holds the whole result.
 """
 
 import argparse
+import logging
 import tempfile
 import time
 from pathlib import Path
@@ -72,7 +73,7 @@ def peer(name, given):
         return groups.agg(**{name: ("price", how) for name, how in prices.items()}, result=("qty", "sum"))
     if name == "join":
         joined = read("trades", "sym", "price", "qty").merge(SECTORS, on="sym")
-        return joined.assign(result=joined["price"] * joined["qty"]).groupby("sector")[["result"]].sum()
+        return joined.assign(result=joined["price"] * joined["qty"]).groupby("sector")[["result"]].sum(split_out=1)
     sides = [("trades", "price"), ("quotes", "bid")][: 1 + (name == "asof")]
     shuffled = [read(table, "sym", "ts", price).rename(columns={price: "result"}) for table, price in sides]
     return dask.dataframe.concat([frame.shuffle("sym") for frame in shuffled])
@@ -127,31 +128,32 @@ def check(name, given):
 
 def cluster(workers):
     addresses = {"host": "127.0.0.1", "dashboard_address": "127.0.0.1:0", "worker_dashboard_address": "127.0.0.1:0"}
-    return distributed.Client(n_workers=workers, threads_per_worker=1, memory_limit="2GB", **addresses)
+    return distributed.Client(
+        n_workers=workers, threads_per_worker=1, memory_limit="2GB", silence_logs=logging.ERROR, **addresses
+    )
 
 
-def measure(folder, names):
+def measure(folder, names, ordered):
     given, first, alone = tables(folder), tables(folder, "00*"), {}
     with cluster(1):
         for name in {"bars", "join"}.intersection(names):
             timed(ours, name, first)
-            alone[name], _ = timed(ours, name, given)
-    print("| query | Weir | peer | ratio | one worker / two | moved | ordered | moved |\n" + "|---" * 8 + "|")
+            alone[name], _ = timed(ours, name, given, ordered)
+    print("| query | Weir | peer | ratio | one worker / two | moved |\n" + "|---" * 6 + "|")
     with cluster(2) as client:
         client.run(count_bytes)
         for name in names:
-            timed(ours, name, first), timed(peer, name, first)
+            timed(ours, name, first)
+            timed(peer, name, first)
             client.run(taken_bytes)
-            runs = []
-            for ordered in (False, True):
-                seconds, total = timed(ours, name, given, ordered)
-                runs.append((seconds, f"{sum(client.run(taken_bytes).values()) / 1e6:.4g} MB"))
+            seconds, total = timed(ours, name, given, ordered)
+            moved = f"{sum(client.run(taken_bytes).values()) / 1e6:,.2f} MB"
             theirs, their_total = timed(peer, name, given)
             assert name not in alone or np.isclose(total, their_total, rtol=1e-9), name
-            (seconds, moved), (in_order, moved_in_order) = runs
             gain = f"{alone[name] / seconds:.2f}" if name in alone else ""
-            cells = [name, f"{seconds:.1f} s", f"{theirs:.1f} s", f"{seconds / theirs:.2f}", gain, moved]
-            print("|", " | ".join([*cells, f"{in_order:.1f} s", moved_in_order]), "|", flush=True)
+            print(
+                f"| {name} | {seconds:.1f} s | {theirs:.1f} s | {seconds / theirs:.2f} | {gain} | {moved} |", flush=True
+            )
         for name in names:
             check(name, given)
             print(f"{name}: equal to the answer of one process", flush=True)
@@ -159,8 +161,9 @@ def measure(folder, names):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--rows", type=int, default=100_000_000)
+    parser.add_argument("--rows", type=int, default=100_000_000, help="the number of trades")
     parser.add_argument("--folder", type=Path, help="keeps the files for further runs")
+    parser.add_argument("--ordered", action="store_true")
     parser.add_argument("queries", nargs="*", metavar="QUERY", help=", ".join(QUERIES))
     options = parser.parse_args()
     if unknown := set(options.queries) - set(QUERIES):
@@ -169,7 +172,7 @@ def main():
         folder = (options.folder or Path(scratch)).absolute() / str(options.rows)
         if not (folder / "quotes" / f"{FILES - 1:03}.parquet").exists():
             write(folder, options.rows)
-        measure(folder, options.queries or list(QUERIES))
+        measure(folder, options.queries or list(QUERIES), options.ordered)
 
 
 if __name__ == "__main__":
