@@ -26,6 +26,8 @@ package final class DistributedPlan: @unchecked Sendable {
 
   /// Whether the names and types of the result are known without rows.
   var knowsColumns = true
+  /// Whether a query was planned over the guessed types of a subquery.
+  var guessesTypes = false
   private var steps: [DistributedStep] = []
   private var names: [String] = []
   private var variableCount = 0
@@ -62,7 +64,17 @@ package final class DistributedPlan: @unchecked Sendable {
         .syntax, "the query has to be one `select`", at: statements.first?.span ?? .none,
         hint: "functions and variables go into `script`")
     }
-    let planned = try DistributedQuery.plan(query, tables, self, frame)
+    let planned: Planned
+    do { planned = try DistributedQuery.plan(query, tables, self, frame) } catch {
+      var error = ScriptError(error, at: query.span)
+      if guessesTypes, error.kind != .name {
+        error.hint = "the plan guesses the types of a subquery with your functions; run it first, and pass its frame"
+      }
+      throw error
+    }
+    guard keys.isEmpty || !planned.names.isEmpty else {
+      throw ScriptError(.unsupported, "a function cannot get the rows of `pivot by`", at: query.span)
+    }
     var last = planned.step
     names = planned.names
     if !keys.isEmpty {

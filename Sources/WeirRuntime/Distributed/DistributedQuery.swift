@@ -112,11 +112,10 @@ final class DistributedQuery {
     var words = NameCollector()
     words.visit(statement)
     let lowerer = Lowerer(session: frame.session)
-    if words.hasQualifiedName || words.hasFunctionBody
-      || words.names.contains(where: { lowerer.function(named: $0) is ScriptFunction })
-    {
-      owner.knowsColumns = false
-    }
+    let callsScript =
+      words.hasQualifiedName || words.hasFunctionBody
+      || words.names.contains { lowerer.function(named: $0) is ScriptFunction }
+    if callsScript { owner.knowsColumns = false }
     guard let written = node.source else {
       throw ScriptError.undistributable("this query has no table", at: statement.span)
     }
@@ -141,6 +140,10 @@ final class DistributedQuery {
     if words.calledNames.contains("now") {
       throw ScriptError.undistributable(
         "each worker has its own `now`", at: statement.span, hint: "pass the time as a variable")
+    }
+    for key in statement.grouping.flatMap(\.keys) where PlainCall(key.expression)?.name == "interval" {
+      throw ScriptError.undistributable(
+        "`interval` needs the range of all rows", at: key.expression.span, hint: "use `bar`")
     }
     if isPivot { return try pivot(shape, conditions, frame) }
     let names = ColumnNames.unique(try PartedQuery.names(shape) ?? [])
@@ -167,6 +170,11 @@ final class DistributedQuery {
       }
     }
     guard !step.isWhole else { return Planned(step: step, names: names) }
+    // A function may give each group another type.
+    if isInner, try callsScript || step.shape.columns.contains(where: GuessedColumn.isOne) {
+      step = try step.withCommonTypes(frame)
+      owner.guessesTypes = true
+    }
     if statement.isDistinct { step = try step.distinct(keyCount: statement.order.count, frame) }
     return Planned(step: try limited(step, clauses, frame), names: names)
   }

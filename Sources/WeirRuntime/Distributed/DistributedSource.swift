@@ -266,7 +266,10 @@ private struct SourceSteps {
       }
     }
     guard !hashed.isEmpty else {
-      throw ScriptError.undistributable("this join of large tables has no equal keys of like types", at: span)
+      if case .innerJoin = plan.step, case .table(let table) = plans[large[1]].step { span = table.span }
+      throw ScriptError.undistributable(
+        "this join of large tables has no equal keys of like types", at: span,
+        hint: "convert the keys to one type, and write each table after one that it has a key with")
     }
     let text = hashed.map(\.text).joined(separator: ", ")
     for (side, index) in large.enumerated() {

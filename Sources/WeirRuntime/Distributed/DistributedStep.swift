@@ -114,6 +114,23 @@ final class DistributedStep {
     return try DistributedStep(.map, "restore the order", [cut], isOrdered: true, frame) { $0.inputs[0] }
   }
 
+  /// The same rows, with the widest type that each column has in any partition.
+  func withCommonTypes(_ frame: Frame) throws -> DistributedStep {
+    let samples = try DistributedStep(.map, "sample the types", [self], frame) { run in
+      try run.inputs[0].keeping(run.inputs[0].rowCount > 0 ? [0] : [])
+    }
+    return try DistributedStep(.map, "convert to common types", [self, samples.gathered(frame)], frame) { run in
+      var rows = run.inputs[0]
+      guard run.inputs[1].rowCount > 0 else { return rows }
+      rows.columns = try zip(rows.columns, run.inputs[1].columns).map { own, common in
+        if own.isEmpty { return try common.emptyLike(capacity: 0) }
+        return try own.type == common.type && own.scale == common.scale
+          ? own : own.cast(to: common.type, scale: common.scale)
+      }
+      return rows
+    }
+  }
+
   private static let sampleCount = 256
 
   /// The first of the rows that are equal in their columns, and in the first `keyCount` keys of their order.

@@ -25,16 +25,19 @@ struct LiftedSubquery {
       let planned: DistributedPlan.Planned
       do { planned = try DistributedQuery.plan(query, tables, owner, isInner: true, frame) } catch {
         var error = ScriptError(error, at: query.span)
-        if error.kind == .name || error.kind == .type && !words.members.isEmpty { error.hint = error.hint ?? hint }
+        if error.kind == .name || error.kind == .type && !words.members.isEmpty { error.hint = hint }
         throw error
       }
       guard !isValue || planned.step.shape.isScalar && planned.names.count == 1 else {
         throw ScriptError.undistributable("this subquery is no aggregate over all rows", at: query.span, hint: hint)
       }
+      var own = NameCollector()
+      own.visit(query.source)
+      let names = words.names.subtracting(own.operandNames).sorted()
       let subquery = LiftedSubquery(
         result: DistributedPlan.Planned(step: try planned.step.gathered(frame), names: planned.names), isValue: isValue,
         variable: owner.newVariable(), span: query.span,
-        names: words.names.sorted().filter { tables[$0] == nil && frame.session.globals.value($0) != nil })
+        names: names.filter { tables[$0] == nil && frame.session.globals.value($0) != nil })
       try subquery.assign(subquery.result.step.shape, frame)
       found.append(subquery)
       return Expression(.name(Name(subquery.variable)), span: query.span)
@@ -44,10 +47,14 @@ struct LiftedSubquery {
       var reader = SelectStatement(span: query.span)
       reader.isExec = query.isExec
       var item = Expression(.star, span: query.span)
-      // `exec` of one aggregate gives a scalar.
-      if query.isExec, let result = found.last?.result, result.step.shape.isScalar, result.names.count == 1 {
-        let column = Expression(.quotedColumn(result.names[0]), span: query.span)
-        item = Expression(.call(Expression(.name(Name("first"))), [Argument(value: column)]), span: query.span)
+      // `exec` of one item gives no keys of groups, and a scalar for an aggregate over all rows.
+      if query.isExec, query.items.count == 1, !query.items[0].expression.isStar, let result = found.last?.result,
+        let name = result.names.last
+      {
+        item = Expression(.quotedColumn(name), span: query.span)
+        if result.step.shape.isScalar {
+          item = Expression(.call(Expression(.name(Name("first"))), [Argument(value: item)]), span: query.span)
+        }
       }
       reader.items = [SelectItem(expression: item, span: query.span)]
       reader.source = TableSource(.table(table), span: query.span)
