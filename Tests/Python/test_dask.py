@@ -1,4 +1,4 @@
-"""`weir.dask` on one small cluster on the loopback interface. Tests/Dask has the slow tests."""
+"""`weir.dask` on one thread, or with `client` on a small cluster on loopback. Tests/Dask has the slow tests."""
 
 import ast
 import contextlib
@@ -7,7 +7,6 @@ import datetime
 import doctest
 import graphlib
 import re
-import runpy
 import uuid
 from decimal import Decimal
 from pathlib import Path
@@ -37,10 +36,22 @@ NAMES = pandas.DataFrame({"sym": ["A", "B"], "label": ["first", "second"]})
 STRINGS = "def f(x) { return size(x) ? string(x) : double(x) }"
 
 
-@pytest.fixture(scope="module", autouse=True)
-def client():
+@pytest.fixture(scope="module")
+def cluster():
     addresses = {"host": "127.0.0.1", "dashboard_address": "127.0.0.1:0", "worker_dashboard_address": "127.0.0.1:0"}
-    with distributed.Client(n_workers=2, threads_per_worker=1, **addresses) as client:
+    with distributed.LocalCluster(n_workers=2, threads_per_worker=1, **addresses) as cluster:
+        yield cluster
+
+
+@pytest.fixture(autouse=True)
+def one_thread():
+    with dask.config.set(scheduler="synchronous"):
+        yield
+
+
+@pytest.fixture
+def client(cluster, one_thread):
+    with distributed.Client(cluster) as client:
         yield client
 
 
@@ -91,8 +102,34 @@ def test_the_frame_is_lazy_and_has_the_rows_of_one_process(tables):
     assert sum(len(result.partitions[index].compute()) for index in range(3)) == 60
 
 
+@pytest.mark.parametrize("query", ["select id, price from t", "select id, same(price) as price from t context by sym"])
+def test_operations_of_dask_keep_the_rows_of_the_result(tables, query, client):
+    result = weir.dask.sql(query, tables, script="def same(x) { return x }")
+
+    def changed(rows):
+        kept = rows[(rows["id"] > 2) & (rows["price"] < 12)]
+        return kept.assign(total=kept["id"] + kept["price"])
+
+    assert changed(result).compute().values.tolist() == changed(result.compute().reset_index(drop=True)).values.tolist()
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        "select z / 2 as half from (select mixed(id) as z from t context by id)",
+        "select z / 2 as half from (select mixed(id) as z from t group by id)",
+        "select id from t where id in (exec max(id) from t group by sym)",
+        "select id from t where id not in (exec max(id) from t where id < 0)",
+        "select id from ej(t, names, `sym) where id > (select avg(id) from ej(t, names, `sym))",
+        "select first(sym), max(sym), (select max(other) from u) from t",
+    ],
+)
+def test_subqueries_have_the_types_and_forms_of_one_process(tables, query):
+    weir.dask.sql(query, tables, script="def mixed(x) { return x[0] == 0 ? 1.5 : 1 }", verify=True)
+
+
 @pytest.mark.parametrize("method", ["tasks", "p2p"])
-def test_each_shuffle_keeps_the_order_of_a_key(tables, method):
+def test_each_shuffle_keeps_the_order_of_a_key(tables, method, client):
     with dask.config.set({"dataframe.shuffle.method": method}):
         weir.dask.sql("select id, prev(id) from t context by sym", tables, verify=True)
 
@@ -106,6 +143,8 @@ def test_each_shuffle_keeps_the_order_of_a_key(tables, method):
         ("select twice(id) from t", "twice"),
         ("select id, rank() over (order by price) from t", "rank"),
         ("select sum(price) from t group by segment(id)", "segment"),
+        ("select sum(price) from t group by interval(ts, 1m, 0)", "interval"),
+        ("select id from t, u where id > other", "u where"),
         ("select sum(id), count(distinct sym) from t", "count"),
         ("select id, (select other from u) from t", "select other"),
         ("select * from (select prev(id) as p from t) where p > 1", "prev"),
@@ -124,6 +163,7 @@ def test_bad_arguments(tables):
     for query, options, message in [
         ("exec id from t", {}, "one `select`"),
         ("select idd from t", {}, "idd"),
+        ("select strlen(z) from (select f(id) as z from t context by sym)", {"script": STRINGS}, "run it first"),
         ("select id from t", {"script": "t = 1"}, "also a variable"),
         ("select id from t", {"script": "n = size(t)"}, "A Dask frame is only a table"),
         ("select id from t where id in (select other from u where id > 3)", {"script": "id = 1"}, "`id` may belong"),
@@ -139,6 +179,8 @@ def test_bad_arguments(tables):
         weir.dask.sql("select id from t where sym = wanted", {**tables, "wanted": "A"})
     with pytest.raises(weir.Error, match="no column `symbol`"):
         weir.dask.apply("copy", "select * from t", tables, by="symbol")
+    with pytest.raises(weir.Error, match="`pivot by`"):
+        weir.dask.apply("copy", "select price from t pivot by id, sym", tables, by="id")
     with pytest.raises(ValueError, match="partitions"):
         weir.dask.sql("select id from t", tables, partitions=0)
 
@@ -186,7 +228,7 @@ def test_files_that_change_after_planning_are_noticed(tmp_path):
         result.compute()
 
 
-def test_types_and_nulls_survive_a_shuffle():
+def test_types_and_nulls_survive_a_shuffle(client):
     columns = {
         "flag": pyarrow.array([True, False, None]),
         "small": pyarrow.array([1, -2, None], pyarrow.int8()),
@@ -226,7 +268,7 @@ def test_objects_that_are_no_strings_are_refused():
             weir.dask.sql("select * from t", {"t": frame}).compute()
 
 
-def test_modules_travel_and_the_types_of_functions_are_found(tables, tmp_path):
+def test_modules_travel_and_the_types_of_functions_are_found(tables, tmp_path, client):
     (tmp_path / "labels.dos").write_text("module labels\ndef numbered(x) { return 'n' + string(cumcount(x)) }")
     options = {"script": "use labels", "module_dirs": tmp_path}
     query = "select id, numbered(id) as label from t context by sym"
@@ -237,7 +279,7 @@ def test_modules_travel_and_the_types_of_functions_are_found(tables, tmp_path):
         weir.dask.sql(query, tables, meta={"id": "int64", "label": "float64"}, **options).compute()
 
 
-def test_an_error_on_a_worker_has_its_location(tables):
+def test_an_error_on_a_worker_has_its_location(tables, client):
     script = "def checked(x) {\n  if (max(x) > 58) throw 'too large'\n  return x\n}"
     with pytest.raises(weir.Error, match="too large") as failure:
         weir.dask.sql("select checked(id) from t context by sym", tables, script=script).compute()
@@ -281,9 +323,14 @@ def test_the_comparison_finds_each_kind_of_difference():
     assert _verify.differ(table, table.take([1, 0]), is_ordered=False) is None
 
 
-def test_the_example(capsys):
-    runpy.run_path(str(ROOT / "examples/dask_replay.py"))["main"]()
-    assert capsys.readouterr().out.startswith("52560 factors, equal")
+def test_each_call_of_a_function_has_whole_keys_and_a_new_session(tables):
+    script = """def replayed(rows) {
+      out = table(1:0, `sym`id`total, [STRING, LONG, DOUBLE])
+      createReactiveStateEngine("totals", <[id, cumsum(price)]>, rows, out, "sym").append!(rows)
+      return out
+    }"""
+    result = weir.dask.apply("replayed", "select * from t", tables, by="sym", script=script, verify=True)
+    assert sum(len(rows) > 0 for rows in dask.compute(*result.to_delayed())) > 1
 
 
 def test_the_manual(monkeypatch):

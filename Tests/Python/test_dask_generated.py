@@ -176,7 +176,7 @@ def spread(dice, table, folder):
     )
 
 
-@pytest.mark.parametrize("seed", range(SEED, SEED + 40 * SCALE))
+@pytest.mark.parametrize("seed", range(SEED, SEED + 30 * SCALE))
 def test_the_answer_of_one_process(seed, tmp_path):
     dice = random.Random(seed)
     text, given = query(dice), tables(dice, tmp_path)

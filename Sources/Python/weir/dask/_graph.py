@@ -205,6 +205,12 @@ class Graph:
 
     def result(self, meta: Any) -> tuple[Any, Any]:
         """The user's frame, and its Arrow schema."""
+        frame, schema = self._result(meta)
+        # Dask takes the columns of a frame with several sources for unrelated, and would align them by their index.
+        # This step hides the sources, and makes no task.
+        return frame.repartition(npartitions=frame.npartitions), schema
+
+    def _result(self, meta: Any) -> tuple[Any, Any]:
         if meta is not None:
             schema = _frames.schema_of(dask.dataframe.utils.make_meta(meta))
         elif self._plan.knows_columns:
