@@ -102,6 +102,17 @@ def test_a_spill_file_is_private_and_goes_with_the_process(large, how):
     assert list((large / "spill").iterdir()) == []
 
 
+def test_small_partitions_of_long_strings_are_read_one_by_one(tmp_path):
+    load = """t = table(0..8191 as id, take(0, 8192) as k, string(0..8191) + repeat("x", 1500) as s)
+    pt = database("dfs://long", VALUE, 0..1).createPartitionedTable(t, `t, `k)
+    for (n in 0:12) pt.append!(select id, n as k, s from t)"""
+    output(tmp_path, load)
+    script = """t = loadTable("dfs://long", `t); kept = []
+    for (n in 0:12) kept.append!(select * from t where k = n, id = 5)
+    print(exec count(*) from t where s like "77x%")"""
+    assert output(tmp_path, script, SHORT).splitlines()[-1] == "12"
+
+
 def test_a_full_disk_is_an_error(small):
     script = OPEN + "select * from t order by px"
     (small / "weir.cfg").write_text(f"spillDir={small / 'spill'}\n{TINY}\n")

@@ -85,6 +85,8 @@ extension SegmentSource {
   func units(rowsMax: Int) -> [[Int]] {
     var units: [[Int]] = []
     var rows = 0
+    // Partitions that go together are copied, and the size of strings and lists is not known before.
+    let rowsMax = view.shape.columns.contains { $0.storage == .string || $0.storage.isNested } ? rowsMax / 64 : rowsMax
     for partition in chosen {
       let count = view.rowCount(of: partition)
       if units.isEmpty || rows + count > rowsMax {
