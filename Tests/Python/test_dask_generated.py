@@ -67,6 +67,8 @@ JOINS = [
     ("t join q on t.qty + 1 = q.size", "bid"),
     ("t join q on t.sym = q.sym join u on u.rank = q.size", "weight"),
     ("t join names on t.sym = names.sym join q on t.qty = q.size", "bid"),
+    ("u cross join t join q on u.rank = q.size and t.sym = q.sym", "weight"),
+    ("t join (select date(at) as day, bid from q) as d on datetime(date(t.ts)) = d.day", "bid"),
     ("aj(t, q, `sym`ts, `sym`at)", "bid"),
     ("aj(t, marks, `ts)", "mark"),
     ("wj(t, q, -8H:0H, <max(bid) as best>, `sym`ts, `sym`at)", "best"),
@@ -77,6 +79,7 @@ JOINS = [
 ]
 SUBQUERIES = [
     "(select *, cumsum(qty) as more from t context by sym)",
+    "(select *, smooth(qty) as more from t context by venue)",
     "(select *, id as more from t order by price desc)",
     "(select *, 1 as more from t context by venue limit -3)",
     "(select top 20 *, id as more from t order by qty)",

@@ -67,7 +67,7 @@ package final class DistributedPlan: @unchecked Sendable {
     let planned: Planned
     do { planned = try DistributedQuery.plan(query, tables, self, frame) } catch {
       var error = ScriptError(error, at: query.span)
-      if guessesTypes, error.kind != .name {
+      if guessesTypes, error.kind != .name, error.kind != .unsupported || error.text.contains("like types") {
         error.hint = "the plan guesses the types of a subquery with your functions; run it first, and pass its frame"
       }
       throw error

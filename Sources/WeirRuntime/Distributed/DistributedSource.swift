@@ -229,18 +229,16 @@ private struct SourceSteps {
     var large = spread.filter { !inputs[$0].step.isSmall }
     if case .innerJoin = plan.step {
       if large.isEmpty { large = [first] }
-      let reads = { [plans] (key: JoinKey, side: Int) in
-        (key.left.columns + key.right.columns).contains(where: plans[side].columns.contains)
-      }
-      let areLinked = keys.contains { key in large.allSatisfy { reads(key, $0) } }
-      if let last = large.last, last > 1, large.count > 2 || large.count == 2 && !areLinked {
-        // Each shuffle has two sides and a key between them, so the tables before the last large one are joined first.
-        let columns = plan.columns.lowerBound..<plans[last].columns.lowerBound
+      if let range = Self.joinedFirst(plans, large: large, keys) {
+        let columns = plans[range.lowerBound].columns.lowerBound..<plans[range.upperBound - 1].columns.upperBound
         let isInner = { (key: JoinKey) in (key.left.columns + key.right.columns).allSatisfy(columns.contains) }
-        let layout = plans[1..<last].reduce(plans[0].layout) { SourceRows.joined($0, $1.layout, .none) }
+        let layout = plans[range].dropFirst().reduce(plans[range.lowerBound].layout) {
+          SourceRows.joined($0, $1.layout, .none)
+        }
         let inner = LogicalPlan(
-          step: .innerJoin(Array(plans[..<last]), keys: keys.filter(isInner)), layout: layout, columns: columns)
-        plan.step = .innerJoin([inner] + plans[last...], keys: keys.filter { !isInner($0) })
+          step: .innerJoin(Array(plans[range]), keys: keys.filter(isInner)), layout: layout, columns: columns)
+        plans.replaceSubrange(range, with: [inner])
+        plan.step = .innerJoin(plans, keys: keys.filter { !isInner($0) })
         return try sides(of: &plan)
       }
     } else {
@@ -257,12 +255,16 @@ private struct SourceSteps {
       let set = RowSet(try inputs[large[side]].rows(rows), firstColumn: first, label: "", frame.session.host.threads)
       return try set.vector(value, frame)
     }
-    var hashed: [(values: [PlanValue], shapes: [Vector], text: String)] = []
+    var hashed: [(values: [PlanValue], shapes: [Vector], common: ElementType?, text: String)] = []
     for key in keys {
       for pair in [[key.left, key.right], [key.right, key.left]]
       where zip(pair, large).allSatisfy({ $0.columns.allSatisfy(plans[$1].columns.contains) }) {
         let shapes = try [0, 1].map { try value(pair[$0], $0, inputs[large[$0]].step.shape, frame) }
-        if HashBuckets.hashAlike(shapes[0], shapes[1]) { hashed.append((pair, shapes, key.text)) }
+        guard JoinKeys.agreeWithEquality(shapes[0], shapes[1]) else { continue }
+        // Equal times of two types are equal in the coarser one.
+        let coarser = { shapes.map(\.type).max { $0.nanosecondsPerUnit < $1.nanosecondsPerUnit } }
+        let common = HashBuckets.hashAlike(shapes[0], shapes[1]) ? nil : coarser()
+        hashed.append((pair, shapes, common, key.text))
       }
     }
     guard !hashed.isEmpty else {
@@ -280,11 +282,24 @@ private struct SourceSteps {
           guard HashBuckets.hashAlike(column, key.shapes[side]) else {
             throw ScriptError(.type, "the key `\(key.text)` has another type than the plan; convert it", at: span)
           }
-          return column
+          return try key.common.map { try column.cast(to: $0) } ?? column
         }
       }
     }
     return (inputs, ordering, method.rawValue)
+  }
+
+  /// The inputs of an inner join that are joined first, because a shuffle has two sides and a key between them. They
+  /// are neighbours, so the order of the rows stays. Nil if one shuffle does.
+  private static func joinedFirst(_ plans: [LogicalPlan], large: [Int], _ keys: [JoinKey]) -> Range<Int>? {
+    let linked = zip(large, large.dropFirst()).first { one, other in
+      keys.contains { key in
+        [one, other].allSatisfy { (key.left.columns + key.right.columns).contains(where: plans[$0].columns.contains) }
+      }
+    }
+    if let (one, other) = linked { return large.count > 2 ? one..<other + 1 : nil }
+    // A small table may link them.
+    return large.count > 1 && large[large.count - 1] > 1 ? 0..<large[large.count - 1] : nil
   }
 
   private func windowKeys(
