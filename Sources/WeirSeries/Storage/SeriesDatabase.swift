@@ -21,14 +21,15 @@ final class SeriesDatabase {
   /// Whether rows were inserted that had expired already. Queries then see the whole head until `flush database`, so
   /// that a script with fixed timestamps finds the rows that it has just written.
   var showsExpiredRows = false
-  /// Each with its number in `order`.
-  private var tablesByName: [String: (table: SeriesTable, number: Int)] = [:]
-  /// The tables that are no children.
-  private var normalNames: Set<String> = []
-  private var superTablesByName: [String: (table: SuperTable, number: Int)] = [:]
-  /// Tables and super tables in the order of their creation. Those that were dropped stay until they are half of all.
-  private var order: [(name: String, number: Int)] = []
-  private var nextNumber = 0
+  /// Tables and super tables in the order of their creation. Dropped ones leave gaps until these are half of all.
+  private var order: [SeriesSite.Found?] = []
+  private var gapCount = 0
+  /// The index in `order` for each name.
+  private var slots = HashSlots()
+  /// The indices of the tables that are no children.
+  private var normalIndices: Set<Int> = []
+  /// In the order of their creation.
+  private(set) var superTables: [SuperTable] = []
 
   private var viewsByName: [String: SeriesView] = [:]
   /// In the order of their names.
@@ -39,35 +40,36 @@ final class SeriesDatabase {
   }
 
   /// Tables and super tables in the order of their creation.
-  var members: [SeriesSite.Found] {
-    names.compactMap { name in
-      table(name).map { .table($0) } ?? superTable(name).map { .family($0) }
-    }
+  var members: [SeriesSite.Found] { order.compactMap { $0 } }
+
+  var tables: [SeriesTable] { order.indices.compactMap(table(at:)) }
+  var normalTables: [SeriesTable] { normalIndices.sorted().compactMap(table(at:)) }
+
+  private func table(at index: Int) -> SeriesTable? { if case .table(let table)? = order[index] { table } else { nil } }
+
+  private static func hash(_ name: String) -> UInt64 {
+    var text = name
+    // Equal strings beyond ASCII may have different bytes.
+    return text.withUTF8 { $0.reduce(0, |) < 0x80 ? KeyHash.hash($0) : UInt64(truncatingIfNeeded: name.hashValue) }
   }
 
-  private var names: [String] { order.filter { number(of: $0.name) == $0.number }.map(\.name) }
+  private func index(of name: String) -> Int? { slots.number(Self.hash(name)) { order[$0]?.name == name } }
 
-  private func number(of name: String) -> Int? { tablesByName[name]?.number ?? superTablesByName[name]?.number }
+  func table(_ name: String) -> SeriesTable? { index(of: name).flatMap(table(at:)) }
 
-  var tables: [SeriesTable] { names.compactMap(table) }
-  var normalTables: [SeriesTable] {
-    normalNames.compactMap { tablesByName[$0] }.sorted { $0.number < $1.number }.map { $0.table }
-  }
-  var superTables: [SuperTable] {
-    superTablesByName.values.sorted { $0.number < $1.number }.map { $0.table }
+  func superTable(_ name: String) -> SuperTable? {
+    if let index = index(of: name), case .family(let family)? = order[index] { family } else { nil }
   }
 
-  func table(_ name: String) -> SeriesTable? { tablesByName[name]?.table }
-  func superTable(_ name: String) -> SuperTable? { superTablesByName[name]?.table }
-
-  func hasTable(_ name: String) -> Bool { tablesByName[name] != nil || superTablesByName[name] != nil }
+  func hasTable(_ name: String) -> Bool { index(of: name) != nil }
 
   func view(_ name: String) -> SeriesView? { viewsByName[name] }
 
   func noTable(_ name: String) -> KernelError {
-    KernelError(
+    let names = members.map(\.name) + views.map(\.name)
+    return KernelError(
       missing: .table, "Table does not exist: \(self.name).\(name)",
-      hint: Suggestion.nearest(to: name, among: names + views.map(\.name)).map { "did you mean `\($0)`?" })
+      hint: Suggestion.nearest(to: name, among: names).map { "did you mean `\($0)`?" })
   }
 
   /// The view that a query means: a table of the same name comes first.
@@ -87,21 +89,18 @@ final class SeriesDatabase {
   static let nameLengthMax = 192
 
   /// - Precondition: the name is new.
-  func add(_ table: SeriesTable) {
-    assert(tablesByName[table.name] == nil, "the name of a table is taken")
-    tablesByName[table.name] = (table, nextNumber)
-    if table.family == nil { normalNames.insert(table.name) }
-    note(table.name)
-  }
+  func add(_ table: SeriesTable) { add(.table(table)) }
 
   func add(_ table: SuperTable) {
-    superTablesByName[table.name] = (table, nextNumber)
-    note(table.name)
+    add(.family(table))
+    superTables.append(table)
   }
 
-  private func note(_ name: String) {
-    order.append((name, nextNumber))
-    nextNumber += 1
+  private func add(_ member: SeriesSite.Found) {
+    assert(!hasTable(member.name), "the name of a table is taken")
+    if case .table(let table) = member, table.family == nil { normalIndices.insert(order.count) }
+    slots.insert(order.count, Self.hash(member.name))
+    order.append(member)
   }
 
   func remove(_ table: SeriesTable) {
@@ -111,23 +110,29 @@ final class SeriesDatabase {
 
   /// Removes a super table and its children.
   func remove(_ family: SuperTable) {
-    forget(Set(family.children.map(\.name) + [family.name]))
+    forget(family.children.map(\.name) + [family.name])
     family.forgetChildren()
   }
 
   /// Lets all tables go when the database is dropped: they refer to it, and would keep each other.
   func removeAll() {
     for family in superTables { family.forgetChildren() }
-    forget(Set(names))
+    superTables = []
+    forget(members.map(\.name))
   }
 
-  private func forget(_ names: Set<String>) {
+  private func forget(_ names: [String]) {
     for name in names {
-      tablesByName[name] = nil
-      normalNames.remove(name)
-      superTablesByName[name] = nil
+      guard let index = index(of: name) else { continue }
+      slots.remove(index, Self.hash(name))
+      if case .family(let family)? = order[index] { superTables.removeAll { $0 === family } }
+      order[index] = nil
+      normalIndices.remove(index)
+      gapCount += 1
     }
-    guard order.count > max(64, 2 * (tablesByName.count + superTablesByName.count)) else { return }
-    order.removeAll { number(of: $0.name) != $0.number }
+    guard gapCount > max(32, order.count / 2) else { return }
+    let kept = members
+    (order, gapCount, slots, normalIndices) = ([], 0, HashSlots(), [])
+    for member in kept { add(member) }
   }
 }

@@ -296,17 +296,19 @@ final class StreamTarget {
   /// A number below 2^63 that follows from the values of the partition.
   static func groupNumber(_ key: [Scalar]) -> Int64 {
     var hash: UInt64 = 0xcbf2_9ce4_8422_2325
+    func add(_ byte: UInt8) { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
     for value in key {
-      let text =
+      var (letter, text): (Unicode.Scalar, String) =
         switch value {
-        case .null: "n"
-        case .integer(let number): "i\(number)"
-        case .real(let number): "r\(number)"
-        case .decimal(let number): "d\(number.text)"
-        case .text(let text): "t\(text)"
+        case .null: ("n", "")
+        case .integer(let number): ("i", String(number))
+        case .real(let number): ("r", "\(number)")
+        case .decimal(let number): ("d", number.text)
+        case .text(let text): ("t", text)
         }
-      for byte in text.utf8 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
-      hash = (hash ^ 0xff) &* 0x100_0000_01b3
+      add(UInt8(ascii: letter))
+      text.withUTF8 { for byte in $0 { add(byte) } }
+      add(0xff)
     }
     return Int64(hash >> 1)
   }

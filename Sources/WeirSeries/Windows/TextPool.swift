@@ -2,17 +2,18 @@ import WeirTables
 
 /// Texts as numbers, so that the rows of windows are words of one size. Equal texts have equal numbers.
 final class TextPool {
-  private var numbers: [ByteKey: Int64] = [:]
+  private var slots = HashSlots()
   /// The first one stands for null, the second for the text without letters.
   private var texts: [String] = ["", ""]
 
   func number(of text: String) -> Int64 {
     if text.isEmpty { return 1 }
-    if let known = numbers[ByteKey(text)] { return known }
-    let number = Int64(texts.count)
+    var text = text
+    let hash = text.withUTF8(KeyHash.hash)
+    if let known = slots.number(hash, where: { texts[$0].hasSameBytes(as: text) }) { return Int64(known) }
+    slots.insert(texts.count, hash)
     texts.append(text)
-    numbers[ByteKey(text)] = number
-    return number
+    return Int64(texts.count - 1)
   }
 
   func text(_ number: Int64) -> String { texts[Int(number)] }
