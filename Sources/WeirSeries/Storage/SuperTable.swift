@@ -16,6 +16,8 @@ final class SuperTable {
   private(set) var members: [SeriesTable?] = []
   private var tagColumns: [Vector]?
   private var index: ChildIndex?
+  /// For the last dictionary of symbols that has named children: the ordinal for each code, or -1 where none is known.
+  private var symbolOrdinals: (dictionary: SymbolDictionary, byCode: [Int32])?
 
   init(
     _ name: String, in database: SeriesDatabase, columns: [SeriesColumn], tags: [SeriesColumn], hasSecondKey: Bool,
@@ -69,10 +71,10 @@ final class SuperTable {
 
   /// The ordinals of the children with some names; -1 where there is none.
   func ordinals(of names: Vector) throws -> [Int32] {
-    if let symbols = names as? SymbolVector, symbols.dictionary.count < names.count {
-      let known = try ordinals(of: try StringVector(symbols.dictionary.strings))
-      let codes = symbols.codes
-      return UnsafeBufferPointer(start: codes.pointer(Int32.self), count: codes.count).map { known[Int($0)] }
+    if let symbols = names as? SymbolVector,
+      symbols.dictionary === symbolOrdinals?.dictionary || symbols.dictionary.count / 64 < names.count
+    {
+      return try ordinals(ofSymbols: symbols)
     }
     guard let names = try names.cast(to: .string) as? StringVector else { return [] }
     try findIndex()
@@ -82,6 +84,23 @@ final class SuperTable {
       last = index.ordinal(of: names.bytes(at: row), behind: last)
       return last
     }
+  }
+
+  /// Batches of one table share its dictionary, so each name is looked up once.
+  private func ordinals(ofSymbols symbols: SymbolVector) throws -> [Int32] {
+    var known = symbols.dictionary === symbolOrdinals?.dictionary ? symbolOrdinals?.byCode ?? [] : []
+    symbolOrdinals = nil
+    known += repeatElement(-1, count: symbols.dictionary.count - known.count)
+    let codes = symbols.codes.pointer(Int32.self)
+    var last: Int32 = -1
+    let ordinals = try (0..<symbols.count).map { row in
+      let code = Int(codes[row])
+      if known[code] < 0 { known[code] = Int32(try ordinal(of: symbols.symbol(at: row), behind: last) ?? -1) }
+      last = known[code]
+      return last
+    }
+    symbolOrdinals = (symbols.dictionary, known)
+    return ordinals
   }
 
   /// The ordinal of the child with a name; nil where there is none.
@@ -98,14 +117,14 @@ final class SuperTable {
   }
 
   func removeChild(_ child: SeriesTable) {
-    (tagColumns, index) = (nil, nil)
+    (tagColumns, index, symbolOrdinals) = (nil, nil, nil)
     members[child.ordinal] = nil
     store.removeAll(of: child.ordinal)
   }
 
   /// Lets all children go when the table is dropped: they refer to it, and would keep each other.
   func forgetChildren() {
-    (tagColumns, index) = (nil, nil)
+    (tagColumns, index, symbolOrdinals) = (nil, nil, nil)
     members = members.map { _ in nil }
   }
 
