@@ -106,7 +106,7 @@ extension LateRows: SavedState {
 extension PartitionNumbers: SavedState {
   func save(_ encoder: inout ByteEncoder) {
     encoder.add(UInt64(keys.count))
-    encoder.add(words: keys.flatMap { $0 })
+    encoder.add(words: keys.words)
   }
 
   init(saved decoder: inout ByteDecoder) throws {

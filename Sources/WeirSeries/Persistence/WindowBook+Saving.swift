@@ -69,10 +69,11 @@ extension WindowStreamCore {
     book.save(&encoder)
     encoder.add(word: latest)
     encoder.add(copyCount)
-    encoder.add(UInt64(changes.count))
-    for partition in changes.keys.sorted() {
+    let changed = Dictionary(grouping: changes.sorted(), by: \.partition)
+    encoder.add(UInt64(changed.count))
+    for (partition, windows) in changed.sorted(by: { $0.key < $1.key }) {
       encoder.add(UInt64(partition))
-      encoder.add(words: (changes[partition] ?? []).sorted())
+      encoder.add(words: windows.map(\.start))
     }
     encoder.add(written)
     closing.save(&encoder)
@@ -90,7 +91,7 @@ extension WindowStreamCore {
     copyCount = try decoder.number()
     for _ in 0..<(try decoder.count()) {
       let partition = try decoder.count()
-      changes[partition] = Set(try decoder.words())
+      for start in try decoder.words() { changes.insert(start, in: partition) }
     }
     written = try decoder.states()
     closing = try MinHeap(saved: &decoder)

@@ -103,7 +103,7 @@ struct InterpolationItems {
     neighbours(time - 1, time + 1, rows, passingNullsOf: scope.inputs.indices)
   }
 
-  func columns(of points: [Point], keys: [[Word]], now: Int64) throws -> [Vector] {
+  func columns(of points: [Point], keys: PartitionNumbers.Keys, now: Int64) throws -> [Vector] {
     let pool = encoder.pool
     let columns = try scope.values.map { value, type -> Vector in
       let words = points.map { point -> Word in
@@ -111,7 +111,7 @@ struct InterpolationItems {
         case .time: point.time
         case .isFilled: point.isFilled ? 1 : 0
         case .origin: point.origin
-        case .key(let index): keys[point.partition][index]
+        case .key(let index): keys[point.partition, index]
         case .input(let index): point.inputs[index]
         }
       }

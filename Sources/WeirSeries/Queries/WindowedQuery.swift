@@ -29,6 +29,8 @@ struct WindowedQuery {
   let fill: GapFill?
   /// Ticks behind the last row of a session that its `_wend` lies in a stream; 0 in a query.
   var sessionTail: Int64 = 0
+  /// For a stream: whether another thread may compute its expressions.
+  var runsOnAnyThread = false
 
   /// Whether a count is among the aggregates.
   var countsRows: Bool { program.aggregates.contains { $0.function == .count || $0.function == .countRows } }
@@ -65,8 +67,9 @@ struct WindowedQuery {
       case .end: words = rows.map(end(of:))
       case .duration: words = rows.map { end(of: $0) - $0.start }
       case .partition(let index) where rows.count > keys.count:
-        return try type.form.vector(keys.map { $0[index] }, program.pool).gather(rows.map(\.partition))
-      case .partition(let index): words = rows.map { keys[$0.partition][index] }
+        return try type.form.vector(keys.indices.map { keys[$0, index] }, program.pool)
+          .gather(rows.map(\.partition))
+      case .partition(let index): words = rows.map { keys[$0.partition, index] }
       case .aggregate(let index): words = try book.values(of: index, in: rows).map { type.form.word($0, program.pool) }
       case .state(let key): return try states(key, as: type.form, in: rows, book)
       case .tag(let input): words = book.words(of: input, pickedBy: nil, in: rows.map { rowWithValues($0, book) })

@@ -77,7 +77,7 @@ struct IntervalFront {
     firstOpen = rule.firstOpenStart(latest: latest)
     guard core.safeTick <= firstTimelyTick(rule) else { return nil }
     guard let line = book.lines.first else { return }
-    let (closedCount, open) = (book.place(of: firstOpen, in: 0), line.slices[line.place(of: firstOpen)...])
+    let (closedCount, open) = (book.place(of: firstOpen, in: 0), line.slices[book.slicePlace(of: firstOpen, in: 0)...])
     if closedCount > 0 { lastFilled = book.window(closedCount - 1, of: 0).start }
     let lastWritten = core.written.first?.times.last
     let isWritten = lastFilled.map { max($0, lastWritten ?? .min) == firstOpen - rule.step } ?? (lastWritten == nil)

@@ -128,7 +128,7 @@ final class PointStreamCore: StreamCore {
 
   /// The values of a partition's expressions.
   func key(_ partition: Int) -> [Scalar] {
-    zip(items.encoder.keys, numbers.keys[partition]).map { $0.type.form.scalar($1, items.encoder.pool) }
+    items.encoder.keys.enumerated().map { $1.type.form.scalar(numbers.keys[partition, $0], items.encoder.pool) }
   }
 
   /// Makes the points between the neighbours of a moment anew.

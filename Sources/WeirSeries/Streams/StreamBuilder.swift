@@ -113,6 +113,13 @@ struct StreamBuilder {
     let binding = try QueryBinding(statement, source, context)
     var windows = try binding.windowed()
     if case .session(let tolerance) = windows.program.rule { windows.sessionTail = tolerance }
+    windows.runsOnAnyThread = binding.isRowWise && statement.rowExpressions.allSatisfy(\.isOwn)
+    windows.program.readsPickedRows = windows.values.contains {
+      switch $0.value {
+      case .column, .tag: true
+      default: false
+      }
+    }
     let columns = windows.items.map { SeriesColumn(name: $0.name, type: $0.expression.type) }
     let core = WindowStreamCore(
       windows, try StreamSource(source, used: windows.used), options, context.clock,

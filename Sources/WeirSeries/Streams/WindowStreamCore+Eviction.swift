@@ -25,11 +25,14 @@ extension WindowStreamCore {
   }
 
   /// A book with the rows of some tables, in each partition from the start of a slice on.
+  /// - Parameter old: is of no use afterwards.
   func copy(of old: IntervalBook, from firstTick: (Int) -> Int64, of isKept: (_ table: Word) -> Bool) -> IntervalBook {
     let kept = emptyBook(like: old)
     kept.hasMovedRows = old.hasMovedRows
+    let firstTicks = old.lines.indices.map(firstTick)
+    old.writeEntries(from: firstTicks)
     for (partition, line) in old.lines.enumerated() {
-      for slice in line.slices[line.place(of: firstTick(partition))...] {
+      for slice in line.slices[old.slicePlace(of: firstTicks[partition], in: partition)...] {
         for number in old.entries(of: slice) where isKept(old.rows[number][1]) {
           kept.restoreEntry(old.rows[number], in: partition)
         }
@@ -75,7 +78,7 @@ extension WindowStreamCore {
       last = (partition, slice)
       for start in intervals.rule.starts(over: time, after: known)
       where !isRemoved || start > historyEnd ?? .min || written[partition].contains(start) {
-        changes[partition, default: []].insert(start)
+        changes.insert(start, in: partition)
       }
     }
     return others
@@ -91,12 +94,9 @@ extension WindowStreamCore {
     // Expiry is no delete: a window that has lost rows to it stays as it was written.
     let firstTick = source.firstTick(now: now)
     var changed: [Int64: [Int]] = [:]
-    for partition in changes.keys.sorted() {
-      for start in changes[partition] ?? [] where start < evictedBefore {
-        changes[partition]?.remove(start)
-        if start >= firstTick { changed[start, default: []].append(partition) }
-        if start <= historyEnd ?? .min { written[partition].insert(start) }
-      }
+    for window in changes.take(before: evictedBefore) {
+      if window.start >= firstTick { changed[window.start, default: []].append(window.partition) }
+      if window.start <= historyEnd ?? .min { written[window.partition].insert(window.start) }
     }
     guard !isReplaying, !changed.isEmpty else { return [] }
     let tables = try intervals.finder.tablesOfPartitions()

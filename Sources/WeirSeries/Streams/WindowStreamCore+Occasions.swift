@@ -4,6 +4,9 @@ import WeirTables
 extension WindowStreamCore {
   private var windowCount: Int { book.keys.isEmpty ? 0 : book.windowCount(of: 0) }
 
+  /// Ascending.
+  private var changedStarts: [Int64] { changes.sorted().map(\.start) }
+
   var lastWindow: SeriesWindow? { windowCount > 0 ? book.window(windowCount - 1, of: 0) : nil }
 
   /// The rule of the intervals, if those without rows are events too.
@@ -21,9 +24,9 @@ extension WindowStreamCore {
     }
     if plan.readsPrevious {
       // An interval keeps its bounds when it gets more rows.
-      let moved = (changes[0] ?? []).filter { !(query.program.rule.isInterval && opened.contains($0) && hasWindow($0)) }
+      let moved = changedStarts.filter { !(query.program.rule.isInterval && opened.contains($0) && hasWindow($0)) }
       for start in successors(of: moved) {
-        changes[0]?.insert(start)
+        changes.insert(start, in: 0)
         _ = opened.remove(start)
       }
     }
@@ -43,14 +46,14 @@ extension WindowStreamCore {
     guard let rule = gaplessRule, let last = lastWindow, let limit = threshold else { return }
     let start = rule.next(after: max(last.start, written[0].times.last ?? .min))
     if query.program.closingTick(of: SeriesWindow(start: start, end: rule.end(of: start))) < limit {
-      changes[0, default: []].insert(start)
+      changes.insert(start, in: 0)
     }
   }
 
   private func takeOpenings(_ plan: EventPlan, _ opened: inout SortedTimes) -> [StreamOccasion] {
     var found: [StreamOccasion] = []
     let firstStart = horizons[0]?.firstStart ?? .min
-    for start in (changes[0] ?? []).sorted() where start >= firstStart && !opened.contains(start) {
+    for start in changedStarts where start >= firstStart && !opened.contains(start) {
       guard hasWindow(start) else { continue }
       let place = book.place(of: start, in: 0)
       let window = book.window(place, of: 0)
@@ -89,7 +92,7 @@ extension WindowStreamCore {
 
   private func takeClosings(now: Int64) throws -> [StreamOccasion] {
     var found: [StreamOccasion] = []
-    let (known, changed) = (written.first, changes[0] ?? [])
+    let (known, changed) = (written.first, SortedTimes(changedStarts))
     var empties: Set<Int64> = []
     for output in try output(now: now) {
       for row in output.parts.flatMap(\.rows) {
@@ -138,7 +141,7 @@ extension WindowStreamCore {
   // MARK: The previous window
 
   /// The starts of the windows whose `_tpre_wstart` and `_tpre_wend` may change with some windows.
-  private func successors(of starts: Set<Int64>) -> [Int64] {
+  private func successors(of starts: [Int64]) -> [Int64] {
     starts.compactMap { start in
       let later = (book.place(of: start + 1, in: 0)..<windowCount).lazy.map { self.book.window($0, of: 0) }
       return later.first(where: query.program.qualifies)?.start

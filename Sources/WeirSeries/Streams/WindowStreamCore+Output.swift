@@ -9,13 +9,18 @@ extension WindowStreamCore {
     let isWritten: Bool
   }
 
-  /// What one partition writes.
+  /// One step of output, partition by partition.
   private struct Draft {
-    let partition: Int
+    /// The partition whose lines are being added.
+    var partition = 0
     var lines: [Line] = []
     /// Lines that fill each other's gaps.
     var runs: [Range<Int>] = []
+    /// The starts of the present partition's windows that are no more.
     var removed: [Int64] = []
+    var parts: [StreamTarget.Part] = []
+    /// The number of lines of the earlier partitions.
+    var endedCount = 0
   }
 
   private enum Visibility {
@@ -27,18 +32,18 @@ extension WindowStreamCore {
   func noteDelays(_ now: Int64) {
     collectChanges()
     guard let limit = threshold else { return }
-    for (partition, starts) in changes {
-      for start in starts {
-        guard let place = place(of: start, in: partition), !isClosed(place, partition, limit) else { continue }
-        clockRule.note(WindowID(partition: partition, start: start), now: now)
+    for window in changes.sorted() {
+      guard let place = place(of: window.start, in: window.partition), !isClosed(place, window.partition, limit) else {
+        continue
       }
+      clockRule.note(window, now: now)
     }
   }
 
   /// Moves what the book has noted to `changes`.
   func collectChanges() {
-    for (partition, starts) in book.takeChanges() { changes[partition, default: []].formUnion(starts) }
-    while written.count < book.keys.count { written.append(SortedTimes()) }
+    changes.insert(book.takeChanges())
+    written += repeatElement(SortedTimes(), count: max(0, book.keys.count - written.count))
   }
 
   var wakeTime: Int64 { clockRule.wakeTime }
@@ -51,18 +56,27 @@ extension WindowStreamCore {
     collectChanges()
     if clockRule.isForced { return try forcedOutput(now) }
     guard let limit = threshold else { return [] }
-    if !continues { dueWindows = clockRule.takeDue() }
-    for window in dueWindows where !continues { changes[window.partition, default: []].insert(window.start) }
-    while let entry = closing.pop(before: limit) { changes[entry.partition, default: []].insert(entry.start) }
-    let evicted = try evictedOutput(now: now)
-    var (drafts, lineCount): ([Draft], Int) = ([], 0)
-    for partition in changes.keys.sorted() where lineCount < StreamOutput.stepRowsMax {
-      let draft = try draft(partition, changes.removeValue(forKey: partition) ?? [], limit, dueWindows)
-      drafts.append(draft)
-      lineCount += draft.lines.count
+    if !continues {
+      dueWindows = clockRule.takeDue()
+      changes.insert(dueWindows)
     }
-    hasMoreOutput = !changes.isEmpty
-    return try evicted + finished(drafts, now)
+    while let entry = closing.pop(before: limit) { changes.insert(entry.start, in: entry.partition) }
+    let evicted = try evictedOutput(now: now)
+    let changed = changes.sorted()
+    var (draft, starts, done) = (Draft(), [Int64](), 0)
+    defer { changes.removeFirst(done) }
+    while done < changed.count, draft.lines.count < StreamOutput.stepRowsMax {
+      draft.partition = changed[done].partition
+      starts.removeAll(keepingCapacity: true)
+      while done < changed.count, changed[done].partition == draft.partition {
+        starts.append(changed[done].start)
+        done += 1
+      }
+      try add(&starts, to: &draft, limit, dueWindows)
+      endPartition(&draft)
+    }
+    hasMoreOutput = done < changed.count
+    return try evicted + finished(draft, now)
   }
 
   // MARK: Windows
@@ -85,24 +99,22 @@ extension WindowStreamCore {
 
   // MARK: Windows that changed
 
-  private func draft(_ partition: Int, _ starts: Set<Int64>, _ limit: Int64, _ due: Set<WindowID>) throws -> Draft {
-    var starts = starts
+  /// - Parameter starts: the windows of the draft's partition that have changed, ascending.
+  private func add(_ starts: inout [Int64], to draft: inout Draft, _ limit: Int64, _ due: Set<WindowID>) throws {
+    let partition = draft.partition
     if query.program.rule.isState, options.trigger != .atOnce {
       // A new run closes the one before it.
+      var all = Set(starts)
       for start in starts {
         let place = book.place(of: start, in: partition)
         guard place > 0, !(isTrigger && isClosed(place - 1, partition, limit)) else { continue }
-        starts.insert(book.window(place - 1, of: partition).start)
+        all.insert(book.window(place - 1, of: partition).start)
       }
+      starts = try all.sortedRows(by: <)
     }
-    var draft = Draft(partition: partition)
-    let firstStart = horizons[partition]?.firstStart ?? .min
-    let sorted = try starts.lazy.filter { $0 >= firstStart }.sortedRows(by: <)
-    if query.fill != nil {
-      try fill(&draft, sorted, limit, due)
-      return draft
-    }
-    for start in sorted {
+    if let firstStart = horizons[partition]?.firstStart { starts.removeAll { $0 < firstStart } }
+    if query.fill != nil { return try fill(&draft, starts, limit, due) }
+    for start in starts {
       try Interruption.check()
       let place = place(of: start, in: partition)
       switch place.map({ visibility($0, partition, limit, due) }) ?? .hidden {
@@ -119,7 +131,19 @@ extension WindowStreamCore {
         draft.lines.append(Line(row: row(later, partition), isWritten: true))
       }
     }
-    return draft
+  }
+
+  /// Gives the lines that were added last their part of the output.
+  private func endPartition(_ draft: inout Draft) {
+    let first = draft.parts.last?.rows.upperBound ?? 0
+    let count = (draft.endedCount..<draft.lines.count).count { draft.lines[$0].isWritten }
+    draft.endedCount = draft.lines.count
+    guard count > 0 || !draft.removed.isEmpty else { return }
+    draft.parts.append(
+      StreamTarget.Part(
+        partition: draft.partition, key: isReplaying ? [] : key(draft.partition), rows: first..<first + count,
+        removed: draft.removed.map { StreamTarget.RemovedRow(time: $0) }))
+    draft.removed = []
   }
 
   private func visibility(_ place: Int, _ partition: Int, _ limit: Int64, _ due: Set<WindowID>) -> Visibility {
@@ -230,12 +254,13 @@ extension WindowStreamCore {
   // MARK: Windows that the clock closes
 
   private func forcedOutput(_ now: Int64) throws -> [StreamOutput] {
-    changes = [:]
+    changes = ChangedWindows()
     let passed = clockRule.takePassed()
     guard !passed.isEmpty, case .interval(let rule) = query.program.rule else { return [] }
-    let drafts = try book.keys.indices.map { partition -> Draft in
+    var draft = Draft()
+    for partition in book.keys.indices {
       try Interruption.check()
-      var draft = Draft(partition: partition)
+      draft.partition = partition
       if query.fill != nil, let first = passed.first {
         // The window before gives its values to those that are empty.
         let place = book.place(of: first, in: partition) - 1
@@ -248,54 +273,35 @@ extension WindowStreamCore {
           draft.lines.append(Line(row: emptyRow(start, partition, rule), isWritten: true))
         }
       }
-      draft.runs = [0..<draft.lines.count]
-      for line in draft.lines where line.isWritten { written[partition].insert(line.row.start) }
-      return draft
+      draft.runs.append(draft.endedCount..<draft.lines.count)
+      for line in draft.lines[draft.endedCount...] where line.isWritten { written[partition].insert(line.row.start) }
+      endPartition(&draft)
     }
-    return try finished(drafts, now)
+    return try finished(draft, now)
   }
 
   // MARK: Values
 
-  private func finished(_ drafts: [Draft], _ now: Int64) throws -> [StreamOutput] {
+  private func finished(_ draft: Draft, _ now: Int64) throws -> [StreamOutput] {
     // The journal has the values of replayed output.
     if isReplaying { return [] }
-    try BufferPool.checkRoom(bytes: drafts.reduce(0) { $0 + $1.lines.count } * StreamOutput.draftRowBytes)
-    let all = drafts.flatMap(\.lines)
-    guard !all.isEmpty || drafts.contains(where: { !$0.removed.isEmpty }) else { return [] }
+    let all = draft.lines
+    try BufferPool.checkRoom(bytes: all.count * StreamOutput.draftRowBytes)
+    guard !all.isEmpty || !draft.parts.isEmpty else { return [] }
     var columns = try query.columns(of: all.map(\.row), book, now: clock.precision.ticks(ofNanoseconds: now))
     if let fill = query.fill {
-      var runs: [Range<Int>] = []
-      var first = 0
-      for draft in drafts {
-        runs += draft.runs.map { $0.lowerBound + first..<$0.upperBound + first }
-        first += draft.lines.count
-      }
       try fill.apply(
         to: &columns, query.items.map { ($0.expression.type, $0.isFilled) }, isEmpty: all.map { $0.row.place == nil },
-        times: all.map(\.row.start), parts: runs, clock)
+        times: all.map(\.row.start), parts: draft.runs, clock)
     }
     let kept = all.indices.filter { all[$0].isWritten }
     if kept.count < all.count { columns = try columns.map { try $0.gather(kept) } }
-    var output = StreamOutput(columns: columns)
-    var first = 0
-    for draft in drafts {
-      let count = draft.lines.count { $0.isWritten }
-      if count > 0 || !draft.removed.isEmpty {
-        output.parts.append(
-          StreamTarget.Part(
-            partition: draft.partition, key: key(draft.partition), rows: first..<first + count,
-            removed: draft.removed.map { StreamTarget.RemovedRow(time: $0) }))
-      }
-      first += count
-    }
-    return [output]
+    return [StreamOutput(parts: draft.parts, columns: columns)]
   }
 
   /// The values of a partition's expressions.
   func key(_ partition: Int) -> [Scalar] {
-    zip(query.keys, book.keys[partition]).map { key, word in
-      key.expression.type.form.scalar(word, query.program.pool)
-    }
+    let words = book.keys
+    return query.keys.enumerated().map { $1.expression.type.form.scalar(words[partition, $0], query.program.pool) }
   }
 }

@@ -27,8 +27,7 @@ final class WindowStreamCore: StreamCore {
   /// The latest time that any row had.
   var latest: Int64?
   var copyCount: Word = 0
-  /// The starts of windows that changed since the last output, by partition.
-  var changes: [Int: Set<Int64>] = [:]
+  var changes = ChangedWindows()
   /// The starts of the windows that are written, by partition.
   var written: [SortedTimes] = []
   /// Windows that are not closed yet, by their last tick.
@@ -75,6 +74,9 @@ final class WindowStreamCore: StreamCore {
     !options.ignoresExpired && !options.ignoresUpdates && !readsClock && !clockRule.isForced
   }
   var firstMovedTick: Int64? { historyEnd.map { $0 + 1 } }
+
+  /// Whether it takes in new rows without reading the table or using the session.
+  var runsOnAnyThread: Bool { query.runsOnAnyThread && horizons.isEmpty && historyEnd == nil }
 
   var followsTable: Bool { !clockRule.isForced }
   var windowCores: [WindowStreamCore] { [self] }
@@ -145,7 +147,7 @@ final class WindowStreamCore: StreamCore {
     try add(options.ignoresUpdates ? input.inserted : input.stored, intake, now)
     let times = input.inserted.columns[query.encoder.timeColumn]
     let ticks = times.pointer(Int64.self)
-    for row in 0..<times.count { latest = max(latest ?? .min, ticks[row]) }
+    if let last = UnsafeBufferPointer(start: ticks, count: times.count).max() { latest = max(latest ?? .min, last) }
     try settle(now: now)
   }
 
@@ -225,13 +227,14 @@ final class WindowStreamCore: StreamCore {
       var place = book.place(of: first, in: partition)
       while !query.program.rule.isInterval, place > 0, book.window(place - 1, of: partition).end >= first { place -= 1 }
       while place < book.windowCount(of: partition), book.window(place, of: partition).start <= times.upperBound {
-        changes[partition, default: []].insert(book.window(place, of: partition).start)
+        changes.insert(book.window(place, of: partition).start, in: partition)
         place += 1
       }
       guard fillsTail else { continue }
       // The query of a trigger has also run for intervals without rows.
-      let filled = written[partition].times.filter { $0 >= first && $0 <= times.upperBound }
-      changes[partition, default: []].formUnion(filled)
+      for start in written[partition].times where start >= first && start <= times.upperBound {
+        changes.insert(start, in: partition)
+      }
     }
   }
 
@@ -243,7 +246,7 @@ final class WindowStreamCore: StreamCore {
       for place in (0..<count).reversed() {
         let window = book.window(place, of: partition)
         guard place == count - 1 || window.end >= tick else { break }
-        changes[partition, default: []].insert(window.start)
+        changes.insert(window.start, in: partition)
       }
     }
   }

@@ -5,18 +5,17 @@ import WeirTables
 extension IntervalBook {
   func remove(_ old: SeriesSource.Rows, _ intake: Intake) throws {
     guard old.count > 0 else { return }
-    let batch = RowBatch(old.columns, count: old.count, now: intake.now)
-    let inputs = try encoder.inputs.map { try $0.values(batch) }
+    let columns = try WordColumns(old, encoder, intake, firstCopy: nil)
     let partitions = try finder.partitions(of: old, now: intake.now)
     addLines()
-    let floor = intake.ignoresExpired ? intake.limit ?? .min : .min
+    writeEntries()
     var done = 0
     while done < old.count {
       let numbers = rows.extend(old.count - done)
-      write(old, inputs, done..<done + numbers.count, to: rows[numbers.lowerBound], floor, nil)
+      columns.write(done..<done + numbers.count, to: rows[numbers.lowerBound], width: width)
       for number in numbers {
         try Interruption.check()
-        let isSpared = intake.ignoresExpired && isExpired(rows[number][0], floor)
+        let isSpared = intake.ignoresExpired && isExpired(rows[number][0], columns.floor)
         let partition = partitions[done]
         done += 1
         if isSpared { continue }
@@ -37,10 +36,10 @@ extension IntervalBook {
   /// - Returns: whether the partition had the row.
   private func remove(_ number: Int, from partition: Int) -> Bool {
     let row = rows[number]
-    let place = lines[partition].place(of: sliceRule.start(before: row[0]))
-    guard place < lines[partition].slices.count else { return false }
+    let start = sliceRule.start(before: row[0])
+    let place = slicePlace(of: start, in: partition)
+    guard sliceStart(place, in: partition) == start else { return false }
     let index = lines[partition].slices[place]
-    guard row[0] >= slices[index].pointee.start, row[0] < slices[index].pointee.end else { return false }
     if knowsAllRows {
       takeOut(number, of: index, at: place)
       return true
@@ -75,26 +74,18 @@ extension IntervalBook {
     touch(index, slice)
     guard slice.pointee.rowCount > 0 || slice.pointee.hasFloors else { return drop(index, at: place) }
     if slice.pointee.isStale { return }
-    slice.pointee.isStale = RowStamp(rows[slice.pointee.first]) == RowStamp(row)
-    for (place, aggregate) in program.aggregates.enumerated() where !slice.pointee.isStale {
-      let isDone = states[index][place].remove(
-        row[RowStamp.wordCount + aggregate.input], of: row, aggregate.kind, program.inputs[aggregate.input],
-        program.pool)
-      slice.pointee.isStale = !isDone
-    }
+    slice.pointee.isStale = RowStamp(rows[slice.pointee.first]) == RowStamp(row) || !states.remove(row, from: index)
   }
 
   /// Removes a slice without rows, and the windows that have no other.
   private func drop(_ index: Int, at place: Int) {
-    let partition = slices[index].pointee.partition
+    let partition = Int(slices[index].pointee.partition)
     let start = slices[index].pointee.start
     lines[partition].slices.remove(at: place)
-    lines[partition].sliceStarts.remove(at: place)
     if current[partition].pointee.slice == index { current[partition].pointee = Current() }
     guard !rule.isTumbling else { return }
     for window in rule.starts(over: start) {
-      let next = lines[partition].place(of: window)
-      let hasRows = next < lines[partition].slices.count && lines[partition].sliceStarts[next] < rule.end(of: window)
+      let hasRows = !slices(from: window, before: rule.end(of: window), in: partition).isEmpty
       if !hasRows { lines[partition].removeWindow(window) }
     }
   }
@@ -104,7 +95,7 @@ extension IntervalBook {
   /// Whether a partition has a row of a table at a moment.
   func hasRow(at time: Int64, of table: Word, in partition: Int) -> Bool {
     guard partition < lines.count else { return false }
-    let place = lines[partition].place(of: sliceRule.start(before: time))
+    let place = slicePlace(of: sliceRule.start(before: time), in: partition)
     guard place < lines[partition].slices.count else { return false }
     return liveRows(of: lines[partition].slices[place]).contains { rows[$0][0] == time && rows[$0][1] == table }
   }
@@ -112,6 +103,7 @@ extension IntervalBook {
   /// The numbers of the rows in a slice, the newest first.
   /// - Parameter end: of the window for which they count.
   func liveRows(of index: Int, for end: Int64 = .max) -> [Int] {
+    writeEntries()
     var live: [Int] = []
     var removed: [RowStamp: Int] = [:]
     var number = slices[index].pointee.newest
@@ -145,10 +137,8 @@ extension IntervalBook {
   func renew(_ index: Int) {
     let slice = slices[index]
     let numbers = orderedRows(of: CollectionOfOne(index))
-    clearStates(of: index)
-    steps.withUnsafeBufferPointer { steps in
-      for number in numbers { add(rows[number], number, to: states[index], steps) }
-    }
+    states.clear(index)
+    for number in numbers { states.add(rows[number], number: number, to: index) }
     slice.pointee.isStale = false
     slice.pointee.first = numbers.first ?? -1
     slice.pointee.firstTime = numbers.first.map { rows[$0][0] } ?? .max
@@ -164,6 +154,7 @@ extension IntervalBook {
   /// The entries that a slice needs, the oldest first.
   func entries(of index: Int) -> [Int] {
     guard slices[index].pointee.hasFloors else { return liveRows(of: index).reversed() }
+    writeEntries()
     var chain: [Int] = []
     var number = slices[index].pointee.newest
     while number >= 0 {
@@ -175,12 +166,11 @@ extension IntervalBook {
 
   /// Takes in an entry that was saved, with its mark of a row that was removed.
   func restoreEntry(_ words: UnsafePointer<Word>, in partition: Int) {
+    writeEntries()
     let number = rows.extend(1).lowerBound
     rows[number].update(from: words, count: width)
-    guard words[linkIndex] & 1 == 1 else {
-      return steps.withUnsafeBufferPointer { add(number, to: partition, $0) }
-    }
-    let place = lines[partition].place(of: sliceRule.start(before: words[0]))
+    guard words[linkIndex] & 1 == 1 else { return add(number, to: partition) }
+    let place = slicePlace(of: sliceRule.start(before: words[0]), in: partition)
     takeOut(number, of: lines[partition].slices[place], at: place)
   }
 

@@ -4,19 +4,18 @@ extension IntervalBook {
   // MARK: Windows
 
   func windowCount(of partition: Int) -> Int {
-    rule.isTumbling ? lines[partition].slices.count : lines[partition].windowStarts.count
+    isTumbling ? lines[partition].slices.count : lines[partition].windowStarts.count
   }
 
   func window(_ place: Int, of partition: Int) -> SeriesWindow {
-    let start = rule.isTumbling ? lines[partition].sliceStarts[place] : lines[partition].windowStarts[place]
+    let start = isTumbling ? slices[lines[partition].slices[place]].pointee.start : lines[partition].windowStarts[place]
     let end = rule.end(of: start)
     return SeriesWindow(start: start, end: end, isMissing: hasFloors && !hasRows(start, end, in: partition))
   }
 
   /// Whether a row counts in a window. Rows that came late lie only in those that were still open.
   private func hasRows(_ start: Int64, _ end: Int64, in partition: Int) -> Bool {
-    let line = lines[partition]
-    return line.slices[line.place(of: start)..<line.place(of: end)].contains { index in
+    slices(from: start, before: end, in: partition).contains { index in
       slices[index].pointee.hasFloors ? !liveRows(of: index, for: end).isEmpty : slices[index].pointee.rowCount > 0
     }
   }
@@ -24,15 +23,14 @@ extension IntervalBook {
   /// Whether a row in a range of times does not count in all windows over it.
   func hasFloors(_ times: Range<Int64>) -> Bool {
     hasFloors
-      && lines.contains { line in
-        line.slices[line.place(of: times.lowerBound)..<line.place(of: times.upperBound)].contains {
-          slices[$0].pointee.hasFloors
-        }
+      && lines.indices.contains { partition in
+        slices(from: times.lowerBound, before: times.upperBound, in: partition)
+          .contains { slices[$0].pointee.hasFloors }
       }
   }
 
   func place(of start: Int64, in partition: Int) -> Int {
-    if rule.isTumbling { return lines[partition].place(of: start) }
+    if isTumbling { return slicePlace(of: start, in: partition) }
     return lines[partition].windowStarts.partitionPoint(where: { $0 < start })
   }
 
@@ -50,7 +48,7 @@ extension IntervalBook {
           of: wanted.input, in: merger.slices(of: row), for: row.end, isOneAtATime: function.readsOneRowAtATime)
         guard function.readsBorders else { return try function.result(values, form, program.pool) }
         let slices = lines[row.partition].slices
-        let (first, last) = (lines[row.partition].place(of: row.start), lines[row.partition].place(of: row.end))
+        let (first, last) = (slicePlace(of: row.start, in: row.partition), slicePlace(of: row.end, in: row.partition))
         return try function.result(
           values, form, program.pool,
           borders: (
@@ -100,6 +98,7 @@ extension IntervalBook {
   }
 
   func words(of input: Int, pickedBy aggregate: Int?, in rows: [WindowedQuery.Row]) -> [Word] {
+    writeEntries()
     let (null, selecting) = (program.inputs[input].nullWord, aggregate ?? program.selecting)
     var merger = selecting.map { SliceMerger(self, $0) }
     return rows.map { row in
@@ -146,9 +145,8 @@ private struct SliceMerger {
   }
 
   static func slices(of row: WindowedQuery.Row, in book: IntervalBook) -> ArraySlice<Int> {
-    let line = book.lines[row.partition]
-    if book.rule.isTumbling, let place = row.place { return line.slices[place..<place + 1] }
-    return line.slices[line.place(of: row.start)..<line.place(of: row.end)]
+    if book.isTumbling, let place = row.place { return book.lines[row.partition].slices[place..<place + 1] }
+    return book.slices(from: row.start, before: row.end, in: row.partition)
   }
 
   func slices(of row: WindowedQuery.Row) -> ArraySlice<Int> { SliceMerger.slices(of: row, in: book) }
@@ -159,14 +157,14 @@ private struct SliceMerger {
     if book.hasFloors, slices.contains(where: { book.slices[$0].pointee.hasFloors }) {
       return computed(slices, for: row.end)
     }
-    let state = book.rule.isTumbling ? state(ofSlice: slices[slices.startIndex]) : merged(slices, in: row.partition)
+    let state = book.isTumbling ? state(ofSlice: slices[slices.startIndex]) : merged(slices, in: row.partition)
     let isOrdered = slices.count == 1 && !book.slices[slices[slices.startIndex]].pointee.isDisordered
     return state.hasCancelled || (!isOrdered && state.dependsOnOrder) ? computed(slices, for: .max) : state
   }
 
   private func state(ofSlice index: Int) -> AggregateAccumulator {
     if book.slices[index].pointee.isStale { book.renew(index) }
-    return book.states[index][aggregate]
+    return book.states[index, aggregate]
   }
 
   private mutating func merged(_ slices: ArraySlice<Int>, in partition: Int) -> AggregateAccumulator {

@@ -4,23 +4,25 @@ import WeirTables
 ///
 /// A row belongs to one slice: a window, or where windows overlap, the part of them between two borders. A slice has
 /// the state of each aggregate, so rows may come in any order. They are read again only when one goes that was the
-/// answer.
+/// answer. Most are never read, so large batches stay columns, and become entries of `rows` only when one is needed.
 final class IntervalBook: WindowBook {
   let program: PartitionProgram
   let rule: IntervalRule
   /// Those of the slices: the same rule where windows do not overlap.
   let sliceRule: IntervalRule
-  private let isTumbling: Bool
+  let isTumbling: Bool
   let encoder: RowEncoder
   let finder: PartitionFinder
   var lines: [Line] = []
   /// For each partition the slice of its last row.
   let current: ChunkedMemory<Current>
   let slices: ChunkedMemory<Slice>
-  /// For each slice the states of all aggregates.
-  let states: ChunkedMemory<AggregateAccumulator>
-  /// The stamp of each row, its inputs, and `trailerWords`.
+  let states: SliceStates
+  /// The stamp of each row, its inputs, and `trailerWords`. Call `writeEntries` before using them.
   var rows: ChunkedMemory<Word>
+  /// The batches that the slices count and `rows` lacks, with the slice of each row.
+  private var batches: [(rows: WordColumns, slices: [Int32])] = []
+  private var batchedRowCount = 0
   /// Entries of `rows` that nothing needs any more.
   var wasteCount = 0
   /// Slices that have changed since `takeChanges`.
@@ -40,7 +42,6 @@ final class IntervalBook: WindowBook {
   struct Line {
     /// In the order of their start.
     var slices: [Int] = []
-    var sliceStarts: [Int64] = []
     /// Where windows overlap, the starts of those with rows.
     var windowStarts: [Int64] = []
   }
@@ -52,20 +53,8 @@ final class IntervalBook: WindowBook {
     var end = Int64.min
   }
 
-  /// What hot loops know of an aggregate.
-  struct Step: BitwiseCopyable {
-    /// The index of its input among the words of a row.
-    let word: Int
-    let kind: AggregateKind
-    let form: ValueForm
-  }
-
-  let steps: [Step]
-
   struct Slice: BitwiseCopyable {
-    let partition: Int
     let start: Int64
-    let end: Int64
     var rowCount = 0
     /// The number of the newest row, from which links lead to the others; -1 for none.
     var newest = -1
@@ -73,6 +62,7 @@ final class IntervalBook: WindowBook {
     var first = -1
     var firstTime = Int64.max
     var lastTime = Int64.min
+    let partition: Int32
     var isTouched = false
     /// A row went that an aggregate needs: its states have to be computed from the rows.
     var isStale = false
@@ -99,19 +89,17 @@ final class IntervalBook: WindowBook {
     current = ChunkedMemory(width: 1, isSmall: program.hasManyBooks)
     slices = ChunkedMemory(width: 1, isSmall: program.hasManyBooks)
     rows = ChunkedMemory(width: width, isSmall: program.hasManyBooks)
-    states = ChunkedMemory(width: program.aggregates.count, isSmall: program.hasManyBooks)
-    steps = program.aggregates.map {
-      Step(word: RowStamp.wordCount + $0.input, kind: $0.kind, form: program.inputs[$0.input])
-    }
+    states = SliceStates(program)
   }
 
-  var keys: [[Word]] { finder.numbers.keys }
+  var keys: PartitionNumbers.Keys { finder.numbers.keys }
   var partitionNumbers: PartitionNumbers { finder.numbers }
 
+  /// Batches count as the entries that they may become.
   var byteCount: Int {
-    let sliceBytes = MemoryLayout<Slice>.stride + steps.count * MemoryLayout<AggregateAccumulator>.stride
-    let words = rows.count * width + lines.reduce(0) { $0 + $1.windowStarts.count }
-    return words * MemoryLayout<Word>.size + slices.count * sliceBytes
+    let windowCount = isTumbling ? 0 : lines.reduce(0) { $0 + $1.windowStarts.count }
+    let words = (rows.count + batchedRowCount) * width + windowCount
+    return words * MemoryLayout<Word>.size + slices.count * (MemoryLayout<Slice>.stride + states.sliceBytes)
   }
 
   func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool {
@@ -120,7 +108,7 @@ final class IntervalBook: WindowBook {
 
   func hasRow(in partition: Int, through tick: Int64) -> Bool {
     guard partition < lines.count else { return false }
-    let slices = lines[partition].slices[..<lines[partition].place(of: tick + 1)]
+    let slices = lines[partition].slices[..<slicePlace(of: tick + 1, in: partition)]
     return slices.contains { entries(of: $0).contains { rows[$0][0] <= tick } }
   }
 
@@ -130,38 +118,66 @@ final class IntervalBook: WindowBook {
     var (new, late) = (new, [Int64]())
     if intake.ignoresExpired, let limit = intake.limit { late = try removeExpired(from: &new, limit) }
     guard new.count > 0 else { return late }
-    let batch = RowBatch(new.columns, count: new.count, now: intake.now)
-    let inputs = try encoder.inputs.map { try $0.values(batch) }
-    let partitions = try finder.partitions(of: new, now: intake.now)
+    let columns = try WordColumns(new, encoder, intake, firstCopy: intake.firstCopy)
+    // The slice of each row replaces its partition.
+    var indices = try finder.narrowPartitions(of: new, now: intake.now)
     addLines()
-    let floor = intake.ignoresExpired ? intake.limit ?? .min : .min
-    var done = 0
     defer { mergeLateSlices() }
-    while done < new.count {
-      try Interruption.check()
-      let numbers = rows.extend(new.count - done)
-      write(new, inputs, done..<done + numbers.count, to: rows[numbers.lowerBound], floor, intake.firstCopy)
-      partitions.withUnsafeBufferPointer { partitions in
-        steps.withUnsafeBufferPointer { steps in
-          for number in numbers { add(number, to: partitions[done + number - numbers.lowerBound], steps) }
+    let (times, floor) = (columns.times.pointer(Int64.self), columns.floor)
+    try indices.withUnsafeMutableBufferPointer { indices in
+      try Interruption.inChunks(indices.count) { [indices] start, end in
+        for row in start..<end {
+          indices[row] = Int32(truncatingIfNeeded: count(times[row], floor: floor, in: Int(indices[row])))
         }
       }
-      done += numbers.count
     }
+    states.add(columns, number: rows.count + batchedRowCount, to: indices)
+    batches.append((columns, indices))
+    batchedRowCount += new.count
+    if new.count < Self.batchRowsMin { writeEntries() }
     return late
+  }
+
+  /// Fewer rows take less memory as entries.
+  static let batchRowsMin = 64
+
+  /// Turns the batches into entries of `rows`.
+  /// - Parameter firstTicks: by partition. Earlier slices get no entries, and the book can then only be copied.
+  func writeEntries(from firstTicks: [Int64]? = nil) {
+    guard !batches.isEmpty else { return }
+    batches.reverse()
+    while let (columns, indices) = batches.popLast() {
+      func isKept(_ row: Int) -> Bool {
+        let slice = slices[Int(indices[row])].pointee
+        return slice.start >= firstTicks?[Int(slice.partition)] ?? .min
+      }
+      var row = 0
+      while let first = (row..<indices.count).first(where: isKept) {
+        let end = firstTicks == nil ? nil : (first..<indices.count).first { !isKept($0) }
+        row = first
+        while row < end ?? indices.count {
+          let numbers = rows.extend((end ?? indices.count) - row)
+          columns.write(row..<row + numbers.count, to: rows[numbers.lowerBound], width: width)
+          for (number, index) in zip(numbers, indices[row...]) { link(number, to: slices[Int(index)]) }
+          row += numbers.count
+        }
+      }
+    }
+    batchedRowCount = 0
   }
 
   func add(encoded words: [Word]) {
     guard !words.isEmpty else { return }
     finder.addWhole()
     addLines()
+    writeEntries()
     words.withUnsafeBufferPointer { words in
       guard let start = words.baseAddress else { return }
       for first in stride(from: 0, to: words.count, by: linkIndex) {
         let number = rows.extend(1).lowerBound
         rows[number].update(from: start + first, count: linkIndex)
         rows[number][floorIndex] = .min
-        steps.withUnsafeBufferPointer { add(number, to: 0, $0) }
+        add(number, to: 0)
       }
     }
     mergeLateSlices()
@@ -174,7 +190,7 @@ final class IntervalBook: WindowBook {
 
   /// Gives new partitions their lines.
   func addLines() {
-    while lines.count < keys.count {
+    for _ in lines.count..<max(lines.count, keys.count) {
       lines.append(Line())
       current[current.extend(1).lowerBound].initialize(to: Current())
     }
@@ -197,52 +213,36 @@ final class IntervalBook: WindowBook {
     time < limit && rule.end(of: rule.start(before: time)) - 1 < limit
   }
 
-  func write(
-    _ new: SeriesSource.Rows, _ inputs: [Vector], _ range: Range<Int>, to target: UnsafeMutablePointer<Word>,
-    _ floor: Word, _ firstCopy: Word?
-  ) {
-    func part(_ column: Vector) -> Vector {
-      range.count == new.count ? column : column.slice(range.lowerBound, range.count)
-    }
-    ValueForm.time.write(part(new.columns[encoder.timeColumn]), to: target, stride: width, encoder.pool)
-    for (index, row) in range.enumerated() {
-      let words = target + index * width
-      words[1] = new.tables[row]
-      words[2] = 0
-      words[3] = firstCopy.map { $0 + Word(row) } ?? 0
-      words[floorIndex] = floor
-    }
-    if let second = encoder.secondColumn {
-      let column = part(new.columns[second])
-      (column.storage == .string ? ValueForm.text : .integer).write(
-        column, to: target + 2, stride: width, encoder.pool)
-    }
-    for (index, column) in inputs.enumerated() {
-      program.inputs[index].write(
-        part(column), to: target + RowStamp.wordCount + index, stride: width, encoder.pool)
-    }
+  /// Counts an entry that was written.
+  func add(_ number: Int, to partition: Int) {
+    let row = rows[number]
+    let index = count(row[0], floor: row[floorIndex], in: partition)
+    link(number, to: slices[index])
+    states.add(row, number: number, to: index)
   }
 
-  /// Counts a row that was written.
-  func add(_ number: Int, to partition: Int, _ steps: UnsafeBufferPointer<Step>) {
-    let row = rows[number]
+  /// Counts a row in its slice.
+  /// - Returns: the index of the slice.
+  @inline(__always)
+  private func count(_ time: Int64, floor: Word, in partition: Int) -> Int {
     let last = current[partition].pointee
-    let index = row[0] >= last.start && row[0] < last.end ? last.slice : slice(at: row[0], in: partition)
+    let index = time >= last.start && time < last.end ? last.slice : slice(at: time, in: partition)
     let slice = slices[index]
+    slice.pointee.rowCount &+= 1
+    if time > slice.pointee.lastTime { slice.pointee.lastTime = time } else { slice.pointee.isDisordered = true }
+    if floor > time, !isTumbling { (slice.pointee.hasFloors, hasFloors) = (true, true) }
+    if !slice.pointee.isTouched { touch(index, slice) }
+    return index
+  }
+
+  /// Makes an entry the newest of its slice.
+  private func link(_ number: Int, to slice: UnsafeMutablePointer<Slice>) {
+    let (row, first) = (rows[number], slice.pointee.first)
     row[linkIndex] = Word(slice.pointee.newest + 1) << 1
     slice.pointee.newest = number
-    slice.pointee.rowCount += 1
-    if row[0] > slice.pointee.lastTime { slice.pointee.lastTime = row[0] } else { slice.pointee.isDisordered = true }
-    if row[0] <= slice.pointee.firstTime { noteFirst(number, slice) }
-    if row[linkIndex + 1] > row[0], !isTumbling { (slice.pointee.hasFloors, hasFloors) = (true, true) }
-    if !slice.pointee.isTouched { touch(index, slice) }
-    add(row, number, to: states[index], steps)
-  }
-
-  func noteFirst(_ number: Int, _ slice: UnsafeMutablePointer<Slice>) {
-    let first = slice.pointee.first
-    guard first < 0 || encoder.pool.precedes(RowStamp(rows[number]), RowStamp(rows[first])) else { return }
-    (slice.pointee.first, slice.pointee.firstTime) = (number, rows[number][0])
+    guard row[0] <= slice.pointee.firstTime, first < 0 || encoder.pool.precedes(RowStamp(row), RowStamp(rows[first]))
+    else { return }
+    (slice.pointee.first, slice.pointee.firstTime) = (number, row[0])
   }
 
   func touch(_ index: Int, _ slice: UnsafeMutablePointer<Slice>) {
@@ -251,52 +251,56 @@ final class IntervalBook: WindowBook {
     touched.append(index)
   }
 
-  @inline(__always)
-  func add(
-    _ row: UnsafePointer<Word>, _ number: Int, to states: UnsafeMutablePointer<AggregateAccumulator>,
-    _ steps: UnsafeBufferPointer<Step>
-  ) {
-    var index = 0
-    while index < steps.count {
-      let step = steps[index]
-      states[index].add(row[step.word], of: row, number: number, step.kind, step.form, encoder.pool)
-      index &+= 1
-    }
-  }
-
   // MARK: Slices
 
+  /// The index of the first slice of a partition that starts at a moment or later.
+  func slicePlace(of start: Int64, in partition: Int) -> Int {
+    let line = lines[partition].slices
+    guard let last = line.last.map({ slices[$0].pointee.start }) else { return 0 }
+    if last <= start { return last == start ? line.count - 1 : line.count }
+    return line.partitionPoint(where: { slices[$0].pointee.start < start })
+  }
+
+  /// The start of a partition's slice; nil after the last one.
+  func sliceStart(_ place: Int, in partition: Int) -> Int64? {
+    place < lines[partition].slices.count ? slices[lines[partition].slices[place]].pointee.start : nil
+  }
+
+  /// The slices of a partition that start from one moment on and before another.
+  func slices(from start: Int64, before end: Int64, in partition: Int) -> ArraySlice<Int> {
+    lines[partition].slices[slicePlace(of: start, in: partition)..<slicePlace(of: end, in: partition)]
+  }
+
   /// The slice that a moment lies in, which is made when there is none.
+  @inline(never)
   private func slice(at time: Int64, in partition: Int) -> Int {
     let start = sliceRule.start(before: time)
-    let place = lines[partition].place(of: start)
-    let isThere = place < lines[partition].slices.count && lines[partition].sliceStarts[place] == start
+    let place = slicePlace(of: start, in: partition)
     let index =
-      isThere
+      sliceStart(place, in: partition) == start
       ? lines[partition].slices[place]
       : lateSlices[WindowID(partition: partition, start: start)] ?? makeSlice(start, in: partition, at: place)
-    current[partition].pointee = Current(slice: index, start: start, end: slices[index].pointee.end)
+    current[partition].pointee = Current(slice: index, start: start, end: sliceRule.end(of: start))
     return index
   }
 
   private func makeSlice(_ start: Int64, in partition: Int, at place: Int) -> Int {
-    let index =
-      free.popLast()
-      ?? {
-        _ = states.extend(1)
-        return slices.extend(1).lowerBound
-      }()
-    slices[index].initialize(to: Slice(partition: partition, start: start, end: sliceRule.end(of: start)))
-    clearStates(of: index)
+    if free.isEmpty { states.addSlice() }
+    let index = free.popLast() ?? slices.extend(1).lowerBound
+    precondition(index <= Int32.max, "so many slices do not fit into memory")
+    slices[index].initialize(to: Slice(start: start, partition: Int32(partition)))
+    states.clear(index)
     if lines[partition].slices.count - place > IntervalBook.movedSlicesMax {
       lateSlices[WindowID(partition: partition, start: start)] = index
-    } else {
+    } else if place < lines[partition].slices.count {
       lines[partition].slices.insert(index, at: place)
-      lines[partition].sliceStarts.insert(start, at: place)
+    } else {
+      if place == 0 { lines[partition].slices.reserveCapacity(3) }
+      lines[partition].slices.append(index)
     }
-    guard !rule.isTumbling else { return index }
+    guard !isTumbling else { return index }
     // The windows that also cover the previous slice are known.
-    let known = place > 0 ? lines[partition].sliceStarts[place - 1] : .min
+    let known = place > 0 ? sliceStart(place - 1, in: partition) ?? .min : .min
     for window in rule.starts(over: start, after: known).reversed() { lines[partition].addWindow(window) }
     return index
   }
@@ -308,32 +312,28 @@ final class IntervalBook: WindowBook {
   private func mergeLateSlices() {
     guard !lateSlices.isEmpty else { return }
     for (partition, late) in Dictionary(grouping: lateSlices, by: \.key.partition) {
-      lines[partition].merge(late.map { ($0.key.start, $0.value) }.sorted { $0.0 < $1.0 })
+      let new = late.sorted { $0.key.start < $1.key.start }
+      lines[partition].merge(new.map { (slicePlace(of: $0.key.start, in: partition), $0.value) })
     }
     lateSlices = [:]
-  }
-
-  func clearStates(of index: Int) {
-    for (place, aggregate) in program.aggregates.enumerated() {
-      (states[index] + place).initialize(
-        to: AggregateAccumulator(aggregate.kind, of: program.inputs[aggregate.input]))
-    }
   }
 
   func settle() {}
   func noteMovedRows() { hasMovedRows = true }
 
-  func takeChanges() -> [Int: Set<Int64>] {
-    var changes: [Int: Set<Int64>] = [:]
-    if rule.isTumbling {
-      for index in touched { changes[slices[index].pointee.partition, default: []].insert(slices[index].pointee.start) }
-    } else {
+  func takeChanges() -> [WindowID] {
+    var changes = touched.map {
+      WindowID(partition: Int(slices[$0].pointee.partition), start: slices[$0].pointee.start)
+    }
+    if !isTumbling {
       // In this order each window is listed once, however many of its slices have changed.
-      var previous = (partition: -1, start: Int64.min)
-      for slice in touched.map({ (slices[$0].pointee.partition, slices[$0].pointee.start) }).sorted(by: <) {
-        let known = slice.0 == previous.partition ? previous.start : .min
-        changes[slice.0, default: []].formUnion(rule.starts(over: slice.1, after: known))
-        previous = slice
+      let changed = changes.sorted { ($0.partition, $0.start) < ($1.partition, $1.start) }
+      changes = []
+      for (index, slice) in changed.enumerated() {
+        let known = index > 0 && changed[index - 1].partition == slice.partition ? changed[index - 1].start : .min
+        for start in rule.starts(over: slice.start, after: known).reversed() {
+          changes.append(WindowID(partition: slice.partition, start: start))
+        }
       }
     }
     ignoreChanges()
@@ -353,28 +353,17 @@ final class IntervalBook: WindowBook {
 }
 
 extension IntervalBook.Line {
-  /// The index of the first slice that starts at a moment or later.
-  func place(of start: Int64) -> Int {
-    if let last = sliceStarts.last, last < start { return sliceStarts.count }
-    return sliceStarts.partitionPoint(where: { $0 < start })
-  }
-
-  /// - Parameter new: ascending by start.
-  fileprivate mutating func merge(_ new: [(start: Int64, slice: Int)]) {
-    let places = new.map { place(of: $0.start) }
-    func merge<Element: BitwiseCopyable>(_ values: [Element], into all: inout [Element]) {
-      var end = all.count
-      all += values
-      all.withUnsafeMutableBufferPointer { all in
-        guard let base = all.baseAddress else { return }
-        for (index, place) in places.enumerated().reversed() {
-          (base + place + index + 1).update(from: base + place, count: end - place)
-          (base[place + index], end) = (values[index], place)
-        }
+  /// - Parameter new: ascending, each with the index of the present slice that follows it.
+  fileprivate mutating func merge(_ new: [(place: Int, slice: Int)]) {
+    var end = slices.count
+    slices += new.map(\.slice)
+    slices.withUnsafeMutableBufferPointer { all in
+      guard let base = all.baseAddress else { return }
+      for (index, (place, slice)) in new.enumerated().reversed() {
+        (base + place + index + 1).update(from: base + place, count: end - place)
+        (base[place + index], end) = (slice, place)
       }
     }
-    merge(new.map(\.start), into: &sliceStarts)
-    merge(new.map(\.slice), into: &slices)
   }
 
   mutating func addWindow(_ start: Int64) {

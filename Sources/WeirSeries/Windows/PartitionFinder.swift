@@ -6,7 +6,7 @@ final class PartitionFinder {
   private let source: SeriesSource
   private(set) var numbers = PartitionNumbers()
   /// Where all keys follow from the child table: the partition of each child, by its ordinal; -1 for none yet.
-  private var ofChild: [Int] = []
+  private var ofChild: [Int32] = []
   private var tagVersion = 0
   private let family: SuperTable?
 
@@ -25,9 +25,14 @@ final class PartitionFinder {
   func addWhole() { numbers.addWhole() }
 
   func partitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int] {
+    try narrowPartitions(of: rows, now: now).map { Int($0) }
+  }
+
+  /// `partitions` in half of the memory.
+  func narrowPartitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int32] {
     if encoder.keys.isEmpty {
       numbers.addWhole()
-      return [Int](repeating: 0, count: rows.count)
+      return [Int32](repeating: 0, count: rows.count)
     }
     guard let family else { return try number(rows.columns, count: rows.count, now: now) }
     if tagVersion != family.tagVersion { (ofChild, tagVersion) = ([], family.tagVersion) }
@@ -69,10 +74,12 @@ final class PartitionFinder {
     for (child, number) in zip(children, try number(columns, count: children.count, now: 0)) { ofChild[child] = number }
   }
 
-  private func number(_ columns: [Vector], count: Int, now: Int64) throws -> [Int] {
-    var found: [Int] = []
+  private func number(_ columns: [Vector], count: Int, now: Int64) throws -> [Int32] {
+    var found: [Int32] = []
     found.reserveCapacity(count)
-    try forEachKey(RowBatch(columns, count: count, now: now)) { _, key in found.append(numbers.number(of: key)) }
+    try forEachKey(RowBatch(columns, count: count, now: now)) { _, key in
+      found.append(Int32(numbers.number(of: key)))
+    }
     return found
   }
 

@@ -12,7 +12,7 @@ final class SequenceBook: WindowBook {
 
   init(_ program: PartitionProgram, _ encoder: RowEncoder) { (self.program, self.encoder) = (program, encoder) }
 
-  var keys: [[Word]] { numbers.keys }
+  var keys: PartitionNumbers.Keys { numbers.keys }
   var partitionNumbers: PartitionNumbers { numbers }
 
   var byteCount: Int {
@@ -155,9 +155,11 @@ final class SequenceBook: WindowBook {
     }
   }
 
-  func takeChanges() -> [Int: Set<Int64>] {
-    var changes: [Int: Set<Int64>] = [:]
-    for partition in touched.numbers { changes[partition] = touched[partition].starts }
+  func takeChanges() -> [WindowID] {
+    var changes: [WindowID] = []
+    for partition in touched.numbers {
+      for start in touched[partition].starts { changes.append(WindowID(partition: partition, start: start)) }
+    }
     touched.removeAll()
     return changes
   }

@@ -34,7 +34,7 @@ struct Intake {
 /// rows, so that rows can come and go.
 protocol WindowBook: AnyObject {
   /// The words of each partition's key.
-  var keys: [[Word]] { get }
+  var keys: PartitionNumbers.Keys { get }
   var partitionNumbers: PartitionNumbers { get }
   /// An estimate of the memory of its rows and windows.
   var byteCount: Int { get }
@@ -70,8 +70,8 @@ protocol WindowBook: AnyObject {
   /// Finds the windows anew that rows since the last call have changed.
   func settle() throws
 
-  /// The starts of windows that are new, have changed, or are no more, by partition; each is given once.
-  func takeChanges() -> [Int: Set<Int64>]
+  /// The windows that are new, have changed, or are no more since the last call.
+  func takeChanges() -> [WindowID]
 
   /// The values of an aggregate in some windows; those without rows give null.
   func values(of aggregate: Int, in rows: [WindowedQuery.Row]) throws -> [Scalar]

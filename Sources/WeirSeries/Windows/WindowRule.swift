@@ -49,6 +49,8 @@ struct PartitionProgram {
   var outputsEqualStarts = false
   /// Whether each partition has a book of its own, which should then be small.
   var hasManyBooks = false
+  /// Whether the query may take a column or tag from the row that an aggregate has picked.
+  var readsPickedRows = true
   /// Of windows that count; nil for all.
   var minimum: WindowMinimum?
 

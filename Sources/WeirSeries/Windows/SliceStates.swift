@@ -1,0 +1,182 @@
+import WeirTables
+
+/// The states of all aggregates in the slices of an `IntervalBook`.
+///
+/// A stream has a slice for each partition and interval, so the common states take only the words that they need.
+struct SliceStates {
+  private enum Layout {
+    /// One word each. An extreme does not know its row.
+    case count, extreme
+    /// An `IntegerState` or a `RealState`.
+    case integers, reals
+    case accumulator
+  }
+
+  private typealias IntegerState = (low: UInt64, high: Int64, count: Int64)
+  private typealias RealState = (sum: RealSum, count: Int64)
+
+  private struct Step {
+    let input: Int
+    let kind: AggregateKind
+    let form: ValueForm
+    let layout: Layout
+    /// The index of the state among the words or the accumulators of a slice.
+    let offset: Int
+  }
+
+  private let steps: [Step]
+  private let words: ChunkedMemory<Word>
+  private let accumulators: ChunkedMemory<AggregateAccumulator>
+  private let wordCount: Int
+  private let accumulatorCount: Int
+  private let pool: TextPool
+
+  init(_ program: PartitionProgram) {
+    var (wordCount, accumulatorCount) = (0, 0)
+    steps = program.aggregates.map { aggregate in
+      let (kind, form) = (aggregate.kind, program.inputs[aggregate.input])
+      let isExtreme = (kind == .least || kind == .greatest) && form != .text && !form.isDecimal
+      let (layout, bytes): (Layout, Int) =
+        switch AggregateAccumulator(kind, of: form) {
+        case .count: (.count, MemoryLayout<Word>.stride)
+        case .integers: (.integers, MemoryLayout<IntegerState>.stride)
+        case .reals where form == .real: (.reals, MemoryLayout<RealState>.stride)
+        case .pick where isExtreme && !program.readsPickedRows: (.extreme, MemoryLayout<Word>.stride)
+        default: (.accumulator, 0)
+        }
+      let offset = layout == .accumulator ? accumulatorCount : wordCount
+      if layout == .accumulator { accumulatorCount += 1 }
+      wordCount += bytes / MemoryLayout<Word>.stride
+      return Step(input: aggregate.input, kind: kind, form: form, layout: layout, offset: offset)
+    }
+    (self.wordCount, self.accumulatorCount) = (wordCount, accumulatorCount)
+    words = ChunkedMemory(width: wordCount, isSmall: program.hasManyBooks)
+    accumulators = ChunkedMemory(width: accumulatorCount, isSmall: program.hasManyBooks)
+    pool = program.pool
+  }
+
+  var sliceBytes: Int {
+    wordCount * MemoryLayout<Word>.size + accumulatorCount * MemoryLayout<AggregateAccumulator>.stride
+  }
+
+  /// Makes room for one more slice, which the caller clears.
+  func addSlice() {
+    if wordCount > 0 { _ = words.extend(1) }
+    if accumulatorCount > 0 { _ = accumulators.extend(1) }
+  }
+
+  func clear(_ slice: Int) {
+    for step in steps { store(AggregateAccumulator(step.kind, of: step.form), step, slice) }
+  }
+
+  subscript(slice: Int, aggregate: Int) -> AggregateAccumulator { load(steps[aggregate], slice) }
+
+  @inline(__always)
+  private func load(_ step: Step, _ slice: Int) -> AggregateAccumulator {
+    if step.layout == .accumulator { return accumulators[slice][step.offset] }
+    let state = UnsafeRawPointer(words[slice] + step.offset)
+    switch step.layout {
+    case .integers:
+      let (low, high, count) = state.load(as: IntegerState.self)
+      return .integers(sum: Int128(_low: low, _high: high), count: count)
+    case .reals:
+      let (sum, count) = state.load(as: RealState.self)
+      return .reals(sum, count: count)
+    case .extreme:
+      let word = state.load(as: Word.self)
+      return .pick(word: word, row: word == step.form.nullWord ? nil : RowStamp(time: 0), number: -1)
+    default: return .count(state.load(as: Word.self))
+    }
+  }
+
+  @inline(__always)
+  private func store(_ value: AggregateAccumulator, _ step: Step, _ slice: Int) {
+    if step.layout == .accumulator {
+      accumulators[slice][step.offset] = value
+      return
+    }
+    let state = UnsafeMutableRawPointer(words[slice] + step.offset)
+    switch value {
+    case .integers(let sum, let count): state.storeBytes(of: (sum._low, sum._high, count), as: IntegerState.self)
+    case .reals(let sum, let count): state.storeBytes(of: (sum, count), as: RealState.self)
+    case .count(let word), .pick(let word, _, _): state.storeBytes(of: word, as: Word.self)
+    default: preconditionFailure("the state has no layout of its own")
+    }
+  }
+
+  // MARK: Rows
+
+  /// Adds one entry of the book.
+  func add(_ row: UnsafePointer<Word>, number: Int, to slice: Int) {
+    for step in steps {
+      var state = load(step, slice)
+      state.add(row[RowStamp.wordCount + step.input], of: row, number: number, step.kind, step.form, pool)
+      store(state, step, slice)
+    }
+  }
+
+  /// Takes an entry out again.
+  /// - Returns: false when the rows that are left have to be added anew.
+  func remove(_ row: UnsafePointer<Word>, from slice: Int) -> Bool {
+    steps.allSatisfy { step in
+      let word = row[RowStamp.wordCount + step.input]
+      if step.layout == .extreme { return word == step.form.nullWord || word != words[slice][step.offset] }
+      var state = load(step, slice)
+      defer { store(state, step, slice) }
+      return state.remove(word, of: row, step.kind, step.form, pool)
+    }
+  }
+
+  /// Adds rows aggregate by aggregate.
+  /// - Parameter number: the entry that the first row has or will get.
+  func add(_ rows: WordColumns, number: Int, to slices: [Int32]) {
+    for step in steps {
+      let (input, stride) = rows.input(step.input)
+      let (null, countsNull) = (step.form.nullWord, step.kind == .countRows)
+      @inline(__always) func addAll<State: BitwiseCopyable>(_ add: (inout State, Word) -> Void) {
+        let (words, offset) = (words, step.offset)
+        for row in slices.indices where input[row &* stride] != null || countsNull {
+          let address = UnsafeMutableRawPointer(words[Int(slices[row])] + offset)
+          var state = address.load(as: State.self)
+          add(&state, input[row &* stride])
+          address.storeBytes(of: state, as: State.self)
+        }
+      }
+      switch step.layout {
+      case .count: addAll { (count: inout Int64, _) in count &+= 1 }
+      case .extreme:
+        let (isReal, isLeast) = (step.form == .real, step.kind == .least)
+        addAll { (best: inout Word, word) in
+          let isLess = isReal ? Self.real(word) < Self.real(best) : word < best
+          best = best == null || isLess == isLeast ? word : best
+        }
+      case .integers:
+        addAll { (state: inout IntegerState, word) in
+          let sum = Int128(_low: state.low, _high: state.high) &+ Int128(word)
+          state = (sum._low, sum._high, state.count &+ 1)
+        }
+      case .reals:
+        addAll { (state: inout RealState, word) in
+          state.sum.add(Self.real(word))
+          state.count &+= 1
+        }
+      case .accumulator: accumulate(rows, number: number, to: slices, step)
+      }
+    }
+  }
+
+  private static func real(_ word: Word) -> Double { Double(bitPattern: UInt64(bitPattern: word)) }
+
+  private func accumulate(_ rows: WordColumns, number: Int, to slices: [Int32], _ step: Step) {
+    let (input, stride) = rows.input(step.input)
+    let picksRow = if case .pick = AggregateAccumulator(step.kind, of: step.form) { true } else { false }
+    withUnsafeTemporaryAllocation(of: Word.self, capacity: RowStamp.wordCount) { buffer in
+      guard let stamp = buffer.baseAddress else { return }
+      for (row, slice) in slices.enumerated() {
+        if picksRow { rows.writeStamp(of: row, to: stamp) }
+        accumulators[Int(slice)][step.offset].add(
+          input[row &* stride], of: stamp, number: number &+ row, step.kind, step.form, pool)
+      }
+    }
+  }
+}
