@@ -87,7 +87,7 @@ package final class SeriesSite: @unchecked Sendable {
 
   private init(_ session: SessionContext) {
     (site, catalog) = (session.site, session.catalog)
-    network = StreamNetwork(lock)
+    network = StreamNetwork(lock, session.host.threads)
     syncing = AlarmThread(session.host, name: "weir journal")
     notifying = AlarmThread(session.host, name: "weir notices", stackBytes: sessionStackBytes)
     images = ImageWriting(session.host)

@@ -17,14 +17,22 @@ extension SeriesStream {
     return suspension.map { "\($0); the stream waits for `resume stream` or `drop stream`" }
   }
 
-  /// Takes in a change of the source. A suspended stream reads only its timestamps.
+  /// Takes in a change of the source.
+  /// - Parameter now: nanoseconds since 1970.
   func receive(_ change: StreamChange, now: Int64) {
+    if let input = input(of: change, sharing: nil, now: now) { take(aligned: input, now: now) }
+  }
+
+  /// The rows of a change of the source.
+  /// - Returns: nil for a suspended stream, which notes only their timestamps.
+  func input(of change: StreamChange, sharing shared: SharedRows?, now: Int64) -> StreamInput? {
     if suspension == nil {
-      do { return try take(change, now: now) } catch { handle(IncompleteState(cause: error), now: now) }
+      do { return try read(change, sharing: shared) } catch { handle(IncompleteState(cause: error), now: now) }
     }
     let tick = source.earliestTick(of: change)
     let removesRows = !change.deleted.isEmpty || !change.replaced.isEmpty
     unwrittenFrom = min(unwrittenFrom, removesRows ? firstIntervalStart(over: tick) : tick)
+    return nil
   }
 
   /// The start of the earliest `interval` window over a tick; else the tick. Such a window may lose all its rows from

@@ -134,10 +134,6 @@ final class SeriesStream {
     if readsTags { deviations.insert(.oldTags) }
   }
 
-  /// Takes in what happened to the source.
-  /// - Parameter now: nanoseconds since 1970.
-  func take(_ change: StreamChange, now: Int64) throws { take(aligned: try input(of: change), now: now) }
-
   func fail(_ error: any Error) { failure = ScriptError(error, at: .none).text }
 
   /// Takes in a change as rows, which is the only form that virtual tables have.
@@ -153,8 +149,8 @@ final class SeriesStream {
     perform(StreamStep(.input(input), now: now))
   }
 
-  private func input(of change: StreamChange) throws -> StreamInput {
-    let inserted = try source.read(change.inserted)
+  func read(_ change: StreamChange, sharing shared: SharedRows?) throws -> StreamInput {
+    let inserted = try source.read(change.inserted, sharing: shared)
     guard !change.replaced.isEmpty || !change.deleted.isEmpty else {
       return StreamInput(deleted: nil, replaced: nil, inserted: inserted, stored: inserted)
     }

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirHost
 import WeirTables
 
 /// The streams of a site, and which of them reads what.
@@ -10,6 +11,7 @@ import WeirTables
 /// Work for all streams leaves out those of databases that other tasks have claimed.
 final class StreamNetwork {
   private let lock: SeriesLock
+  private let threads: any Threads
   /// In the order of their creation.
   private(set) var streams: [SeriesStream] = []
   /// By the store that they read.
@@ -68,7 +70,7 @@ final class StreamNetwork {
     var all: [SeriesStream] { whole + ofChild.values.joined() }
   }
 
-  init(_ lock: SeriesLock) { self.lock = lock }
+  init(_ lock: SeriesLock, _ threads: any Threads) { (self.lock, self.threads) = (lock, threads) }
 
   // MARK: Streams
 
@@ -336,7 +338,12 @@ final class StreamNetwork {
       lock.released { stream.receive(part, now: now) }
       told.append(stream)
     }
-    for stream in known.whole { tell(stream, change.whole) }
+    if known.whole.count > 1, change.isPlain, !change.inserted.isEmpty {
+      lock.released { SharedRows(change.inserted).give(to: known.whole, threads, now: now) }
+      told = known.whole
+    } else {
+      for stream in known.whole { tell(stream, change.whole) }
+    }
     for feed in known.feeds { self.tell(feed, change, repeated, now: now) }
     if !known.ofChild.isEmpty {
       for (table, part) in lock.released({ change.parts { known.ofChild[$0] != nil } }) {

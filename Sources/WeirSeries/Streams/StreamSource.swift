@@ -50,22 +50,32 @@ final class StreamSource {
   // MARK: Rows
 
   /// Rows of the head. Columns that the stream does not need are empty.
-  func read(_ rows: RowNumbers) throws -> SeriesSource.Rows {
+  /// - Parameter shared: keeps the columns of these rows for other streams.
+  func read(_ rows: RowNumbers, sharing shared: SharedRows? = nil) throws -> SeriesSource.Rows {
     if version != store.version { (columns, version) = (source.findColumns(), store.version) }
-    let precision = source.precision
     var values = [Vector](repeating: empty, count: columns.count)
     let tables =
       table.map { [Word](repeating: Word($0.ordinal), count: rows.count) }
-      ?? rows.owners(store.owners)
+      ?? shared?.tables ?? rows.owners(store.owners)
+    if table == nil { shared?.tables = tables }
     for index in used {
       switch columns[index] {
       case .stored(let place, let column):
-        values[index] = try column.values(of: rows.elements(of: store.columns[place]), precision)
+        let read = try shared?.columns[place] ?? self.values(of: column, at: place, in: rows)
+        shared?.columns[place] = read
+        values[index] = shared == nil ? read : read.sharingHeader()
       case .tag(let place): values[index] = try tag(place, of: tables)
       case .missing(let form): values[index] = try Vector.repeating(.null, form, count: rows.count)
       }
     }
     return SeriesSource.Rows(columns: values, tables: tables)
+  }
+
+  private func values(of column: SeriesColumn, at place: Int, in rows: RowNumbers) throws -> Vector {
+    let values = try column.values(of: rows.elements(of: store.columns[place]), source.precision)
+    // A book keeps a large batch, and a slice of the head would keep the whole column as it is now.
+    if rows.count >= IntervalBook.batchRowsMin, values.storage == .int64 { try (values as? FixedVector)?.makeUnique() }
+    return values
   }
 
   private func tag(_ place: Int, of tables: [Word]) throws -> Vector {

@@ -1,0 +1,62 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// New rows of a store that several streams read.
+///
+///     SharedRows(change.inserted).give(to: streams, threads, now: now)
+///
+/// Each column is read once, and streams that touch only their own state take the rows in on several threads. They
+/// write their output later, one after the other, so the threads cannot change it or its order.
+final class SharedRows {
+  private typealias Input = (stream: SeriesStream, input: StreamInput)
+
+  private let rows: RowNumbers
+  /// The ordinal of each row's table.
+  var tables: [Word]?
+  /// By the index of the column in the store.
+  var columns: [Int: Vector] = [:]
+
+  /// Fewer rows are not worth waking a thread.
+  private static let threadRowsMin = 1 << 12
+
+  init(_ rows: Range<Int>) { self.rows = RowNumbers(rows) }
+
+  /// - Parameter now: nanoseconds since 1970.
+  func give(to streams: [SeriesStream], _ threads: any Threads, now: Int64) {
+    var independent: [Input] = []
+    for stream in streams {
+      guard let input = stream.input(of: StreamChange(inserted: rows), sharing: self, now: now) else { continue }
+      if rows.count >= Self.threadRowsMin, stream.runsOnAnyThread {
+        independent.append((stream, input))
+        // The inputs that wait take memory.
+        if independent.count == 16 * threads.parallelism { takeIn(&independent, threads, now: now) }
+      } else {
+        // Its queries and script code find the earlier streams up to date.
+        takeIn(&independent, threads, now: now)
+        stream.take(aligned: input, now: now)
+      }
+    }
+    takeIn(&independent, threads, now: now)
+  }
+
+  private func takeIn(_ inputs: inout [Input], _ threads: any Threads, now: Int64) {
+    guard let source = inputs.first?.stream.source else { return }
+    // A super table builds the columns of its tags at their first use. After a failure, each stream reports it.
+    let hasTags = source.family.map { (try? $0.childColumns()) != nil } ?? true
+    // `StreamWatch` finds the time limit of the statement through the session.
+    let (all, session) = (inputs, SessionContext.ofTask.value)
+    (hasTags ? threads : SerialThreads()).perform(count: all.count) { index in
+      func take() { all[index].stream.take(aligned: all[index].input, now: now) }
+      if let session { SessionContext.ofTask.withValue(session, take) } else { take() }
+    }
+    inputs = []
+  }
+}
+
+extension SeriesStream {
+  /// Whether taking in new rows touches nothing but the stream itself.
+  fileprivate var runsOnAnyThread: Bool {
+    (core as? WindowStreamCore)?.runsOnAnyThread == true && !bindings.callsScripts && backlog.isEmpty && !hasDroppedRows
+  }
+}
