@@ -218,13 +218,21 @@ struct StreamOccasion {
 }
 
 /// An event of one partition.
-struct StreamOccurrence {
+final class StreamOccurrence {
   let occasion: StreamOccasion
   /// The number of the partition, and its key.
   let number: Int
   let key: [Scalar]
   /// For the clock: the rows since the last event.
-  var rows: [SeriesSource.Rows] = []
+  let rows: [SeriesSource.Rows]
   /// Nanoseconds since 1970.
   let now: Int64
+
+  init(occasion: StreamOccasion, number: Int, key: [Scalar], rows: [SeriesSource.Rows] = [], now: Int64) {
+    self.occasion = occasion
+    self.number = number
+    self.key = key
+    self.rows = rows
+    self.now = now
+  }
 }

@@ -23,14 +23,16 @@ final class EventStreamCore: StreamCore {
     var hasRows = false
 
     init(_ key: [Scalar], created: Int64) { (self.key, self.created) = (key, created) }
-
-    var byteCount: Int { (windows?.byteCount ?? nested?.byteCount ?? 0) + (front?.byteCount ?? 0) }
   }
 
   let plan: EventPlan
   private let frontRule: IntervalFront.Rule?
+  private var frontRows: FrontRows
   private(set) var groups: [Group] = []
-  private var numbers: [[Scalar]: Int] = [:]
+  /// The groups that have windows, nested or not.
+  private var windowedGroups: [Group] = []
+  /// The number of each group, by its key.
+  private var numbers = HashSlots()
   /// By the ordinal of a table: the partition that its last row was in; -1 for none.
   private var numbersOfTables: [Int] = []
   /// Found at the first event.
@@ -54,6 +56,7 @@ final class EventStreamCore: StreamCore {
   init(_ plan: EventPlan, now: Int64) {
     self.plan = plan
     frontRule = IntervalFront.Rule(plan)
+    frontRows = FrontRows(width: RowStamp.wordCount + (plan.trigger.windows?.encoder.inputs.count ?? 0))
     if case .period(let rule) = plan.trigger { times = (now, rule.next(after: now)) }
   }
 
@@ -67,7 +70,9 @@ final class EventStreamCore: StreamCore {
 
   var windowCores: [WindowStreamCore] { groups.compactMap(windows(of:)) }
   var rereadSource: StreamSource? { plan.source }
-  var byteCount: Int { groups.reduce(0) { $0 + $1.byteCount } }
+  var byteCount: Int {
+    windowedGroups.reduce(frontRows.byteCount) { $0 + ($1.windows?.byteCount ?? $1.nested?.byteCount ?? 0) }
+  }
 
   func reads(_ column: Int) -> Bool { true }
 
@@ -92,10 +97,14 @@ final class EventStreamCore: StreamCore {
   }
 
   func group(_ key: [Scalar], now: Int64) -> Int {
-    if let known = numbers[key] { return known }
-    numbers[key] = groups.count
+    let hash = UInt64(truncatingIfNeeded: key.hashValue)
+    if let known = numbers.number(hash, where: { groups[$0].key == key }) { return known }
+    numbers.insert(groups.count, hash)
     let group = Group(key, created: now)
-    if !plan.layers.isEmpty { group.nested = NestedWindows(plan, key: key) }
+    if !plan.layers.isEmpty {
+      group.nested = NestedWindows(plan, key: key)
+      windowedGroups.append(group)
+    }
     groups.append(group)
     return groups.count - 1
   }
@@ -108,8 +117,9 @@ final class EventStreamCore: StreamCore {
         try plan.rowsBeforePendingSteps(key, $0, now: now)
       }
       group.windows = windows
+      windowedGroups.append(group)
     }
-    if let windows = group.windows, let frontRule { group.front?.hand(to: windows, frontRule) }
+    if let windows = group.windows, let frontRule { group.front?.hand(to: windows, frontRule, frontRows) }
     group.front = nil
     return group.windows
   }
@@ -119,14 +129,15 @@ final class EventStreamCore: StreamCore {
   func take(_ input: StreamInput, now: Int64) throws {
     let input = try input.since(plan.firstTick)
     func split(_ rows: SeriesSource.Rows?) throws -> [Int: ArraySlice<Int>] {
-      try rows.map { Dictionary(uniqueKeysWithValues: try members(of: $0, now)) } ?? [:]
+      guard let (order, parts) = try rows.map({ try members(of: $0, now) }) else { return [:] }
+      return Dictionary(uniqueKeysWithValues: parts.map { ($0, order[$1]) })
     }
-    var parts = try members(of: input.inserted, now)
+    var (order, parts) = try members(of: input.inserted, now)
     let stored = input.stored.count == input.inserted.count ? nil : try split(input.stored)
     let (deleted, replaced) = (try split(input.deleted), try split(input.replaced))
     if !deleted.isEmpty || !replaced.isEmpty {
       let others = Set(deleted.keys).union(replaced.keys).subtracting(parts.lazy.map { $0.0 })
-      parts = (parts + others.map { ($0, []) }).sorted { $0.0 < $1.0 }
+      parts = (parts + others.map { ($0, 0..<0) }).sorted { $0.0 < $1.0 }
     }
     let encoded: TriggerRows?
     do { encoded = try TriggerRows(input.inserted, plan, now: now) } catch {
@@ -135,20 +146,36 @@ final class EventStreamCore: StreamCore {
       // Each partition computes its own rows, and the one that has the error reports it.
       encoded = nil
     }
-    for (index, (number, rows)) in parts.enumerated() {
+    for (index, (number, range)) in parts.enumerated() {
       try Interruption.check(atRow: index + 1)
-      let ownStored = stored.map { $0[number] ?? [] } ?? rows
-      let onlyAdds = ownStored.count == rows.count && deleted[number] == nil && replaced[number] == nil
-      if onlyAdds, let part = encoded?.part(rows), let encoded, try take(encoded, part, by: number, now) { continue }
-      let inserted = try input.inserted.subset(rows)
+      let storedCount = stored.map { $0[number]?.count ?? 0 } ?? range.count
+      if storedCount == range.count, deleted[number] == nil, replaced[number] == nil, let encoded {
+        let isTaken = try order.withUnsafeBufferPointer { order in
+          guard let part = encoded.part(UnsafeBufferPointer(rebasing: order[range])) else { return false }
+          return try take(encoded, part, by: number, now)
+        }
+        if isTaken { continue }
+      }
+      let inserted = try input.inserted.subset(order[range])
       let own = StreamInput(
         deleted: try deleted[number].flatMap { try input.deleted?.subset($0) },
         replaced: try replaced[number].flatMap { try input.replaced?.subset($0) }, inserted: inserted,
-        stored: stored == nil ? inserted : try input.stored.subset(ownStored))
+        stored: try stored.map { try input.stored.subset($0[number] ?? []) } ?? inserted)
       windows(of: groups[number])
       try take(own, by: number, now)
     }
+    if frontRows.isSparse { compactFrontRows() }
     try finishStep()
+  }
+
+  private func compactFrontRows() {
+    let fresh = FrontRows(width: frontRows.width)
+    for group in groups {
+      guard var chain = group.front?.chain else { continue }
+      fresh.adopt(&chain, from: frontRows)
+      group.front?.chain = chain
+    }
+    frontRows = fresh
   }
 
   /// Takes in the stored rows. The last intervals are computed although no later row has closed them.
@@ -174,18 +201,19 @@ final class EventStreamCore: StreamCore {
   /// Makes the partitions that the tags of the children have, before they get rows.
   func addPartitions(now: Int64) throws { for key in try plan.partitions(now: now) { _ = group(key, now: now) } }
 
-  /// The indices of each partition's rows, by the ascending number of the partition.
-  private func members(of rows: SeriesSource.Rows, _ now: Int64) throws -> [(Int, ArraySlice<Int>)] {
-    guard !plan.keys.isEmpty else { return [(group([], now: now), Array(0..<rows.count)[...])] }
+  /// The indices of the rows by the ascending number of their partition, and the range of each partition among them.
+  private func members(of rows: SeriesSource.Rows, _ now: Int64) throws -> ([Int], [(Int, Range<Int>)]) {
+    guard !plan.keys.isEmpty else { return (Array(0..<rows.count), [(group([], now: now), 0..<rows.count)]) }
     let numbers = try partitions(of: rows, now)
     let order = try PartitionOrder.sorting(by: [FixedVector(words: numbers)], SerialThreads()) ?? Array(numbers.indices)
-    var parts: [(Int, ArraySlice<Int>)] = []
+    var parts: [(Int, Range<Int>)] = []
+    parts.reserveCapacity(min(order.count, groups.count))
     var first = 0
     for index in order.indices where index + 1 == order.count || numbers[order[index + 1]] != numbers[order[index]] {
-      parts.append((Int(numbers[order[index]]), order[first...index]))
+      parts.append((Int(numbers[order[index]]), first..<index + 1))
       first = index + 1
     }
-    return parts
+    return (order, parts)
   }
 
   /// The partition of each row.
@@ -214,7 +242,7 @@ final class EventStreamCore: StreamCore {
     var closings: [StreamOccasion]?
     if let frontRule, !skipsGaps {
       if group.front == nil { group.front = IntervalFront(after: group.windows, frontRule) }
-      closings = group.front?.take(rows, part, frontRule)
+      closings = group.front?.take(rows, part, frontRule, frontRows)
     }
     if let closings {
       try handle(closings, number, now)

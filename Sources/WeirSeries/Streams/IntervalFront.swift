@@ -4,8 +4,8 @@ import WeirTables
 /// The open intervals of one partition of a trigger, while its rows come in time.
 ///
 ///     var front = IntervalFront(after: core, rule)
-///     let closings = front?.take(rows, part, rule)    // nil: the core has to take these rows
-///     front?.hand(to: core, rule)
+///     let closings = front?.take(rows, part, rule, kept)    // nil: the core has to take these rows
+///     front?.hand(to: core, rule, kept)
 ///
 /// It runs ahead of the partition's `WindowStreamCore`, and finds the same events from the times of the rows alone.
 /// The core gets the rows later, and only if it is needed: for a late row, a delete or a flush.
@@ -56,8 +56,8 @@ struct IntervalFront {
   private var firstClosed: Int64?
   /// The parts of the open windows that have rows, ascending.
   private var slices: [(start: Int64, rowCount: Int64)] = []
-  /// The encoded rows that the core lacks.
-  private var words: [Word] = []
+  /// The rows that the core lacks.
+  var chain = FrontRows.Chain()
 
   /// Sums of times and lengths below this cannot overflow.
   private static let ticksMax: Int64 = 1 << 62
@@ -85,8 +85,6 @@ struct IntervalFront {
     slices = open.map { (book.slices[$0].pointee.start, Int64(book.slices[$0].pointee.rowCount)) }
   }
 
-  var byteCount: Int { words.count * MemoryLayout<Word>.size }
-
   /// An earlier row lies in a closed window.
   private func firstTimelyTick(_ rule: Rule) -> Int64 {
     guard latest != .min else { return -Self.ticksMax }
@@ -97,9 +95,11 @@ struct IntervalFront {
 
   /// Takes in the rows that a statement has added to the partition.
   /// - Returns: the closings, ascending; nil, and nothing has changed, where the core has to take the rows.
-  mutating func take(_ rows: TriggerRows, _ part: TriggerRows.Part, _ rule: Rule) -> [StreamOccasion]? {
+  mutating func take(
+    _ rows: TriggerRows, _ part: TriggerRows.Part, _ rule: Rule, _ kept: FrontRows
+  ) -> [StreamOccasion]? {
     guard part.ticks.lowerBound >= firstTimelyTick(rule), part.ticks.upperBound < Self.ticksMax,
-      part.rows.count + slices.count <= Self.rowsMax, words.count < Self.wordsMax
+      part.rows.count + slices.count <= Self.rowsMax, chain.count * kept.width < Self.wordsMax
     else { return nil }
     let newLatest = max(latest, part.ticks.upperBound)
     let newOpen = rule.firstOpenStart(latest: newLatest)
@@ -110,7 +110,7 @@ struct IntervalFront {
       guard stepCount < StreamGap.eventsMax - 2, part.rows.contains(where: rows.isCounted) else { return nil }
     }
     for row in part.rows where rows.isCounted(row) {
-      rows.append(row, to: &words)
+      rows.withWords(of: row) { kept.append($0, to: &chain) }
       count(in: rule.slices.start(before: rows.ticks[row]))
     }
     latest = newLatest
@@ -158,9 +158,9 @@ struct IntervalFront {
 
   /// Brings the core into the state that it would have after these rows. The front is not used afterwards.
   /// - Parameter core: the one that the front was made after, or a new one.
-  func hand(to core: WindowStreamCore, _ rule: Rule) {
+  func hand(to core: WindowStreamCore, _ rule: Rule, _ kept: FrontRows) {
     guard latest != .min, let book = core.book as? IntervalBook else { return }
-    book.add(encoded: words)
+    book.add(encoded: kept.remove(chain))
     book.ignoreChanges()
     core.collectChanges()
     core.latest = latest
@@ -174,7 +174,7 @@ struct IntervalFront {
       let window = book.window(place, of: 0)
       if window.start < firstOpen {
         core.written[0].insert(window.start)
-      } else if !words.isEmpty {
+      } else if chain.count > 0 {
         let tick = core.query.program.closingTick(of: window)
         core.closing.insert(DueWindow(time: tick, partition: 0, start: window.start))
       }

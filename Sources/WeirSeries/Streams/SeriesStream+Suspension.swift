@@ -71,7 +71,9 @@ extension SeriesStream {
   /// - Throws: `.memory` when the state has grown so large that an image of it would not fit.
   func requireRoom(afterTaking rowCount: Int) throws {
     unmeasuredRowCount += rowCount
-    guard unmeasuredRowCount >= Self.measuredRowsMin else { return }
+    // Measuring visits the windows of each partition of a trigger.
+    let partitionCount = (core as? EventStreamCore)?.groups.count ?? 0
+    guard unmeasuredRowCount >= max(Self.measuredRowsMin, 4 * partitionCount) else { return }
     unmeasuredRowCount = 0
     let bytes = core.byteCount
     if bytes > min(MemoryLimit.bytes / 16, 64 << 20) { try BufferPool.checkRoom(bytes: bytes) }

@@ -1,11 +1,11 @@
 import WeirTables
 
 /// The rows that a statement has added to the table of a trigger, filtered and encoded once for all partitions.
-struct TriggerRows {
+final class TriggerRows {
   /// The rows of one partition.
   struct Part {
     /// Indices of rows; at least one.
-    let rows: ArraySlice<Int>
+    let rows: UnsafeBufferPointer<Int>
     let ticks: ClosedRange<Int64>
   }
 
@@ -38,8 +38,8 @@ struct TriggerRows {
     encoded = try query.encoder.encode(counted.batch(now: tick), tables: counted.tables)
   }
 
-  /// - Returns: nil without rows.
-  func part(_ rows: ArraySlice<Int>) -> Part? {
+  /// - Returns: nil without rows. A part lives no longer than their indices.
+  func part(_ rows: UnsafeBufferPointer<Int>) -> Part? {
     var (first, last) = (Int64.max, Int64.min)
     for row in rows {
       first = min(first, ticks[row])
@@ -51,16 +51,18 @@ struct TriggerRows {
   func isCounted(_ row: Int) -> Bool { indices?[row] != -1 }
 
   /// - Precondition: the row is counted.
-  func append(_ row: Int, to words: inout [Word]) {
+  func withWords(of row: Int, _ body: (UnsafePointer<Word>) -> Void) {
     let first = (indices?[row] ?? row) * encoded.width
-    encoded.words.withUnsafeBufferPointer { words += UnsafeBufferPointer(rebasing: $0[first..<first + encoded.width]) }
+    encoded.words.withUnsafeBufferPointer { if let start = $0.baseAddress { body(start + first) } }
   }
 
   /// The counted rows of a partition.
   func words(of part: Part) -> [Word] {
     var words: [Word] = []
     words.reserveCapacity(part.rows.count * encoded.width)
-    for row in part.rows where isCounted(row) { append(row, to: &words) }
+    for row in part.rows where isCounted(row) {
+      withWords(of: row) { words += UnsafeBufferPointer(start: $0, count: encoded.width) }
+    }
     return words
   }
 }
