@@ -8,7 +8,9 @@ from __future__ import annotations
 import ctypes
 import importlib
 import json
+import math
 import os
+import random
 import re
 import struct
 import sys
@@ -19,6 +21,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
+import faker
 import numpy
 import pandas
 from session import Session
@@ -29,6 +32,7 @@ REPLACED = "taos toml requests psutil util util.sql util.log util.cases util.dno
 NANOSECONDS = {"b": 1, "u": 10**3, "a": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
 NANOSECONDS |= {"d": 24 * NANOSECONDS["h"], "w": 168 * NANOSECONDS["h"]}
 TICK_UNITS = {"ms": "a", "us": "u", "ns": "b"}
+VGROUP_COUNT = 2
 
 
 class Ignored:
@@ -52,7 +56,7 @@ def client_value(value: Any, kind: str) -> Any:
         return json.dumps(value, separators=(",", ":"), ensure_ascii=False)
     if kind == "FLOAT":
         return struct.unpack("f", struct.pack("f", value))[0]
-    if kind in ("VARBINARY", "GEOMETRY"):
+    if kind in ("VARBINARY", "BLOB", "GEOMETRY"):
         return bytes.fromhex(value)
     return float(value) if kind == "DOUBLE" else value
 
@@ -121,11 +125,18 @@ class Sql:
         self.kinds = [column[1] for column in self.session.columns]
         self.queryResult = self.fetchall()
         if re.match(r"\s*show\s+(\w+\.)?vgroups", sql, re.IGNORECASE):
-            self.queryResult = [(1,)]  # It is not sent. Cases look up the vgroup of a table, which is 1 in Weir.
+            self.queryResult = [(number,) for number in range(VGROUP_COUNT)]  # It is not sent.
+        elif re.match(r"\s*select \* from information_schema.ins_tables", sql, re.IGNORECASE) and self.kinds:
+            self.queryResult = self.dealt_to_vgroups()
         self.queryRows, self.queryCols = len(self.queryResult), len(self.kinds)
         return self.queryResult if row_tag else self.queryRows
 
     no_error = query
+
+    def dealt_to_vgroups(self) -> list[tuple[Any, ...]]:
+        """The rows of `ins_tables`, with made-up vgroups. Some cases go on only if their tables lie in several."""
+        at = [column[0] for column in self.session.columns].index("vgroup_id")
+        return [(*row[:at], number % VGROUP_COUNT, *row[at + 1 :]) for number, row in enumerate(self.queryResult)]
 
     def error(self, sql: str, *arguments: Any, **options: Any) -> str:
         self.locate()
@@ -242,11 +253,15 @@ def run_case(session: Session, checkout: Path, path: Path) -> None:
     # Some cases import modules that newer versions of Python and NumPy lack, and use nothing of them.
     add_module("imp", {})
     add_module("numpy.lib.function_base", vars(numpy))
+    root = math.sqrt
+    math.sqrt = lambda x: root(numpy.asarray(x).item())  # Older versions of NumPy let an array of one stand for it.
     time.sleep = Ignored().nothing
     os.system = lambda command: 0  # A file that a case inherits from may call the vendor's programs.
     # A case may import its neighbours by a relative or an absolute name.
     sys.path.append(str(path.parent))
     add_module("cases", {}).__path__ = [str(path.parent)]
+    for seed in (random.seed, numpy.random.seed, faker.Faker.seed):
+        seed(0)
     importlib.import_module(f"cases.{path.stem}")
     added[-1].init(sql, False, 1)
     added[-1].run()

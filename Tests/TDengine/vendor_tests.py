@@ -4,7 +4,7 @@
 
 CHECKOUT is a checkout of TDengine 3.3.5. A FOLDER, or a single file, is relative to it: tests/script/tsim/stream has
 `.sim` scripts, and tests/system-test/2-query has Python cases. These are foreign programs, so `.ci/tdengine` runs
-this in a network namespace of its own. Each file gets a new server, a new home and a time limit.
+this in a network namespace of its own. Each file gets a new server, a new home and a limit of processor time.
 Sleeps, restarts and retries are left out, since Weir's streams are deterministic. A failed check does not end a file.
 Left out are files that the vendor's CI does not list, and those that match EXCLUDED: they need its processes.
 `--log` appends every failure as a line of JSON. The server runs with `portable=true`, unless `--accepting` is given.
@@ -25,6 +25,7 @@ import tempfile
 import time
 import traceback
 from collections import Counter
+from multiprocessing.process import BaseProcess
 from pathlib import Path
 
 from python_cases import run_case
@@ -64,6 +65,20 @@ def run_child(path: Path, checkout: Path, port: int, home: Path) -> None:
             session.note("wrong", f"the case ended: {error!r}")
 
 
+def processor_seconds(pid: int | None) -> float:
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def wait_for(child: BaseProcess, server_pid: int, seconds: float) -> None:
+    """Waits until the child ends, or until it and the server have used `seconds` of processor time."""
+    deadline = time.monotonic() + 10 * seconds  # A process that hangs may use no processor time.
+    while child.is_alive() and time.monotonic() < deadline:
+        if processor_seconds(child.pid) + processor_seconds(server_pid) > seconds:
+            return
+        child.join(0.2)
+
+
 def run_file(weir: str, checkout: Path, path: Path, seconds: float, portable: bool) -> list[dict[str, str]]:
     with tempfile.TemporaryDirectory() as folder, socket.socket() as probe:
         home = Path(folder)
@@ -82,6 +97,8 @@ def run_file(weir: str, checkout: Path, path: Path, seconds: float, portable: bo
             str(home / "home"),
             "--config",
             str(home / "weir.cfg"),
+            "--allow-files",
+            str(checkout / "tests"),
         ]
         server = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         while server.poll() is None:
@@ -91,7 +108,7 @@ def run_file(weir: str, checkout: Path, path: Path, seconds: float, portable: bo
             time.sleep(0.02)
         child = multiprocessing.get_context("fork").Process(target=run_child, args=(path, checkout, port, home))
         child.start()
-        child.join(seconds)
+        wait_for(child, server.pid, seconds)
         ending = "crash" if server.poll() is not None else "time" if child.is_alive() else None
         child.kill()
         server.kill()
