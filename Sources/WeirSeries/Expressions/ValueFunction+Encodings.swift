@@ -65,7 +65,7 @@ extension ValueFunction {
   private static let shape = DataType(.geometry, length: DataType.lengthMax)
 
   static let shapes: [String: ValueFunction] = [
-    "st_geomfromtext": parsing(1...1, .text, gives: shape) { try shape.normalized($0[0]) },
+    "st_geomfromtext": parsing(1...1, .text, gives: shape) { $0[0] == .text("") ? .null : try shape.normalized($0[0]) },
     "st_astext": bytes(1...1, [shape]) { $1 += $0.text(0) },
     "st_makepoint": parsing(2...2, .double, gives: shape) { values in
       try shape.normalized(.text("POINT(\(values[0].number ?? 0) \(values[1].number ?? 0))"))

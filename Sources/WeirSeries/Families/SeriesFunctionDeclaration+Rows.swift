@@ -16,8 +16,9 @@ extension SeriesFunctionDeclaration {
       "percentile(x, percent, …)", "The percentile, interpolated between the nearest values.", "percentile(v, 25)",
       gives: "3.25"),
     .aggregate(
-      "apercentile(x, percent, [method])", "A percentile that streams can use. Weir computes it from all values.",
-      "apercentile(v, 50)", gives: "4"),
+      "apercentile(x, percent, [method])",
+      "An estimated percentile. It is exact with 't-digest', and for more than 500 distinct values.",
+      "apercentile(v, 50, 't-digest')", gives: "4"),
     .aggregate(
       "hyperloglog(x)", "The number of distinct values. Weir counts them exactly.", "hyperloglog(v)", gives: "3"),
     .aggregate("mode(x)", "The most frequent value.", "mode(v)", gives: "4"),

@@ -9,6 +9,8 @@ struct SequenceCall {
   let type: DataType
   private let input: VectorExpression
   private let parameters: [Scalar]
+  /// Whether `unique` shows null as a value, and `sample` shows it where there is no other. Format 4 does not.
+  private let showsNull: Bool
 
   /// - Throws: `.arguments`, `.type` and `.range` for arguments that the function does not take.
   init(_ name: String, _ arguments: [Expression], _ binder: ExpressionBinder) throws {
@@ -16,6 +18,7 @@ struct SequenceCall {
       throw KernelError.arguments("`\(name)` does not take \(arguments.count) argument(s)")
     }
     self.function = function
+    showsNull = !binder.isFormat4
     let input = try binder.bind(arguments[0])
     guard function.accepts(input.type) else {
       throw KernelError.type("`\(name)` needs numbers, got \(input.type.name)")
@@ -113,10 +116,11 @@ struct SequenceCall {
       return latest.dropFirst(count(1, or: 0)).prefix(count(0, or: 1)).map { range.lowerBound + $0 }
     case .unique:
       return try RowGrouping.make(seriesKeys: [source.slice(range.lowerBound, range.count)]).firstRows
-        .map { range.lowerBound + $0 }.filter { !source.isNull(at: $0) }
+        .map { range.lowerBound + $0 }.filter { showsNull || !source.isNull(at: $0) }
     default:
       // Evenly spread, so that the answer is the same each time.
       let present = range.filter { !source.isNull(at: $0) }
+      if present.isEmpty, showsNull { return Array(range.prefix(1)) }
       let wanted = min(count(0, or: 1), present.count)
       return (0..<wanted).map { present[$0 * present.count / wanted] }
     }

@@ -4,12 +4,15 @@ import WeirTables
 extension QueryBinding {
   /// Applies the rules for aggregates that find no row or no value, in a query without windows.
   func settlingEmptyInput(of query: WindowedQuery, in found: WindowTable) throws -> WindowTable {
-    guard statement.window == nil, keys.isEmpty, found.starts.count == 1, !context.owner.isFormat4 else {
+    guard statement.window == nil, !context.owner.isFormat4 else {
       return try addingSilentPartitions(to: found, of: query)
     }
     var table = found
-    if query.findsNoValue(in: found, at: 0) {
-      try table.repeatWindows([0])
+    let counts = found.starts.indices.map { query.findsNoValue(in: found, at: $0) ? 0 : 1 }
+    if counts.contains(0) {
+      try table.repeatWindows(counts)
+    } else if !keys.isEmpty || found.starts.count != 1 {
+      return try addingSilentPartitions(to: found, of: query)
     } else if case .table = source.kind, let snapshot = source.snapshot, snapshot.tables.count == 1 {
       // A table has its tags also where it has no row.
       for (index, wanted) in query.values.enumerated() {
@@ -94,7 +97,7 @@ extension WindowedQuery {
 }
 
 extension AggregateFunction {
-  fileprivate var isCount: Bool {
+  var isCount: Bool {
     if case .whole(let function) = self { function.kind == .hyperloglog } else { self == .count || self == .countRows }
   }
 }

@@ -33,8 +33,10 @@ struct SortedAggregation {
   func windows(of sorted: SortedRows) throws -> WindowTable {
     let rows = sorted.values
     // A count over no rows is one row.
-    let isCountOfNothing =
-      sorted.partitions.isEmpty && query.program.rule.isWhole && query.keys.isEmpty && query.countsRows
+    let isUngrouped = query.keys.allSatisfy { $0.column == SeriesJoin.driverColumn && !query.source.isPart }
+    let counts =
+      isFormat4 ? query.countsRows && query.keys.isEmpty : query.program.aggregates.contains(where: \.function.isCount)
+    let isCountOfNothing = sorted.partitions.isEmpty && query.program.rule.isWhole && isUngrouped && counts
     let partitions = isCountOfNothing ? [0..<0] : sorted.partitions
     var windows = try WindowRanges(query.program, rows, partitions: partitions)
     var partial = try states.partial(rows, windows.rows, tables: windows.rows.map { _ in 0 }, starts: windows.starts)
@@ -52,12 +54,29 @@ struct SortedAggregation {
     var table = WindowTable(
       keys: sorted.keys, firstRows: [try rows.times.gather(firsts), tables], offsets: windows.offsets,
       starts: windows.starts, ends: windows.ends, values: [])
+    if isCountOfNothing { table.keys = try table.keys.map { try $0.gather(firsts) } }
     if let seconds = rows.seconds { table.firstRows.append(try seconds.gather(firsts)) }
     table.values = try query.values.map { value, type in
       try states.column(value, type, of: partial) ?? column(value, type, sorted, windows)
     }
     try addChosenRows(to: &table, rows, windows)
+    try takeModeRows(for: &table, rows, windows)
     return table
+  }
+
+  /// Takes the plain columns from the row that `mode` chooses, if that is the only aggregate.
+  private func takeModeRows(for table: inout WindowTable, _ rows: PartialWindows.Rows, _ windows: WindowRanges) throws {
+    guard !isFormat4, query.program.aggregates.count == 1, let aggregate = query.program.aggregates.first,
+      case .whole(let function) = aggregate.function, function.kind == .mode, query.values.count > 1
+    else { return }
+    let values = rows.inputs[aggregate.input]
+    let chosen = try windows.rows.map { range in
+      let present = range.filter { !values.isNull(at: $0) }
+      return present.isEmpty ? range.lowerBound : present[try WholeFunction.rowOfMode(values.gather(present))]
+    }
+    for case (let index, (.column(let input, nil), _)) in query.values.enumerated() {
+      table.values[index] = try rows.inputs[input].gather(chosen)
+    }
   }
 
   /// A value of each window that is computed from its rows; nil for others, and for `top` and `bottom`.
@@ -126,7 +145,9 @@ struct SortedAggregation {
       chosen[index] = try windows.rows.map { range in
         try Interruption.check()
         let values = rows.inputs[aggregate.input].slice(range.lowerBound, range.count)
-        return try function.chosenRows(values).map { range.lowerBound + $0 }
+        let own = try function.chosenRows(values).map { range.lowerBound + $0 }
+        // A window that has only nulls shows its first row.
+        return own.isEmpty && !isFormat4 ? Array(range.prefix(1)) : own
       }
     }
     guard !chosen.isEmpty else { return }

@@ -191,6 +191,10 @@ final class WindowScope: ExpressionScope {
     // A rate is one per second.
     if name == "irate", parameters.isEmpty { parameters = [.integer(rows.clock.precision.ticksPerSecond)] }
     if name == "irate" { parameters.append(rows.isFormat4 ? .null : .real(0)) }
+    // Statements of format 4 keep the exact percentile, which the other method gives.
+    if name == "apercentile", rows.isFormat4, parameters.count == 1 || parameters.last == .text("default") {
+      parameters = [parameters[0], .text("t-digest")]
+    }
     let isCountOfAll = first.isStar || (name == "count" && first.isConstantValue)
     guard let function = try AggregateFunction(name, parameters: parameters, isStar: isCountOfAll) else {
       throw KernelError(.name, "there is no aggregate `\(name)`")
@@ -207,7 +211,9 @@ final class WindowScope: ExpressionScope {
     }
     let index = aggregates.firstIndex { $0.function == function && $0.input == input } ?? aggregates.count
     if index == aggregates.count { aggregates.append(PartitionProgram.Aggregate(function: function, input: input)) }
-    return (index, value(.aggregate(index), function.resultType(of: type)))
+    let result = value(.aggregate(index), function.resultType(of: type))
+    guard name == "hyperloglog", !rows.isFormat4 else { return (index, result) }
+    return (index, try SeriesFunctions.call("ifnull", [result, .constant(.integer(0), .bigint)], rows.clock))
   }
 
   var columnNames: [String] { rows.scope.columnNames }

@@ -117,15 +117,13 @@ struct WholeFunction: Hashable {
     case .percentile where parameters.count > 1:
       let values = parameters.map { quantile(&numbers, $0.number ?? 50).number ?? 0 }
       return .text("[\(values.map { NumberText.fixed($0, digits: 6) }.joined(separator: ", "))]")
+    case .apercentile where parameters.last?.letters?.lowercased() != "t-digest":
+      return try estimate(numbers, parameters[0].number ?? 50) ?? quantile(&numbers, parameters[0].number ?? 50)
     case .percentile, .apercentile: return quantile(&numbers, parameters[0].number ?? 50)
     case .median: return quantile(&numbers, 50)
     case .histogram: return bins.map { .text($0.counts(numbers)) } ?? .null
     case .hyperloglog: return .integer(Int64(try RowGrouping.make(seriesKeys: [values]).groupCount))
-    case .mode:
-      // The earliest value wins a tie.
-      let grouping = try RowGrouping.make(seriesKeys: [values])
-      let counts = grouping.counts()
-      return Scalar(values, at: grouping.firstRows[counts.max().flatMap(counts.firstIndex) ?? 0])
+    case .mode: return Scalar(values, at: try Self.rowOfMode(values))
     case .groupConcat:
       let texts = (0..<values.count).compactMap { Scalar(values, at: $0).letters }
       return .text(texts.joined(separator: parameters.first?.letters ?? ","))
@@ -140,6 +138,37 @@ struct WholeFunction: Hashable {
     case .leastsquares: return leastSquares(numbers)
     case .irate: return rate(times.words, numbers)
     }
+  }
+
+  /// The last row with the most frequent value. The earliest value wins a tie.
+  /// - Parameter values: without nulls; at least one.
+  static func rowOfMode(_ values: Vector) throws -> Int {
+    let grouping = try RowGrouping.make(seriesKeys: [values])
+    let counts = grouping.counts()
+    return counts.max().flatMap(counts.firstIndex).flatMap(grouping.groups.lastIndex) ?? 0
+  }
+
+  /// The percentile that TDengine estimates from a histogram with a bin for each distinct value. The counts of two
+  /// neighbouring bins are the parallel sides of a trapezoid, which is cut at the area of the wanted rank.
+  /// - Returns: nil for more than 500 distinct values, where its bins depend on the order of the rows.
+  private func estimate(_ numbers: [Double], _ percent: Double) throws -> Scalar? {
+    var counts: [Double: Double] = [:]
+    for (row, number) in numbers.enumerated() {
+      try Interruption.check(atRow: row)
+      counts[number, default: 0] += 1
+      if counts.count > 500 { return nil }
+    }
+    let bins = counts.sorted { $0.key < $1.key }
+    var area = percent / 100 * Double(numbers.count) - bins[0].value
+    guard area > 0 else { return .real(bins[0].key) }
+    for (low, high) in zip(bins, bins.dropFirst()) {
+      if area < high.value {
+        let height = max(0, low.value * low.value + 2 * area * (high.value - low.value)).squareRoot()
+        return .real(low.key + (high.key - low.key) * (2 * area / (low.value + height)))
+      }
+      area -= high.value
+    }
+    return .real(bins[bins.count - 1].key)
   }
 
   /// Between two neighbours in proportion.
