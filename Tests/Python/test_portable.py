@@ -14,6 +14,7 @@ create table p2 using pumps tags (2);
 create table ovens (ts timestamp, heat float);
 create table lots (ts timestamp, lot int primary key, kg int);
 insert into p1 values ('2099-01-01 00:00:00', 1.5, 900, true, 'ok', 'a');
+insert into p4 using pumps tags (4) (ts, rpm) values ('2099-01-01 00:00:00', 700);
 create database side; create table side.t (ts timestamp, v int); create topic rows_of_t as select v from side.t;
 ordinary = table([2099.01.01T00:00:00.000] as ts, [1] as n);
 def hertz(rpm) { return rpm / 60 }
@@ -55,12 +56,21 @@ RULES = {
         "alter table pumps modify column note varchar(30)",
     ),
     "set-tag": ("alter table p2 set tag hall = 3, hall = 4", "alter table p2 set tag hall = 3"),
-    "update": ("update p1 set rpm = 1", "select rpm from p1"),
-    "value-expression": ("insert into ovens values (now, 1 + 2)", "insert into ovens values (now - 1s, -3)"),
+    "update": ("update p1 set rpm = (select max(rpm) from p2)", "update p1 set rpm = abs(rpm) + 1 where bar > 1"),
+    "value-expression": (
+        "insert into ovens values (now, 1 + 2)",
+        "insert into ovens values (now - 1s, -3) (1d + now, 4) p2 (ts, note) values (now, to_base64('a'))",
+    ),
     "value-type": ("insert into p2 (ts, raw) values (now, 12)", "insert into p2 (ts, raw) values (now, '12')"),
     "script-clause": ("select rpm from pumps context by hall", "select rpm from pumps partition by hall"),
     "key-number": ("select count(*) from p1 group by 2", "select rpm, count(*) from p1 group by 1"),
     "distinct-order": ("select distinct rpm from p1 order by ts", "select distinct rpm from p1 order by rpm"),
+    "ambiguous-order": ("select rpm, bar rpm from p1 order by rpm", "select rpm, p1.rpm from p1 order by rpm"),
+    "equal-timestamps": ("select diff(rpm) from pumps", "select diff(rpm) from pumps partition by tbname"),
+    "histogram": (
+        "select histogram(rpm, 'user_input', '[0, 9]', 2) from p1",
+        "select histogram(rpm, 'user_input', '[0, 9]', 1) from p1",
+    ),
     "fill-range": (
         "select count(*) from p1 interval(1d) fill(prev)",
         "select count(*) from p1 where ts >= '2099-01-01' and ts < '2099-01-03' interval(1d) fill(prev)",
@@ -164,6 +174,21 @@ def test_every_rule_has_a_case():
 def test_a_refusal_names_its_rule(tmp_path):
     failed = failures(tmp_path, {name: refused for name, (refused, _) in RULES.items()}, "--portable")
     assert [name for name in RULES if f"(rule {name})" not in failed.get(name, "")] == []
+
+
+def test_a_rule_covers_its_other_forms(tmp_path):
+    bins = '{"start": 1, "width": 3, "count": 2}'
+    columns = ", ".join(f"c{number} int" for number in range(4095))
+    refused = {
+        "ungrouped-column": "select note from p1 group by length(note)",
+        "row-function-mix": "select statecount(rpm, 'GT', 1), csum(rpm) from p1",
+        "value-type": "insert into p2 (ts, note) values (now, now())",
+        "argument-type": "select st_astext(note) from p1",
+        "histogram": f"select histogram(rpm, 'linear_bin', '{bins}', 0) from p1",
+        "row-size": f"create stable wide (ts timestamp, {columns}) tags (k int)",
+    }
+    failed = failures(tmp_path, refused, "--portable")
+    assert [name for name in refused if f"(rule {name})" not in failed.get(name, "")] == []
 
 
 def test_similar_statements_are_accepted(tmp_path):

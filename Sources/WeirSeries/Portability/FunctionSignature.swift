@@ -39,6 +39,8 @@ enum FunctionSignature {
     ("timediff", [.moment, .moment, .any]),
     ("weekday dayofweek weekofyear week", [.moment, .integer]),
     ("rand", [.integer]),
+    ("st_geomfromtext", [.string]),
+    ("st_astext st_intersects st_equals st_touches st_covers st_contains st_containsproperly", [.bytes]),
   ])
 
   /// The functions of numbers that give a DOUBLE.

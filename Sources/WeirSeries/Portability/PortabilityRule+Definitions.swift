@@ -70,14 +70,16 @@ extension PortabilityRule {
         return (columns + (tags.count > 1 ? tags : [])).first { DataType(known: $0.type)?.kind == .json }?.type.span
       }),
     Self(
-      "row-size", "a row has at most 4,096 columns and 65,531 bytes; a letter of NCHAR counts 4",
+      "row-size", "a row has at most 4,096 columns with its tags, and 65,531 bytes; a letter of NCHAR counts 4",
       .statement { statement, check in
         if case .createTable(let create) = statement.kind,
           create.kind == .virtualTable || create.options.contains(where: { $0.word == "virtual" })
         {
           return nil
         }
-        return excess(statement.definitions.columns, statement.altered(check)?.columns, count: 4096, bytes: 65_531)
+        let (defined, altered) = (statement.definitions, statement.altered(check))
+        let count = 4096 - (altered?.tags.count ?? defined.tags.count)
+        return excess(defined.columns, altered?.columns, count: count, bytes: 65_531)
       }),
     Self(
       "tags-size", "a super table has at most 128 tags, with 16,384 bytes",
@@ -122,8 +124,12 @@ extension PortabilityRule {
         return alter.tagSettings.compactMap(\.column.seriesName).first { !seen.insert($0.seriesText).inserted }?.span
       }),
     Self(
-      "update", "there is no `update`: insert a row with the same key, or use `alter table … set tag`",
-      .statement { statement, _ in if case .update = statement.kind { statement.span } else { nil } }),
+      "update", "`update` has no subqueries and no functions of the script language; TDengine 3.3 has no `update`",
+      .statement { statement, _ in
+        guard case .update(let update) = statement.kind else { return nil }
+        let parts = (update.settings.map(\.value) + update.conditions).flatMap(\.sqlParts)
+        return parts.first { $0.subquery != nil || $0.isScript }?.span
+      }),
   ]
 
   private static let optionRanges: [String: ClosedRange<Int>] = [

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirRuntime
 import WeirSyntax
 
@@ -24,6 +25,21 @@ extension PortabilityRule {
       .expression { part, _ in
         guard let call = part.call else { return false }
         return call.arguments.contains { $0.value == nil } || (call.name == "histogram" && call.arguments.count != 4)
+      }),
+    Self(
+      "histogram",
+      "`histogram` ends with 0 or 1; its bins are a list, or three numbers and `infinity` as true or false",
+      .expression { part, _ in
+        guard part.call?.name == "histogram", case let arguments = part.sqlOperands, arguments.count == 4 else {
+          return false
+        }
+        guard [0, 1].contains(arguments[3].wholeNumber) else { return true }
+        // The statement reports a string that is no JSON.
+        guard case .constant(.string(let bins)) = arguments[2].kind, let document = try? JSONParser.document(bins.text),
+          case .object(let members) = document
+        else { return false }
+        if case .bool? = document.member("infinity") { return members.count != 4 }
+        return true
       }),
     Self(
       "constant-argument",

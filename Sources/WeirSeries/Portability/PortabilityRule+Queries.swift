@@ -28,6 +28,15 @@ extension PortabilityRule {
         }?.span
       }),
     Self(
+      "ambiguous-order", "`order by` does not use a name that two different items have",
+      .query { query in
+        query.select.order.map(\.expression).first { key in
+          guard let name = key.seriesName?.seriesText else { return false }
+          let items = query.select.items.filter { ($0.aliases.first ?? $0.columnName)?.seriesText == name }
+          return Set(items.map { $0.expression.columnReference?.name ?? $0.expression.canonicalText }).count > 1
+        }?.span
+      }),
+    Self(
       "fill-range", "a query with `interval` and `fill` limits its time in `where`",
       .query { query in
         guard case .interval = query.select.window, let fill = query.select.fill, fill.mode != FillClause.Mode.none,
@@ -41,13 +50,16 @@ extension PortabilityRule {
       "interp-fill", "`interp` needs `fill`",
       .query { query in query.select.fill == nil ? query.parts.first { $0.call?.name == "interp" }?.span : nil }),
     Self(
-      "row-function-mix", "`diff` stands beside no other function of its kind, and `tail` and `unique` stand alone",
+      "row-function-mix", "functions such as `diff` and `csum` are not mixed, and `tail` and `unique` stand alone",
       .query { query in
         let kinds: Set = ["diff", "csum", "mavg", "derivative", "statecount", "stateduration", "tail", "unique"]
         let calls = query.select.items.flatMap(\.expression.sqlParts).filter { $0.isCall(among: kinds) }
-        let hasOthers = calls.contains { $0.call?.name != "diff" }
-        return calls.count > 1 && hasOthers ? calls.first { $0.isCall(among: ["diff", "tail", "unique"]) }?.span : nil
+        return calls.dropFirst().first {
+          $0.call?.name != calls[0].call?.name || $0.isCall(among: ["tail", "unique"])
+        }?
+        .span
       }),
+    equalTimestamps,
     Self(
       "percentile", "`percentile` reads one table; `apercentile` also reads a super table",
       .expression { part, query in query.isOnSuperTable && part.call?.name == "percentile" }),
@@ -92,6 +104,10 @@ extension PortabilityRule {
       }),
   ]
 
+  static let equalTimestamps = Self(
+    "equal-timestamps",
+    "functions such as `diff` and `csum` take one row for each timestamp: add `partition by tbname`", .binding)
+
   private static func ungroupedColumn(_ query: CheckedQuery) -> SourceSpan? {
     let select = query.select
     let computed = select.computedExpressions
@@ -109,6 +125,13 @@ extension PortabilityRule {
       } + query.keys.map(\.expression) + (select.window?.expressions ?? [])
     let names = Set(keys.flatMap(\.sqlParts).compactMap { $0.columnReference?.name })
     let hasOneTable = (!query.isOnSuperTable && select.grouping.isEmpty) || names.contains(SeriesSource.tableName)
+    // A column within a key does not stand as an item by itself.
+    let plainNames = Set(keys.compactMap { $0.columnReference?.name })
+    for item in select.items where select.window == nil {
+      if let column = query.column(item.expression), !plainNames.contains(column.name), !(column.isTag && hasOneTable) {
+        return item.span
+      }
+    }
     var pending = computed
     while let part = pending.popLast() {
       if let column = query.column(part), !names.contains(column.name), !(column.isTag && hasOneTable) {
@@ -121,7 +144,7 @@ extension PortabilityRule {
 }
 
 extension Expression {
-  fileprivate var isWildcard: Bool {
+  var isWildcard: Bool {
     switch kind {
     case .star, .starOf: true
     default: false

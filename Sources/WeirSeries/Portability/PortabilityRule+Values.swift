@@ -5,9 +5,12 @@ import WeirSyntax
 extension PortabilityRule {
   static let values: [PortabilityRule] = [
     Self(
-      "value-expression", "a value is a constant, `now` or `today`, perhaps plus or minus one fixed length of time",
+      "value-expression",
+      "a value is a constant, `now` or `today`, perhaps plus or minus one fixed length of time; or a digest or Base64",
       .value { value, _ in
-        guard case .binary(let operation, let left, let right) = value.kind else { return !value.isLiteral }
+        if value.isCall(among: ["to_base64", "from_base64", "md5", "sha", "sha1", "sha2"]) { return false }
+        guard case .binary(let operation, var left, var right) = value.kind else { return !value.isLiteral }
+        if operation == .add, left.isDuration { swap(&left, &right) }
         let isFixed = right.isDuration && right.milliseconds != nil
         return !([.add, .subtract].contains(operation) && left.isLiteral && !left.isDuration && isFixed)
       }),
@@ -37,6 +40,7 @@ extension Expression {
       return Double(literal.text).map { $0 <= Double(Float.greatestFiniteMagnitude) } ?? true
     case (.constant(.number), .varbinary), (.constant(.bool), .varbinary), (.constant(.bool), .timestamp): return false
     case (_, .bool), (_, .varbinary): return !isClock
+    case (.call, .varchar), (.call, .nchar): return !isClock
     default: return true
     }
   }

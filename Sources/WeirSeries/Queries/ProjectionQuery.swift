@@ -92,6 +92,7 @@ struct ProjectionQuery {
     let firsts = binding.source.isPart ? order.firstRows.map { rows.numbers?.integer(at: $0) ?? rows.tables[$0] } : []
     var (rows, ranges) = (rows, order.partitions)
     if let arranged = order.rows { try rows.keep(arranged) }
+    try requireDistinctTimes(rows, ranges)
     if ticks != nil, binding.source.hasSecondKey, sequences.contains(where: \.function.readsOneRowAtATime) {
       let tables = rows.tables
       let choice = TimestampChoice(
@@ -122,8 +123,23 @@ struct ProjectionQuery {
   }
 
   private func times(_ rows: SeriesSource.Rows) throws -> Vector {
-    guard let time = binding.source.timeColumn else { throw KernelError.value("the rows have no timestamps") }
-    return rows.columns[time]
+    if let time = binding.source.timeColumn { return rows.columns[time] }
+    // Without timestamps the rows count in their order, unless a function has a unit of time.
+    guard sequences.allSatisfy({ $0.function.unitIndex == nil }) else {
+      throw KernelError.value("the rows have no timestamps")
+    }
+    return try FixedVector(words: (0..<rows.count).map { Word($0) })
+  }
+
+  /// Applies `PortabilityRule.equalTimestamps` to the partitions of tables. TDengine 3.4 takes any rows of a subquery.
+  private func requireDistinctTimes(_ rows: SeriesSource.Rows, _ ranges: [Range<Int>]) throws {
+    guard binding.context.owner.isPortable, sequences.contains(where: \.function.needsDistinctTimes),
+      !binding.source.hasSecondKey, binding.source.store != nil, let source = binding.statement.source
+    else { return }
+    let ticks = try times(rows).words
+    if ranges.contains(where: { $0.dropFirst().contains { ticks[$0] == ticks[$0 - 1] } }) {
+      throw PortabilityRule.equalTimestamps.refusal(at: source.span)
+    }
   }
 }
 

@@ -32,6 +32,9 @@ enum SequenceFunction: String, CaseIterable {
   /// Whether only one row counts at each moment: that with the smallest second column of the key.
   var readsOneRowAtATime: Bool { self == .diff || self == .derivative }
 
+  /// Whether TDengine refuses two rows with one timestamp.
+  var needsDistinctTimes: Bool { [.diff, .csum, .mavg, .derivative, .statecount, .stateduration].contains(self) }
+
   func accepts(_ type: DataType) -> Bool {
     switch self {
     case .tail, .unique, .sample, .lag, .lead, .fillForward: true
