@@ -341,7 +341,10 @@ struct ExpressionBinder {
         cases.otherwise.map { try bind($0) } ?? .constant(.null, .bigint)
       ]
     try requireNoTicks(between: results.filter { !$0.isNull }.map(\.type))
-    let values = SeriesFunctions.unified(results, clock)
+    // Among strings a truth value is a word, as `cast` gives it.
+    let hasStrings = !isFormat4 && SeriesFunctions.commonType(results).form == .text
+    let values = SeriesFunctions.unified(
+      results.map { hasStrings && $0.type == .bool ? SeriesFunctions.cast($0, to: .text, clock) : $0 }, clock)
     guard let subject else { return .choice(tests.map(condition), values) }
     return try .sharing([subject] + tests + values) { operands in
       let conditions = try tests.indices.map { try comparison(.equal, operands[0], operands[$0 + 1]) }

@@ -39,7 +39,8 @@ struct GapFill {
         rows = self.rows(gaps, times, given: isEmpty.count)
       }
       let column = try Vector.concatenated([own, .of([value(position, as: form, clock)], form)]).gather(rows)
-      columns[index] = mode == .linear ? try interpolated(column, filler, times, form, clock) : column
+      let isOnLine = mode == .linear && form != .boolean
+      columns[index] = isOnLine ? try interpolated(column, filler, times, form, clock) : column
     }
   }
 
@@ -67,11 +68,14 @@ struct GapFill {
     return try column.replacing(rows, with: try Vector.of(values, form))
   }
 
-  /// The value on the line between two points; whole numbers are cut towards zero.
+  /// The value on the line between two points; whole numbers are cut towards zero, and a truth value holds if both do.
   static func between(
     _ left: (time: Int64, value: Scalar), _ right: (time: Int64, value: Scalar), at time: Int64, _ form: ValueForm,
     _ clock: SeriesClock
   ) -> Scalar {
+    if form == .boolean, case (.integer(let first), .integer(let last)) = (left.value, right.value) {
+      return .integer(min(first, last))
+    }
     guard form == .integer || form.isFractional, let first = left.value.number, let last = right.value.number else {
       return .null
     }

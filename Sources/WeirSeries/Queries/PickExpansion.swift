@@ -7,8 +7,8 @@ extension SeriesSource {
   /// columns of that row.
   func expandingPicks(of statement: SelectStatement) -> SelectStatement {
     var statement = statement
-    let picksRow = statement.items.contains {
-      ["first", "last", "last_row", "min", "max"].contains($0.expression.call?.name)
+    let picksRow = (statement.items.map(\.expression) + statement.order.map(\.expression)).contains {
+      ["first", "last", "last_row", "min", "max"].contains($0.call?.name)
     }
     statement.items = statement.items.flatMap { item -> [SelectItem] in
       if let members = item.pickedColumns { return members }

@@ -72,6 +72,9 @@ extension QueryRun {
     let columns = result.columns.map { SeriesSource.Column(name: $0.name, table: alias, type: $0.type) }
     let parts = try result.spilled?.source() ?? ColumnSlices(result.values, rowCount: result.count)
     var source = SeriesSource(columns, result.precision) { _ in parts }
+    if !context.owner.isFormat4 {
+      source.drivingTimeColumn = query.drivingItems.first { $0 < columns.count && columns[$0].type.form == .time }
+    }
     if query.order.first?.isDescending == true, let time = source.timeColumn {
       var previous = Int64.max
       source.isDescending = try (0..<parts.count).allSatisfy { part in
@@ -82,6 +85,18 @@ extension QueryRun {
       }
     }
     return source
+  }
+}
+
+extension SelectStatement {
+  /// The indices of the items that are columns of the driving table, if the query lists an outer join as it is.
+  fileprivate var drivingItems: [Int] {
+    guard case .join(let kind, let left, let right, _, _) = source?.kind, ![.inner, .cross, .full].contains(kind),
+      order.isEmpty, window == nil, setOperations.isEmpty, !items.contains(where: \.expression.isWildcard)
+    else { return [] }
+    let driving = kind.keepsRight ? right : left
+    guard let name = (driving.alias ?? driving.expression?.tableName?.last)?.text.lowercased() else { return [] }
+    return items.indices.filter { items[$0].expression.columnReference?.table == name }
   }
 }
 

@@ -75,7 +75,9 @@ struct QueryRun {
     var statement = try source.naming(source.expandingPicks(of: source.countingRows(of: statement)))
       .withSurroundedRange
     let limitsGroups = !statement.grouping.isEmpty && !statement.isDistinct && !context.owner.isFormat4
-    let limitsEach = limitsGroups || !statement.partition.isEmpty
+    // The points of `interp` are counted across partitions.
+    let limitsEach =
+      limitsGroups || (!statement.partition.isEmpty && (statement.range.isEmpty || context.owner.isFormat4))
     if source.columns.last?.name == SeriesJoin.driverColumn {
       // Functions of several rows see the window of one driving row at a time.
       let driver = SelectItem(expression: Expression(.quotedColumn(SeriesJoin.driverColumn)))

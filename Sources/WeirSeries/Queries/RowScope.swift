@@ -39,11 +39,12 @@ final class RowScope: ExpressionScope {
     if found.isEmpty, StreamTarget.isGroupNumber(wanted) {
       found = source.places(of: StreamTarget.groupNumberName, in: table)
     }
-    // Stored views and streams may name a computed column without its blanks.
-    if found.isEmpty, name.isQuoted, source.store == nil,
-      let spaced = source.columns.first(where: { $0.name.filter { $0 != " " } == wanted })
+    // TDengine keeps all blanks in the name of a computed column, and format 2 none.
+    if found.isEmpty, name.isQuoted, case let bare = wanted.filter({ $0 != " " }),
+      source.store == nil || bare.contains(where: "(+-*/%".contains),
+      let similar = source.columns.first(where: { $0.name.filter { $0 != " " } == bare })
     {
-      found = source.places(of: spaced.name, in: table)
+      found = source.places(of: similar.name, in: table)
     }
     // Columns of ordinary tables may have capital letters.
     if found.isEmpty, !name.isQuoted { found = source.places(of: wanted, in: table, ignoresCase: true) }
@@ -58,11 +59,20 @@ final class RowScope: ExpressionScope {
       }
       return use(index)
     }
-    guard table == nil else { return nil }
+    if let table {
+      guard wanted == "_rowts" || wanted == "_c0" else { return nil }
+      return source.columns.firstIndex { $0.table == table.lowercased() && $0.type.form == .time }.map(use)
+    }
+    let start = bounds.flatMap { $0.lowerBound == .min || $0.lowerBound == .max ? nil : $0.lowerBound }
+    let end = bounds.flatMap { $0.upperBound == .max ? nil : $0.upperBound }
+    func bound(_ ticks: Int64?, _ type: DataType = .timestamp) -> VectorExpression? {
+      bounds.map { _ in .constant(ticks.map(Scalar.integer) ?? .null, type) }
+    }
     switch wanted {
     case "_rowts", "_c0": return source.timeColumn.map(use)
-    case "_qstart", "_qstartts": return bounds.map { .constant(.integer($0.lowerBound), .timestamp) }
-    case "_qend", "_qendts": return bounds.map { .constant(.integer($0.upperBound), .timestamp) }
+    case "_qstart", "_qstartts": return bound(start)
+    case "_qend", "_qendts": return bound(end)
+    case "_qduration": return bound(start.flatMap { start in end.map { $0 &- start &+ 1 } }, .bigint)
     default: return nil
     }
   }

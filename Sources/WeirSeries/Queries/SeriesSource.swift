@@ -35,7 +35,7 @@ struct SeriesSource {
   /// Gives the rows of a part that are read and filtered already.
   var part: ((QueryBinding, _ used: Set<Int>) -> Rows)?
 
-  /// The timestamps of the right table in a join whose left ones can be null.
+  /// The timestamps of the driving table of a join, where the first timestamps can be null.
   var drivingTimeColumn: Int?
   /// The timestamps that order the rows: by default the first column of the type TIMESTAMP; nil without one.
   var timeColumn: Int? { drivingTimeColumn ?? columns.firstIndex { $0.type.form == .time } }

@@ -40,7 +40,7 @@ struct WindowList {
 
   private mutating func fill(_ own: Range<Int>, _ rule: IntervalRule, _ bounds: TimeBounds) throws {
     let firstStart = own.first.map { table.starts[$0] }
-    guard var start = bounds.hasLow ? rule.start(before: bounds.low) : firstStart,
+    guard var start = bounds.hasLow ? rule.starts(over: bounds.low).last ?? rule.start(before: bounds.low) : firstStart,
       let last = bounds.hasHigh ? rule.start(before: bounds.high) : own.last.map({ table.starts[$0] })
     else { return }
     if let firstStart { start = min(start, firstStart) }

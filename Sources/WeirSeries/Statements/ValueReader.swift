@@ -30,7 +30,11 @@ struct ValueReader {
         if column.type.isDecimal, literal.duration == nil {
           return .text((literal.isNegative ? "-" : "") + literal.text)
         }
-      case .string(let literal) where literal.style == .single || literal.style == .double: return .text(literal.text)
+      case .string(let literal) where literal.style == .single || literal.style == .double:
+        guard column.type.form == .time, literal.text.utf8.count <= 7,
+          let word = ["now", "today"].first(where: { [$0, $0 + "()"].contains(literal.text.lowercased()) })
+        else { return .text(literal.text) }
+        return try SeriesFunctions.call(word, [], context.clock).scalar(now: context.now)
       default: break
       }
     }
