@@ -31,12 +31,13 @@ extension QueryBinding {
 
   /// Adds the partitions whose tables have no matching rows, with a count of 0, after the others.
   ///
-  /// That holds for a query with a count and without windows, whose keys are tags or `tbname`.
+  /// That holds for a query with `count` and without windows, whose keys are tags or `tbname`.
   /// - Source: TDengine, `tests/system-test/2-query/group_partition.py`.
   private func addingSilentPartitions(to found: WindowTable, of query: WindowedQuery) throws -> WindowTable {
     guard statement.window == nil, !context.owner.isFormat2, let snapshot = source.snapshot,
       found.partitionCount < snapshot.tables.count, !keyColumns.isEmpty,
-      source.areTags(keyColumns), query.program.aggregates.contains(where: \.function.isCount)
+      source.areTags(keyColumns),
+      statement.computedExpressions.contains(where: { $0.calledFunctions.contains("count") })
     else { return found }
     let children = try snapshot.childRows(try tablesByTags(snapshot), now: context.now)
     guard children.count > found.partitionCount else { return found }
