@@ -47,10 +47,16 @@ final class SeriesDatabase {
 
   private func table(at index: Int) -> SeriesTable? { if case .table(let table)? = order[index] { table } else { nil } }
 
+  private static let twins: [Unicode.Scalar: Unicode.Scalar] = ["\u{212A}": "K", "\u{37E}": ";", "\u{1FEF}": "`"]
+
   private static func hash(_ name: String) -> UInt64 {
     var text = name
-    // Equal strings beyond ASCII may have different bytes.
-    return text.withUTF8 { $0.reduce(0, |) < 0x80 ? KeyHash.hash($0) : UInt64(truncatingIfNeeded: name.hashValue) }
+    if text.withUTF8({ $0.reduce(0, |) < 0x80 }) { return text.withUTF8(KeyHash.hash) }
+    // Equal strings beyond ASCII may have different bytes, and three such characters equal one of ASCII.
+    guard name.unicodeScalars.allSatisfy({ $0.isASCII || twins[$0] != nil }) else {
+      return UInt64(truncatingIfNeeded: name.hashValue)
+    }
+    return hash(String(String.UnicodeScalarView(name.unicodeScalars.map { twins[$0] ?? $0 })))
   }
 
   private func index(of name: String) -> Int? { slots.number(Self.hash(name)) { order[$0]?.name == name } }
