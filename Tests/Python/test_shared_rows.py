@@ -95,3 +95,33 @@ def test_symbols_name_a_child_that_was_made_again():
         """
     )
     assert counts == [[3]]
+
+
+@pytest.mark.parametrize("threads", [1, 2])
+def test_a_stream_that_fills_the_memory_holds_no_other(threads):
+    items = ", ".join(f"first(v + {k}), last(v + {k})" for k in range(4))
+    [states] = answers(
+        f"""
+        setMaxMemSize(0.15)
+        create table n (ts timestamp, v int);
+        create stream big trigger at_once into o1 as select _wstart w, {items} from n interval(1a);
+        create stream small trigger at_once into o2 as
+          select _wstart w, min(md5(cast(v as varchar(9)))) from n interval(1d);
+        k = 0..299999
+        seriesTable(`n).append!(table(timestamp(1700000040000 + k) as ts, k % 10 as v));
+        select stream_name, status from information_schema.ins_streams;
+        """,
+        threads,
+    )
+    assert rows(states, 2) == [("big", "held"), ("small", "ready")]
+
+
+def test_equivalent_names_mean_one_table():
+    [counts] = answers(
+        """
+        create table `K` using m tags (1);
+        insert into `\N{KELVIN SIGN}` (ts) values (1700000000000);
+        select count(*) from `K`;
+        """
+    )
+    assert counts == [[1]]

@@ -24,10 +24,12 @@ final class SharedRows {
 
   /// - Parameter now: nanoseconds since 1970.
   func give(to streams: [SeriesStream], _ threads: any Threads, now: Int64) {
+    // Under `maxMemSize`, a stream that fills the memory would also suspend the one that runs beside it.
+    let usesThreads = rows.count >= Self.threadRowsMin && MemoryLimit.bytes == .max
     var independent: [Input] = []
     for stream in streams {
       guard let input = stream.input(of: StreamChange(inserted: rows), sharing: self, now: now) else { continue }
-      if rows.count >= Self.threadRowsMin, stream.runsOnAnyThread {
+      if usesThreads, stream.runsOnAnyThread {
         independent.append((stream, input))
         // The inputs that wait take memory.
         if independent.count == 16 * threads.parallelism { takeIn(&independent, threads, now: now) }
