@@ -1,20 +1,26 @@
 #!/usr/bin/env python3
 """Feeds streams and engines in batches, beside DuckDB, which computes the same answer at once.
 
-    streams.py --weir PATH [--children N] [--batch N] [--only WORD,...]
+    streams.py --weir PATH [--children N] [--batch N] [--only WORD,...] [--runs N] [--flink]
 
 Each of `--children` meters sends one row a second. A line of the output is one process. It shows thousands of rows for
 a second of processor time, the longest append, and the memory that feeding added. Row counts and the sum of all
-numeric cells must agree with DuckDB's, or the exit status is 1.
+numeric cells must agree with DuckDB's, or the exit status is 1. Streams put off their output until it is read, so the
+time includes reading the output of all of them, and `read` is the time of that.
+
+`--flink` adds the rate of Flink SQL, without its start: see StreamRate.java. That needs a JDK 17, and
+`pip install --no-deps apache-flink-libraries`.
 """
 
 import argparse
+import functools
 import json
 import math
 import os
 import pathlib
 import subprocess
 import sys
+import sysconfig
 import tempfile
 import time
 from dataclasses import dataclass
@@ -33,9 +39,12 @@ class Shape:
     answer: str
     seconds: int = 32
     step: str = "sink.append!(parts[k])"
+    # The query for Flink, whose column `cells` is the sum of a row; empty where Flink SQL has no such window.
+    flink: str = ""
+    stream_count: int = 1
 
 
-def streams(definitions: list[str], answer: str, seconds: int = 32) -> Shape:
+def streams(definitions: list[str], answer: str, flink: str = "", seconds: int = 32) -> Shape:
     """Streams on a super table with a child for each meter. The first one writes to `o0`."""
     setup = [
         "create database d; use d;",
@@ -45,13 +54,27 @@ def streams(definitions: list[str], answer: str, seconds: int = 32) -> Shape:
         "sink = seriesTable(`meters)",
         "rows = select tbname, ts, price, qty, phase from rows",
     ]
-    return Shape("\n".join(setup), "select n, high, amount from o0", answer, seconds)
+    count = len(definitions)
+    reads = "".join(f"other = select count(*) from o{k}; " for k in range(1, count))
+    queries = [
+        f"select count(*) + max(price) + sum(cast(price as bigint) * qty * {k}) / {k} cells from {flink} "
+        f"group by meter, window_start, window_end having extract(second from window_end) < {seconds}"
+        for k in range(1, count + 1)
+    ]
+    return Shape(
+        "\n".join(setup),
+        f"select n, high, amount from o0; {reads}",
+        answer,
+        seconds,
+        flink=" union all ".join(queries) if flink else "",
+        stream_count=count,
+    )
 
 
-def older(window: str) -> str:
+def older(window: str, where: str = "") -> str:
     return (
         "trigger window_close ignore expired 0 into {target} as select _wstart ts, count(*) n, max(price) high, "
-        f"sum(price * qty * {{factor}}) amount from meters partition by tbname {window}"
+        f"sum(price * qty * {{factor}}) amount from meters {where} partition by tbname {window}"
     )
 
 
@@ -69,13 +92,20 @@ SLIDING = (
     f"select {ITEMS} from rows, range(2) t(k) group by meter, ts // 5000 + k "
     "having ts // 5000 + k < (select max(ts // 5000) from rows)"
 )
+TUMBLE = "tumble(table readings, descriptor(ts), interval '10' second)"
+HOP = "hop(table readings, descriptor(ts), interval '5' second, interval '10' second)"
 SHAPES = {
-    "older, tumbling": streams([older("interval(10s)")], TUMBLING),
-    "older, sliding": streams([older("interval(10s) sliding(5s)")], SLIDING),
+    "older, tumbling": streams([older("interval(10s)")], TUMBLING, TUMBLE),
+    "older, sliding": streams([older("interval(10s) sliding(5s)")], SLIDING, HOP),
+    "older, sessions": streams(
+        [older("session(ts, 1500a)", "where phase % 2 = 0")],
+        f"select {ITEMS} from rows where phase % 2 = 0 group by meter, phase",
+        "session(table bursts partition by meter, descriptor(ts), interval '1.5' second)",
+    ),
     "older, states": streams([older("state_window(phase)")], closed("phase")),
-    "older, 20 streams": streams([older("interval(10s)")] * 20, TUMBLING, seconds=22),
-    "newer, tumbling": streams([newer("interval(10s) sliding(10s)")], TUMBLING),
-    "newer, sliding": streams([newer("interval(10s) sliding(5s)")], SLIDING),
+    "older, 20 streams": streams([older("interval(10s)")] * 20, TUMBLING, TUMBLE, seconds=22),
+    "newer, tumbling": streams([newer("interval(10s) sliding(10s)")], TUMBLING, TUMBLE),
+    "newer, sliding": streams([newer("interval(10s) sliding(5s)")], SLIDING, HOP),
     "newer, states": streams([newer("state_window(phase)")], closed("phase")),
     "newer, counts": streams([newer("count_window(10)")], TUMBLING),
     "window engine": Shape(
@@ -84,6 +114,7 @@ SHAPES = {
         "`ts, keyColumn=`meter)",
         "select n, high, amount from out",
         TUMBLING,
+        flink=streams([""], TUMBLING, TUMBLE).flink,
     ),
     "look-up join": Shape(
         "out = table(1:0, `meter`price`hall, [INT, INT, INT])\n"
@@ -92,6 +123,8 @@ SHAPES = {
         "appendForJoin(e, false, halls)\nsink = getLeftStream(e)",
         "out",
         "select meter, price, hall from rows join (select distinct meter, meter % 50 hall from rows) using (meter)",
+        flink="select r.meter + price + hall cells from readings r, lateral table(halls(r.arrival)) h "
+        "where r.meter = h.meter",
     ),
     "window join": Shape(
         "out = table(1:0, `ts`meter`price`amount, [TIMESTAMP, INT, INT, LONG])\n"
@@ -103,11 +136,15 @@ SHAPES = {
         "select price, sum(qty) over (partition by meter order by ts range 2000 preceding) from rows "
         "qualify ts < (select max(ts) from rows)",
         step="feed(e, parts[k])",
+        flink="select cells from (select ts, price + sum(qty) over (partition by meter order by ts "
+        "range interval '2' second preceding) cells from readings) where extract(second from ts) < 31",
     ),
     "keyed stream table": Shape(
         "sink = keyedStreamTable(`meter`price, 1:0, rows.columnNames(), rows.schema().colDefs.typeInt)",
         "select meter, price from sink",
         "select distinct meter, price from rows",
+        flink="select meter + price cells from (select meter, price, row_number() over "
+        "(partition by pass, meter, price order by arrival) n from readings) where n = 1",
     ),
 }
 
@@ -122,12 +159,14 @@ keyboard = file("/dev/stdin")
 print("ready")
 line = keyboard.readLine()
 for (k in 0:size(parts)) {{ start = now(true); {shape.step}; spent[k] = now(true) - start }}
+start = now(true)
 result = {shape.result};
+reading = now(true) - start
 print("fed")
 line = keyboard.readLine()
 total = 0.0
 for (column in result.values()) total += nullFill(sum(double(column)), 0.0)
-print(toStdJson((size(result), format(total, "0.0"), max(spent))))
+print(toStdJson((size(result), format(total, "0.0"), max(spent), reading)))
 """
 
 
@@ -137,7 +176,11 @@ class Run:
     row_count: int
     total: float
     longest_ms: float = 0
+    read_ms: float = 0
     added_mb: float = 0
+
+    def agrees(self, other: "Run") -> bool:
+        return self.row_count == other.row_count and math.isclose(self.total, other.total, rel_tol=1e-9)
 
 
 def megabytes(pid: int, key: str) -> float:
@@ -147,7 +190,7 @@ def megabytes(pid: int, key: str) -> float:
 
 def run_weir(args: argparse.Namespace, shape: Shape, folder: str) -> Run:
     pathlib.Path(folder, "feed.dos").write_text(SCRIPT.format(shape=shape, children=args.children, batch=args.batch))
-    command = [args.weir, "--no-init", "--home", "home", "feed.dos"]
+    command = [args.weir, "--no-init", "--home", tempfile.mkdtemp(dir=folder), "feed.dos"]
     env = dict(os.environ, TZ="UTC", WEIR_THREADS="2")
     with subprocess.Popen(
         command, cwd=folder, env=env, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE
@@ -164,8 +207,8 @@ def run_weir(args: argparse.Namespace, shape: Shape, folder: str) -> Run:
             sys.exit("the script has failed at a batch")
         seconds, added = time.clock_gettime(clock) - start, megabytes(weir.pid, "VmHWM") - before
         print(file=weir.stdin, flush=True)
-        row_count, total, longest = json.loads(weir.stdout.readline())
-    return Run(seconds, row_count, float(total), longest / 1e6, added)
+        row_count, total, longest, reading = json.loads(weir.stdout.readline())
+    return Run(seconds, row_count, float(total), longest / 1e6, reading / 1e6, added)
 
 
 def run_duckdb(connection: duckdb.DuckDBPyConnection, shape: Shape) -> Run:
@@ -176,39 +219,88 @@ def run_duckdb(connection: duckdb.DuckDBPyConnection, shape: Shape) -> Run:
     return Run(seconds, row_count, sum(sums))
 
 
+class Flink:
+    """One JVM that runs StreamRate.java for each query."""
+
+    def __init__(self, folder: str) -> None:
+        jars = f"{sysconfig.get_path('purelib')}/pyflink/lib/*"
+        source = pathlib.Path(__file__).with_name("StreamRate.java")
+        subprocess.run(["javac", "-nowarn", "-proc:none", "-cp", jars, "-d", folder, source], check=True)
+        self.process = subprocess.Popen(
+            ["java", "-XX:+UseParallelGC", "-Xms3g", "-Xmx3g", "-cp", f"{folder}:{jars}", "StreamRate"],
+            cwd=folder,
+            text=True,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        )
+        # Streams of both forms have the same query.
+        self.run = functools.cache(self.measure)
+
+    def measure(self, query: str, stream_count: int) -> Run:
+        assert self.process.stdin and self.process.stdout
+        passes = 8 if stream_count == 1 else 2
+        print(passes, query, file=self.process.stdin, flush=True)
+        line = next((line for line in self.process.stdout if line.startswith("[")), None)
+        if line is None:
+            sys.exit("Flink has failed")
+        seconds, row_count, total = json.loads(line)
+        return Run(seconds, row_count / (passes * stream_count), total / (passes * stream_count))
+
+
+def measure(args: argparse.Namespace, name: str, folder: str, flink: Flink | None) -> bool:
+    """Prints the line of a shape, and tells whether the answers agree."""
+    shape = SHAPES[name]
+    count = shape.seconds * args.children
+    with duckdb.connect(config={"threads": 2}) as connection:
+        connection.execute(
+            f"""create table rows as
+            select {START} + second * 1000 ts, meter, 'm' || meter tbname, (hash(i) % 1000)::int price,
+              (1 + hash(-i) % 50)::int qty, (second // 10)::int phase
+            from (select i, i // {args.children} as second, (i % {args.children})::int meter
+              from range({count}) t(i))"""
+        )
+        connection.execute(f"copy rows to '{folder}/rows.csv'")
+        batch = median([run_duckdb(connection, shape) for _ in range(5)])
+    ours = median([run_weir(args, shape, folder) for _ in range(args.runs)])
+    peer = flink.run(shape.flink, shape.stream_count) if flink and shape.flink else None
+    rates = "".join(f"{count / run.seconds / 1000:9.0f}" if run else f"{'-':>9}" for run in (ours, batch, peer))
+    differing = [run for run in (ours, peer) if run and not run.agrees(batch)]
+    print(
+        f"{name:20}{rates}{ours.longest_ms:9.0f}{ours.read_ms:10.0f}{ours.added_mb:6.0f}"
+        + "".join(f"  DIFFERS {run} {batch}" for run in differing),
+        flush=True,
+    )
+    return not differing
+
+
+def median(runs: list[Run]) -> Run:
+    return sorted(runs, key=lambda run: run.seconds)[len(runs) // 2]
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--weir", required=True, type=os.path.abspath)
     parser.add_argument("--children", type=int, default=10_000, help="meters, each a child table or a key")
     parser.add_argument("--batch", type=int, default=10_000, help="rows of one append")
     parser.add_argument("--only", default="", help="words in the names of shapes")
+    parser.add_argument("--runs", type=int, default=3, help="processes of Weir for a shape, of which the median counts")
+    parser.add_argument("--flink", action="store_true", help="measure Flink, too")
     args = parser.parse_args()
-    if min(args.children, args.batch) < 1:
-        parser.error("--children and --batch are 1 or more")
-    connection, differs = duckdb.connect(config={"threads": 2}), False
-    print(f"{'':20}{'k/cpu s':>9}{'DuckDB':>9}{'max, ms':>9}{'+MB':>6}")
-    for name, shape in SHAPES.items():
-        if not any(word in name for word in args.only.split(",")):
-            continue
-        count = shape.seconds * args.children
-        connection.execute(
-            f"""create or replace table rows as
-            select {START} + second * 1000 ts, meter, 'm' || meter tbname, (hash(i) % 1000)::int price,
-              (1 + hash(-i) % 50)::int qty, (second // 10)::int phase
-            from (select i, i // {args.children} as second, (i % {args.children})::int meter
-              from range({count}) t(i))"""
-        )
-        with tempfile.TemporaryDirectory() as folder:
-            connection.execute(f"copy rows to '{folder}/rows.csv'")
-            ours, theirs = run_weir(args, shape, folder), run_duckdb(connection, shape)
-        agrees = ours.row_count == theirs.row_count and math.isclose(ours.total, theirs.total, rel_tol=1e-9)
-        differs |= not agrees
-        print(
-            f"{name:20}{count / ours.seconds / 1000:9.0f}{count / theirs.seconds / 1000:9.0f}{ours.longest_ms:9.0f}"
-            f"{ours.added_mb:6.0f}{'' if agrees else f'  DIFFERS {ours} {theirs}'}",
-            flush=True,
-        )
-    return int(differs)
+    if min(args.children, args.batch, args.runs) < 1:
+        parser.error("--children, --batch and --runs are 1 or more")
+    # All processes get the same two cores.
+    os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])
+    names = [name for name in SHAPES if any(word in name for word in args.only.split(","))]
+    print(f"{'k rows/cpu s':20}{'Weir':>9}{'DuckDB':>9}{'Flink':>9}{'max, ms':>9}{'read, ms':>10}{'+MB':>6}")
+    with tempfile.TemporaryDirectory() as folder:
+        flink = Flink(folder) if args.flink else None
+        try:
+            agreements = [measure(args, name, folder, flink) for name in names]
+        finally:
+            if flink:
+                flink.process.kill()
+                flink.process.wait()
+    return int(not all(agreements))
 
 
 if __name__ == "__main__":
