@@ -93,7 +93,7 @@ RULES = {
         "select diff(rpm) from pumps partition by tbname",
     ),
     "sliding": (f"{STREAM} p1 interval(101s) sliding(1s)", f"{STREAM} p1 interval(100s) sliding(1s)"),
-    "script-function": ("select hertz(rpm) from p1", "select rpm / 60 from p1 where rpm not in (1, 2)"),
+    "script-function": ("select hertz(rpm) from p1", "select sum(distinct rpm) / 60 from p1 where rpm not in (1, 2)"),
     "argument-type": ("select abs(is_on) from p1", "select abs(cast(is_on as int)) from p1"),
     "argument-count": ("select abs(rpm,) from p1", "select abs(rpm) from p1"),
     "constant-argument": ("select csum(null) from p1", "select sum(null) from p1"),

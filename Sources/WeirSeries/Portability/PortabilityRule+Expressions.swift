@@ -9,7 +9,7 @@ extension PortabilityRule {
       "script-function", "a query has no functions or operators of the script language",
       .expression { part, _ in
         if case .over = part.kind { return false }
-        return part.isScript && part.subquery == nil && !part.isCall(among: ["distinct"])
+        return part.isScript && part.subquery == nil && part.distinctOperand == nil && !part.isCall(among: ["distinct"])
       }),
     Self(
       "argument-type", "a function takes arguments of its own types only: use `cast`",
