@@ -4,7 +4,7 @@ import WeirTables
 extension QueryBinding {
   /// Applies the rules for aggregates that find no row or no value, in a query without windows.
   func settlingEmptyInput(of query: WindowedQuery, in found: WindowTable) throws -> WindowTable {
-    guard statement.window == nil, !context.owner.isFormat4 else {
+    guard statement.window == nil, source.areTags(keyColumns), !context.owner.isFormat4 else {
       return try addingSilentPartitions(to: found, of: query)
     }
     var table = found
