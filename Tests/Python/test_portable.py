@@ -66,11 +66,12 @@ RULES = {
     "key-number": ("select count(*) from p1 group by 2", "select rpm, count(*) from p1 group by 1"),
     "distinct-order": ("select distinct rpm from p1 order by ts", "select distinct rpm from p1 order by rpm"),
     "ambiguous-order": ("select rpm, bar rpm from p1 order by rpm", "select rpm, p1.rpm from p1 order by rpm"),
-    "equal-timestamps": ("select diff(rpm) from pumps", "select diff(rpm) from pumps partition by tbname"),
+    "equal-timestamps": ("select diff(rpm) from pumps", "select diff(bar) from pumps"),
     "histogram": (
         "select histogram(rpm, 'user_input', '[0, 9]', 2) from p1",
         "select histogram(rpm, 'user_input', '[0, 9]', 1) from p1",
     ),
+    "query-bounds": ("select rpm from p1 where ts <= _qend", "select _qend from p1"),
     "fill-range": (
         "select count(*) from p1 interval(1d) fill(prev)",
         "select count(*) from p1 where ts >= '2099-01-01' and ts < '2099-01-03' interval(1d) fill(prev)",

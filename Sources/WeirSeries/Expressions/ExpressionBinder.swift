@@ -341,15 +341,18 @@ struct ExpressionBinder {
         cases.otherwise.map { try bind($0) } ?? .constant(.null, .bigint)
       ]
     try requireNoTicks(between: results.filter { !$0.isNull }.map(\.type))
-    // Among strings a truth value is a word, as `cast` gives it.
-    let hasStrings = !isFormat4 && SeriesFunctions.commonType(results).form == .text
-    let values = SeriesFunctions.unified(
-      results.map { hasStrings && $0.type == .bool ? SeriesFunctions.cast($0, to: .text, clock) : $0 }, clock)
+    let values = SeriesFunctions.unified(worded(results), clock)
     guard let subject else { return .choice(tests.map(condition), values) }
     return try .sharing([subject] + tests + values) { operands in
       let conditions = try tests.indices.map { try comparison(.equal, operands[0], operands[$0 + 1]) }
       return .choice(conditions, Array(operands.suffix(values.count)))
     }
+  }
+
+  /// The results among which an expression chooses. Beside strings a truth value is a word, as `cast` gives it.
+  private func worded(_ results: [VectorExpression]) -> [VectorExpression] {
+    guard !isFormat4, SeriesFunctions.commonType(results).form == .text else { return results }
+    return results.map { $0.type == .bool ? SeriesFunctions.cast($0, to: .text, clock) : $0 }
   }
 
   // MARK: Calls
@@ -369,8 +372,16 @@ struct ExpressionBinder {
       return try ValueFunction.truncated(
         try bind(written[0]), toMonths: unit, usesZone: try written.dropFirst(2).first.map(bind), clock)
     }
-    let bound = try arguments.enumerated().map { index, argument in
+    var bound = try arguments.enumerated().map { index, argument in
       SeriesFunctions.takesUnit(name, at: index) ? try unit(argument) : try bind(argument)
+    }
+    if let first = ["if": 1, "nvl2": 1, "ifnull": 0, "nvl": 0, "coalesce": 0][name] {
+      bound = bound.prefix(first) + worded(Array(bound.dropFirst(first)))
+    }
+    // There is no logarithm to the base 0. Format 4 gives 0.
+    if name == "log", bound.count == 2, !isFormat4, bound[1].known?.number ?? 0 == 0 {
+      let base = bound[1].converted(to: .double, clock)
+      bound[1] = try SeriesFunctions.call("nullif", [base, .constant(.real(0), .double)], clock)
     }
     let result = try SeriesFunctions.call(name, bound, clock)
     if refusesTicks {

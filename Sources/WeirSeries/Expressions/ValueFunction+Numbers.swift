@@ -27,8 +27,8 @@ extension ValueFunction {
 
   private static let logarithm = ValueFunction(1...2, taking: [.double]) { operands, _ in
     guard operands.count == 2 else { return naturalLogarithm(operands[0]) }
-    guard let base = operands[1].known?.number, base != 0 else {
-      return .reals(operands, .double) { $0.real(1) == 0 ? .nan : log($0.real(0)) / log($0.real(1)) }
+    guard let base = operands[1].known?.number else {
+      return .reals(operands, .double) { log($0.real(0)) / log($0.real(1)) }
     }
     return .reals([operands[0]], .double) { [divisor = log(base)] in log($0.real(0)) / divisor }
   }

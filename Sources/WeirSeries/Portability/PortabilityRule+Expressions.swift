@@ -35,8 +35,8 @@ extension PortabilityRule {
         }
         guard [0, 1].contains(arguments[3].wholeNumber) else { return true }
         // The statement reports a string that is no JSON.
-        guard case .constant(.string(let bins)) = arguments[2].kind, let document = try? JSONParser.document(bins.text),
-          case .object(let members) = document
+        guard case .constant(.string(let bins)) = arguments[2].kind,
+          let document = try? JSONParser.document(bins.text.lowercased()), case .object(let members) = document
         else { return false }
         if case .bool? = document.member("infinity") { return members.count != 4 }
         return true

@@ -37,6 +37,14 @@ extension PortabilityRule {
         }?.span
       }),
     Self(
+      "query-bounds", "`_qstart`, `_qend` and `_qduration` stand after `where`, not in it",
+      .query { query in
+        query.select.conditions.flatMap(\.sqlParts).first { part in
+          ["_qstart", "_qend", "_qduration"].contains(part.seriesName?.seriesText) && query.column(part) == nil
+            && query.table != nil
+        }?.span
+      }),
+    Self(
       "fill-range", "a query with `interval` and `fill` limits its time in `where`",
       .query { query in
         guard case .interval = query.select.window, let fill = query.select.fill, fill.mode != FillClause.Mode.none,

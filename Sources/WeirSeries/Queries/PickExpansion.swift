@@ -7,8 +7,8 @@ extension SeriesSource {
   /// columns of that row.
   func expandingPicks(of statement: SelectStatement) -> SelectStatement {
     var statement = statement
-    let picksRow = (statement.items.map(\.expression) + statement.order.map(\.expression)).contains {
-      ["first", "last", "last_row", "min", "max"].contains($0.call?.name)
+    let picksRow = statement.computedExpressions.contains {
+      !$0.calledFunctions.isDisjoint(with: ["first", "last", "last_row", "min", "max"])
     }
     statement.items = statement.items.flatMap { item -> [SelectItem] in
       if let members = item.pickedColumns { return members }

@@ -137,8 +137,15 @@ struct ProjectionQuery {
       !binding.source.hasSecondKey, binding.source.store != nil, let source = binding.statement.source
     else { return }
     let ticks = try times(rows).words
-    if ranges.contains(where: { $0.dropFirst().contains { ticks[$0] == ticks[$0 - 1] } }) {
-      throw PortabilityRule.equalTimestamps.refusal(at: source.span)
+    for call in sequences {
+      // `diff` and `derivative` pass over nulls first.
+      let values = call.function.readsOneRowAtATime ? try call.input.values(rows.batch(now: binding.context.now)) : nil
+      for range in ranges {
+        let read = range.filter { values?.isNull(at: $0) != true }
+        if zip(read, read.dropFirst()).contains(where: { ticks[$0] == ticks[$1] }) {
+          throw PortabilityRule.equalTimestamps.refusal(at: source.span)
+        }
+      }
     }
   }
 }

@@ -73,7 +73,7 @@ extension QueryRun {
     let parts = try result.spilled?.source() ?? ColumnSlices(result.values, rowCount: result.count)
     var source = SeriesSource(columns, result.precision) { _ in parts }
     if !context.owner.isFormat4 {
-      source.drivingTimeColumn = query.drivingItems.first { $0 < columns.count && columns[$0].type.form == .time }
+      source.drivingTimeColumn = try drivingTimeColumn(of: query, columns)
     }
     if query.order.first?.isDescending == true, let time = source.timeColumn {
       var previous = Int64.max
@@ -88,15 +88,25 @@ extension QueryRun {
   }
 }
 
-extension SelectStatement {
-  /// The indices of the items that are columns of the driving table, if the query lists an outer join as it is.
-  fileprivate var drivingItems: [Int] {
-    guard case .join(let kind, let left, let right, _, _) = source?.kind, ![.inner, .cross, .full].contains(kind),
-      order.isEmpty, window == nil, setOperations.isEmpty, !items.contains(where: \.expression.isWildcard)
-    else { return [] }
-    let driving = kind.keepsRight ? right : left
-    guard let name = (driving.alias ?? driving.expression?.tableName?.last)?.text.lowercased() else { return [] }
-    return items.indices.filter { items[$0].expression.columnReference?.table == name }
+extension QueryRun {
+  /// The index of the result column with the timestamps of an outer join's driving table; nil for other queries, and
+  /// for one that is ordered by something else.
+  fileprivate func drivingTimeColumn(of query: SelectStatement, _ columns: [SeriesSource.Column]) throws -> Int? {
+    guard case .join(let kind, let left, let right, _, _) = query.source?.kind,
+      ![.inner, .cross, .full].contains(kind),
+      query.window == nil, query.setOperations.isEmpty, case let driving = kind.keepsRight ? right : left,
+      driving.expression?.tableName != nil, case let table = try source(driving, query), table.store != nil
+    else { return nil }
+    let time = table.columns[0]
+    func isTime(_ expression: Expression) -> Bool {
+      if case .starOf(let name) = expression.kind { return name.seriesName?.seriesText == time.table }
+      return expression.columnReference.map { $0.table == time.table && $0.name == time.name } ?? false
+    }
+    let items = query.items.map(\.expression)
+    guard query.order.first.map({ isTime($0.expression) }) != false, let index = items.firstIndex(where: isTime),
+      !items[..<index].contains(where: \.isWildcard), index < columns.count, columns[index].type.form == .time
+    else { return nil }
+    return index
   }
 }
 

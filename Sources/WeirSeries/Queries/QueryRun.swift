@@ -92,7 +92,15 @@ struct QueryRun {
       try finish(&result, statement, limitsEach: limitsEach)
       return result
     } inParts: {
-      try PartedRun(self, statement, source, limitsEach: limitsEach, $0)?.result(maySpill: maySpill)
+      let result = try PartedRun(self, statement, source, limitsEach: limitsEach, $0)?.result(maySpill: maySpill)
+      guard result?.count == 0, source.columns.last?.name == SeriesJoin.driverColumn, statement.having == nil,
+        statement.limit == nil
+      else { return result }
+      // No part knows that a window join has no rows at all, which a count shows.
+      let none = try source.columns.map { try $0.type.form.stored.empty() }
+      var empty = try unorderedRows(statement, of: SeriesSource(source.columns, none, count: 0, source.precision))
+      try finish(&empty, statement, limitsEach: limitsEach)
+      return empty
     }
   }
 
@@ -177,7 +185,7 @@ struct QueryRun {
       throw KernelError.value("`\(function.kind.rawValue)` does not go with `fill`")
     }
     let table = try binding.settlingEmptyInput(of: query, in: try binding.windows(of: query))
-    let listed = try WindowList(query, table, binding.bounds)
+    let listed = try WindowList(query, table, binding.bounds, isFormat4: context.owner.isFormat4)
     var values = try listed.columns(now: context.now)
     try query.fill?.apply(
       to: &values, query.items.map { ($0.expression.type, $0.isFilled) }, isEmpty: listed.windows.map { $0 < 0 },

@@ -11,6 +11,8 @@ final class RowScope: ExpressionScope {
   private let bounds: ClosedRange<Int64>?
   /// `_wstart` and its kin have no meaning here, though a column may be called so.
   let hasWindow: Bool
+  /// Whether `_qstart` and `_qend` are null without a bound. In `where` and in format 4 they are the extreme times.
+  var hasNullBounds = false
 
   init(_ source: SeriesSource, hasWindow: Bool, bounds: ClosedRange<Int64>? = nil) {
     self.source = source
@@ -63,8 +65,8 @@ final class RowScope: ExpressionScope {
       guard wanted == "_rowts" || wanted == "_c0" else { return nil }
       return source.columns.firstIndex { $0.table == table.lowercased() && $0.type.form == .time }.map(use)
     }
-    let start = bounds.flatMap { $0.lowerBound == .min || $0.lowerBound == .max ? nil : $0.lowerBound }
-    let end = bounds.flatMap { $0.upperBound == .max ? nil : $0.upperBound }
+    func known(_ tick: Int64) -> Int64? { hasNullBounds && (tick == .min || tick == .max) ? nil : tick }
+    let (start, end) = (bounds.flatMap { known($0.lowerBound) }, bounds.flatMap { known($0.upperBound) })
     func bound(_ ticks: Int64?, _ type: DataType = .timestamp) -> VectorExpression? {
       bounds.map { _ in .constant(ticks.map(Scalar.integer) ?? .null, type) }
     }

@@ -7,7 +7,7 @@ import WeirTables
 struct SequenceCall {
   let function: SequenceFunction
   let type: DataType
-  private let input: VectorExpression
+  let input: VectorExpression
   private let parameters: [Scalar]
   /// Whether `unique` shows null as a value, and `sample` shows it where there is no other. Format 4 does not.
   private let showsNull: Bool

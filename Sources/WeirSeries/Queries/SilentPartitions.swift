@@ -37,7 +37,9 @@ extension QueryBinding {
     guard statement.window == nil, !context.owner.isFormat2, let snapshot = source.snapshot,
       found.partitionCount < snapshot.tables.count, !keyColumns.isEmpty,
       source.areTags(keyColumns),
-      statement.computedExpressions.contains(where: { $0.calledFunctions.contains("count") })
+      context.owner.isFormat4
+        ? query.program.aggregates.contains(where: \.function.isCount)
+        : statement.computedExpressions.contains(where: { $0.calledFunctions.contains("count") })
     else { return found }
     let children = try snapshot.childRows(try tablesByTags(snapshot), now: context.now)
     guard children.count > found.partitionCount else { return found }
@@ -86,6 +88,11 @@ extension QueryBinding {
 }
 
 extension WindowedQuery {
+  /// Whether an aggregate gives 0 for no rows, so that a query without keys has a row then.
+  func countsNothing(isFormat4: Bool) -> Bool {
+    isFormat4 ? countsRows && keys.isEmpty : program.aggregates.contains(where: \.function.isCount)
+  }
+
   /// Whether the query asks only for `first` and `last`, and all of them are null. It has no row then.
   func findsNoValue(in table: WindowTable, at row: Int) -> Bool {
     !values.isEmpty
@@ -98,7 +105,7 @@ extension WindowedQuery {
 }
 
 extension AggregateFunction {
-  var isCount: Bool {
+  fileprivate var isCount: Bool {
     if case .whole(let function) = self { function.kind == .hyperloglog } else { self == .count || self == .countRows }
   }
 }

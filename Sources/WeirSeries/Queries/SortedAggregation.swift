@@ -34,8 +34,7 @@ struct SortedAggregation {
     let rows = sorted.values
     // A count over no rows is one row.
     let isUngrouped = query.keys.allSatisfy { $0.column == SeriesJoin.driverColumn && !query.source.isPart }
-    let counts =
-      isFormat4 ? query.countsRows && query.keys.isEmpty : query.program.aggregates.contains(where: \.function.isCount)
+    let counts = query.countsNothing(isFormat4: isFormat4)
     let isCountOfNothing = sorted.partitions.isEmpty && query.program.rule.isWhole && isUngrouped && counts
     let partitions = isCountOfNothing ? [0..<0] : sorted.partitions
     var windows = try WindowRanges(query.program, rows, partitions: partitions)

@@ -11,14 +11,18 @@ struct WindowList {
   private var ends: [Int64] = []
   private let query: WindowedQuery
   private let table: WindowTable
+  /// In format 4, `fill` begins with the last sliding window over the lower bound, not with the first.
+  private let isFormat4: Bool
 
   /// More windows than this are a mistake in the range.
   private static let filledMax = 10_000_000
   private static let tooMany = KernelError.range("`fill` would give more than \(filledMax) windows")
 
   /// - Parameter order: the keys by which partitions are ordered; by default their first rows.
-  init(_ query: WindowedQuery, _ table: WindowTable, _ bounds: TimeBounds, order: [Vector]? = nil) throws {
-    (self.query, self.table) = (query, table)
+  init(
+    _ query: WindowedQuery, _ table: WindowTable, _ bounds: TimeBounds, order: [Vector]? = nil, isFormat4: Bool = false
+  ) throws {
+    (self.query, self.table, self.isFormat4) = (query, table, isFormat4)
     var filled: IntervalRule?
     if query.fill != nil, case .interval(let rule) = query.program.rule { filled = rule }
     for partition in try SortKernel.order(keys: (order ?? table.firstRows).map { SortKey($0) }) {
@@ -40,7 +44,8 @@ struct WindowList {
 
   private mutating func fill(_ own: Range<Int>, _ rule: IntervalRule, _ bounds: TimeBounds) throws {
     let firstStart = own.first.map { table.starts[$0] }
-    guard var start = bounds.hasLow ? rule.starts(over: bounds.low).last ?? rule.start(before: bounds.low) : firstStart,
+    let earliest = bounds.hasLow && !isFormat4 ? rule.starts(over: bounds.low).last : nil
+    guard var start = bounds.hasLow ? earliest ?? rule.start(before: bounds.low) : firstStart,
       let last = bounds.hasHigh ? rule.start(before: bounds.high) : own.last.map({ table.starts[$0] })
     else { return }
     if let firstStart { start = min(start, firstStart) }

@@ -192,7 +192,9 @@ final class WindowScope: ExpressionScope {
     if name == "irate", parameters.isEmpty { parameters = [.integer(rows.clock.precision.ticksPerSecond)] }
     if name == "irate" { parameters.append(rows.isFormat4 ? .null : .real(0)) }
     // Statements of format 4 keep the exact percentile, which the other method gives.
-    if name == "apercentile", rows.isFormat4, parameters.count == 1 || parameters.last == .text("default") {
+    if name == "apercentile", rows.isFormat4,
+      parameters.count == 1 || parameters.last?.letters?.lowercased() == "default"
+    {
       parameters = [parameters[0], .text("t-digest")]
     }
     let isCountOfAll = first.isStar || (name == "count" && first.isConstantValue)

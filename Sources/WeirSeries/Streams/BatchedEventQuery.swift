@@ -172,7 +172,7 @@ struct BatchedEventQuery {
     }
     var (offsets, ranges): ([Int], [Range<Int>]) = ([], [])
     var end = 0
-    let countsRows = query.countsRows
+    let countsRows = query.countsNothing(isFormat4: isFormat4)
     for offset in 0..<eventCount {
       let first = end
       while end < rows.count, rows.tables[end] == offset { end += 1 }

@@ -15,7 +15,7 @@ struct HistogramBins: Hashable {
     guard case .text(let kind) = parameters[0], case .text(let text) = parameters[1] else {
       throw HistogramBins.wrong("the kind of bins and their description are texts")
     }
-    let description = try JSONParser.document(text)
+    let description = try JSONParser.document(text.lowercased())
     switch kind.lowercased() {
     case "user_input":
       guard let elements = description.elements else {
