@@ -183,6 +183,7 @@ def test_a_rule_covers_its_other_forms(tmp_path):
     refused = {
         "ungrouped-column": "select note from p1 group by length(note)",
         "row-function-mix": "select statecount(rpm, 'GT', 1), csum(rpm) from p1",
+        "equal-timestamps": "select csum(a.rpm) from pumps a join pumps b on a.ts = b.ts",
         "value-type": "insert into p2 (ts, note) values (now, now())",
         "argument-type": "select st_astext(note) from p1",
         "histogram": f"select histogram(rpm, 'linear_bin', '{bins}', 0) from p1",

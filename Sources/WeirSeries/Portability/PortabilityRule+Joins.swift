@@ -68,6 +68,14 @@ extension Identifier {
 extension TableSource {
   var expression: Expression? { if case .table(let expression) = kind { expression } else { nil } }
 
+  var isInnerJoinOfTables: Bool {
+    switch kind {
+    case .join(.inner, let left, let right, _, _), .product(let left, let right):
+      [left, right].allSatisfy { $0.expression?.tableName != nil }
+    default: false
+    }
+  }
+
   fileprivate var hasJoin: Bool { expression.map { $0.subquery?.hasJoin == true } ?? true }
 }
 

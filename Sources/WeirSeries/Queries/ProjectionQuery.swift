@@ -134,7 +134,8 @@ struct ProjectionQuery {
   /// Applies `PortabilityRule.equalTimestamps` to the partitions of tables. TDengine 3.4 takes any rows of a subquery.
   private func requireDistinctTimes(_ rows: SeriesSource.Rows, _ ranges: [Range<Int>]) throws {
     guard binding.context.owner.isPortable, sequences.contains(where: \.function.needsDistinctTimes),
-      !binding.source.hasSecondKey, binding.source.store != nil, let source = binding.statement.source
+      !binding.source.hasSecondKey, let source = binding.statement.source,
+      binding.source.store != nil || source.isInnerJoinOfTables
     else { return }
     let ticks = try times(rows).words
     for call in sequences {
