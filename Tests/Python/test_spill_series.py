@@ -65,6 +65,7 @@ QUERIES = [
         for keys in ["", "and a.v = b.v"]
     ),
     "select a.ts, count(b.x) from c0 a left window join c1 b on a.v = b.v window_offset(-9s, 9s)",
+    "select count(*) from c0 a left window join c1 b window_offset(-9s, 9s) where a.v > 99 having count(*) < 1 limit 2",
 ]
 
 

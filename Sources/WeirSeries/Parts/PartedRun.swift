@@ -83,7 +83,8 @@ struct PartedRun {
     let binding = scan.binding
     func hand(_ rows: SeriesSource.Rows) throws {
       var part = source
-      part.isPart = true
+      // The only part without rows is the whole of an empty source, whose count is one row.
+      part.isPart = rows.count > 0
       part.part = { _, _ in rows }
       try take(part)
     }
