@@ -202,6 +202,17 @@ def test_batches_keep_symbols_and_drop_duplicates(tmp_path):
     assert output(tmp_path, script.replace("NAME", "a"), TINY) == output(tmp_path, script.replace("NAME", "b"))
 
 
+@pytest.mark.parametrize("rows", [20_000, 100_000])
+def test_columns_that_do_not_shrink_leave_the_memory_after_their_part(tmp_path, rows):
+    """Such files are copied when they are short, and else mapped."""
+    load = f"""t = table(0..999999 / {rows} as k, rand(1.0, 1000000) as a, rand(1.0, 1000000) as b)
+    stored = database("dfs://noise", VALUE, 0..1).createPartitionedTable(t, `t, `k)
+    for (i in 0:8) stored.append!(select k + 100 * i as k, a, b from t)"""
+    output(tmp_path, load)
+    query = 'print(select a, b from loadTable("dfs://noise", `t) order by a + b limit 4000000, 3)'
+    assert output(tmp_path, query, SHORT) == output(tmp_path, query)
+
+
 def test_a_vector_for_each_row_keeps_a_query_whole(small):
     script = OPEN + "w = 12000..1; print(exec sum(v) from (select qty * w as v from t))"
     assert output(small, script, TINY) == output(small, script)

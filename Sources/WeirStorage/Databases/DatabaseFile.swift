@@ -89,7 +89,8 @@ final class DatabaseFile: Sendable {
     let column = try loaded.column {
       try reading { file in
         guard let packed = try packed(file) else {
-          return (try ColumnFile.read(file, path, symbols: nil, identity: identity), isMapped: true)
+          let column = try ColumnFile.read(file, path, symbols: nil, identity: identity)
+          return (column, isMapped: file.bytes.count >= ColumnFile.mappedBytesMin)
         }
         return (try values(in: [0..<packed.count], of: packed, file), isMapped: false)
       }

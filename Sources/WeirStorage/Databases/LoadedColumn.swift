@@ -16,15 +16,16 @@ final class LoadedColumn: Sendable {
   var present: Vector? { state.withLock { $0.held ?? $0.shared } }
 
   /// - Parameter read: makes the column, where it is not there any more. `isMapped` says whether its elements lie in a
-  ///   file, and take no memory.
+  ///   file. The system takes such pages back when it needs them, but they count against `maxMemSize`.
   func column(_ read: () throws -> (Vector, isMapped: Bool)) throws -> Vector {
     if let present { return present }
     let (column, isMapped) = try read()
     state.withLock { state in
       if column.isKeptByFile { state.held = column } else { state.shared = column }
     }
+    let isFree = isMapped && MemoryLimit.bytes == .max
     let bytes =
-      (isMapped ? 0 : column.count * column.storage.width) + (column.textDictionary?.byteCount ?? 0)
+      (isFree ? 0 : column.count * column.storage.width) + (column.textDictionary?.byteCount ?? 0)
       + ((column as? SymbolVector)?.dictionary.count ?? 0) * Self.bytesOfString
     if bytes > 0 { RecentColumns.add(self, bytes: bytes) }
     return column

@@ -10,7 +10,7 @@ package enum ColumnFile {
   /// Sections begin at pages, so that what is mapped lies as an allocation would.
   static let pageBytes = 4096
   /// Shorter files are copied: a process has some ten thousands of mappings, and a database may have more files.
-  private static let mappedBytesMin = 256 << 10
+  static let mappedBytesMin = 256 << 10
   /// The bytes written between two checks for an interruption.
   private static let writeBytes = 8 << 20
   static let magic: FormatMark = "weircol1"
