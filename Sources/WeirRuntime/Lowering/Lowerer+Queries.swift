@@ -124,6 +124,7 @@ extension Lowerer {
       return statement
     }
     var query = statement
+    query.isExec = false
     let span = statement.span
     // `having` and `order by` may use the item's own name. A key of that name would hide the item.
     let keys = statement.grouping.flatMap(\.keys)
