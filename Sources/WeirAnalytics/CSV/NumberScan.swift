@@ -4,7 +4,7 @@ import WeirTables
 /// Numbers read straight from the bytes of a text. Each function answers where the number ends; the caller checks that
 /// a cell ends there.
 package enum NumberScan {
-  /// An integer of up to 18 digits; nil when there is none or it has more.
+  /// An integer of up to 19 digits; nil when there is none, or its magnitude exceeds a LONG.
   @inline(__always)
   static func integer(_ start: UnsafePointer<UInt8>) -> (value: Int64, end: UnsafePointer<UInt8>)? {
     var position = start
@@ -18,8 +18,8 @@ package enum NumberScan {
       position += 1
       digit = position.pointee &- 48
     }
-    // One comparison for 1 to 18.
-    guard UInt(bitPattern: position - first - 1) < 18 else { return nil }
+    // One comparison for 1 to 19. So many digits stay below 2^64, and show an overflow in the sign.
+    guard UInt(bitPattern: position - first - 1) < 19, value >= 0 else { return nil }
     return (isNegative ? 0 &- value : value, position)
   }
 

@@ -211,27 +211,16 @@ struct PieceParser {
   private func shortText(_ start: UnsafePointer<UInt8>) -> (low: UInt64, high: UInt64, length: Int)? {
     guard start.pointee != FieldScanner.quote else { return nil }
     let low = UnsafeRawPointer(start).loadUnaligned(as: UInt64.self)
-    var length = ends(low)
+    var length = scanner.firstStop(in: low)
     if length < 8 {
       if length > 0, start[length] == 10, start[length - 1] == 13 { length -= 1 }
       return (low & (1 << UInt64(length * 8) &- 1), 0, length)
     }
     let high = UnsafeRawPointer(start + 8).loadUnaligned(as: UInt64.self)
-    let rest = ends(high)
+    let rest = scanner.firstStop(in: high)
     guard rest < 8 else { return nil }
     length = 8 + rest
     guard start[length] != 10 || start[length - 1] != 13 else { return nil }
     return (low, high & (1 << UInt64(rest * 8) &- 1), length)
-  }
-
-  /// The index of the first byte in a word that is a delimiter or a line break; 8 when there is none.
-  @inline(__always)
-  private func ends(_ word: UInt64) -> Int {
-    let ones: UInt64 = 0x0101_0101_0101_0101
-    let tops: UInt64 = 0x8080_8080_8080_8080
-    let delimiters = word ^ (ones &* UInt64(delimiter))
-    let breaks = word ^ (ones &* 10)
-    let found = ((delimiters &- ones) & ~delimiters | (breaks &- ones) & ~breaks) & tops
-    return found.trailingZeroBitCount >> 3
   }
 }

@@ -81,6 +81,17 @@ struct FieldScanner {
     UnsafeRawPointer(at).loadUnaligned(as: UInt64.self) & delimiterMask == delimiterWord
   }
 
+  /// The index of the first byte in a word that is a line break or may begin a delimiter; 8 when there is none.
+  @inline(__always)
+  func firstStop(in word: UInt64) -> Int {
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    let tops: UInt64 = 0x8080_8080_8080_8080
+    let delimiters = word ^ (ones &* (delimiterWord & 0xFF))
+    let breaks = word ^ (ones &* 10)
+    let found = ((delimiters &- ones) & ~delimiters | (breaks &- ones) & ~breaks) & tops
+    return found.trailingZeroBitCount >> 3
+  }
+
   /// The cell that begins at `start`; nil when its quote is never closed.
   /// - Precondition: the text ends with `\n`.
   func field(at start: UnsafePointer<UInt8>, markers: (open: UInt8, close: UInt8)? = nil) -> TextField? {
@@ -91,7 +102,9 @@ struct FieldScanner {
 
   private func plainField(from start: UnsafePointer<UInt8>, at position: UnsafePointer<UInt8>) -> TextField {
     var end = position
-    while end < limit, end.pointee != 10, !isDelimiter(end) { end += 1 }
+    while end < limit, end.pointee != 10, !isDelimiter(end) {
+      end = min(end + 1 + firstStop(in: UnsafeRawPointer(end + 1).loadUnaligned(as: UInt64.self)), limit)
+    }
     let endsLine = end < limit && end.pointee == 10
     let count = end - start
     return TextField(start: start, count: endsLine && count > 0 && end[-1] == 13 ? count - 1 : count, end: end)
