@@ -18,19 +18,25 @@ extension Vector {
     return result
   }
 
-  /// In bands of rows, so that each line of the cache that is read is used whole.
+  /// In tiles that fit the cache, and are written in the order of the memory.
   @inline(__always)
   private func transpose<Element: BitwiseCopyable>(
     _: Element.Type, _ rows: Int, _ columns: Int, into result: FixedVector, _ threads: any Threads
   ) throws {
-    let (source, target, bandRows) = (pointer(Element.self), result.pointer(Element.self), 32)
+    let (source, target, bandRows) = (pointer(Element.self), result.pointer(Element.self), 16)
+    let tileColumns = rows < 64 ? 16 : 256
     let (bands, pieces) = ((rows + bandRows - 1) / bandRows, RowPieces.count(rows: count, threads))
     try threads.forEachParallel(pieces) { piece in
+      var tileCount = 0
       for band in RowPieces.range(piece, of: pieces, rows: bands) {
         let (first, end) = (band * bandRows, min(rows, (band + 1) * bandRows))
-        for column in 0..<columns {
-          try Interruption.check(atRow: band &* columns &+ column)
-          for row in first..<end { target[row &* columns &+ column] = source[column &* rows &+ row] }
+        for left in stride(from: 0, to: columns, by: tileColumns) {
+          try Interruption.check(atRow: tileCount)
+          tileCount += 1
+          let tile = left..<min(left + tileColumns, columns)
+          for row in first..<end {
+            for column in tile { target[row &* columns &+ column] = source[column &* rows &+ row] }
+          }
         }
       }
     }
