@@ -117,13 +117,8 @@ package enum ChartAverages {
     try afterNulls(values) { rest in
       let places = try FixedVector(.double, count: rest.count)
       for row in 0..<rest.count { places.pointer(Double.self)[row] = Double(row) }
-      let slope = try WindowPairs.slope(rest, places, .rows(window)).doubles()
-      if isSlope { return slope }
-      let intercept = try WindowPairs.intercept(rest, places, .rows(window)).doubles()
-      for row in 0..<rest.count where slope.pointer(Double.self)[row].hasValue {
-        intercept.pointer(Double.self)[row] += slope.pointer(Double.self)[row] * Double(row - window + 1)
-      }
-      return intercept
+      if isSlope { return try WindowPairs.slope(rest, places, .rows(window)) }
+      return try WindowPairs.interceptAtStart(rest, places, .rows(window))
     }
   }
 

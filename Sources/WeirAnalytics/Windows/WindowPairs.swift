@@ -14,6 +14,11 @@ package enum WindowPairs {
   /// The mean squared residual of the regression of the first column on the second.
   package static let meanSquaredError = swapped(MeanSquaredError())
 
+  /// `InterceptAtStart` of values on the numbers of their rows.
+  static func interceptAtStart(_ values: Vector, _ numbers: Vector, _ extent: WindowExtent) throws -> Vector {
+    try pairs(numbers, values, extent, InterceptAtStart())
+  }
+
   @inline(__always)
   private static func ofPairs<Result: WindowResult>(_ finish: Result) -> WindowPairFunction
   where Result: Sendable, Result.Summary.Row == DoublePair, Result.Output == Double {

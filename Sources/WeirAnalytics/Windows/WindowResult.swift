@@ -149,6 +149,15 @@ struct Intercept: WindowResult {
   }
 }
 
+/// The value of that regression at the first row of the window, where the first column numbers the rows.
+struct InterceptAtStart: WindowResult {
+  @inline(__always)
+  func value(_ summary: WindowPairMoments, _ origin: DoublePair, _ start: Int) -> Double {
+    let intercept = Intercept().value(summary, origin, start)
+    return intercept.hasValue ? intercept + summary.slope * Double(start) : .null
+  }
+}
+
 /// The mean squared residual of that regression.
 struct MeanSquaredError: WindowResult {
   @inline(__always)
