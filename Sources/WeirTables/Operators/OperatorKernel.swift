@@ -92,7 +92,8 @@ package enum OperatorKernel {
   }
 }
 
-/// Two scalars that are numbers, without a vector in between. The results are those of `NumericOperators`.
+/// Two scalars that are numbers or times of one type, without a vector in between. The results are those of
+/// `NumericOperators`.
 enum ScalarOperators {
   /// nil when this is not a case for it.
   @inline(__always)
@@ -112,7 +113,10 @@ enum ScalarOperators {
     if types.1 == double, types.0 == int || types.0 == long {
       return doubles(operation, doubled(left), right.rawDouble)
     }
-    return nil
+    guard types.0 == types.1, operation == .subtract || operation.isComparison,
+      let type = ElementType(rawValue: types.0), type.isTemporal
+    else { return nil }
+    return integers(operation, left.rawInteger, right.rawInteger, type.storage == .int32 ? .int : .long)
   }
 
   private static func widened(_ cell: borrowing Cell) -> Int64 { cell.isNull ? .null : cell.rawInteger }
