@@ -16,12 +16,12 @@ struct QueryResult {
 
   /// Columns of one length out of vectors and scalars. A scalar is repeated; scalars alone make one row.
   init(_ values: [ItemValue]) throws {
-    let lengths = values.compactMap { value -> Int? in
-      if case .vector(let vector) = value.content { return vector.count }
-      return nil
-    }
-    let length = lengths.max() ?? 1
-    isScalar = lengths.isEmpty
+    var longest: Int?
+    for value in values { if case .vector(let vector) = value.content { longest = max(longest ?? 0, vector.count) } }
+    let length = longest ?? 1
+    isScalar = longest == nil
+    names.reserveCapacity(values.count)
+    columns.reserveCapacity(values.count)
     for value in values {
       switch value.content {
       case .vector(let vector) where vector.count == length: append(value.name, vector)

@@ -13,7 +13,8 @@ struct RowMask {
   init(rowCount: Int, _ threads: any Threads) {
     self.rowCount = rowCount
     self.threads = rowCount < RowMask.parallelRowsMin ? SerialThreads() : threads
-    counts = RowMask.pieces(rowCount, self.threads).map(\.count)
+    // A key path would be interpreted at run time.
+    counts = RowMask.pieces(rowCount, self.threads).map { $0.count }
   }
 
   /// Rows from which a second thread is worth being woken.
