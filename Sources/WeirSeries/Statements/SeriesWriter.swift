@@ -78,12 +78,25 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   }
 
   package func append(_ columns: [Vector]) throws -> Int {
+    if let added = try appendAsRow(columns) { return added }
     let rows = try TableSnapshot(names: try columnShape().names, columns: columns)
     try site.withLock(on: scope, reads: false) {
       try findTarget()
       try BulkInsert(site, session).insert(rows, into: target, columns: rows.names)
     }
     return rows.rowCount
+  }
+
+  /// Gives columns of one row to `appendRow`.
+  /// - Returns: nil, with nothing done, for other columns.
+  private func appendAsRow(_ columns: [Vector]) throws -> Int? {
+    // A cell does not tell an empty string from null, but the name of a child is never empty.
+    guard let first = columns.first, first.count == 1, first.storage.isFixedWidth || first.type.isLiteral,
+      !first.storage.isNested, columns.dropFirst().allSatisfy({ $0.count == 1 && $0.storage.isFixedWidth })
+    else { return nil }
+    let row = AnyVector(capacity: columns.count)
+    for column in columns { row.push(column.cell(at: 0)) }
+    return try row.withCells { try appendRow($0, count: columns.count) }
   }
 
   package func appendRow(_ values: UnsafePointer<Cell>, count: Int) throws -> Int? {

@@ -75,7 +75,7 @@ package final class AnyVector: Vector, @unchecked Sendable {
   }
 
   /// The elements side by side, as many as there are.
-  func withCells<Result>(_ body: (UnsafePointer<Cell>) throws -> Result) rethrows -> Result {
+  package func withCells<Result>(_ body: (UnsafePointer<Cell>) throws -> Result) rethrows -> Result {
     try body(UnsafePointer(block.base + start))
   }
 
