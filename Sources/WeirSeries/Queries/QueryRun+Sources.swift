@@ -103,10 +103,12 @@ extension QueryRun {
       return expression.columnReference.map { $0.table == time.table && $0.name == time.name } ?? false
     }
     let items = query.items.map(\.expression)
-    guard query.order.first.map({ isTime($0.expression) }) != false, let index = items.firstIndex(where: isTime),
-      !items[..<index].contains(where: \.isWildcard), index < columns.count, columns[index].type.form == .time
+    guard query.order.first.map({ isTime($0.expression) }) != false, let item = items.firstIndex(where: isTime)
     else { return nil }
-    return index
+    let followsWildcard = items[..<item].contains(where: \.isWildcard)
+    if followsWildcard, items[item...].contains(where: \.isWildcard) { return nil }
+    let index = followsWildcard ? columns.count - items.count + item : item
+    return columns.indices.contains(index) && columns[index].type.form == .time ? index : nil
   }
 }
 
