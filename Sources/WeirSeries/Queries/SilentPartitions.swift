@@ -93,10 +93,11 @@ extension WindowedQuery {
     isFormat4 ? countsRows && keys.isEmpty : program.aggregates.contains(where: \.function.isCount)
   }
 
-  /// Whether the query asks only for `first` and `last`, and all of them are null. It has no row then.
+  /// Whether the query asks only for `first`, `last` and columns of their rows, and finds no row. It has none then.
   func findsNoValue(in table: WindowTable, at row: Int) -> Bool {
-    !values.isEmpty
+    values.contains { if case .aggregate = $0.value { true } else { false } }
       && zip(values, table.values).allSatisfy { wanted, known in
+        if case .column(_, pickedBy: nil) = wanted.value { return true }
         guard case .aggregate(let index) = wanted.value else { return false }
         let kind = program.aggregates[index].kind
         return (kind == .first || kind == .last) && known?.isNull(at: row) == true

@@ -191,7 +191,7 @@ struct BatchedEventQuery {
     var result = SeriesResult(
       columns: columns, values: try query.items.map { try $0.expression.values(batch) }, count: offsets.count,
       partitions: offsets)
-    if !isFormat4, values.first?.hasNull == true {
+    if !isFormat4, values.contains(where: \.hasNull) {
       try result.keep(offsets.indices.filter { !query.findsNoValue(in: table, at: $0) })
     }
     return result
