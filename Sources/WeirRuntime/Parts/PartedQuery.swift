@@ -73,7 +73,7 @@ struct PartedQuery {
         first?.columns = []
         try add(part.columns)
       }
-    } catch  where error.isOutOfMemory && !rows.fits { throw rows.tooMany }
+    } catch { throw rows.explaining(error) }
     guard var result = first else { preconditionFailure("a query in parts gave no part") }
     if rows.isSpilled {
       try rows.flush()

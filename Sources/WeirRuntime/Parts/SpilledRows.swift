@@ -151,7 +151,10 @@ package final class SpilledRows {
     do { try add(columns) } catch  where error.isOutOfMemory { throw tooMany }
   }
 
-  var tooMany: KernelError {
+  /// Blames a lack of memory on the collected rows, if these exceed the budget.
+  package func explaining(_ error: any Error) -> any Error { error.isOutOfMemory && !fits ? tooMany : error }
+
+  private var tooMany: KernelError {
     KernelError(
       .memory, "out of memory: the result of the query has more than \(rowCount) rows, which do not fit",
       hint: "aggregate or limit them, or give the query directly to `saveText` or `append!`")

@@ -22,7 +22,8 @@ extension SeriesResult {
         try all.add(values, names: values.map { _ in "" }, keys: keys, origin: origin)
       }
       if hasParts { try all.finish() }
-    } catch  where all.isComplete {}
+    } catch  where all.isComplete {
+    } catch { throw rows.explaining(error) }
     var result = try withoutRows()
     result.count = rows.rowCount
     if rows.isSpilled {
