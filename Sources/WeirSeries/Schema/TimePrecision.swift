@@ -25,7 +25,7 @@ enum TimePrecision: String, Sendable, Comparable {
   var storage: ElementType { self == .milliseconds ? .timestamp : .nanotimestamp }
 
   /// Units of `storage` in a tick.
-  private var unitsPerTick: Int64 { self == .microseconds ? 1_000 : 1 }
+  var unitsPerTick: Int64 { self == .microseconds ? 1_000 : 1 }
 
   /// The last timestamp that a column can hold. Nanoseconds end with the year 2199, so that a window behind the last
   /// one can still be counted.

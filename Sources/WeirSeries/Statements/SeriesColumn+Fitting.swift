@@ -81,6 +81,20 @@ extension SeriesColumn {
     return result
   }
 
+  /// Whether a value can be stored as it is, where the clocks show UTC: `fitting` would neither change nor refuse it.
+  func holdsUnchanged(_ value: borrowing Cell, _ precision: TimePrecision) -> Bool {
+    guard value.isScalar, value.elementType == type.storage(precision).element else { return false }
+    switch type.kind {
+    case .timestamp:
+      let step = precision.unitsPerTick
+      return value.isNull || value.rawInteger % step == 0 && abs(value.rawInteger / step) <= precision.ticksMax
+    case .integer(_, let isSigned): return isSigned || value.isNull || type.holds(value.rawInteger)
+    case .bool, .float, .double: return true
+    case .varchar, .nchar: return type.length == DataType.lengthMax
+    case .decimal, .json, .varbinary, .geometry, .session: return false
+    }
+  }
+
   /// - Throws: `.value` for a JSON object with a list or an object among its values.
   private func requirePlainMembers(_ text: String) throws {
     // `normalized` reports a text that is no JSON object.

@@ -16,8 +16,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
   private var target: SeriesSite.Found
   /// The value of `SeriesSite.dropCount` at which `target` was looked up.
   private var dropCount = -1
-  /// Whether a row can be stored as it comes: the session shows UTC, and no text has to be measured.
-  private var takesRowsDirectly = false
+  private var showsUTC = false
   private var record: SingleRowRecord?
   /// The version of the store that `record` belongs to.
   private var version = -1
@@ -38,12 +37,7 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
     guard dropCount != site.dropCount else { return }
     target = try site.tableOrFamily(name, in: session, for: .describe)
     (dropCount, version) = (site.dropCount, -1)
-    let columns = SeriesWriter.columns(of: target)
-    takesRowsDirectly =
-      (session.timeSeriesZone ?? session.host.clock.localZone).isUTC
-      && columns.allSatisfy { column in
-        !column.type.hasNormalForm && (column.type.form != .text || column.type.length == DataType.lengthMax)
-      }
+    showsUTC = (session.timeSeriesZone ?? session.host.clock.localZone).isUTC
   }
 
   private static func columns(of target: SeriesSite.Found) -> [SeriesColumn] {
@@ -103,14 +97,15 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
     try site.withLock(on: scope, reads: false) {
       try findTarget()
       try site.require(.insert, to: target.secured)
-      guard takesRowsDirectly else { return nil }
+      guard showsUTC else { return nil }
       switch target {
       case .table(let table):
-        guard count == table.columns.count else { return nil }
+        guard Self.holds(values, count: count, table.columns, table.database) else { return nil }
         prepare(table.store, table.database.name, table.family?.name ?? table.name)
         return try site.store(row: values, in: table.store, of: table.ordinal, table.database, &record) ? 1 : nil
       case .family(let family):
-        guard count == family.columns.count + 1, values[0].elementType == .string else { return nil }
+        guard Self.holds(values + 1, count: count - 1, family.columns, family.database), values[0].elementType == .string
+        else { return nil }
         guard let child = try family.ordinal(of: values[0].text) else { return nil }
         if AccessGate.isActive, let table = family.members[child] {
           try site.require(.insert, to: SeriesSite.Found.table(table).secured)
@@ -119,6 +114,14 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
         return try site.store(row: values + 1, in: family.store, of: child, family.database, &record) ? 1 : nil
       }
     }
+  }
+
+  /// Whether a row needs no conversion and no check.
+  private static func holds(
+    _ values: UnsafePointer<Cell>, count: Int, _ columns: [SeriesColumn], _ database: SeriesDatabase
+  ) -> Bool {
+    let precision = database.precision
+    return count == columns.count && columns.indices.allSatisfy { columns[$0].holdsUnchanged(values[$0], precision) }
   }
 
   private func prepare(_ store: RowStore, _ database: String, _ table: String) {

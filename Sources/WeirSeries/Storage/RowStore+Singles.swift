@@ -3,13 +3,12 @@ import WeirTables
 extension RowStore {
   /// Adds one row that comes behind all others of its table.
   /// - Parameters:
-  ///   - values: texts fit into their columns.
+  ///   - values: each satisfies `holdsUnchanged` of its column.
   ///   - record: called with the number of the row before it counts; when it throws, the row is not added.
   /// - Returns: false, with nothing done, for any other row.
   func appendRow(_ values: UnsafePointer<Cell>, to table: Int, _ record: (Int) throws -> Void) throws -> Bool {
     let time = values[0].rawInteger
-    guard time > lines[table].lastTime, time >= 0, hasRoom else { return false }
-    for index in columns.indices where values[index].elementType != columns[index].type { return false }
+    guard time > lines[table].lastTime, time >= 0, hasRoom, !hasSecondKey || !values[1].isNull else { return false }
     try append(values)
     do { try record(count) } catch {
       takeBack()
