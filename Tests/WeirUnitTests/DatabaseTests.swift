@@ -319,14 +319,12 @@ import WeirTables
     let memory = MemoryDisk()
     let table = try DatabaseTests.make(on: memory)
     let rows = { (count: Int) throws in
-      try DatabaseTests.rows([Int](repeating: 1, count: count), Array(0..<count))
+      try DatabaseTests.rows([Int](repeating: 1, count: count), Array(10 * count..<11 * count))
     }
     try table.append(rows(5000))
-    let (used, twin) = (memory.usedBytes, MemoryDisk())
-    let other = try DatabaseTests.make(on: twin)
-    let before = twin.usedBytes
-    try other.append(rows(6000))
-    memory.inject(DiskFaults(capacityBytes: used + (twin.usedBytes - before) * 4 / 3))
+    let used = memory.usedBytes
+    // A packed row takes about four bytes.
+    memory.inject(DiskFaults(capacityBytes: used + 35_000))
     let error = #expect(throws: KernelError.self) { try table.append(rows(20_000)) }
     #expect(error?.isDiskFull == true)
     #expect(memory.usedBytes == used)
