@@ -104,7 +104,8 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
         prepare(table.store, table.database.name, table.family?.name ?? table.name)
         return try site.store(row: values, in: table.store, of: table.ordinal, table.database, &record) ? 1 : nil
       case .family(let family):
-        guard Self.holds(values + 1, count: count - 1, family.columns, family.database), values[0].elementType == .string
+        guard Self.holds(values + 1, count: count - 1, family.columns, family.database),
+          values[0].elementType == .string
         else { return nil }
         guard let child = try family.ordinal(of: values[0].text) else { return nil }
         if AccessGate.isActive, let table = family.members[child] {
