@@ -70,7 +70,7 @@ import WeirRuntime
       }
     }
     let quoted = try figures(in: "README.md")
-    #expect(quoted.count == 4)
+    #expect(quoted.count == 5)
     #expect(try figures(in: "docs/performance.md").starts(with: quoted))
   }
 

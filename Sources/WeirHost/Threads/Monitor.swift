@@ -90,23 +90,28 @@ package final class Monitor: Sendable {
   ///   - attention: how many nanoseconds it looks; 50,000 are about what it takes to wake a thread that sleeps.
   /// - Precondition: `wakeAll` is called with the lock held.
   package func waitAttentively(until deadline: Deadline, attention: Int64) {
-    if SimulatedTask.current == nil, Monitor.hasSeveralProcessors {
-      let seen = wakeCount.load(ordering: .relaxed)
-      lock.unlock()
-      let end = SystemClock.monotonicNanoseconds() + attention
-      while wakeCount.load(ordering: .relaxed) == seen, SystemClock.monotonicNanoseconds() < end {}
-      // The thread that calls `wakeAll` is about to leave the lock: to sleep for that would take longest of all.
-      var attempts = 0
-      while !lock.tryLock() {
-        attempts += 1
-        guard attempts < Monitor.quickAttempts else {
-          lock.lock()
-          break
-        }
-      }
-      guard wakeCount.load(ordering: .relaxed) == seen else { return }
-    }
+    if spin(nanoseconds: attention) { return }
     if deadline == .never { wait() } else { wait(until: deadline) }
+  }
+
+  /// Leaves the lock and looks for `wakeAll`, without sleeping. Does nothing in a simulation or on one processor.
+  /// - Returns: whether it came in time.
+  package func spin(nanoseconds: Int64) -> Bool {
+    guard SimulatedTask.current == nil, Monitor.hasSeveralProcessors else { return false }
+    let seen = wakeCount.load(ordering: .relaxed)
+    lock.unlock()
+    let end = SystemClock.monotonicNanoseconds() + nanoseconds
+    while wakeCount.load(ordering: .relaxed) == seen, SystemClock.monotonicNanoseconds() < end {}
+    // The thread that calls `wakeAll` is about to leave the lock: to sleep for that would take longest of all.
+    var attempts = 0
+    while !lock.tryLock() {
+      attempts += 1
+      guard attempts < Monitor.quickAttempts else {
+        lock.lock()
+        break
+      }
+    }
+    return wakeCount.load(ordering: .relaxed) != seen
   }
 
   /// The same, until a time.

@@ -10,6 +10,9 @@ extension StreamHub {
   /// - Throws: `.interrupted` when the statement is to stop.
   func wait(looksAtClock: Bool, until isOver: () -> Bool) throws {
     try monitor.withLock {
+      // A handler of a few rows ends sooner than a thread wakes.
+      if isOver() { return }
+      _ = monitor.spin(nanoseconds: 10_000)
       while !isOver() {
         let deadline = looksAtClock ? Deadline(milliseconds: Int(StreamHub.patienceNanoseconds / 1_000_000)) : .never
         try Interruption.explaining { () throws(WaitFailure) in
