@@ -1,3 +1,4 @@
+import CKernels
 import WeirHost
 import WeirTables
 
@@ -140,16 +141,23 @@ struct RowMask {
       guard let target = positions.baseAddress else { return }
       withExtendedLifetime(flags) {
         threads.perform(count: pieces.count) { piece in
-          var place = counts.prefix(piece).reduce(0, +)
-          let end = place + counts[piece]
-          var row = pieces[piece].lowerBound
-          while place < end {
-            // Written always, kept only when true: no branch to mispredict.
-            target[place] = row
-            place &+= Int(source[row])
-            row &+= 1
-          }
+          RowMask.writeTrueRows(pieces[piece], of: source, to: target + counts.prefix(piece).reduce(0, +))
         }
+      }
+    }
+  }
+
+  private static func writeTrueRows(
+    _ rows: Range<Int>, of flags: UnsafePointer<Int8>, to start: UnsafeMutablePointer<Int>
+  ) {
+    // A larger block would not lie on the stack.
+    let blockRows = 256
+    withUnsafeTemporaryAllocation(of: Int32.self, capacity: blockRows) { found in
+      var target = start
+      for first in stride(from: rows.lowerBound, to: rows.upperBound, by: blockRows) {
+        let count = weir_true_rows(flags + first, min(blockRows, rows.upperBound - first), 0, found.baseAddress)
+        for index in 0..<count { target[index] = first &+ Int(found[index]) }
+        target += count
       }
     }
   }
