@@ -142,6 +142,16 @@ package enum InOperator {
     _ values: UnsafeMutablePointer<Element>, _ count: Int, _ keys: UnsafeMutablePointer<Element>, _ keyCount: Int,
     _ result: UnsafeMutablePointer<Int8>
   ) throws {
+    if (1...4).contains(keyCount) {
+      // Comparisons run in vector registers, and look-ups do not.
+      let (a, b, c, d) = (keys[0], keys[1 % keyCount], keys[2 % keyCount], keys[3 % keyCount])
+      return try Interruption.inChunks(count) { start, end in
+        for row in start..<end {
+          let value = values[row]
+          result[row] = (value == a ? 1 : 0) | (value == b ? 1 : 0) | (value == c ? 1 : 0) | (value == d ? 1 : 0)
+        }
+      }
+    }
     let members = IntegerMembers(keyCount) { Int64(truncatingIfNeeded: keys[$0]) }
     var row = 0
     while row < count {
