@@ -56,6 +56,8 @@ def small(tmp_path):
     [
         "select * from t order by px limit 2000000, 10",
         "select * from t order by sym desc, px limit 5000, 10",
+        "select * from t order by qty desc limit 600000, 10",
+        "select * from t order by string(qty), px limit 600000, 10",
         "select * from t order by sym desc, px limit 10",
         "select * from t order by string(usr) limit 10",
         "select usr, sum(px) as v from t group by usr order by v desc, usr limit 5",

@@ -19,6 +19,8 @@ package final class RowSorter {
   /// The number of columns without those that are only keys; 0 before the first part.
   private var width = 0
   private(set) var bound: SortBound?
+  /// The number of rows in all runs when they last gave the bound.
+  private var boundedCount = 0
 
   /// The merge holds a block of each run.
   private static let blocksOfRun = 1 << 10
@@ -62,15 +64,31 @@ package final class RowSorter {
   private func sortHeld(isLast: Bool = false) throws {
     let columns = try rows.takeHeld()
     let order = try order(columns)
-    if order.count == needed, let last = order.last {
-      bound = try SortBound(
-        columns[keys[0].column], at: last, isDescending: keys[0].isDescending, keepsTies: keys.count > 1)
-    }
+    if order.count == needed, let last = order.last { try setBound(columns[keys[0].column], at: last) }
     if !isLast, order.count * 2 <= columns[0].count { return try rows.add(try columns.map { try $0.gather(order) }) }
     let step = (order.count + Self.blocksOfRun - 1) / Self.blocksOfRun
     let starts = Array(stride(from: 0, to: order.count, by: step))
     try firstRows.add(try keys.map { key in try columns[key.column].gather(starts.map { order[$0] }) })
     try rows.write(columns, cuts: starts + [order.count], way: "sorted runs") { try $0.gather(order) }
+    if !isLast, order.count < needed, rows.rowCount > max(needed, boundedCount + boundedCount / 8) { try boundByRuns() }
+  }
+
+  private func setBound(_ values: Vector, at row: Int) throws {
+    bound = try SortBound(values, at: row, isDescending: keys[0].isDescending, keepsTies: keys.count > 1)
+  }
+
+  /// Finds the earliest block before whose first row the runs together have the needed rows.
+  private func boundByRuns() throws {
+    boundedCount = rows.rowCount
+    let firsts = try firstRows.takeHeld()
+    try firstRows.add(firsts)
+    // For each block the rows of the one before it in its run.
+    let before = rows.chunks.flatMap { run in [0] + (1..<run.blockCount).map { run.rowCount($0 - 1..<$0) } }
+    var count = 0
+    for block in try SortKernel.order(keys: sortKeys(firsts)) {
+      count += before[block]
+      if count >= needed { return try setBound(firsts[0], at: block) }
+    }
   }
 
   /// Hands on the sorted rows in at least one part.
