@@ -54,6 +54,7 @@ QUERIES = [
     "select * from m where v > 100 order by x",
     "select v, s from c1 union select k, 's1' from plain",
     "select v, x from m union all select k, w from plain",
+    "select v, null s from m union all select v, s from c1",
     "select v from m except select k from plain where k > 5",
     "select label, x from m join small on m.v = small.v",
     "select label, x from small left join m on m.v = small.v",

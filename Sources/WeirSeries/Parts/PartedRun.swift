@@ -138,14 +138,17 @@ extension QueryContext {
 extension QueryRun {
   /// A union in parts; nil for other set operations.
   func union(
-    _ first: SeriesResult, _ second: SeriesResult, _ operation: SetOperation, _ budget: PartBudget
+    _ first: SeriesResult, _ second: SeriesResult, _ operation: SetOperation, untyped: Set<Int>, _ budget: PartBudget
   ) throws -> SeriesResult? {
     guard operation.kind == .union else { return nil }
     let (noFirst, noSecond) = (try first.withoutRows(), try second.withoutRows())
-    return try combined(noFirst, noSecond, operation)
+    func both(_ first: SeriesResult, _ second: SeriesResult) throws -> SeriesResult {
+      try combined(first, second, operation, untyped: untyped)
+    }
+    return try both(noFirst, noSecond)
       .collecting(isDistinct: !operation.isAll, shown: nil, maySpill: true, budget) { all in
-        try first.forEachPart { try all(try combined($0, noSecond, operation).values, [], []) }
-        try second.forEachPart { try all(try combined(noFirst, $0, operation).values, [], []) }
+        try first.forEachPart { try all(try both($0, noSecond).values, [], []) }
+        try second.forEachPart { try all(try both(noFirst, $0).values, [], []) }
       }
   }
 }

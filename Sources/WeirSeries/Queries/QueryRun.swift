@@ -12,23 +12,32 @@ struct QueryRun {
   /// - Parameter maySpill: whether the caller takes `SeriesResult.spilled`.
   func run(_ statement: SelectStatement, maySpill: Bool) throws -> SeriesResult {
     var result = try single(try statement.inPlainForm(context), maySpill: maySpill || !statement.setOperations.isEmpty)
+    var untyped = statement.setOperations.isEmpty || context.owner.isFormat4 ? [] : statement.nullColumns(of: result)
     for operation in statement.setOperations {
       let (first, second) = (result, try run(operation.query, maySpill: true))
       result = try context.attempt {
-        try combined(try first.whole(), try second.whole(), operation)
+        try combined(try first.whole(), try second.whole(), operation, untyped: untyped)
       } inParts: {
-        try union(first, second, operation, $0)
+        try union(first, second, operation, untyped: untyped, $0)
       }
+      untyped.formIntersection(operation.query.setOperations.isEmpty ? operation.query.nullColumns(of: second) : [])
     }
     return try maySpill ? result : result.whole()
   }
 
-  func combined(_ first: SeriesResult, _ second: SeriesResult, _ operation: SetOperation) throws -> SeriesResult {
+  /// - Parameter untyped: the columns that `first` selects as `null`. They take the type of the other query.
+  func combined(
+    _ first: SeriesResult, _ second: SeriesResult, _ operation: SetOperation, untyped: Set<Int>
+  ) throws -> SeriesResult {
     var (result, other) = (first, second)
     try other.convertTimes(to: max(result.precision, other.precision))
     try result.convertTimes(to: other.precision)
     try result.dropKinds()
     try other.dropKinds()
+    for index in untyped where index < min(result.columns.count, other.columns.count) {
+      result.columns[index].type = other.columns[index].type
+      result.values[index] = try other.values[index].gather([Int](repeating: -1, count: result.count))
+    }
     let columns = try stacked(result, other, for: operation.kind)
     if operation.kind == .union {
       result.values = columns
@@ -276,5 +285,13 @@ extension TopClause {
     guard case .pair(let first?, let last?) = count.kind else { return LimitClause(count: count) }
     return LimitClause(
       count: Expression(.binary(.subtract, last, first), span: count.span), offset: first)
+  }
+}
+
+extension SelectStatement {
+  /// The indices of the result's columns that are selected as `null`; none if an item stands for several columns.
+  fileprivate func nullColumns(of result: SeriesResult) -> Set<Int> {
+    guard items.count == result.columns.count else { return [] }
+    return Set(items.indices.filter { if case .constant(.null) = items[$0].expression.kind { true } else { false } })
   }
 }
