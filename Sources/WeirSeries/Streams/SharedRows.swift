@@ -19,13 +19,14 @@ final class SharedRows {
 
   /// Fewer rows are not worth waking a thread.
   private static let threadRowsMin = 1 << 12
+  /// What a row may add to the state of a stream: ten times that of usual windows.
+  private static let rowBytesMax = 1 << 9
 
   init(_ rows: Range<Int>) { self.rows = RowNumbers(rows) }
 
   /// - Parameter now: nanoseconds since 1970.
   func give(to streams: [SeriesStream], _ threads: any Threads, now: Int64) {
-    // Under `maxMemSize`, a stream that fills the memory would also suspend the one that runs beside it.
-    let usesThreads = rows.count >= Self.threadRowsMin && MemoryLimit.bytes == .max
+    let usesThreads = rows.count >= Self.threadRowsMin && hasRoom(for: streams.count)
     var independent: [Input] = []
     for stream in streams {
       guard let input = stream.input(of: StreamChange(inserted: rows), sharing: self, now: now) else { continue }
@@ -40,6 +41,12 @@ final class SharedRows {
       }
     }
     takeIn(&independent, threads, now: now)
+  }
+
+  /// Whether `maxMemSize` is far. A stream that fills the memory would also suspend the one that runs beside it.
+  private func hasRoom(for streamCount: Int) -> Bool {
+    let limit = MemoryLimit.bytes
+    return limit == .max || rows.count * streamCount < (limit - SystemMemory.usedBytes) / Self.rowBytesMax
   }
 
   private func takeIn(_ inputs: inout [Input], _ threads: any Threads, now: Int64) {
