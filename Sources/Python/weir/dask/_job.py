@@ -158,6 +158,10 @@ class Plan:
         rows, offsets = self._session.run("weirStep", step, partition, target_count, tuple(map(tuple, inputs)))
         return rows, offsets.to_list()
 
+    def trim_memory(self) -> None:
+        """Weir keeps up to 1 GB of freed buffers, which Dask counts against the limit of a worker."""
+        self._session.run(f'if (mem()["freeBytes"] > {_IDLE_BYTES_MAX}) mem(true)')
+
     def close(self) -> None:
         self._resources.close()
 
@@ -166,6 +170,7 @@ class Plan:
 _idle: dict[str, list[Plan]] = {}
 _idle_lock = threading.Lock()
 _IDLE_JOBS_MAX = 4
+_IDLE_BYTES_MAX = 256 << 20
 
 
 @contextlib.contextmanager
@@ -185,6 +190,7 @@ def plan_of_task(job: Job, digest: str) -> Iterator[Plan]:
         if plan.digest != digest:
             raise refusal("io", "a worker plans other steps than the client: its files or its wheel differ")
         yield plan
+        plan.trim_memory()
     except BaseException:
         plan.close()
         raise
