@@ -12,7 +12,9 @@ struct QueryRun {
   /// - Parameter maySpill: whether the caller takes `SeriesResult.spilled`.
   func run(_ statement: SelectStatement, maySpill: Bool) throws -> SeriesResult {
     var result = try single(try statement.inPlainForm(context), maySpill: maySpill || !statement.setOperations.isEmpty)
-    var untyped = statement.setOperations.isEmpty || context.owner.isFormat4 ? [] : statement.nullColumns(of: result)
+    let width = result.columns.count
+    var untyped =
+      statement.setOperations.isEmpty || context.owner.isFormat4 ? [] : statement.ownNullColumns(among: width)
     for operation in statement.setOperations {
       let (first, second) = (result, try run(operation.query, maySpill: true))
       result = try context.attempt {
@@ -20,7 +22,7 @@ struct QueryRun {
       } inParts: {
         try union(first, second, operation, untyped: untyped, $0)
       }
-      untyped.formIntersection(operation.query.setOperations.isEmpty ? operation.query.nullColumns(of: second) : [])
+      if operation.kind == .union { untyped.formIntersection(operation.query.nullColumns(among: width)) }
     }
     return try maySpill ? result : result.whole()
   }
@@ -289,9 +291,27 @@ extension TopClause {
 }
 
 extension SelectStatement {
-  /// The indices of the result's columns that are selected as `null`; none if an item stands for several columns.
-  fileprivate func nullColumns(of result: SeriesResult) -> Set<Int> {
-    guard items.count == result.columns.count else { return [] }
-    return Set(items.indices.filter { if case .constant(.null) = items[$0].expression.kind { true } else { false } })
+  /// The indices, among so many columns, of those that the query selects as `null`, before its set operations.
+  fileprivate func ownNullColumns(among count: Int) -> Set<Int> {
+    if items.count == 1, items[0].expression.isStar, case .select(let inner)? = source?.expression?.kind {
+      return inner.nullColumns(among: count)
+    }
+    // A wildcard, or a call such as `last(*)`, may stand for several columns.
+    func arePlain(_ some: ArraySlice<SelectItem>) -> Bool {
+      !some.contains { $0.expression.isWildcard || $0.expression.call != nil }
+    }
+    let places = items.indices.compactMap { index -> Int? in
+      guard case .constant(.null) = items[index].expression.kind else { return nil }
+      if items.count == count || arePlain(items[..<index]) { return index }
+      return arePlain(items[index...]) ? count - items.count + index : nil
+    }
+    return Set(places.filter { $0 >= 0 && $0 < count })
+  }
+
+  /// The same after the set operations.
+  fileprivate func nullColumns(among count: Int) -> Set<Int> {
+    setOperations.reduce(ownNullColumns(among: count)) { found, operation in
+      operation.kind == .union ? found.intersection(operation.query.nullColumns(among: count)) : found
+    }
   }
 }
