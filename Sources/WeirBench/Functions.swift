@@ -109,7 +109,8 @@ private struct FunctionSweep {
     else { return untimed.append(function.name) }
     time(function.name, in: script, (takesVectors ? [("DOUBLE", "DOUBLE")] : []) + [("matrix", "Matrix")]) { kind in
       var hasColumn = false
-      let own = zip(written, parameters + repeatElement("", count: written.count)).map { argument, parameter in
+      let further = parameters.last?.hasPrefix("args") == true ? "args" : ""
+      let own = zip(written, parameters + repeatElement(further, count: written.count)).map { argument, parameter in
         switch parameter.filter(\.isLetter) {
         case "X", "Y", "S", "args", "funcArgs", "high", "low", "close":
           defer { hasColumn = true }
