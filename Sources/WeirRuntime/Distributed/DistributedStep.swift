@@ -114,7 +114,7 @@ final class DistributedStep {
     return try DistributedStep(.map, "restore the order", [cut], isOrdered: true, frame) { $0.inputs[0] }
   }
 
-  /// The same rows, with the widest type that each column has in any partition.
+  /// A step that gives each column the widest type that it has in any partition.
   func withCommonTypes(_ frame: Frame) throws -> DistributedStep {
     let samples = try DistributedStep(.map, "sample the types", [self], frame) { run in
       try run.inputs[0].keeping(run.inputs[0].rowCount > 0 ? [0] : [])

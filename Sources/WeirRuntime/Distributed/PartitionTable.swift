@@ -55,7 +55,7 @@ struct PartitionTable {
     return result
   }
 
-  /// The same rows, with `offsets` for `count` ranges of the order.
+  /// A table of these rows, with `offsets` for `count` ranges of the order.
   /// - Parameter samples: sorted rows of all partitions, which give the limits of the ranges.
   func cut(at samples: PartitionTable, into count: Int) throws -> PartitionTable {
     var result = self

@@ -308,7 +308,7 @@ extension SelectStatement {
     return Set(places.filter { $0 >= 0 && $0 < count })
   }
 
-  /// The same after the set operations.
+  /// The indices of the columns that are still `null` after the set operations.
   fileprivate func nullColumns(among count: Int) -> Set<Int> {
     setOperations.reduce(ownNullColumns(among: count)) { found, operation in
       operation.kind == .union ? found.intersection(operation.query.nullColumns(among: count)) : found

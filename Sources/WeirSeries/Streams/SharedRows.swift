@@ -19,7 +19,7 @@ final class SharedRows {
 
   /// Fewer rows are not worth waking a thread.
   private static let threadRowsMin = 1 << 12
-  /// What a row may add to the state of a stream: ten times that of usual windows.
+  /// The bytes that a row may add to the state of a stream: ten times those of usual windows.
   private static let rowBytesMax = 1 << 9
 
   init(_ rows: Range<Int>) { self.rows = RowNumbers(rows) }

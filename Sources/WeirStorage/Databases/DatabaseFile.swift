@@ -18,7 +18,7 @@ final class DatabaseFile: Sendable {
   private let footer = Mutex<PackedColumn??>(nil)
   /// The number of rows that were decoded for single queries since the whole column was.
   private let decodedRowCount = Atomic(0)
-  /// The same for the sections of a dictionary.
+  /// The number of sections that were decoded for single queries since the whole dictionary was.
   private let decodedSectionCount = Atomic(0)
   private let shared = Mutex(SharedTexts())
 

@@ -47,7 +47,7 @@ extension Vector {
   /// Whether a `LoadedColumn` holds such a column for as long as the memory allows.
   var isKeptByFile: Bool { storage.isFixedWidth || storage == .symbol || textDictionary != nil }
 
-  /// The same rows; as a copy, if they would keep a dictionary in memory of which they use little.
+  /// This vector, or a copy if it would keep a dictionary in memory of which it uses little.
   /// - Parameter share: the strings for each row that a dictionary may have.
   package func withoutLargeDictionary(beyond share: Int = 16) throws -> Vector {
     guard let dictionary = textDictionary, count * share < dictionary.count else { return self }

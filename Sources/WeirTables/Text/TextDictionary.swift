@@ -50,7 +50,7 @@ package final class TextDictionary: @unchecked Sendable {
   /// The strings by their codes.
   package var texts: StringVector { StringVector(.string, references: references.sharingHeader(), arena: arena()) }
 
-  /// The same with null for the codes that do not occur.
+  /// The strings of the dictionary, with null for the codes that do not occur.
   fileprivate func texts(among codes: FixedVector) throws -> StringVector {
     let own = try FixedVector(.long, count: count)
     let (source, target, used) = (references.pointer(UInt64.self), own.pointer(UInt64.self), codes.pointer(Int32.self))

@@ -59,7 +59,7 @@ package final class StringVector: Vector, @unchecked Sendable {
     StringVector(type, references: references.sharingHeader(), arena: arena)
   }
 
-  /// The same rows for a reader whose additions must not stay with a shared dictionary.
+  /// A vector of these strings for a reader whose additions must not stay with a shared dictionary.
   package func withOwnArena() -> StringVector {
     arena.dictionary.map { StringVector(type, references: references.sharingHeader(), arena: $0.arena()) } ?? self
   }
