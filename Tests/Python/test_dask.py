@@ -211,6 +211,20 @@ def test_a_table_of_with_is_computed_once(tables):
     assert weir.dask.sql(query, tables)["same"].compute().tolist() == [60]
 
 
+@pytest.mark.parametrize("finish", ["compute", "persist"])
+def test_the_small_side_of_a_join_is_computed_once(tables, client, finish):
+    query = "select x from cj(t, (select m + rand(1.0) as x from (select max(price) as m from t)))"
+    assert len(set(getattr(weir.dask.sql(query, tables), finish)()["x"])) == 1
+
+
+def test_a_partition_has_few_tasks_on_a_cluster(tables, client):
+    frame = weir.dask.sql("select sum(price) as total from t group by sym", tables, partitions=2)
+    with distributed.get_task_stream() as stream:
+        assert frame["total"].sum().compute() == ROWS["price"].sum()
+    # Unfused, they are about 90.
+    assert len(stream.data) < 60
+
+
 def test_a_count_beyond_int_is_long(tables):
     job, _ = _job.Job.of("select count(*) from t", tables, "", (), None)
     with contextlib.closing(_job.Plan(job)) as plan:

@@ -89,8 +89,7 @@ def explain(
 
 def _start(job: Job, frames: Mapping[str, Any], partitions: int | None, meta: Any, verify: bool) -> Any:
     graph = Graph(job, frames, partitions)
-    _cluster.prepare()
-    result, schema = graph.result(meta)
+    result, schema = graph.result(meta, has_cluster=_cluster.prepare())
     if verify:
         result = result.persist()
         _verify.compare(job, frames, result.compute(), schema, checks_types=meta is None)

@@ -15,14 +15,17 @@ from ._job import VERSION, other_version
 _local: Any = None
 
 
-def prepare() -> None:
-    """Starts a local cluster unless there is a client or another scheduler, and checks the versions of the workers."""
+def prepare() -> bool:
+    """Starts a local cluster unless there is a client or another scheduler, and checks the versions of the workers.
+
+    Returns whether there is a cluster.
+    """
     global _local
     try:
         client = distributed.get_client()
     except ValueError:
         if dask.config.get("scheduler", None):
-            return
+            return False
         loopback = "127.0.0.1"
         client = _local = distributed.Client(
             n_workers=len(os.sched_getaffinity(0)),
@@ -38,3 +41,4 @@ def prepare() -> None:
         # A worker that does not answer may be restarting. Each task checks the version again.
         if isinstance(version, str) and version != VERSION:
             raise other_version(f"the worker {worker}", version, VERSION)
+    return True

@@ -164,13 +164,18 @@ class Graph:
             if number in dealing:
                 stage = self._shuffled(stage, count)
             elif self._is_whole(number) and not self._is_whole(index):
-                stage = _Stage.reading(self._parcels(stage))
+                stage = self._broadcast(stage)
             inputs.append(stage)
         return inputs
 
     def _target_count(self, index: int) -> int:
         fan_in = _GROUP_FAN_IN if self._steps[index].kind == "dealGroups" else 1
         return self._partitions or -(-self._stage(index).partition_count // fan_in)
+
+    def _broadcast(self, stage: _Stage) -> _Stage:
+        """A stage of one partition that runs once. Without the concatenation, Dask fuses it into each reader."""
+        parts = [self._parcels(stage), dask.dataframe.from_pandas(_empty_parcel(), npartitions=1)]
+        return _Stage.reading(dask.dataframe.concat(parts, ignore_unknown_divisions=True).repartition(npartitions=1))
 
     def _gathered(self, stage: _Stage) -> _Stage:
         return stage if stage.partition_count == 1 else _Stage.reading(self._parcels(stage).repartition(npartitions=1))
@@ -203,9 +208,13 @@ class Graph:
         options = {"align_dataframes": False, "enforce_metadata": False, "clear_divisions": True}
         return dask.dataframe.map_partitions(function, *arguments, meta=meta, **options)
 
-    def result(self, meta: Any) -> tuple[Any, Any]:
+    def result(self, meta: Any, has_cluster: bool) -> tuple[Any, Any]:
         """The user's frame, and its Arrow schema."""
         frame, schema = self._result(meta)
+        # `compute` does not fuse, and would schedule seven tasks for a partition instead of two. Optimizing also fixes
+        # the shuffle method, and the one for a single process loses rows on a cluster.
+        if has_cluster:
+            frame = frame.optimize()
         # Dask takes the columns of a frame with several sources for unrelated, and would align them by their index.
         # This step hides the sources, and makes no task.
         return frame.repartition(npartitions=frame.npartitions), schema
