@@ -66,7 +66,6 @@ static char *make_lines(size_t groups, size_t count) {
 
 DEAL(weir_deal_4, uint32_t, elements[row], (size_t)group_of[row], const uint32_t *elements, const int32_t *group_of)
 DEAL(weir_deal_8, uint64_t, elements[row], (size_t)group_of[row], const uint64_t *elements, const int32_t *group_of)
-DEAL(weir_deal_rows, int32_t, (int32_t)(first_row + row), (size_t)group_of[row], size_t first_row, const int32_t *group_of)
 
 #define DIGIT(code) (size_t)(((code) >> shift) & (groups - 1))
 DEAL(weir_deal_digits_4, uint32_t, elements[row], DIGIT(elements[row]), const uint32_t *elements, uint64_t shift)

@@ -48,6 +48,21 @@ struct GroupingTests {
     }
   }
 
+  /// A fifth of the rows have one key, so that its part is far larger than the others.
+  @Test(arguments: [66_000, 250_000], [1, 3]) func numbersManyGroupsByFirstAppearance(rows: Int, threads: Int) throws {
+    let values = Self.random(rows, UInt64(rows), seed: 4).map { $0 % 5 == 0 ? 7 : $0 &* 0x1234_5678_9ABC_DEF1 }
+    let key = try FixedVector.ofIntegers(.long, count: rows) { values[$0] }
+    let grouping = try RowGrouping.make(keys: [key], threads: SystemThreads(parallelism: threads))
+    var numbers: [Int64: Int32] = [:]
+    let firstRows = values.indices.filter { row in
+      guard numbers[values[row]] == nil else { return false }
+      numbers[values[row]] = Int32(numbers.count)
+      return true
+    }
+    #expect(grouping.firstRows == firstRows)
+    #expect(values.indices.allSatisfy { grouping.ids.pointer(Int32.self)[$0] == numbers[values[$0]] })
+  }
+
   @Test(arguments: [ElementType.char, .int, .long, .double, .float, .symbol, .string], [50, 5000])
   func sortsStably(type: ElementType, rows: Int) throws {
     let first = Self.random(rows, 20, seed: 3)

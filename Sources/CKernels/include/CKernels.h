@@ -195,17 +195,41 @@ void weir_add_up(const double *values, size_t chunks, double *sums, int64_t *mis
 
 /// Deals out `count` elements to groups: each goes to the next of its group's `places` in `target`, which are counted
 /// up. Elements of a group keep their order.
-///
-/// `..._rows` deals out the row numbers from `first_row` on.
 void weir_deal_4(const uint32_t *elements, const int32_t *group_of, size_t count, size_t *places, size_t groups, uint32_t *target);
 void weir_deal_8(const uint64_t *elements, const int32_t *group_of, size_t count, size_t *places, size_t groups, uint64_t *target);
-void weir_deal_rows(size_t first_row, const int32_t *group_of, size_t count, size_t *places, size_t groups, int32_t *target);
 
 /// The same where an element's group is the digit of its code above `shift`; `groups` is the number of digits, a power
 /// of two. Of elements of 16 bytes, the first eight are the code.
 void weir_deal_digits_4(const uint32_t *elements, uint64_t shift, size_t count, size_t *places, size_t groups, uint32_t *target);
 void weir_deal_digits_8(const uint64_t *elements, uint64_t shift, size_t count, size_t *places, size_t groups, uint64_t *target);
 void weir_deal_digits_16(const void *elements, uint64_t shift, size_t count, size_t *places, size_t groups, void *target);
+
+/// The sum, which wraps around, and the number of the integers of `width` bytes that are not null.
+typedef struct {
+  int64_t sum;
+  size_t count;
+} weir_total;
+weir_total weir_total_of_integers(const void *values, size_t width, size_t count);
+
+/// Replaces each key by a hash that no other key has, writes its highest `part_bits` bits to `parts`, and adds 1 to
+/// that element of `counts`.
+void weir_hash_to_parts(uint64_t *keys, size_t count, unsigned part_bits, int32_t *parts, size_t *counts);
+
+/// A hash table for one part, with linear probing. A slot is 0, or one more than an index of `hashes`.
+typedef struct {
+  uint64_t *hashes;
+  uint32_t *slots;
+  unsigned part_bits, slot_bits;
+} weir_part_table;
+
+/// Gives each of `table.hashes[begin..<end]` a group, the new ones from `next` on, and moves the hash of a group to its
+/// index. A mark is the group, or its complement where it occurs first. `next` is at most `begin`, and the table never
+/// becomes full. Returns the next free group.
+size_t weir_number_hashes(weir_part_table table, size_t begin, size_t end, size_t next, int32_t *marks);
+
+/// Undoes a deal: replaces the part of each row by the group in the part's next mark, and lists the rows that are the
+/// first of their groups. `first_rows` has room for `count`. Returns their number.
+size_t weir_collect_marks(const int32_t *marks, size_t *places, size_t count, int32_t *rows, int32_t *first_rows);
 
 /// Where `wanted` first lies in `bytes`, in time linear in both; null where it does not.
 const uint8_t *weir_find_bytes(const uint8_t *bytes, size_t count, const uint8_t *wanted, size_t wanted_count);

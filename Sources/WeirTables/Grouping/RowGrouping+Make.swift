@@ -84,12 +84,14 @@ struct GroupNumbering {
   /// that lie together often have keys in common, which no table minds: they are taken together.
   private func areMany(_ keys: CombinedKeys) throws -> Bool {
     let chunks = 16
-    guard rows >= GroupNumbering.parallelRowsMin else { return false }
+    guard rows >= 4 * chunks * groupingChunkRows else { return false }
     return try BufferPool.withScratch(Int32.self, groupingChunkRows) { ids in
       let table = HashedGroupTable(keys)
       for chunk in 0..<chunks {
-        let start = chunk * (rows / chunks)
+        // The first four chunks are far apart, and show few groups soon enough.
+        let start = chunk * 5 % chunks * (rows / chunks)
         try table.number(start..<start + groupingChunkRows, into: ids - start)
+        if chunk == 3, table.groupCount < groupingChunkRows { return false }
       }
       return table.groupCount * 2 > chunks * groupingChunkRows
     }
