@@ -1,6 +1,7 @@
 #pragma once
 // Vectors of a fixed number of lanes, for kernels whose results must not depend on the instruction set.
 #include <stdint.h>
+#include <string.h>
 
 // A fused multiply-add rounds once, and only some processors have it.
 #pragma STDC FP_CONTRACT OFF
@@ -9,6 +10,18 @@
 
 typedef double double4 __attribute__((vector_size(32), aligned(8), may_alias));
 typedef int64_t mask4 __attribute__((vector_size(32), aligned(8), may_alias));
+
+WEIR_INLINE uint64_t bits_of(double value) {
+  uint64_t bits;
+  memcpy(&bits, &value, sizeof bits);
+  return bits;
+}
+
+WEIR_INLINE double from_bits(uint64_t bits) {
+  double value;
+  memcpy(&value, &bits, sizeof value);
+  return value;
+}
 
 /// Exchanges the rows and columns of four vectors.
 WEIR_INLINE void transpose(double4 tile[4]) {

@@ -1,22 +1,10 @@
 #include "CKernels.h"
 #include "clones.h"
+#include "lanes.h"
 #include <float.h>
-#include <string.h>
 
 // Fused multiply-add halves the steps of the series. Both entries are cloned, so one processor gives one result.
 #pragma STDC FP_CONTRACT ON
-
-static inline __attribute__((always_inline)) uint64_t bits_of(double value) {
-  uint64_t bits;
-  memcpy(&bits, &value, sizeof bits);
-  return bits;
-}
-
-static inline __attribute__((always_inline)) double from_bits(uint64_t bits) {
-  double value;
-  memcpy(&value, &bits, sizeof value);
-  return value;
-}
 
 /// With x = 2^k * m and m between sqrt(1/2) and sqrt(2): log x = k log 2 + log m, and log m = 2 atanh(s) with s = (m -
 /// 1) / (m + 1), whose series needs ten terms for |s| < 0.172. Without a branch, so that the compiler makes several at

@@ -76,12 +76,6 @@
   PAIRS(place, divide_##type, element, element, (EITHER_NULL(null) | (y == 0)) ? null : x / y) \
   PAIRS(, modulo_##type, element, element, floor_remainder_##type(x, y))
 
-static inline double power(double x, double y) {
-  if (EITHER_NULL(-DBL_MAX)) return -DBL_MAX;
-  double value = weir_power(x, y);
-  return isnan(value) ? -DBL_MAX : value;
-}
-
 COMPARISONS(, int8, int8_t)
 COMPARISONS(, int16, int16_t)
 COMPARISONS(WEIR_CLONES, int32, int32_t)
@@ -100,7 +94,6 @@ INTEGERS(int32, int32_t, INT32_MIN, uint32_t)
 INTEGERS(int64, int64_t, INT64_MIN, uint64_t)
 FLOATS(, float, float, -FLT_MAX, fmodf)
 FLOATS(WEIR_CLONES, double, double, -DBL_MAX, fmod)
-PAIRS(, power_double, double, double, power(x, y))
 
 #define FOR_INTEGERS(name) {name##_int8, name##_int16, name##_int32, name##_int64}
 #define FOR_NUMBERS(name) {name##_int8, name##_int16, name##_int32, name##_int64, name##_float, name##_double}
@@ -113,7 +106,7 @@ static const weir_pairs loops[WEIR_OPERATION_COUNT][WEIR_ELEMENT_COUNT] = {
   [WEIR_MODULO] = FOR_NUMBERS(modulo),
   [WEIR_MINIMUM] = FOR_NUMBERS(minimum),
   [WEIR_MAXIMUM] = FOR_NUMBERS(maximum),
-  [WEIR_POWER] = {[WEIR_DOUBLE] = power_double},
+  [WEIR_POWER] = {[WEIR_DOUBLE] = weir_powers},
   [WEIR_LESS] = FOR_NUMBERS(less),
   [WEIR_LESS_OR_EQUAL] = FOR_NUMBERS(less_or_equal),
   [WEIR_EQUAL] = FOR_NUMBERS(equal),

@@ -159,6 +159,13 @@ void weir_weigh_windows(const double *values, size_t count, const double *weight
 /// `pow`, for scalars and vectors alike. A square and a root are rounded as well by one instruction.
 static inline double weir_power(double x, double y) { return y == 2 ? x * x : y == 0.5 && x > 0 ? sqrt(x) : pow(x, y); }
 
+/// A `weir_pairs` with the results of `weir_power`, and null in place of NaN.
+void weir_powers(const void *left, bool left_is_one, const void *right, bool right_is_one, void *results, size_t count);
+
+/// `exp` and `sqrt` of each value; null for null, and where the result is not finite. The arrays must not overlap.
+void weir_exponentials(const double *values, double *results, size_t count);
+void weir_roots(const double *values, double *results, size_t count);
+
 /// A loop over `count` pairs of numbers of one type. A side whose flag is true has one number, for all rows.
 ///
 /// Null is the smallest integer, or the most negative finite float. Arithmetic with null and division by zero give

@@ -10,17 +10,19 @@ extension StandardCatalog {
     + markedElements
 
   /// A function of one number.
+  /// - Parameter kernel: gives the results of `body` for several numbers at a time.
   @inline(never)
   private static func map(
     _ name: String, aliases: [String] = [], _ summary: String, _ script: String, gives result: String,
-    _ body: @escaping @Sendable (Double) -> Double
+    kernel: ElementFunction? = nil, _ body: @escaping @Sendable (Double) -> Double
   ) -> Builtin {
-    Builtin(
+    let kernel = kernel ?? .of(body)
+    return Builtin(
       "\(name)(X)", aliases: aliases, summary: summary, example: Example(script, gives: result),
-      chain: .function(.of(body)),
+      chain: .function(kernel),
       scalar: { ElementMath.scalar($0, body) }
     ) { call in
-      try ElementMath.map(call[0], name, body)
+      try ElementMath.map(call[0], name, by: kernel)
     }
   }
 
@@ -69,13 +71,15 @@ extension StandardCatalog {
   ]
 
   static let powers: [Builtin] = [
-    map("sqrt", "The square root; null for a negative number.", "sqrt(4 16 -4)", gives: "[2,4,]") { sqrt($0) },
+    map("sqrt", "The square root; null for a negative number.", "sqrt(4 16 -4)", gives: "[2,4,]", kernel: .squareRoot) {
+      sqrt($0)
+    },
     map("cbrt", "The cube root.", "cbrt(27 -8)", gives: "[3,-2]") { cbrt($0) },
     map("square", "The square.", "square(2 4)", gives: "[4,16]") { $0 * $0 },
     map("reciprocal", "One divided by the number; null for zero.", "reciprocal(1 2 4)", gives: "[1,0.5,0.25]") {
       1 / $0
     },
-    map("exp", "The power of e.", "exp(0 1)", gives: "[1,2.718282]") { exp($0) },
+    map("exp", "The power of e.", "exp(0 1)", gives: "[1,2.718282]", kernel: .exponential) { exp($0) },
     map("exp2", "The power of 2.", "exp2(2 4)", gives: "[4,16]") { exp2($0) },
     map("expm1", "The power of e less 1, exact near zero.", "expm1(0 1)", gives: "[0,1.718282]") { expm1($0) },
     map("log1p", "The natural logarithm of 1 and the number, exact near zero.", "log1p(0 1)", gives: "[0,0.693147]") {

@@ -24,4 +24,6 @@ package struct ElementFunction: Sendable {
   }
 
   package static let naturalLogarithm = ElementFunction { weir_natural_log($0, $1, $2) }
+  package static let exponential = ElementFunction { weir_exponentials($0, $1, $2) }
+  package static let squareRoot = ElementFunction { weir_roots($0, $1, $2) }
 }
