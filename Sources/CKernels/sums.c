@@ -107,9 +107,40 @@ WEIR_EXTREMES(i64, int64_t, INT64_MIN, INT64_MAX)
     return present; \
   }
 
+WEIR_COUNT_PRESENT(i16, int16_t, value != INT16_MIN)
 WEIR_COUNT_PRESENT(i32, int32_t, value != INT32_MIN)
 WEIR_COUNT_PRESENT(i64, int64_t, value != INT64_MIN)
 WEIR_COUNT_PRESENT(f64, double, (value != -DBL_MAX) & (value == value))
+
+// Nulls are added like other values, and taken out at the end. Narrow sums of a block fill a vector with more rows.
+#define WEIR_TOTAL(name, element, null, narrow_sum) \
+  WEIR_CLONES static weir_total total_##name(const element *values, size_t count) { \
+    uint64_t sum = 0, missing = 0; \
+    for (size_t first = 0; first < count; first += 16384) { \
+      narrow_sum own_sum = 0, own_missing = 0; \
+      for (size_t row = first, end = count - first < 16384 ? count : first + 16384; row < end; row++) { \
+        own_sum += values[row]; \
+        own_missing += values[row] == null; \
+      } \
+      sum += (uint64_t)own_sum; \
+      missing += (uint64_t)own_missing; \
+    } \
+    return (weir_total){(int64_t)(sum - missing * (uint64_t)null), count - missing}; \
+  }
+
+WEIR_TOTAL(i8, int8_t, INT8_MIN, int32_t)
+WEIR_TOTAL(i16, int16_t, INT16_MIN, int32_t)
+WEIR_TOTAL(i32, int32_t, INT32_MIN, int64_t)
+WEIR_TOTAL(i64, int64_t, INT64_MIN, uint64_t)
+
+weir_total weir_total_of_integers(const void *values, size_t width, size_t count) {
+  switch (width) {
+  case 1: return total_i8(values, count);
+  case 2: return total_i16(values, count);
+  case 4: return total_i32(values, count);
+  default: return total_i64(values, count);
+  }
+}
 
 WEIR_CLONES
 void weir_widen_i32_f64(const int32_t *values, size_t count, double *target) {

@@ -270,6 +270,7 @@ void weir_sum_by_group(weir_element element, const int32_t *groups, weir_summand
 static inline void weir_prefetch(const void *address) { __builtin_prefetch(address); }
 
 /// The number of values that are neither null nor NaN.
+size_t weir_count_present_i16(const int16_t *values, size_t count);
 size_t weir_count_present_i32(const int32_t *values, size_t count);
 size_t weir_count_present_i64(const int64_t *values, size_t count);
 size_t weir_count_present_f64(const double *values, size_t count);

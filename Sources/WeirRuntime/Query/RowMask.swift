@@ -116,13 +116,7 @@ struct RowMask {
         row &+= 1
       }
     }
-    var count = 0
-    row = rows.lowerBound
-    while row < rows.upperBound {
-      count &+= Int(target[row])
-      row &+= 1
-    }
-    return count
+    return weir_count_true(target + rows.lowerBound, rows.count)
   }
 
   /// 1 for true: neither zero nor null (-128).

@@ -6,7 +6,7 @@ enum PresentRows {
   static func count(_ vector: Vector) -> Int {
     switch vector.storage {
     case .int8 where vector.type != .void: count(vector.pointer(Int8.self), vector.count)
-    case .int16: count(vector.pointer(Int16.self), vector.count)
+    case .int16: weir_count_present_i16(vector.pointer(Int16.self), vector.count)
     case .symbol: count(vector.pointer(UInt32.self), vector.count) { $0 != 0 }
     case .string: count(vector.pointer(UInt64.self), vector.count) { $0 != 0 }
     case .int32: weir_count_present_i32(vector.pointer(Int32.self), vector.count)

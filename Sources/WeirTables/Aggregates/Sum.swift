@@ -1,3 +1,4 @@
+import CKernels
 import WeirHost
 
 /// The sum of integers, which wraps as the language's arithmetic does, and how many there were.
@@ -107,20 +108,25 @@ extension Aggregate {
   /// The sum of a column of integers; nil for any other column.
   private static func wholeIntegers(_ vector: Vector, _ threads: any Threads) -> IntegerSum? {
     guard vector.type.isIntegerLike, vector is FixedVector else { return nil }
-    switch vector.storage {
-    case .int8:
-      return Reduction.whole(
-        IntegerRows(values: vector.pointer(Int8.self)), count: vector.count, threads: threads, IntegerSum.self)
-    case .int16:
-      return Reduction.whole(
-        IntegerRows(values: vector.pointer(Int16.self)), count: vector.count, threads: threads, IntegerSum.self)
-    case .int32:
-      return Reduction.whole(
-        IntegerRows(values: vector.pointer(Int32.self)), count: vector.count, threads: threads, IntegerSum.self)
-    default:
-      return Reduction.whole(
-        IntegerRows(values: vector.pointer(Int64.self)), count: vector.count, threads: threads, IntegerSum.self)
+    let width = vector.storage.width
+    guard vector.count >= RowPieces.parallelRowsMin else {
+      let total = withExtendedLifetime(vector) { weir_total_of_integers(vector.raw, width, vector.count) }
+      return IntegerSum(sum: total.sum, count: total.count)
     }
+    var sums = [IntegerSum](repeating: IntegerSum(), count: RowPieces.count(rows: vector.count, threads))
+    sums.withUnsafeMutableBufferPointer { sums in
+      // The pointer, because a buffer that is captured `inout` cannot be written from several threads.
+      let target = sums.baseAddress
+      RowPieces.forEach(rows: vector.count, threads) { piece, rows in
+        for start in stride(from: rows.lowerBound, to: rows.upperBound, by: Reduction.morselRows) {
+          guard !StopFlag.isRaised else { return }
+          let count = min(Reduction.morselRows, rows.upperBound - start)
+          let total = weir_total_of_integers(vector.raw + start * width, width, count)
+          target?[piece].merge(IntegerSum(sum: total.sum, count: total.count))
+        }
+      }
+    }
+    return sums.reduce(into: IntegerSum()) { $0.merge($1) }
   }
 
   static func longs(_ states: [IntegerSum]) throws -> Vector {

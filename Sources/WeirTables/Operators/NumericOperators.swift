@@ -70,6 +70,7 @@ enum NumericOperators {
   private static func compare(
     _ operation: BinaryOperation, _ left: NumericSide, _ right: NumericSide, _ count: Int
   ) throws -> Vector {
+    let (left, right) = (left.narrowed(like: right), right.narrowed(like: left))
     let result = try FixedVector(.bool, count: count)
     try PairLoop.run(operation, left, right, count, as: promoted(left.type, right.type).storage, result)
     return result

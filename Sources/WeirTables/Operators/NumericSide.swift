@@ -1,8 +1,8 @@
 /// An operand of a numeric operation as plain data: the address and storage of its elements. The caller keeps the
 /// vector alive.
 struct NumericSide {
-  let type: ElementType
-  let storage: Storage
+  private(set) var type: ElementType
+  private(set) var storage: Storage
   private let raw: UnsafeMutableRawPointer
   /// The one element stands for every row.
   let isScalar: Bool
@@ -39,6 +39,21 @@ struct NumericSide {
     // The lowest bytes of an integer are the integer in a narrower type.
     default: slot.pointee = cell.rawInteger
     }
+  }
+
+  /// An integer scalar in the narrower type of `other` when that holds it; else the side itself. A comparison then does
+  /// not widen the rows.
+  func narrowed(like other: NumericSide) -> NumericSide {
+    guard isScalar, !other.isScalar, type == .int || type == .long, other.type.rawValue < type.rawValue else {
+      return self
+    }
+    let value = type == .int ? Int64(pointer(Int32.self).pointee) : pointer(Int64.self).pointee
+    guard value.magnitude < 1 << (8 * other.storage.width - 1) else { return self }
+    // The lowest bytes of an integer are the integer in a narrower type.
+    var side = self
+    side.type = other.type
+    side.storage = other.storage
+    return side
   }
 
   @inline(__always)
