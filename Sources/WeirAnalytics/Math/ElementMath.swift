@@ -124,7 +124,7 @@ package enum ElementMath {
 
   /// -1, 0 or 1 as INT; null stays null.
   package static func signum(_ value: borrowing Cell) throws -> Cell {
-    try mapToInt(value, "signum", .int) { $0 > 0 ? 1 : $0 < 0 ? -1 : 0 }
+    try mapToInt(value, "signum", .int) { ($0 > 0 ? 1 : 0) &- ($0 < 0 ? 1 : 0) }
   }
 
   /// Whether the number has a minus sign, as BOOL.
@@ -132,16 +132,15 @@ package enum ElementMath {
     try mapToInt(value, "signbit", .bool) { $0.sign == .minus ? 1 : 0 }
   }
 
+  @inline(__always)
   private static func mapToInt(
     _ value: borrowing Cell, _ function: String, _ type: ElementType, _ body: (Double) -> Int32
   ) throws -> Cell {
     try OperatorKernel.mapElements(value, function) { vector in
       let source = try doubles(vector, function)
       let result = try FixedVector(.int, count: source.count)
-      let values = source.pointer(Double.self)
-      for row in 0..<source.count {
-        result.pointer(Int32.self)[row] = values[row].isNull || values[row].isNaN ? .null : body(values[row])
-      }
+      let (values, target) = (source.pointer(Double.self), result.pointer(Int32.self))
+      for row in 0..<source.count { target[row] = values[row].isMissing ? .null : body(values[row]) }
       return type == .int ? result : try result.cast(to: type)
     }
   }

@@ -32,19 +32,19 @@ extension StandardCatalog {
       example: Example("abs(-2 -3 4)", gives: "[2,3,4]"), scalar: { ScalarForms.absolute($0) }, rowwiseFrom: 1
     ) { call in
       try ElementMath.absolute(call[0])
-    },
+    }.fusing,
     Builtin(
       "floor(X)", summary: "The greatest integer that is not greater.",
       example: Example("floor(-2.1 2.9)", gives: "[-3,2]"), scalar: { ScalarForms.rounded($0, .down) }, rowwiseFrom: 1
     ) { call in
       try Rounding.toIntegers(call[0], .floor)
-    },
+    }.fusing,
     Builtin(
       "ceil(X)", summary: "The least integer that is not less.", example: Example("ceil(-2.1 2.9)", gives: "[-2,3]"),
       scalar: { ScalarForms.rounded($0, .up) }, rowwiseFrom: 1
     ) { call in
       try Rounding.toIntegers(call[0], .ceil)
-    },
+    }.fusing,
     Builtin(
       "round(X, [precision])",
       summary:
@@ -55,13 +55,13 @@ extension StandardCatalog {
       let digits = try call.int(1, default: 0)
       guard digits >= 0, digits <= 10 else { throw call.invalid(1, "must lie in 0 to 10") }
       return digits == 0 ? try Rounding.toIntegers(call[0], .round) : try Rounding.toDigits(call[0], digits)
-    },
+    }.fusing,
     Builtin(
       "signum(X)", aliases: ["sign"], summary: "1, 0 or -1 by the sign.",
       example: Example("signum(8.2 0 -6)", gives: "[1,0,-1]"), rowwiseFrom: 1
     ) { call in
       try ElementMath.signum(call[0])
-    },
+    }.fusing,
     Builtin(
       "signbit(X)", summary: "Whether the sign is a minus.", example: Example("signbit(-2.1)", gives: "true"),
       rowwiseFrom: 1
@@ -104,7 +104,7 @@ extension StandardCatalog {
     Builtin(
       "pow(X, Y)", aliases: ["power"], summary: "`X` to the power of `Y`, always DOUBLE.",
       example: Example("pow(1 2 3, 3)", gives: "[1,8,27]"), operation: .power, rowwiseFrom: 1
-    ) { call in try OperatorKernel.apply(.power, call[0], call[1]) },
+    ) { call in try OperatorKernel.apply(.power, call[0], call[1]) }.fusing,
   ]
 
   static let trigonometry: [Builtin] = [

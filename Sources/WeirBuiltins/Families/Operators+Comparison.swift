@@ -74,7 +74,7 @@ extension StandardCatalog {
       "iif(cond, trueResult, falseResult)",
       summary: "For each element that of `trueResult` where `cond` is true, else that of `falseResult`; null for null.",
       example: Example("iif(1..6==3, 1, 2)", gives: "[2,2,1,2,2,2]"), rowwiseFrom: 1
-    ) { call in try Conditional.select(call[0], call[1], call[2]) }
+    ) { call in try Conditional.select(call[0], call[1], call[2]) }.fusing
   ]
 
   private static func isBetween(_ call: borrowing Call) throws -> Cell {

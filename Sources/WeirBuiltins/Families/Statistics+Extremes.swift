@@ -11,7 +11,7 @@ extension StandardCatalog {
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.maximum.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.maximum.byRange(columns, ranges) : nil },
       merge: .maximum, operation: .maximum, rowwiseFrom: 2
-    ) { call in try extreme(call, .maximum, call.session.configured(.maximum)) },
+    ) { call in try extreme(call, .maximum, call.session.configured(.maximum)) }.fusing,
     Builtin(
       "min(X, [Y])",
       summary: "The smallest value; of two arguments the smaller, element by element, null being the lowest.",
@@ -19,7 +19,7 @@ extension StandardCatalog {
       grouped: { columns, grouping in columns.count == 1 ? try Aggregate.minimum.byGroup(columns, grouping) : nil },
       windowed: { columns, ranges in columns.count == 1 ? try Aggregate.minimum.byRange(columns, ranges) : nil },
       merge: .minimum, operation: .minimum, rowwiseFrom: 2
-    ) { call in try extreme(call, .minimum, pairsByKey(call) ? .minimum : .minimumOrNull) },
+    ) { call in try extreme(call, .minimum, pairsByKey(call) ? .minimum : .minimumOrNull) }.fusing,
     Builtin(
       "maxIgnoreNull(X, Y)", summary: "The larger of two, element by element; a null gives way to the other.",
       example: Example("maxIgnoreNull(1 NULL 5, 3)", gives: "[3,3,5]")

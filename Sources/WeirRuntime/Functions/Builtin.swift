@@ -129,6 +129,11 @@ package final class Builtin: @unchecked Sendable {
   /// For `toArray` and its kin, which give the values of a group as one: makes the column out of the values of all
   /// groups and of where those of each begin.
   package private(set) var groupList: (@Sendable (_ values: Vector, _ offsets: [Int]) -> Vector)?
+  /// Whether a call with at least `rowwiseFrom` arguments may be a step of an `ElementChain`; see
+  /// `ElementChain.make(calling:_:count:)` for the conditions.
+  private(set) var fuses = false
+  /// Whether a call is concurrent if the function in its first argument is.
+  private(set) var inheritsConcurrency = false
   package let body: Body
   /// The argument that may be a `SpilledResult`, when a query is written there.
   private(set) var partedArgument: Int?
@@ -191,6 +196,18 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `partedArgument`.
   package func takingParts(_ argument: Int) -> Builtin {
     partedArgument = argument
+    return self
+  }
+
+  /// Sets `fuses`.
+  package var fusing: Builtin {
+    fuses = true
+    return self
+  }
+
+  /// Sets `inheritsConcurrency`.
+  package var inheritingConcurrency: Builtin {
+    inheritsConcurrency = true
     return self
   }
 

@@ -209,7 +209,7 @@ extension Lowerer {
     if scope.columns != nil, let call = HabitCallNode(function, bound, span: span) { return call }
     let names = argumentNames(function, arguments)
     if let names, let call = ColumnNamingCallNode(function, bound, names: names, span: span) { return call }
-    return CallNode(function, bound, names: names, span: span)
+    return CallNode(function, bound, names: names, ownsArguments: true, span: span)
   }
 
   /// `a` of `table(a=x)`; nil for functions that make no columns of their arguments, and for a misspelt parameter.

@@ -82,10 +82,27 @@ extension ElementChain {
       let result = try FixedVector(.double, count: values.count)
       withExtendedLifetime(values) { function.apply(values.pointer(), result.pointer(), values.count) }
       return FlatOperand(result, isScalar: false)
+    case .call(let function, let arguments):
+      return FlatOperand(try Self.call(function, try arguments.map { try $0.block(rows) }), isScalar: false)
     case .masked(let values, let mask):
       return FlatOperand(
         try Masking.masked(try values.block(rows).vector, by: try mask.block(rows).vector), isScalar: false)
     }
+  }
+
+  private static func call(_ function: BlockFunction, _ blocks: [FlatOperand]) throws -> Vector {
+    let cells = UnsafeMutablePointer<Cell>.allocate(capacity: blocks.count)
+    for (index, block) in blocks.enumerated() {
+      (cells + index).initialize(to: block.isScalar ? block.vector.cell(at: 0) : .vector(block.vector))
+    }
+    defer {
+      cells.deinitialize(count: blocks.count)
+      cells.deallocate()
+    }
+    guard let values = try function(cells, blocks.count).vector, values.count == blocks[0].vector.count else {
+      throw KernelError.shape("the function gives no value for each element")
+    }
+    return values
   }
 }
 

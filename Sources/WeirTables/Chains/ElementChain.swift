@@ -12,9 +12,13 @@ package final class ElementChain: @unchecked Sendable {
     case values(FlatOperand)
     case operation(BinaryOperation, ElementChain, ElementChain)
     case function(ElementFunction, ElementChain)
+    /// An elementwise function of several arguments, which is called for each block.
+    case call(BlockFunction, [ElementChain])
     /// The values where the mask is true, null elsewhere.
     case masked(values: ElementChain, mask: ElementChain)
   }
+
+  package typealias BlockFunction = (_ arguments: UnsafeMutablePointer<Cell>, _ count: Int) throws -> Cell
 
   let step: Step
   package let type: ElementType
@@ -89,6 +93,35 @@ extension ElementChain {
     return ElementChain(.function(function, operand), .double, count: operand.count, operand.shape)
   }
 
+  /// The chain of an elementwise function whose result has the form and the labels of its first argument.
+  /// - Parameter function: may run on several threads; the type of its result depends only on those of the arguments.
+  /// - Returns: nil unless the first argument is long, and the others are scalars or like it; also when the function
+  ///   refuses them.
+  package static func make(
+    calling function: @escaping BlockFunction, _ arguments: UnsafeMutablePointer<Cell>, count: Int
+  ) throws -> ElementChain? {
+    guard isLong(arguments[0]) else { return nil }
+    let operands = try (0..<count).compactMap { try operand(arguments[$0]) }
+    guard operands.count == count, operands.allSatisfy({ $0.count == nil || $0.isLike(operands[0]) }) else {
+      return nil
+    }
+    let trial = ElementChain(.call(function, operands), .void, count: operands[0].count)
+    do {
+      let type = try trial.values(.range(start: 0, count: 2)).type
+      return type.isNumeric ? ElementChain(trial.step, type, count: trial.count, operands[0].shape) : nil
+    } catch let error as KernelError where error.kind != .interrupted && error.kind != .memory {
+      // The call with whole arguments gives the error.
+      return nil
+    }
+  }
+
+  /// Whether both have one size and form, and `other` has labels wherever this chain has some.
+  private func isLike(_ other: ElementChain) -> Bool {
+    count == other.count && shape?.rows == other.shape?.rows
+      && (shape?.rowLabels == nil || other.shape?.rowLabels != nil)
+      && (shape?.columnLabels == nil || other.shape?.columnLabels != nil)
+  }
+
   /// The elements of a long numeric vector where a mask of equal length is true, null elsewhere: for aggregates that
   /// skip nulls. Nil for other values.
   package static func masked(_ values: borrowing Cell, by mask: borrowing Cell) throws -> ElementChain? {
@@ -104,7 +137,8 @@ extension ElementChain {
     return chain
   }
 
-  private static func isLong(_ value: borrowing Cell) -> Bool {
+  /// Whether a value is a chain, or has enough elements for one.
+  package static func isLong(_ value: borrowing Cell) -> Bool {
     if value.isChain { return true }
     if value.heapKind == .matrix { return value.unsafeObject(as: MatrixObject.self).values.count >= rowsMin }
     return value.heapKind == .vector && value.unsafeObject(as: Vector.self).count >= rowsMin

@@ -63,8 +63,12 @@ final class CallNode: Node {
   private let mayLookAtShared: Bool
   /// The source text of the arguments, for functions that need it.
   private let names: ArgumentNames?
+  /// Whether the arguments may be chains, and the call a step of one.
+  private let fuses: Bool
 
-  init(_ function: Function, _ arguments: [Node?], names: ArgumentNames?, span: SourceSpan) {
+  /// - Parameter ownsArguments: whether no other node evaluates the arguments, which may then give chains.
+  init(_ function: Function, _ arguments: [Node?], names: ArgumentNames?, ownsArguments: Bool = false, span: SourceSpan)
+  {
     self.function = function
     self.arguments = ChildList(arguments.map { $0 ?? ConstantNode(.missing, span: span) })
     self.names = names
@@ -77,7 +81,10 @@ final class CallNode: Node {
     mayLookAtShared =
       mutable.isEmpty && function is BuiltinFunction
       && (arguments.first is GlobalNode || arguments.first is LateNameNode)
+    let builtin = ownsArguments ? (function as? BuiltinFunction)?.declaration : nil
+    fuses = builtin.map { $0.fuses && arguments.count >= $0.rowwiseFrom ?? 1 } ?? false
     super.init(span: span)
+    if fuses { for argument in arguments { argument?.feedChain() } }
   }
 
   override var isCall: Bool { true }
@@ -113,6 +120,9 @@ final class CallNode: Node {
       ready &+= 1
     }
     guard function.parameters.accept(slab, count) else { throw frame.session.argumentCountError(function, count) }
+    if fuses, (0..<count).contains(where: { slab[$0].isHeap }) {
+      return try ChainEvaluation.call(function, slab, count: count, frame, feedsChain)
+    }
     return try function.invoke(Call(slab, count: count, state: frame.state, function: function, argumentNames: names))
   }
 

@@ -16,6 +16,25 @@ enum ChainEvaluation {
     let threads = frame.session.host.threads
     return try OperatorKernel.apply(operation, try left.withoutChain(threads), try right.withoutChain(threads))
   }
+
+  /// Calls a built-in that fuses, with arguments that may be chains.
+  /// - Parameter forChain: whether the answer may be a chain.
+  @inline(never)
+  static func call(
+    _ function: Function, _ arguments: UnsafeMutablePointer<Cell>, count: Int, _ frame: Frame, _ forChain: Bool
+  ) throws -> Cell {
+    let (state, threads) = (frame.state, frame.session.host.threads)
+    func invoke(_ cells: UnsafeMutablePointer<Cell>, _ count: Int) throws -> Cell {
+      try function.invoke(Call(cells, count: count, state: state, function: function))
+    }
+    if ElementChain.isLong(arguments[0]), let chain = try ElementChain.make(calling: invoke, arguments, count: count) {
+      return forChain ? .chain(chain) : try chain.value(threads)
+    }
+    for index in 0..<count where arguments[index].isChain {
+      arguments[index] = try arguments[index].copy().withoutChain(threads)
+    }
+    return try invoke(arguments, count)
+  }
 }
 
 /// A call with one argument of a built-in that has a fast path for a scalar, or knows chains.
@@ -39,7 +58,7 @@ final class UnaryCallNode: Node {
     switch role {
     case .function: argument.feedChain()
     case .aggregate: argument.feedAggregate()
-    case nil: break
+    case nil: if function.declaration.fuses { argument.feedChain() }
     }
   }
 
@@ -72,7 +91,8 @@ final class UnaryCallNode: Node {
   }
 
   private func call(_ value: consuming Cell, _ frame: Frame) throws -> Cell {
-    let value = try value.withoutChain(frame.session.host.threads)
+    let fuses = value.isHeap && function.declaration.fuses
+    let value = fuses ? value : try value.withoutChain(frame.session.host.threads)
     let slab = try frame.state.pointee.push(1)
     slab.initialize(to: value)
     defer {
@@ -80,6 +100,7 @@ final class UnaryCallNode: Node {
       frame.state.pointee.pop(to: slab)
     }
     try frame.session.checkArgumentCount(function, slab, 1)
+    if fuses { return try ChainEvaluation.call(function, slab, count: 1, frame, feedsChain) }
     return try function.invoke(Call(slab, count: 1, state: frame.state, function: function))
   }
 }
