@@ -32,30 +32,27 @@ package enum RankKernel {
     }
     let runs = try Runs(
       vector, ascending: options.ascending, ignoreNull: options.ignoreNull, precision: options.precision)
-    if let groups = options.groupCount { return try runs.ints { start, _, _ in group(of: start, runs.count, groups) } }
-    if options.asPercent {
-      return try runs.doubles { start, end, place in (rank(start, end, place, options.ties) + 1) / Double(runs.count) }
+    let count = runs.count
+    if let groups = options.groupCount {
+      return try runs.values(.int, doubled: runs.doubledRanks(.min)) { Int32(group(of: $0 / 2, count, groups)) }
     }
-    if options.ties == .average { return try runs.doubles { start, end, _ in Double(start + end - 1) / 2 } }
-    return try runs.ints { start, end, place in Int(rank(start, end, place, options.ties)) }
+    let ranks = runs.doubledRanks(options.ties)
+    if options.asPercent { return try runs.values(.double, doubled: ranks) { Double($0 &+ 2) / Double(count &* 2) } }
+    if options.ties == .average { return try runs.values(.double, doubled: ranks) { Double($0) / 2 } }
+    return try runs.values(.int, doubled: ranks) { Int32(truncatingIfNeeded: $0 >> 1) }
   }
 
   /// Ranks without gaps: the number of distinct smaller values.
   package static func denseRank(_ vector: Vector, ascending: Bool, ignoreNull: Bool, asPercent: Bool) throws -> Vector {
     let runs = try Runs(vector, ascending: ascending, ignoreNull: ignoreNull, precision: nil)
-    let ranks = runs.runOfPlace
-    let distinct = Double((ranks.last ?? -1) + 1)
-    if asPercent { return try runs.doubles { start, _, _ in Double(ranks[start] + 1) / distinct } }
-    return try runs.ints { start, _, _ in ranks[start] }
-  }
-
-  private static func rank(_ start: Int, _ end: Int, _ place: Int, _ ties: TiesMethod) -> Double {
-    switch ties {
-    case .min: Double(start)
-    case .max: Double(end - 1)
-    case .average: Double(start + end - 1) / 2
-    case .first: Double(place)
+    var distinct = 0
+    let ranks = runs.isStart.map { isStart in
+      distinct &+= Int(isStart)
+      return 2 &* (distinct &- 1)
     }
+    let total = Double(distinct * 2)
+    if asPercent { return try runs.values(.double, doubled: ranks) { Double($0 &+ 2) / total } }
+    return try runs.values(.int, doubled: ranks) { Int32(truncatingIfNeeded: $0 >> 1) }
   }
 
   /// The group of a place when the first `count % groups` groups take one more.
@@ -72,8 +69,8 @@ private struct Runs {
   private let rowCount: Int
   /// The rows that are ranked, in order.
   private let order: [Int]
-  /// For every place the number of its run of equal values.
-  let runOfPlace: [Int]
+  /// For every place 1 where a run of equal values starts, else 0.
+  let isStart: [Int8]
 
   var count: Int { order.count }
 
@@ -90,7 +87,7 @@ private struct Runs {
     }
     self.order = order
     try Interruption.check()
-    var runs = [Int](repeating: 0, count: order.count)
+    var runs = [Int8](repeating: 0, count: order.count)
     if let precision {
       let values = try Numbers.doubles(vector)
       let tolerance = pow(10, -Double(precision))
@@ -102,45 +99,48 @@ private struct Runs {
         try part.codes.withUnsafeBufferPointer { codes in try Runs.markStarts(&runs, order) { codes[$0] == codes[$1] } }
       }
     }
-    for place in runs.indices.dropFirst() { runs[place] &+= runs[place &- 1] }
-    runOfPlace = runs
+    if !runs.isEmpty { runs[0] = 1 }
+    isStart = runs
   }
 
   /// Writes 1 at each place whose row differs from that of the place before.
   @inline(__always)
-  private static func markStarts(_ marks: inout [Int], _ order: [Int], isEqual: (Int, Int) -> Bool) throws {
+  private static func markStarts(_ marks: inout [Int8], _ order: [Int], isEqual: (Int, Int) -> Bool) throws {
     for place in order.indices.dropFirst() {
       try Interruption.check(atRow: place)
       marks[place] |= isEqual(order[place &- 1], order[place]) ? 0 : 1
     }
   }
 
-  /// Calls `body` with each run's start and end, and each of its places.
-  @inline(__always)
-  private func forEachPlace(_ body: (_ row: Int, _ start: Int, _ end: Int, _ place: Int) -> Void) throws {
-    var start = 0
-    while start < order.count {
-      var end = start + 1
-      try Interruption.check(atRow: start)
-      while end < order.count, runOfPlace[end] == runOfPlace[start] { end += 1 }
-      for place in start..<end { body(order[place], start, end, place) }
-      start = end
+  /// Twice the rank of each place, so that an average is an integer too. Ties cannot be predicted, so nothing branches.
+  func doubledRanks(_ ties: TiesMethod) -> [Int] {
+    guard count > 0 else { return [] }
+    return .build(count) { ranks in
+      var start = 0
+      for place in 0..<count {
+        start = max(start, ties == .first ? place : place &* Int(isStart[place]))
+        ranks[place] = 2 &* start
+      }
+      guard ties == .max || ties == .average else { return }
+      var last = count &- 1
+      for place in (0..<count).reversed() {
+        ranks[place] = ties == .max ? 2 &* last : ranks[place] >> 1 &+ last
+        last &+= (place &- 1 &- last) &* Int(isStart[place])
+      }
     }
   }
 
-  func ints(_ rank: (_ start: Int, _ end: Int, _ place: Int) -> Int) throws -> Vector {
-    let result = try FixedVector(.int, count: rowCount)
-    let target = result.pointer(Int32.self)
-    target.update(repeating: .null, count: rowCount)
-    try forEachPlace { row, start, end, place in target[row] = Int32(truncatingIfNeeded: rank(start, end, place)) }
-    return result
-  }
-
-  func doubles(_ rank: (_ start: Int, _ end: Int, _ place: Int) -> Double) throws -> Vector {
-    let result = try FixedVector(.double, count: rowCount)
-    let target = result.pointer(Double.self)
-    target.update(repeating: .null, count: rowCount)
-    try forEachPlace { row, start, end, place in target[row] = rank(start, end, place) }
+  /// For each row the value of its doubled rank; null for a row that is not ranked.
+  @inline(__always)
+  func values<Element: VectorElement>(
+    _ type: ElementType, doubled ranks: [Int], _ value: (Int) -> Element
+  ) throws -> Vector {
+    let result = try FixedVector(type, count: rowCount)
+    let target = result.pointer(Element.self)
+    if count < rowCount { target.update(repeating: .null, count: rowCount) }
+    try Interruption.inChunks(count) { start, end in
+      for place in start..<end { target[order[place]] = value(ranks[place]) }
+    }
     return result
   }
 }
