@@ -77,11 +77,10 @@ package enum Filling {
   package static func constant(_ values: Vector, _ replacement: borrowing Cell) throws -> Vector {
     guard values.storage != .array else { return try constantRows(values, replacement) }
     guard values.hasNull else { return values.sharingHeader() }
-    let with = try values.emptyLike(capacity: values.count + 1)
-    try with.append(contentsOf: values)
-    try with.append(replacement)
-    let last = values.count
-    return try with.gather((0..<values.count).mapRows { values.isNull(at: $0) ? last : $0 })
+    let rows = try values.nullRows()
+    let one = try values.emptyLike(capacity: 1)
+    try one.append(replacement)
+    return try values.replacing(rows, with: try one.gather(Array(repeating: 0, count: rows.count)))
   }
 
   private static func constantRows(_ values: Vector, _ replacement: borrowing Cell) throws -> Vector {

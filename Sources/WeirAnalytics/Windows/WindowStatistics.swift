@@ -57,19 +57,21 @@ package enum WindowStatistics {
   private static func presentRows(_ values: Vector, _ extent: WindowExtent) throws -> Vector {
     let result = try FixedVector(.int, count: values.count)
     let output = result.pointer(Int32.self)
+    let flags = try values.nullFlags(inverted: true)
+    let isPresent = flags.pointer(Int8.self)
     var start = 0
     var present = 0
     for row in 0..<values.count {
       try Interruption.check(atRow: row)
-      if !values.isNull(at: row) { present += 1 }
+      present &+= Int(isPresent[row])
       let first = extent.start(row)
       while start < first {
-        if !values.isNull(at: start) { present -= 1 }
+        present &-= Int(isPresent[start])
         start += 1
       }
       output[row] = row >= extent.firstRow && present >= extent.least ? Int32(truncatingIfNeeded: present) : .null
     }
-    return result
+    return withExtendedLifetime(flags) { result }
   }
 
   package static let variance = ofDoubles(SampleVariance())

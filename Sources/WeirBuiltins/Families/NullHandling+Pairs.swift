@@ -10,7 +10,7 @@ extension StandardCatalog {
     ) { call in
       var result = call[call.count - 1].copy()
       for index in (0..<call.count - 1).reversed() {
-        result = try Conditional.select(NullTests.test(call[index]) { !$0 }, call[index], result)
+        result = try Conditional.select(NullTests.test(call[index], inverted: true), call[index], result)
       }
       return result
     },

@@ -12,14 +12,14 @@ extension StandardCatalog {
       example: Example("isNull(1 NULL 3)", gives: "[false,true,false]"), axis: .elementwise,
       scalar: { ScalarForms.isNull($0, true) }
     ) { call in
-      try NullTests.test(call[0]) { $0 }
+      try NullTests.test(call[0], inverted: false)
     },
     Builtin(
       "isValid(X)", summary: "Whether each element is not null.",
       example: Example("isValid(1 NULL 3)", gives: "[true,false,true]"), axis: .elementwise,
       scalar: { ScalarForms.isNull($0, false) }
     ) { call in
-      try NullTests.test(call[0]) { !$0 }
+      try NullTests.test(call[0], inverted: true)
     },
     Builtin(
       "hasNull(X)", summary: "Whether there is a null among the elements.",
@@ -141,19 +141,12 @@ extension StandardCatalog {
 
 /// Common code of the tests for null.
 enum NullTests {
-  static func test(_ value: borrowing Cell, _ answer: (Bool) -> Bool) throws -> Cell {
-    guard let vector = value.vector else { return .bool(answer(value.isNull)) }
+  static func test(_ value: borrowing Cell, inverted: Bool) throws -> Cell {
+    guard let vector = value.vector else { return .bool(value.isNull != inverted) }
     if let lists = vector as? ArrayVector {
-      return .vector(ArrayVector(offsets: lists.offsets, values: try flags(lists.values, answer)))
+      return .vector(ArrayVector(offsets: lists.offsets, values: try lists.values.nullFlags(inverted: inverted)))
     }
-    return .vector(try flags(vector, answer))
-  }
-
-  private static func flags(_ vector: Vector, _ answer: (Bool) -> Bool) throws -> Vector {
-    let result = try FixedVector(.bool, count: vector.count)
-    let output = result.pointer(Int8.self)
-    for row in 0..<vector.count { output[row] = answer(vector.isNull(at: row)) ? 1 : 0 }
-    return result
+    return .vector(try vector.nullFlags(inverted: inverted))
   }
 
   static func hasNull(_ value: borrowing Cell) -> Bool {

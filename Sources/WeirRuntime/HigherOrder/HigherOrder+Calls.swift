@@ -167,7 +167,7 @@ extension HigherOrder {
       return
     }
     guard values.count == result.count else { return }
-    for row in 0..<result.count where values.isNull(at: row) { try result.set(row, .null(.bool)) }
+    for row in try values.nullRows() { try result.set(row, .null(.bool)) }
   }
 
   /// Whether an operand is null at a row of the result. A pair is a range for all rows, which a null end leaves open.
