@@ -164,7 +164,9 @@ package enum ChartAverages {
   }
 
   private static func behindNulls(_ skipped: Int, _ rest: Vector) throws -> Vector {
-    try rest.gather((0..<(skipped + rest.count)).map { $0 - skipped })
+    let result = try rest.gather(Array(repeating: -1, count: skipped))
+    try result.append(contentsOf: rest)
+    return result
   }
 }
 

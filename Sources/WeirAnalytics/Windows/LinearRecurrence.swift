@@ -12,9 +12,11 @@ private struct LinearRecurrence: WholeState {
   }
 
   mutating func step(_ input: Double) -> Double {
-    let next = zip(last, coefficients).reduce(input) { $0 + $1.0 * $1.1 }
-    last.removeFirst()
-    last.append(next)
+    var next = input
+    for index in last.indices {
+      next += last[index] * coefficients[index]
+      last[index] = index + 1 < last.count ? last[index + 1] : next
+    }
     return next
   }
 

@@ -53,24 +53,21 @@ struct OrderedWindow {
   /// The first block whose last value is not below `value`.
   private func blockHolding(_ value: Double) -> Int { OrderedWindow.lowerBound(lasts, value) }
 
-  private static func lowerBound(_ block: [Double], _ value: Double) -> Int {
-    var low = 0
-    var high = block.count
-    while low < high {
-      let middle = (low + high) / 2
-      if block[middle] < value { low = middle + 1 } else { high = middle }
-    }
-    return low
-  }
+  private static func lowerBound(_ block: [Double], _ value: Double) -> Int { countLeading(block) { $0 < value } }
+  private static func upperBound(_ block: [Double], _ value: Double) -> Int { countLeading(block) { $0 <= value } }
 
-  private static func upperBound(_ block: [Double], _ value: Double) -> Int {
-    var low = 0
-    var high = block.count
-    while low < high {
-      let middle = (low + high) / 2
-      if block[middle] <= value { low = middle + 1 } else { high = middle }
+  /// A binary search without a branch on the values, which could not be predicted.
+  @inline(__always)
+  private static func countLeading(_ block: [Double], where holds: (Double) -> Bool) -> Int {
+    block.withUnsafeBufferPointer { block in
+      var (low, length) = (0, block.count)
+      while length > 8 {
+        let half = length >> 1
+        low &+= half & (0 &- (holds(block[low &+ half &- 1]) ? 1 : 0))
+        length &-= half
+      }
+      return block[low..<low &+ length].reduce(low) { $0 &+ (holds($1) ? 1 : 0) }
     }
-    return low
   }
 
   /// How many values are below `value`.

@@ -12,7 +12,15 @@ package enum WindowPlaces {
   private static func picking(
     _ pick: @escaping @Sendable (WindowExtent, Int) -> Int, distance: @escaping @Sendable (_ window: Int) -> Int
   ) -> WindowFunction {
-    let whole: WindowFunction.Whole = { values, extent in try picked(values, extent) { pick(extent, $0) } }
+    let whole: WindowFunction.Whole = { values, extent in
+      guard case .rows(let length) = extent.kind, length <= values.count, extent.least <= length else {
+        return try picked(values, values.count, extent) { pick(extent, $0) }
+      }
+      // Full windows give consecutive rows.
+      let result = try picked(values, length - 1, extent) { pick(extent, $0) }
+      try result.append(contentsOf: values.slice(length - 1 - distance(length), values.count - length + 1))
+      return result
+    }
     return WindowFunction(whole: whole) { columns, extent in
       if case .rows(let length) = extent.kind, extent.least <= length, length <= EarlierRow.distanceMax {
         let rows = EarlierRow(distance: distance(length), firstRow: max(extent.firstRow, extent.least - 1))
@@ -22,10 +30,13 @@ package enum WindowPlaces {
     }
   }
 
+  /// The results for the first `count` rows.
   @inline(__always)
-  private static func picked(_ values: Vector, _ extent: WindowExtent, _ pick: (Int) -> Int) throws -> Vector {
+  private static func picked(
+    _ values: Vector, _ count: Int, _ extent: WindowExtent, _ pick: (Int) -> Int
+  ) throws -> Vector {
     try values.gather(
-      (0..<values.count).mapRows { row in
+      (0..<count).mapRows { row in
         row >= extent.firstRow && row - extent.start(row) + 1 >= extent.least ? pick(row) : -1
       })
   }

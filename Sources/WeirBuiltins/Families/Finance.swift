@@ -34,8 +34,8 @@ extension StandardCatalog {
           let close = try Numbers.array(try earlier.step([columns[2]], rows))
           return try FixedVector.ofDoubles(
             high.indices.map { row in
-              guard ![high[row], low[row], close[row]].contains(where: \.isNull) else { return .nan }
-              return max(abs(high[row] - low[row]), abs(high[row] - close[row]), abs(close[row] - low[row]))
+              guard !high[row].isNull, !low[row].isNull, !close[row].isNull else { return .nan }
+              return max(max(abs(high[row] - low[row]), abs(high[row] - close[row])), abs(close[row] - low[row]))
             })
         }
       }),
