@@ -64,6 +64,10 @@ extension StandardCatalog {
 
   /// Each value combined with all before it; a null repeats the previous result.
   static func running(_ row: Vector, _ operation: BinaryOperation) throws -> Vector {
+    if row.type == .double, row.storage == .double { return try runningDoubles(row, operation) }
+    if row.type.isIntegerLike, row is FixedVector, operation == .maximum || operation == .minimum {
+      return try (operation == .maximum ? WindowExtremes.maximum : WindowExtremes.minimum)(row, .cumulative())
+    }
     let result = try row.emptyLike(capacity: row.count)
     var state = Cell.null(row.type, scale: row.scale)
     for index in 0..<row.count {
@@ -77,5 +81,26 @@ extension StandardCatalog {
       try result.append(state)
     }
     return result
+  }
+
+  private static func runningDoubles(_ row: Vector, _ operation: BinaryOperation) throws -> Vector {
+    let result = try FixedVector(.double, count: row.count)
+    let (values, target) = (row.pointer(Double.self), result.pointer(Double.self))
+    var state = Double.null
+    for index in 0..<row.count {
+      let value = values[index]
+      if state.isMissing {
+        state = value
+      } else if !value.isMissing {
+        switch operation {
+        case .add: state += value
+        case .multiply: state *= value
+        case .maximum: state = max(state, value)
+        default: state = min(state, value)
+        }
+      }
+      target[index] = state
+    }
+    return withExtendedLifetime(row) { result }
   }
 }
