@@ -14,16 +14,10 @@ package enum Winsorizing {
   package static func winsorize(
     _ vector: Vector, limits: (Double, Double), truncates: (Bool, Bool), nulls: NullPolicy
   ) throws -> Vector {
-    let doubles = try ElementMath.doubles(vector, "winsorize")
-    let numbers = Array(UnsafeBufferPointer(start: doubles.pointer(Double.self), count: doubles.count))
-    let isNull = try (0..<vector.count).mapRows { vector.isNull(at: $0) }
-    if nulls == .raise, isNull.contains(true) { throw KernelError.value("winsorize: `X` must not contain a null") }
-    let rows = try (0..<vector.count).filterRows { nulls != .omit || !isNull[$0] }
-    func precedes(_ row: Int, _ other: Int) -> Bool {
-      if isNull[row] != isNull[other] { return isNull[row] == (nulls == .lower) }
-      return isNull[row] ? row < other : numbers[row] < numbers[other] || numbers[row] == numbers[other] && row < other
-    }
-    let order = try rows.sortedRows(by: precedes)
+    let key = SortKey(try ElementMath.doubles(vector, "winsorize"), descending: false, nullsFirst: nulls == .lower)
+    if nulls == .raise, vector.hasNull { throw KernelError.value("winsorize: `X` must not contain a null") }
+    var order = try SortKernel.order(keys: [key])
+    while nulls == .omit, let last = order.last, vector.isNull(at: last) { order.removeLast() }
     let low = count(order.count, limits.0, truncates.0)
     let high = count(order.count, limits.1, truncates.1)
     guard order.isEmpty || low + high < order.count else {
