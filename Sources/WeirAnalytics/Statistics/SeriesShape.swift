@@ -51,11 +51,15 @@ package enum SeriesShape {
   /// Subtracts the mean.
   package static func demean(_ vector: Vector) throws -> Vector {
     let doubles = try Numbers.doubles(vector)
-    let present = try Numbers.present(vector)
-    let mean = present.reduce(0, +) / Double(max(present.count, 1))
     let result = try FixedVector(.double, count: vector.count)
     let (source, target) = (doubles.pointer(Double.self), result.pointer(Double.self))
+    var (sum, count) = (0.0, 0)
+    for row in 0..<vector.count where !source[row].isMissing {
+      sum += source[row]
+      count += 1
+    }
+    let mean = sum / Double(max(count, 1))
     for row in 0..<vector.count { target[row] = source[row].isMissing ? .null : source[row] - mean }
-    return result
+    return withExtendedLifetime(doubles) { result }
   }
 }

@@ -139,7 +139,7 @@ extension StandardCatalog {
         try call.function(0), call[1], call[2], sortingColumn: call.argumentOrMissing(3),
         columns: try call.int(4, default: 1),
         takesNested: try call.bool(5, default: false), call.session)
-    },
+    }.inheritingConcurrency,
     Builtin(
       "segmentby(func, funcArgs, segment)",
       summary: "What `func` gives for each run of equal elements of `segment`, at the places of the run.",

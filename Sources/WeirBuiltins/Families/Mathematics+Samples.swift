@@ -13,7 +13,7 @@ extension StandardCatalog {
     Builtin(
       "winsorize(X, limit, [inclusive=true], [nanPolicy='upper'])",
       summary: "The lowest and highest share `limit` replaced by the nearest value that stays.",
-      example: Example("winsorize(1..10, 0.1)", gives: "[2,2,3,4,5,6,7,8,9,9]")
+      example: Example("winsorize(1..10, 0.1)", gives: "[2,2,3,4,5,6,7,8,9,9]"), isConcurrent: true
     ) { call in .vector(try winsorized(call)) },
     Builtin(
       "winsorize!(mutable X, limit, [inclusive=true], [nanPolicy='upper'])",
@@ -31,7 +31,7 @@ extension StandardCatalog {
     ) { call in try weightedRegression(call) },
     Builtin(
       "zscore(X)", summary: "Every number less the mean, in standard deviations of the sample.",
-      example: Example("zscore(1 2 3)", gives: "[-1,0,1]"), axis: .vector
+      example: Example("zscore(1 2 3)", gives: "[-1,0,1]"), axis: .vector, isConcurrent: true
     ) { call in
       let values = try numbers(call, 0)
       let known = values.filter { !$0.isNull && !$0.isNaN }

@@ -16,7 +16,7 @@ extension StandardCatalog {
     ) { call in .vector(try SeriesShape.percentChange(try call.vector(0), step: try call.int(1, default: 1))) },
     Builtin(
       "demean(X)", summary: "Each value less the mean of all.",
-      example: Example("demean(1 NULL 2 3)", gives: "[-1,,0,1]"), axis: .vector
+      example: Example("demean(1 NULL 2 3)", gives: "[-1,,0,1]"), axis: .vector, isConcurrent: true
     ) { call in
       let vector = try call.vector(0)
       return .vector(vector.type.isLiteral ? vector : try SeriesShape.demean(vector))

@@ -58,6 +58,13 @@ package final class PartialFunction: Function, @unchecked Sendable {
   /// The fixed arguments and the holes, in the order of the parameters of `target`.
   package func boundValues() -> [EmbeddedValue] { (0..<bound.count).map { EmbeddedValue(bound[$0].copy()) } }
 
+  /// Whether several threads may call the target at once with these fixed arguments.
+  var isTargetConcurrent: Bool {
+    guard exchanged.isEmpty else { return false }
+    guard (target as? BuiltinFunction)?.declaration.inheritsConcurrency == true else { return target.isConcurrent }
+    return bound.count > 0 && (bound[0].function as? BuiltinFunction)?.isConcurrent == true
+  }
+
   /// Whether the function may change one of the fixed arguments.
   func mayChange(_ index: Int) -> Bool {
     index < target.parameters.list.count && target.parameters.list[index].isMutable

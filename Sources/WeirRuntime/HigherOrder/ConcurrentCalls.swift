@@ -57,10 +57,10 @@ final class ConcurrentCalls: @unchecked Sendable {
 
 extension Function {
   /// Whether several threads may call it at once.
-  fileprivate var isConcurrent: Bool {
+  var isConcurrent: Bool {
     switch self {
     case let function as BuiltinFunction: function.declaration.isConcurrent
-    case let function as PartialFunction: function.target.isConcurrent
+    case let function as PartialFunction: function.isTargetConcurrent
     default: false
     }
   }

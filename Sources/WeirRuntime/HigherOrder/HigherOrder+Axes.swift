@@ -42,9 +42,10 @@ extension HigherOrder {
   package static func byRow(
     _ function: Function, _ x: borrowing Cell, _ y: borrowing Cell, _ session: SessionContext
   ) throws -> Cell {
-    let frame = try TwoDimensional(x, "byRow")
-    let results = try alongAxis(function, frame.rows(), try other(y, "byRow") { try $0.rows() }, session)
-    return try frame.assemble(rowResults: results)
+    let (frame, threads) = (try TwoDimensional(x, "byRow"), session.host.threads)
+    let results = try alongAxis(
+      function, frame.rows(threads), try other(y, "byRow") { try $0.rows(threads) }, session)
+    return try frame.assemble(rowResults: results, threads)
   }
 
   /// Calls the function for every column. For an array vector or columnar tuple, a column has the values at one
@@ -73,8 +74,15 @@ extension HigherOrder {
     if let places = other?.count, places != parts.count, places != 1 {
       throw KernelError.shape("\(function.name): \(parts.count) and \(places) rows or columns do not go together")
     }
-    let slab = ArgumentSlab(count: count)
     var results = VectorBuilder(capacity: parts.count)
+    if function.isConcurrent, other.map({ $0.count == parts.count }) ?? true {
+      let all = [try Elements(.vector(AnyVector(vectors: parts)))] + (other.map { [$0] } ?? [])
+      if let calls = try ConcurrentCalls.make(function, all, count: parts.count, session) {
+        for place in parts.indices { try results.add(calls.take(place)) }
+        return try results.finish()
+      }
+    }
+    let slab = ArgumentSlab(count: count)
     for (place, part) in parts.enumerated() {
       slab[0] = .vector(part)
       if let other { slab[1] = try other.cell(at: other.count == 1 ? 0 : place) }

@@ -176,9 +176,17 @@ extension HigherOrder {
   ) throws {
     let arranged = try groups.rows.map { try source.arranged($0) } ?? source
     let slab = ArgumentSlab(count: source.argumentCount)
+    let isConcurrent = function.isConcurrent
     for group in 0..<groups.groupCount {
       try arranged.fill(slab, from: groups.offsets[group], count: groups.size(group))
-      try report(group, try session.call(function, slab.cells, count: slab.count))
+      guard isConcurrent else {
+        try report(group, try session.call(function, slab.cells, count: slab.count))
+        continue
+      }
+      // The thread may not be that of the session, whose stack `call` checks.
+      try session.checkArgumentCount(function, slab.cells, slab.count)
+      let call = Call(slab.cells, count: slab.count, state: session.state, function: function)
+      try report(group, try function.invoke(call))
     }
   }
 

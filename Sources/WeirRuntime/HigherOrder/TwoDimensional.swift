@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 /// A value with rows and columns: a matrix, a table, a tuple (of columns), an array vector or columnar tuple (of rows).
@@ -38,10 +39,10 @@ struct TwoDimensional {
     }
   }
 
-  func rows() throws -> [Vector] {
+  func rows(_ threads: any Threads = SerialThreads()) throws -> [Vector] {
     switch kind {
     case .matrix(let matrix):
-      let values = try matrix.values.transposed(rows: matrix.rows, columns: matrix.columns)
+      let values = try matrix.values.transposed(rows: matrix.rows, columns: matrix.columns, threads)
       return (0..<matrix.rows).map { values.slice($0 * matrix.columns, matrix.columns) }
     case .table(let table): return try TwoDimensional.across(table.columns)
     case .tuple(let tuple): return try TwoDimensional.across(try TwoDimensional.vectors(tuple))
@@ -67,7 +68,7 @@ struct TwoDimensional {
   }
 
   /// The transpose of vectors of equal length.
-  private static func across(_ vectors: [Vector]) throws -> [Vector] {
+  private static func across(_ vectors: [Vector], _ threads: any Threads = SerialThreads()) throws -> [Vector] {
     let length = vectors.map(\.count).max() ?? 0
     guard vectors.allSatisfy({ $0.count == length || $0.count == 1 }) else {
       throw KernelError.shape(
@@ -77,7 +78,7 @@ struct TwoDimensional {
       vectors.allSatisfy({ $0.storage == first.storage && $0.type == first.type && $0.count == length }),
       first.storage.isFixedWidth
     {
-      let values = try Vector.joined(vectors).transposed(rows: length, columns: vectors.count)
+      let values = try Vector.joined(vectors).transposed(rows: length, columns: vectors.count, threads)
       return (0..<length).map { values.slice($0 * vectors.count, vectors.count) }
     }
     return try (0..<length).map { place in
@@ -100,13 +101,13 @@ struct TwoDimensional {
 
 extension TwoDimensional {
   /// One result per row: scalars as a vector, vectors as the rows of a value of the same kind.
-  func assemble(rowResults results: Vector) throws -> Cell {
+  func assemble(rowResults results: Vector, _ threads: any Threads = SerialThreads()) throws -> Cell {
     guard let tuple = results as? AnyVector, let rows = TwoDimensional.allVectors(tuple) else {
       return .vector(results)
     }
     if case .rowStructured(let model) = kind { return .vector(try TwoDimensional.lists(rows, like: model)) }
     guard let width = rows.first?.count, rows.allSatisfy({ $0.count == width }) else { return .vector(results) }
-    return try assemble(TwoDimensional.across(rows))
+    return try assemble(TwoDimensional.across(rows, threads))
   }
 
   /// One result per column: scalars as a vector (of a table as a table of one row, of a tuple as a tuple), vectors as
