@@ -18,7 +18,10 @@ extension StandardCatalog {
       example: Example("strlen([\"abc\", \"123456789\"])", gives: "[3,9]"), scalar: { ScalarForms.byteCount($0) },
       rowwiseFrom: 1
     ) { call in
-      try mappingTexts(call, toInts: { $0.count })
+      if let texts = call[0].vector as? StringVector, let counts = try texts.textDictionary?.byteCounts(of: texts) {
+        return .vector(counts)
+      }
+      return try mappingTexts(call, toInts: { $0.count })
     },
     Builtin(
       "strlenu(X)", summary: "The length of each text in characters of Unicode.",

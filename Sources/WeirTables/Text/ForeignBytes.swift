@@ -110,7 +110,7 @@ package enum ForeignBytes {
   /// Whether a character of a text stands for a foreign byte.
   static func isForeign(_ scalar: Unicode.Scalar) -> Bool { 0x10FE80...0x10FEFF ~= scalar.value }
 
-  private static func firstEscape(_ text: TextBytes, from start: Int) -> Int? {
+  static func firstEscape(_ text: TextBytes, from start: Int) -> Int? {
     guard let base = text.baseAddress else { return nil }
     var position = start
     while position < text.count, let found = memchr(base + position, 0xF4, text.count - position) {

@@ -1,3 +1,4 @@
+import Synchronization
 import WeirHost
 
 /// Distinct strings that the rows of columns share. Each lies after four bytes with its code, so a reference tells its
@@ -6,10 +7,12 @@ import WeirHost
 ///     let dictionary = try TextDictionary(count: 3, byteCount: records.count) { $0.copyBytes(from: records) }
 ///     let column = try dictionary?.strings(.string, codes: codes)
 package final class TextDictionary: @unchecked Sendable {
-  // Unchecked: nothing changes.
+  // Unchecked: the vectors do not change.
   private let bytes: FixedVector
   /// By code.
   private let references: FixedVector
+  /// Nil until it is needed.
+  private let knownForeignBytes = Mutex<Bool?>(nil)
 
   package static let headerBytes = 4
   /// Kernels may read whole vector registers.
@@ -65,15 +68,37 @@ package final class TextDictionary: @unchecked Sendable {
     try StringVector(type, references: references, arena: arena()).gather(codes: codes)
   }
 
-  /// The code of each row of a column over `arena()`; nil when it has other strings too.
-  func codes(of column: StringVector, _ threads: any Threads) throws -> FixedVector? {
+  /// Whether a column over `arena()` has no other strings.
+  private func holds(_ column: StringVector) -> Bool {
     let source = column.pointer(UInt64.self)
     // An empty text that is not null has an offset before all strings, which wraps around here.
     let first = StringReference(offset: Self.headerBytes, length: 0).bits
     let span = StringReference(offset: bytes.count, length: 0).bits - first
     var farthest: UInt64 = 0
     for row in 0..<column.count { farthest = max(farthest, source[row] == 0 ? 0 : source[row] &- first) }
-    guard farthest < span else { return nil }
+    return farthest < span
+  }
+
+  /// The length of each string of a column over `arena()` as INT, without a look at its bytes.
+  /// - Returns: nil when the column has other strings too, or a string may have `ForeignBytes`.
+  package func byteCounts(of column: StringVector) throws -> Vector? {
+    let hasForeignBytes = knownForeignBytes.withLock { known in
+      // The padding lets the search read four bytes.
+      let all = TextBytes(start: bytes.pointer(UInt8.self), count: bytes.count)
+      known = known ?? (ForeignBytes.firstEscape(all, from: 0) != nil)
+      return known == true
+    }
+    guard !hasForeignBytes, holds(column) else { return nil }
+    let counts = try FixedVector(.int, count: column.count)
+    let (source, target) = (column.pointer(UInt64.self), counts.pointer(Int32.self))
+    for row in 0..<column.count { target[row] = Int32(truncatingIfNeeded: StringReference(bits: source[row]).length) }
+    return withExtendedLifetime(column) { counts }
+  }
+
+  /// The code of each row of a column over `arena()`; nil when it has other strings too.
+  func codes(of column: StringVector, _ threads: any Threads) throws -> FixedVector? {
+    guard holds(column) else { return nil }
+    let source = column.pointer(UInt64.self)
     let codes = try FixedVector(.int, count: column.count)
     let (start, target) = (bytes.raw, codes.pointer(Int32.self))
     try RowPieces.forEachChunk(rows: column.count, threads) { _, rows in
