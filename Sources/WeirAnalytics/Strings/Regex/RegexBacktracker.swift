@@ -18,7 +18,7 @@ struct RegexBacktracker {
   /// A backtracking point, or a value to restore on the way to one.
   private enum Choice {
     case resume(instruction: Int, position: Int)
-    /// One backtracking point for each position, the last one first.
+    /// One backtracking point at each character, the last one first.
     case resumeEach(positions: Range<Int>, instruction: Int32)
     case restoreSlot(Int, Int)
     case restoreMark(Int, Int)
@@ -108,7 +108,7 @@ struct RegexBacktracker {
       }
       if let (next, place) = try step(instruction, position, text) {
         (instruction, position) = (next, place)
-      } else if let (next, place) = backtrack(above: bottom) {
+      } else if let (next, place) = backtrack(above: bottom, text) {
         (instruction, position) = (next, place)
       } else {
         return nil
@@ -125,15 +125,16 @@ struct RegexBacktracker {
     choices.replaceSubrange(bottom..., with: kept)
   }
 
-  private mutating func backtrack(above bottom: Int) -> (Int, Int)? {
+  private mutating func backtrack(above bottom: Int, _ text: TextBytes) -> (Int, Int)? {
     while choices.count > bottom, let choice = choices.popLast() {
       switch choice {
       case .resume(let instruction, let position): return (instruction, position)
       case .resumeEach(let positions, let instruction):
-        if positions.count > 1 {
-          choices.append(.resumeEach(positions: positions.dropLast(), instruction: instruction))
+        let (_, length) = RegexCharacter.before(positions.upperBound, in: text, notBefore: positions.lowerBound)
+        if positions.count > length {
+          choices.append(.resumeEach(positions: positions.dropLast(length), instruction: instruction))
         }
-        return (Int(instruction), positions.upperBound - 1)
+        return (Int(instruction), positions.upperBound - length)
       case .restoreSlot(let slot, let value): slots[slot] = value
       case .restoreMark(let mark, let value): marks[mark] = value
       }
@@ -192,17 +193,17 @@ struct RegexBacktracker {
     return word & mask == 0
   }
 
-  /// Runs a loop such as `.*` over ASCII characters in one step.
+  /// Runs a loop such as `.*` in one step.
   /// - Parameter body: the index of the loop's only instruction that consumes input.
   /// - Returns: the position that it has reached.
   private mutating func repeatCharacter(at body: Int, _ range: Range<Int>, _ text: TextBytes, firstBit: Int) -> Int {
     guard case .characters(let number) = program.instructions[body] else { return range.lowerBound }
     let (characters, end) = (program.classes[number], min(range.upperBound, range.lowerBound + 4096))
     var position = range.lowerBound
-    while position < end, text[position] < 0x80, characters.contains(UInt32(text[position])),
-      Self.claim(firstBit &+ position &+ 1, in: &tried)
-    {
-      position &+= 1
+    while position < end {
+      let (character, length) = RegexCharacter.at(position, in: text)
+      guard characters.contains(character), Self.claim(firstBit &+ position &+ length, in: &tried) else { break }
+      position &+= length
     }
     if position > range.lowerBound {
       choices.append(.resumeEach(positions: range.lowerBound..<position, instruction: Int32(body + 3)))

@@ -107,6 +107,7 @@ package final class RegexMatcher: @unchecked Sendable {
     hasGroups = automata == nil
     guard let automata else { return try backtracker.firstMatch(in: text, from: start) }
     guard let end = try automata.forward.matchEnd(in: text, from: start, goal) else { return nil }
+    if program.isAnchored { return start..<end }
     return try automata.backward.matchStart(in: text, from: end, downTo: start)..<end
   }
 

@@ -41,6 +41,16 @@ struct RegexProgram: Sendable {
     isRegular = compiler.isRegular
   }
 
+  /// Whether every match starts with `^`.
+  var isAnchored: Bool {
+    for instruction in instructions {
+      if case .save = instruction { continue }
+      if case .assertion(.start) = instruction { return true }
+      break
+    }
+    return false
+  }
+
   /// Whether the instruction at `index` consumes this character.
   @inline(__always)
   func accepts(_ character: UInt32, at index: Int) -> Bool {
