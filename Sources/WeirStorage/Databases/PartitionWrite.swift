@@ -215,7 +215,9 @@ struct PartitionWrite {
   private mutating func segment(of columns: [Vector], _ labels: [String], width: Int = .max) throws -> DatabaseSegment {
     var files: [Int: DatabaseFile] = [:]
     let (own, threads) = (definition.columns, threads(forRows: columns.first?.count ?? 0))
-    let stored = own.indices.filter { $0 < width && definition.levelTelling($0, levels) == nil }
+    let all = own.indices.filter { $0 < width && definition.levelTelling($0, levels) == nil }
+    // Strings take far longer than numbers, so they are encoded side by side.
+    let stored = all.filter { columns[$0].storage == .string } + all.filter { columns[$0].storage != .string }
     // The files are written in one order, and only a few wait in memory.
     let step = 2 * threads.parallelism
     for first in stride(from: 0, to: stored.count, by: step) {
