@@ -111,8 +111,9 @@ private struct FunctionSweep {
       var hasColumn = false
       let further = parameters.last?.hasPrefix("args") == true ? "args" : ""
       let own = zip(written, parameters + repeatElement(further, count: written.count)).map { argument, parameter in
+        if argument.contains("other=") { return "other=beside" + kind }
         switch parameter.filter(\.isLetter) {
-        case "X", "Y", "S", "args", "funcArgs", "high", "low", "close":
+        case "X", "Y", "S", "obj", "args", "funcArgs", "high", "low", "close":
           defer { hasColumn = true }
           return (hasColumn ? "beside" : "of") + kind
         case "T": return "times" + kind
