@@ -217,6 +217,14 @@ def test_the_small_side_of_a_join_is_computed_once(tables, client, finish):
     assert len(set(getattr(weir.dask.sql(query, tables), finish)()["x"])) == 1
 
 
+def test_a_fused_frame_is_the_table_of_another_query(tables, client):
+    ours = weir.dask.sql("select sum(id) as id from t group by sym", tables, partitions=2)
+    theirs = tables["t"].assign(id=lambda rows: rows["id"] + 1).query("id > 0").optimize()
+    for frame, total in [(ours, 1770), (theirs, 1830)]:
+        result = weir.dask.sql("select id - m as id from cj(r, (select max(id) - max(id) as m from r))", {"r": frame})
+        assert result["id"].sum().compute() == total
+
+
 def test_a_partition_has_few_tasks_on_a_cluster(tables, client):
     frame = weir.dask.sql("select sum(price) as total from t group by sym", tables, partitions=2)
     with distributed.get_task_stream() as stream:

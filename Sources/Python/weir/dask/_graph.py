@@ -215,6 +215,9 @@ class Graph:
         # the shuffle method, and the one for a single process loses rows on a cluster.
         if has_cluster:
             frame = frame.optimize()
+            # Dask fails when it fuses a fused expression again, so the tasks are wrapped.
+            graph, keys = dict(frame.__dask_graph__()), frame.__dask_keys__()
+            return dask.dataframe.from_graph(graph, frame._meta, frame.divisions, keys, "weir"), schema
         # Dask takes the columns of a frame with several sources for unrelated, and would align them by their index.
         # This step hides the sources, and makes no task.
         return frame.repartition(npartitions=frame.npartitions), schema
