@@ -23,6 +23,13 @@ WEIR_INLINE double from_bits(uint64_t bits) {
   return value;
 }
 
+/// The root without `errno`, which keeps a loop from being vectorized.
+#if __has_builtin(__builtin_elementwise_sqrt)
+#define ROOT __builtin_elementwise_sqrt
+#else
+#define ROOT sqrt
+#endif
+
 /// Exchanges the rows and columns of four vectors.
 WEIR_INLINE void transpose(double4 tile[4]) {
   double4 even01 = __builtin_shufflevector(tile[0], tile[1], 0, 4, 2, 6);

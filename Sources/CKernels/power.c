@@ -111,13 +111,6 @@ WEIR_INLINE size_t open_rows(const double *results, size_t count, uint8_t *rows)
   return found;
 }
 
-/// The root without `errno`, which keeps a loop from being vectorized.
-#if __has_builtin(__builtin_elementwise_sqrt)
-#define ROOT __builtin_elementwise_sqrt
-#else
-#define ROOT sqrt
-#endif
-
 WEIR_CLONES static void square_or_root(const double *x, bool is_root, double *restrict results, size_t count) {
   for (size_t row = 0; row < count; row++) {
     double value = is_root ? (x[row] == -INFINITY ? INFINITY : ROOT(x[row] + 0.0)) : x[row] * x[row];

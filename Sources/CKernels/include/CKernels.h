@@ -156,6 +156,34 @@ void weir_count_in_windows(
 /// weights are left out.
 void weir_weigh_windows(const double *values, size_t count, const double *weights, size_t length, double *means);
 
+typedef enum {
+  WEIR_SAMPLE_VARIANCE,
+  WEIR_POPULATION_VARIANCE,
+  WEIR_SAMPLE_DEVIATION,
+  WEIR_POPULATION_DEVIATION,
+  WEIR_SAMPLE_COVARIANCE,
+  WEIR_POPULATION_COVARIANCE,
+  WEIR_CORRELATION,
+  WEIR_SLOPE,
+  WEIR_INTERCEPT_AT_START,
+} weir_moment_kind;
+
+/// Writes the results of whole blocks of `length` rows from `begin` on, for as long as the first row of a block has
+/// finite values. `y` is `x` for a function of one column. `begin` is at least `length - 1`.
+/// Returns the first row without a result.
+size_t weir_slide_moments(
+    weir_moment_kind kind, const double *x, const double *y, size_t begin, size_t end, size_t length, double least,
+    double *results);
+
+/// Takes an element of `chosen` for a flag of 1, of `other` for 0, and `null` for a negative flag. A step is 0 for one
+/// element that stands for all, else 1.
+void weir_blend(
+    const int8_t *flags, const uint64_t *chosen, size_t chosen_step, const uint64_t *other, size_t other_step,
+    uint64_t null, uint64_t *results, size_t count);
+
+/// -1, 0 or 1 for each value; null for null and NaN.
+void weir_signs(const double *values, int32_t *results, size_t count);
+
 /// `pow`, for scalars and vectors alike. A square and a root are rounded as well by one instruction.
 static inline double weir_power(double x, double y) { return y == 2 ? x * x : y == 0.5 && x > 0 ? sqrt(x) : pow(x, y); }
 

@@ -10,6 +10,7 @@ struct WindowDoubles: ColumnRows {
   }
   static func converted(_ columns: [Vector]) throws -> [Vector] { [try columns[0].doubles()] }
   @inline(__always) func row(_ index: Int) -> Double { values[index] }
+  @inline(__always) var doubles: (x: UnsafePointer<Double>, y: UnsafePointer<Double>)? { (values, values) }
   @inline(__always) var column: UnsafeRawPointer? { UnsafeRawPointer(values) }
 }
 
@@ -58,6 +59,7 @@ struct WindowDoublePairs: ColumnRows {
   let x: UnsafePointer<Double>
   let y: UnsafePointer<Double>
   init(x: UnsafePointer<Double>, y: UnsafePointer<Double>) { (self.x, self.y) = (x, y) }
+  @inline(__always) var doubles: (x: UnsafePointer<Double>, y: UnsafePointer<Double>)? { (x, y) }
   init(_ columns: [Vector]) {
     let (x, y) = (columns[0], columns[1])
     self.init(x: UnsafePointer(x.pointer(Double.self)), y: UnsafePointer(y.pointer(Double.self)))

@@ -10,9 +10,12 @@ protocol WindowResult {
   func value(_ summary: Summary, _ origin: Summary.Row, _ start: Int) -> Output
   /// The kernel that gives the same bits for whole columns; only where rows and results are doubles.
   static var kernel: weir_window_kind? { get }
+  /// The kernel that gives the same bits for blocks of `slideRows`.
+  static var momentKernel: weir_moment_kind? { get }
 }
 
 extension WindowResult {
+  @inline(__always) static var momentKernel: weir_moment_kind? { nil }
   @inline(__always) static var kernel: weir_window_kind? { nil }
 }
 
@@ -55,24 +58,28 @@ struct ProductResult: WindowResult {
 }
 
 struct SampleVariance: WindowResult {
+  @inline(__always) static var momentKernel: weir_moment_kind? { WEIR_SAMPLE_VARIANCE }
   @inline(__always) func value(_ summary: SecondMoments, _ origin: Double, _ start: Int) -> Double {
     summary.sampleVariance.orNull
   }
 }
 
 struct PopulationVariance: WindowResult {
+  @inline(__always) static var momentKernel: weir_moment_kind? { WEIR_POPULATION_VARIANCE }
   @inline(__always) func value(_ summary: SecondMoments, _ origin: Double, _ start: Int) -> Double {
     summary.populationVariance.orNull
   }
 }
 
 struct SampleDeviation: WindowResult {
+  @inline(__always) static var momentKernel: weir_moment_kind? { WEIR_SAMPLE_DEVIATION }
   @inline(__always) func value(_ summary: SecondMoments, _ origin: Double, _ start: Int) -> Double {
     summary.count > 1 ? summary.sampleVariance.squareRoot().orNull : .null
   }
 }
 
 struct PopulationDeviation: WindowResult {
+  @inline(__always) static var momentKernel: weir_moment_kind? { WEIR_POPULATION_DEVIATION }
   @inline(__always) func value(_ summary: SecondMoments, _ origin: Double, _ start: Int) -> Double {
     summary.populationVariance.squareRoot().orNull
   }
@@ -103,24 +110,28 @@ struct IntegerProductResult: WindowResult {
 }
 
 struct Correlation: WindowResult {
+  @inline(__always) static var momentKernel: weir_moment_kind? { WEIR_CORRELATION }
   @inline(__always) func value(_ summary: WindowPairMoments, _ origin: DoublePair, _ start: Int) -> Double {
     summary.correlation
   }
 }
 
 struct SampleCovariance: WindowResult {
+  @inline(__always) static var momentKernel: weir_moment_kind? { WEIR_SAMPLE_COVARIANCE }
   @inline(__always) func value(_ summary: WindowPairMoments, _ origin: DoublePair, _ start: Int) -> Double {
     summary.sampleCovariance.orNull
   }
 }
 
 struct PopulationCovariance: WindowResult {
+  @inline(__always) static var momentKernel: weir_moment_kind? { WEIR_POPULATION_COVARIANCE }
   @inline(__always) func value(_ summary: WindowPairMoments, _ origin: DoublePair, _ start: Int) -> Double {
     summary.populationCovariance.orNull
   }
 }
 
 struct Slope: WindowResult {
+  @inline(__always) static var momentKernel: weir_moment_kind? { WEIR_SLOPE }
   @inline(__always) func value(_ summary: WindowPairMoments, _ origin: DoublePair, _ start: Int) -> Double {
     summary.slope
   }
@@ -151,6 +162,7 @@ struct Intercept: WindowResult {
 
 /// The value of that regression at the first row of the window, where the first column numbers the rows.
 struct InterceptAtStart: WindowResult {
+  @inline(__always) static var momentKernel: weir_moment_kind? { WEIR_INTERCEPT_AT_START }
   @inline(__always)
   func value(_ summary: WindowPairMoments, _ origin: DoublePair, _ start: Int) -> Double {
     let intercept = Intercept().value(summary, origin, start)

@@ -47,10 +47,13 @@ protocol WindowRows {
   func row(_ index: Int) -> Row
   /// The address of the rows, where they are consecutive in memory.
   var column: UnsafeRawPointer? { get }
+  /// The columns of `weir_slide_moments`, where the rows are consecutive doubles or pairs of them.
+  var doubles: (x: UnsafePointer<Double>, y: UnsafePointer<Double>)? { get }
 }
 
 extension WindowRows {
   @inline(__always) var column: UnsafeRawPointer? { nil }
+  @inline(__always) var doubles: (x: UnsafePointer<Double>, y: UnsafePointer<Double>)? { nil }
 
   /// The first of some rows that can be an origin for summaries of a kind; the end of the range where none can.
   @inline(__always)
@@ -265,6 +268,10 @@ private func slideRows<Rows: WindowRows, Result: WindowResult>(
       output[row] =
         summary.count >= least && row >= firstRow ? finish.value(summary, origin, max(0, row &- length &+ 1)) : .null
       row &+= 1
+    }
+    if let kind = Result.momentKernel, let (x, y) = rows.doubles {
+      let results = UnsafeMutableRawPointer(output).assumingMemoryBound(to: Double.self)
+      row = weir_slide_moments(kind, x, y, row, morsel.upperBound, length, Double(least), results)
     }
     guard row < morsel.upperBound else { return }
     let start = row &- length &+ 1
