@@ -10,6 +10,14 @@ void weir_mask(const double *values, const int8_t *flags, double *restrict resul
   for (size_t row = 0; row < count; row++) results[row] = flags[row] > 0 ? values[row] : NULL_DOUBLE;
 }
 
+WEIR_CLONES
+void weir_signs(const double *values, int32_t *restrict results, size_t count) {
+  for (size_t row = 0; row < count; row++) {
+    double value = values[row];
+    results[row] = ((value == NULL_DOUBLE) | (value != value)) ? INT32_MIN : (value > 0) - (value < 0);
+  }
+}
+
 typedef double eight_doubles __attribute__((vector_size(64)));
 typedef int64_t eight_integers __attribute__((vector_size(64)));
 

@@ -80,6 +80,27 @@ size_t weir_count_true(const int8_t *flags, size_t count) {
   return found;
 }
 
+#define BLEND(chosen_of_row, other_of_row) \
+  for (size_t row = 0; row < count; row++) { \
+    uint64_t first = chosen_of_row, second = other_of_row; \
+    results[row] = flags[row] < 0 ? null : flags[row] ? first : second; \
+  }
+
+WEIR_CLONES
+void weir_blend(
+    const int8_t *flags, const uint64_t *chosen, size_t chosen_step, const uint64_t *other, size_t other_step,
+    uint64_t null, uint64_t *restrict results, size_t count) {
+  if (chosen_step && other_step) {
+    BLEND(chosen[row], other[row])
+  } else if (chosen_step) {
+    BLEND(chosen[row], *other)
+  } else if (other_step) {
+    BLEND(*chosen, other[row])
+  } else {
+    BLEND(*chosen, *other)
+  }
+}
+
 size_t weir_keep_rows(const int8_t *flags, size_t count, int32_t *rows) {
   size_t kept = 0;
   for (size_t place = 0; place < count; place++) {

@@ -124,24 +124,22 @@ package enum ElementMath {
 
   /// -1, 0 or 1 as INT; null stays null.
   package static func signum(_ value: borrowing Cell) throws -> Cell {
-    try mapToInt(value, "signum", .int) { ($0 > 0 ? 1 : 0) &- ($0 < 0 ? 1 : 0) }
+    try OperatorKernel.mapElements(value, "signum") { vector in
+      let source = try doubles(vector, "signum")
+      let result = try FixedVector(.int, count: source.count)
+      withExtendedLifetime(source) { weir_signs(source.pointer(Double.self), result.pointer(Int32.self), source.count) }
+      return result
+    }
   }
 
   /// Whether the number has a minus sign, as BOOL.
   package static func signbit(_ value: borrowing Cell) throws -> Cell {
-    try mapToInt(value, "signbit", .bool) { $0.sign == .minus ? 1 : 0 }
-  }
-
-  @inline(__always)
-  private static func mapToInt(
-    _ value: borrowing Cell, _ function: String, _ type: ElementType, _ body: (Double) -> Int32
-  ) throws -> Cell {
-    try OperatorKernel.mapElements(value, function) { vector in
-      let source = try doubles(vector, function)
-      let result = try FixedVector(.int, count: source.count)
-      let (values, target) = (source.pointer(Double.self), result.pointer(Int32.self))
-      for row in 0..<source.count { target[row] = values[row].isMissing ? .null : body(values[row]) }
-      return type == .int ? result : try result.cast(to: type)
+    try OperatorKernel.mapElements(value, "signbit") { vector in
+      let source = try doubles(vector, "signbit")
+      let result = try FixedVector(.bool, count: source.count)
+      let (values, target) = (source.pointer(Double.self), result.pointer(Int8.self))
+      for row in 0..<source.count { target[row] = values[row].isMissing ? .null : values[row].sign == .minus ? 1 : 0 }
+      return withExtendedLifetime(source) { result }
     }
   }
 }

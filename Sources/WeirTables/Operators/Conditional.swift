@@ -1,3 +1,5 @@
+import CKernels
+
 /// The function `iif`: an elementwise choice.
 package enum Conditional {
   /// Takes each element from `chosen` where `condition` is true, from `otherwise` where it is false, and null where it
@@ -141,7 +143,7 @@ package enum Conditional {
     }
   }
 
-  /// `run` for elements of 64 bits, by masks: a branch on the data is mispredicted too often.
+  /// `run` for elements of 64 bits, with vector instructions: a branch on the data is mispredicted too often.
   private static func blend(
     _ flags: UnsafeMutablePointer<Int8>, _ chosen: FlatOperand, _ otherwise: FlatOperand, _ result: FixedVector,
     _ null: UInt64
@@ -150,13 +152,9 @@ package enum Conditional {
     let steps = (chosen.isScalar ? 0 : 1, otherwise.isScalar ? 0 : 1)
     let target = result.pointer(UInt64.self)
     try Interruption.inChunks(result.count) { start, end in
-      for row in start..<end {
-        // A flag is 0, 1 or null, which has only the sign bit.
-        let flag = Int64(flags[row])
-        let (isTrue, isNull) = (UInt64(bitPattern: 0 &- (flag & 1)), UInt64(bitPattern: flag >> 63))
-        let value = (sources.0[row &* steps.0] & isTrue) | (sources.1[row &* steps.1] & ~isTrue)
-        target[row] = (value & ~isNull) | (null & isNull)
-      }
+      weir_blend(
+        flags + start, sources.0 + start * steps.0, steps.0, sources.1 + start * steps.1, steps.1, null, target + start,
+        end - start)
     }
   }
 
