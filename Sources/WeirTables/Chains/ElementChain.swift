@@ -137,8 +137,7 @@ extension ElementChain {
     return chain
   }
 
-  /// Whether a value is a chain, or has enough elements for one.
-  package static func isLong(_ value: borrowing Cell) -> Bool {
+  private static func isLong(_ value: borrowing Cell) -> Bool {
     if value.isChain { return true }
     if value.heapKind == .matrix { return value.unsafeObject(as: MatrixObject.self).values.count >= rowsMin }
     return value.heapKind == .vector && value.unsafeObject(as: Vector.self).count >= rowsMin

@@ -27,7 +27,10 @@ enum ChainEvaluation {
     func invoke(_ cells: UnsafeMutablePointer<Cell>, _ count: Int) throws -> Cell {
       try function.invoke(Call(cells, count: count, state: state, function: function))
     }
-    if ElementChain.isLong(arguments[0]), let chain = try ElementChain.make(calling: invoke, arguments, count: count) {
+    // A single step gains only from a second thread.
+    let cells = arguments[0].isChain ? 0 : (arguments[0].matrix?.values ?? arguments[0].vector)?.count ?? 0
+    let gains = forChain || RowPieces.count(rows: cells, threads) > 1 || (0..<count).contains { arguments[$0].isChain }
+    if gains, let chain = try ElementChain.make(calling: invoke, arguments, count: count) {
       return forChain ? .chain(chain) : try chain.value(threads)
     }
     for index in 0..<count where arguments[index].isChain {
