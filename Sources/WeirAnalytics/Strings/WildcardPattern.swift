@@ -79,7 +79,7 @@ package struct WildcardPattern: Sendable {
 
   /// BOOL: whether each string matches; null for null.
   package func matches(each strings: StringVector) throws -> Vector {
-    let result = try flags(of: strings, matches)
+    let result = try tokens.withUnsafeBufferPointer { tokens in try self.flags(of: strings) { matches(tokens, $0) } }
     guard strings.hasNull else { return result }
     let (references, flags) = (strings.pointer(UInt64.self), result.pointer(Int8.self))
     for row in 0..<strings.count { flags[row] = references[row] == 0 ? .null : flags[row] }
@@ -88,7 +88,10 @@ package struct WildcardPattern: Sendable {
 
   /// BOOL: whether each string matches. A null is the empty string, and foreign bytes are matched as they were read.
   func matches(originals strings: StringVector) throws -> Vector {
-    try flags(of: strings) { try TextRows.withOriginal($0, matches) }
+    // Threads would fight for the reference count of the array.
+    try tokens.withUnsafeBufferPointer { tokens in
+      try flags(of: strings) { text in try TextRows.withOriginal(text) { matches(tokens, $0) } }
+    }
   }
 
   /// Matches short strings in vector registers, and leaves the others to `matches`.
