@@ -1,3 +1,4 @@
+import CKernels
 import WeirHost
 
 /// A vector of strings: references into a `StringArena`, which slices, copies and gathered rows share.
@@ -166,6 +167,8 @@ package final class StringVector: Vector, @unchecked Sendable {
     try other.add(count: rows.count, references: target) {
       StringReference(bits: source[$0]).length
     } write: {
+      // The rows of a dictionary lie far apart.
+      weir_prefetch(own.bytes(StringReference(bits: source[min($0 &+ 8, rows.count &- 1)])).baseAddress)
       own.bytes(StringReference(bits: source[$0])).copy(to: $1)
     }
     let emptyText = StringReference.emptyText.bits
