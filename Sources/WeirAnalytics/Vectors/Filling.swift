@@ -77,6 +77,13 @@ package enum Filling {
   package static func constant(_ values: Vector, _ replacement: borrowing Cell) throws -> Vector {
     guard values.storage != .array else { return try constantRows(values, replacement) }
     guard values.hasNull else { return values.sharingHeader() }
+    // Other vectors would share their dictionary or arena with the replacement.
+    guard values is FixedVector else {
+      let with = try values.emptyLike(capacity: values.count + 1)
+      try with.append(contentsOf: values)
+      try with.append(replacement)
+      return try with.gather((0..<values.count).mapRows { values.isNull(at: $0) ? values.count : $0 })
+    }
     let rows = try values.nullRows()
     let one = try values.emptyLike(capacity: 1)
     try one.append(replacement)
