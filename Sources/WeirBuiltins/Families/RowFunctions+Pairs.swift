@@ -95,8 +95,8 @@ extension StandardCatalog {
         switch operation {
         case .add: state += value
         case .multiply: state *= value
-        case .maximum: state = max(state, value)
-        default: state = min(state, value)
+        case .maximum: state = state > value ? state : value
+        default: state = state < value ? state : value
         }
       }
       target[index] = state
