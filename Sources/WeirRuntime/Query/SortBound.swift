@@ -32,7 +32,12 @@ struct SortBound {
         let (first, second) = isDescending ? (limit, own) : (own, limit)
         return keepsTies ? !second.lexicographicallyPrecedes(first) : first.lexicographicallyPrecedes(second)
       }
-      if let strings = values as? StringVector { return Self.positions(values.count) { passes(strings.bytes(at: $0)) } }
+      if let strings = values as? StringVector {
+        return Self.positions(values.count) { row in
+          strings.prefetch(after: row)
+          return passes(strings.bytes(at: row))
+        }
+      }
       guard let symbols = values as? SymbolVector, symbols.dictionary.count <= values.count else { return nil }
       let texts = try StringVector(symbols.dictionary.strings)
       let passing = (0..<texts.count).map { passes(texts.bytes(at: $0)) }

@@ -123,6 +123,7 @@ enum LiteralOperators {
             row = skip(references.0, row..<end, toLengthOf: references.1[0], target, filling: unequal)
             if row == end { break }
           }
+          if !isEquality, steps.0 == 1 { first.prefetch(after: row) }
           let one = StringReference(bits: references.0[row &* steps.0])
           let other = StringReference(bits: references.1[row &* steps.1])
           // Strings of different lengths are unequal without a look at their bytes.

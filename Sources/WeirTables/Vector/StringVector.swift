@@ -56,6 +56,10 @@ package final class StringVector: Vector, @unchecked Sendable {
     arena.bytes(StringReference(bits: pointer(UInt64.self)[index]))
   }
 
+  /// Asks for the bytes of a later row, in a loop over all rows: those of a dictionary lie far apart.
+  @inline(__always)
+  package func prefetch(after row: Int) { weir_prefetch(bytes(at: min(row &+ 12, count &- 1)).baseAddress) }
+
   package override func sharingHeader() -> Vector {
     StringVector(type, references: references.sharingHeader(), arena: arena)
   }
@@ -167,8 +171,7 @@ package final class StringVector: Vector, @unchecked Sendable {
     try other.add(count: rows.count, references: target) {
       StringReference(bits: source[$0]).length
     } write: {
-      // The rows of a dictionary lie far apart.
-      weir_prefetch(own.bytes(StringReference(bits: source[min($0 &+ 8, rows.count &- 1)])).baseAddress)
+      prefetch(after: rows.lowerBound &+ $0)
       own.bytes(StringReference(bits: source[$0])).copy(to: $1)
     }
     let emptyText = StringReference.emptyText.bits
