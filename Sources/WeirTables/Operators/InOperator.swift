@@ -124,6 +124,7 @@ package enum InOperator {
       return try Vector.repeating(.bool(false), count: values.count)
     }
     let (values, keys) = try aligned(values, keys)
+    if let mapped = try values.mappingDictionary(SerialThreads(), { try contains($0, in: keys) }) { return mapped }
     let result = try FixedVector(.bool, count: values.count)
     let target = result.pointer(Int8.self)
     switch values.storage {
