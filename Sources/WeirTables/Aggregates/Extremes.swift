@@ -74,7 +74,8 @@ extension Aggregate {
     try whole(
       columns[0], threads, SmallestInteger.self, { $0.value }, SmallestDouble.self, { $0.value }, isLargest: false)
   } byGroup: { columns, grouping in
-    try grouped(columns[0], grouping, SmallestInteger.self, { $0.value }, SmallestDouble.self, { $0.value })
+    try (columns[0] as? StringVector).map { try StringRows(strings: $0, isLargest: false).extremes(grouping) }
+      ?? grouped(columns[0], grouping, SmallestInteger.self, { $0.value }, SmallestDouble.self, { $0.value })
   } byRange: { columns, ranges in
     try grouped(columns[0], ranges, SmallestInteger.self, { $0.value }, SmallestDouble.self, { $0.value })
   }
@@ -83,7 +84,8 @@ extension Aggregate {
   package static let maximum = Aggregate { columns, threads in
     try whole(columns[0], threads, LargestInteger.self, { $0.value }, LargestDouble.self, { $0.value }, isLargest: true)
   } byGroup: { columns, grouping in
-    try grouped(columns[0], grouping, LargestInteger.self, { $0.value }, LargestDouble.self, { $0.value })
+    try (columns[0] as? StringVector).map { try StringRows(strings: $0, isLargest: true).extremes(grouping) }
+      ?? grouped(columns[0], grouping, LargestInteger.self, { $0.value }, LargestDouble.self, { $0.value })
   } byRange: { columns, ranges in
     try grouped(columns[0], ranges, LargestInteger.self, { $0.value }, LargestDouble.self, { $0.value })
   }
@@ -94,6 +96,11 @@ extension Aggregate {
     _ doubles: Doubles.Type,
     _ double: (Doubles) -> Double, isLargest: Bool
   ) throws -> Cell where Integers.Value == Int64, Doubles.Value == Double {
+    if let strings = vector as? StringVector {
+      let rows = StringRows(strings: strings, isLargest: isLargest)
+      let row = Reduction.whole(rows, count: strings.count, threads: threads, ExtremeString.self).row
+      return row < 0 ? .null(vector.type, scale: vector.scale) : vector.cell(at: row)
+    }
     let vector = narrowedToExtreme(vector, threads, isLargest: isLargest)
     let result: Int64?
     switch vector.storage {
