@@ -115,6 +115,9 @@ extension StandardCatalog {
     _ call: borrowing Call, _ aggregate: Aggregate, _ operation: BinaryOperation
   ) throws -> Cell {
     if call.has(1) { return try OperatorKernel.apply(operation, call[0], call[1]) }
+    if call[0].vector is FixedVector {
+      return try aggregate.whole([try call.aggregateColumn(0)], call.session.host.threads)
+    }
     let rule = Builtin("\(call.name)(X)", summary: "", axis: .aggregate) { call in
       try aggregate.whole([try call.aggregateColumn(0)], call.session.host.threads)
     }
