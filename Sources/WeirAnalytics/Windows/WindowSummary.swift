@@ -269,7 +269,7 @@ private func slideRows<Rows: WindowRows, Result: WindowResult>(
         summary.count >= least && row >= firstRow ? finish.value(summary, origin, max(0, row &- length &+ 1)) : .null
       row &+= 1
     }
-    if let kind = Result.momentKernel, let (x, y) = rows.doubles {
+    if let kind = Result.momentKernel, let (x, y) = rows.doubles, row >= firstRow {
       let results = UnsafeMutableRawPointer(output).assumingMemoryBound(to: Double.self)
       row = weir_slide_moments(kind, x, y, row, morsel.upperBound, length, Double(least), results)
     }
