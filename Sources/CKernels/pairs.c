@@ -77,7 +77,7 @@
   PAIRS(, modulo_##type, element, element, floor_remainder_##type(x, y))
 
 COMPARISONS(, int8, int8_t)
-COMPARISONS(, int16, int16_t)
+COMPARISONS(WEIR_CLONES, int16, int16_t)
 COMPARISONS(WEIR_CLONES, int32, int32_t)
 COMPARISONS(WEIR_CLONES, int64, int64_t)
 COMPARISONS(, float, float)
