@@ -88,7 +88,6 @@ package struct WildcardPattern: Sendable {
 
   /// BOOL: whether each string matches. A null is the empty string, and foreign bytes are matched as they were read.
   func matches(originals strings: StringVector) throws -> Vector {
-    // Threads would fight for the reference count of the array.
     try tokens.withUnsafeBufferPointer { tokens in
       try flags(of: strings) { text in try TextRows.withOriginal(text) { matches(tokens, $0) } }
     }
@@ -120,6 +119,7 @@ package struct WildcardPattern: Sendable {
   }
 
   /// Goes back to the last `%` only, so the time is at most the product of both lengths.
+  /// - Parameter tokens: borrowed once for all rows, because threads would fight for the array's reference count.
   @inline(__always)
   private func matches(_ tokens: UnsafeBufferPointer<Int16>, _ text: TextBytes) -> Bool {
     if let probe, !probe.mayOccur(in: text) { return false }
