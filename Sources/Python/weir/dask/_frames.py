@@ -1,7 +1,7 @@
 """The three forms of a partition: an Arrow table, a pandas frame for the user, and a parcel for Dask to move.
 
 A parcel is a pandas frame with one row for each piece: its `target` and `source` partitions, and its rows as bytes of
-Arrow's stream format. So no value passes through pandas between two steps.
+Arrow's stream format. So no value passes through pandas between two steps. A shuffle adds the `side` of a join.
 """
 
 from __future__ import annotations
@@ -66,10 +66,13 @@ def _binary(data: Any) -> Any:
     return pyarrow.Array.from_buffers(pyarrow.large_binary(), 1, [None, ends, data])
 
 
-def unpack(parcel: Any) -> list[Any]:
+def unpack(parcel: Any, side: int | None = None) -> list[Any]:
     """The rows of a parcel in the order of their sources, which a shuffle may have changed; a table for each schema."""
     rows = parcel["rows"].array.__arrow_array__()
-    tables = [from_bytes(rows[int(row)].as_buffer()) for row in numpy.argsort(parcel["source"].to_numpy())]
+    order = numpy.argsort(parcel["source"].to_numpy())
+    if side is not None:
+        order = order[parcel["side"].to_numpy()[order] == side]
+    tables = [from_bytes(rows[int(row)].as_buffer()) for row in order]
     return [pyarrow.concat_tables(run) for _, run in itertools.groupby(tables, lambda table: table.schema)]
 
 

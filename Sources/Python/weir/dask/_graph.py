@@ -26,6 +26,8 @@ class _Read(NamedTuple):
 
     frame: str
     schema: Any = None
+    # The input of a join, in a parcel that has the pieces of both.
+    side: int | None = None
 
 
 class _Call(NamedTuple):
@@ -53,7 +55,9 @@ class _Task:
             def tables(work: _Call | _Read) -> list[Any]:
                 if isinstance(work, _Read):
                     rows = frames[work.frame]
-                    return _frames.unpack(rows) if work.schema is None else [_frames.to_arrow(rows, work.schema)]
+                    if work.schema is None:
+                        return _frames.unpack(rows, work.side)
+                    return [_frames.to_arrow(rows, work.schema)]
                 # A step that deals within a task has one target.
                 count = self.target_count if work is self.work else 1
                 rows, offsets[:] = plan.run(work.step, partition, count, list(map(tables, work.inputs)))
@@ -98,9 +102,9 @@ class _Stage(NamedTuple):
     partition_count: int
 
     @classmethod
-    def reading(cls, frame: Any, schema: Any = None) -> _Stage:
+    def reading(cls, frame: Any, schema: Any = None, side: int | None = None) -> _Stage:
         frame = frame.clear_divisions()
-        return cls(_Read(frame._name, schema), {frame._name: frame}, frame.npartitions)
+        return cls(_Read(frame._name, schema, side), {frame._name: frame}, frame.npartitions)
 
 
 class Graph:
@@ -158,11 +162,12 @@ class Graph:
         numbers = self._steps[index].inputs
         dealing = [number for number in numbers if self._steps[number].kind in _DEALING]
         count = max(map(self._target_count, dealing), default=1)
+        shuffled = iter(self._shuffled([self._stage(number) for number in dealing], count))
         inputs = []
         for number in numbers:
             stage = self._stage(number)
             if number in dealing:
-                stage = self._shuffled(stage, count)
+                stage = next(shuffled)
             elif self._is_whole(number) and not self._is_whole(index):
                 stage = self._broadcast(stage)
             inputs.append(stage)
@@ -180,11 +185,14 @@ class Graph:
     def _gathered(self, stage: _Stage) -> _Stage:
         return stage if stage.partition_count == 1 else _Stage.reading(self._parcels(stage).repartition(npartitions=1))
 
-    def _shuffled(self, stage: _Stage, count: int) -> _Stage:
+    def _shuffled(self, stages: list[_Stage], count: int) -> list[_Stage]:
+        """Both sides of a join share one shuffle. Dask would send the targets of two to different workers."""
         if count == 1:
-            return self._gathered(stage)
-        parcels = self._parcels(stage, target_count=count)
-        return _Stage.reading(parcels.set_index("target", divisions=list(range(count + 1))))
+            return list(map(self._gathered, stages))
+        sides = [self._parcels(stage, target_count=count).assign(side=side) for side, stage in enumerate(stages)]
+        parcels = dask.dataframe.concat(sides, ignore_unknown_divisions=True)
+        shuffled = parcels.set_index("target", divisions=list(range(count + 1)))
+        return [_Stage.reading(shuffled, side=side) for side in range(len(stages))]
 
     def _parcels(self, stage: _Stage, **options: Any) -> Any:
         if isinstance(stage.work, _Read):
