@@ -7,6 +7,7 @@ import functools
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+import cloudpickle
 import dask
 import dask.dataframe
 import pandas
@@ -18,6 +19,7 @@ from ._job import Job, Plan, plan_of_task
 
 # So many partitions of partial aggregates are merged in one.
 _GROUP_FAN_IN = 16
+_EMBEDDED_BYTES_MAX = 256 << 10
 _DEALING = ("deal", "dealGroups")
 
 
@@ -47,7 +49,8 @@ class _Task:
     # The types of the user's frame; None for a task that gives a parcel.
     schema: Any = None
 
-    def run(self, number: Any, job: Job, *partitions: Any) -> Any:
+    def run(self, number: Any, given: Job | bytes, *partitions: Any) -> Any:
+        job = cloudpickle.loads(given) if isinstance(given, bytes) else given
         partition, frames = int(number.iloc[0, 0]), dict(zip(self.frames, partitions, strict=True))
         with plan_of_task(job, self.digest) as plan:
             offsets: list[int] = []
@@ -78,6 +81,11 @@ def _empty_parcel() -> Any:
 
 def _number(partition: int) -> Any:
     return pandas.DataFrame({"partition": [partition]})
+
+
+def _target(parcel: Any) -> Any:
+    """The number of a partition after a shuffle; it does not matter for one without rows."""
+    return _number(parcel.index[0] if len(parcel) else 0)
 
 
 def _unchanged(rows: Any) -> Any:
@@ -119,7 +127,17 @@ class Graph:
         plan.close()
         self._plan, self._steps = plan, plan.steps
         self._stages: dict[int, _Stage] = {}
+        self._shuffled_frames: set[str] = set()
         self._last = self._stage(len(self._steps) - 1)
+
+    @functools.cached_property
+    def _embedded(self) -> bytes | None:
+        """A small job as bytes. A task with these stays with its shuffled rows.
+
+        Dask runs a task on any worker that has one of its inputs, and all workers have the shipped job.
+        """
+        pickled: bytes = cloudpickle.dumps(self._job)
+        return pickled if len(pickled) <= _EMBEDDED_BYTES_MAX else None
 
     def _is_whole(self, index: int) -> bool:
         step = self._steps[index]
@@ -192,7 +210,9 @@ class Graph:
         sides = [self._parcels(stage, target_count=count).assign(side=side) for side, stage in enumerate(stages)]
         parcels = dask.dataframe.concat(sides, ignore_unknown_divisions=True)
         shuffled = parcels.set_index("target", divisions=list(range(count + 1)))
-        return [_Stage.reading(shuffled, side=side) for side in range(len(stages))]
+        inputs = [_Stage.reading(shuffled, side=side) for side in range(len(stages))]
+        self._shuffled_frames.update(inputs[0].frames)
+        return inputs
 
     def _parcels(self, stage: _Stage, **options: Any) -> Any:
         if isinstance(stage.work, _Read):
@@ -203,9 +223,14 @@ class Graph:
 
     def _tasks(self, stage: _Stage, meta: Any, **options: Any) -> Any:
         task = _Task(stage.work, tuple(stage.frames), self._plan.digest, **options)
-        return self._map(
-            task.run, self._numbers(stage.partition_count), self._shipped, *stage.frames.values(), meta=meta
-        )
+        # Dask holds back the tasks of a source such as `_numbers` while a worker has others. So it would unpack a
+        # whole shuffle into memory before any of its partitions is used.
+        shuffled = [frame for name, frame in stage.frames.items() if name in self._shuffled_frames]
+        if not shuffled:
+            numbers = self._numbers(stage.partition_count)
+            return self._map(task.run, numbers, self._shipped, *stage.frames.values(), meta=meta)
+        numbers = self._map(_target, shuffled[0], meta=_number(0)[:0])
+        return self._map(task.run, numbers, self._embedded or self._shipped, *stage.frames.values(), meta=meta)
 
     @staticmethod
     def _numbers(count: int) -> Any:
