@@ -248,7 +248,7 @@ final class DistributedQuery {
     let shape = clauses.query(source.shape, frame)
     guard let merging = try MergePlan.ofParts(shape), !merging.hasConstants, merging.wholes.isEmpty else { return nil }
     let keys = merging.keys
-    // Sums of decimals and the extremes of strings have no kernel for groups. With keys, their rows are shuffled.
+    // Sums of decimals and the extremes of symbols have no kernel for groups. With keys, their rows are shuffled.
     func merge(_ columns: [Vector], _ session: SessionContext) throws -> MergedGroups? {
       try merging.merged(columns, rowCount: columns.first?.count ?? 0, session) { form, values in
         guard keys.isEmpty, values.count == 1, form.pick != nil || form.readsSums else { return nil }

@@ -14,7 +14,10 @@ struct StringRows: AggregateInput {
   /// The least or greatest string of each group; null for a group without one.
   @inline(__always)
   func extremes(_ groups: some StateRows) throws -> Vector {
-    try strings.gather(groups.states(self, ExtremeString.self).map { $0.row })
+    // Copies, because a gathered string would keep all bytes of the column in memory.
+    let result = try StringVector(strings.type, count: 0)
+    for state in groups.states(self, ExtremeString.self) { try result.appendBytes(state.bytes) }
+    return withExtendedLifetime(strings) { result }
   }
 }
 
@@ -26,6 +29,7 @@ struct ExtremeString: AggregateState {
 
   /// -1 when there was no value.
   var row: Int { best.row }
+  var bytes: TextBytes { best.bytes }
 
   @inline(__always)
   mutating func add(_ value: Value) {
