@@ -92,12 +92,14 @@ let package = Package(
     .target(
       name: "WeirEditor",
       dependencies: ["Weir", "WeirSeries", "WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables", "WeirHost"]),
+    .target(name: "WeirFlinkInput", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
     .target(
       name: "WeirFlink",
       dependencies: [
         "WeirServer", "WeirWire", "WeirSeries", "WeirStreams", "WeirRuntime", "WeirAnalytics",
-        "WeirSyntax", "WeirTables", "WeirHost",
+        "WeirSyntax", "WeirTables", "WeirHost", "WeirFlinkInput",
       ]),
+    .target(name: "WeirCommandIO", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirSyntax", "WeirTables"]),
     .target(name: "CManual"),
     .target(name: "CConsole", exclude: ["Page"]),
     .target(name: "CEditLine", linkerSettings: [.linkedLibrary("edit")]),
@@ -106,7 +108,7 @@ let package = Package(
       dependencies: [
         "Weir", "WeirStreams", "WeirRaft", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables", "WeirHost",
         "WeirSeries", "CEditLine", "WeirWide", "WeirSearch", "WeirServer", "WeirEditor", "CManual", "WeirFlink",
-        "WeirWire", "CConsole", "WeirAnalytics", "WeirCluster", "WeirStorage",
+        "WeirWire", "CConsole", "WeirAnalytics", "WeirCluster", "WeirStorage", "WeirCommandIO",
       ]),
     .target(
       name: "WeirC",
@@ -125,7 +127,8 @@ let package = Package(
     .testTarget(name: "WeirHostTests", dependencies: ["WeirHost"]),
     .testTarget(name: "WeirRaftTests", dependencies: ["WeirRaft", "WeirLog", "WeirHost"], exclude: ["Transcripts"]),
     .target(name: "CPseudoTerminal", path: "Tests/CPseudoTerminal", linkerSettings: [.linkedLibrary("util")]),
-    .testTarget(name: "WeirCommandTests", dependencies: ["WeirCommand", "WeirHost", "CPseudoTerminal"]),
+    .testTarget(
+      name: "WeirCommandTests", dependencies: ["WeirCommand", "WeirCommandIO", "WeirHost", "CPseudoTerminal"]),
     .testTarget(name: "WeirGrammarTests", dependencies: ["WeirSyntax"]),
     .testTarget(
       name: "WeirUnitTests",
@@ -158,12 +161,25 @@ let hotModules: Set = [
   "WeirSearch", "WeirWide", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirSyntax", "WeirCluster",
   "Weir",
 ]
-// Their time goes to the engine or to waiting, and small code compiles sooner.
-let coldModules: Set = ["WeirCommand", "WeirEditor", "WeirFlink"]
-for (modules, flag) in [(hotModules, "-enforce-exclusivity=unchecked"), (coldModules, "-Osize")] {
+// These modules and the tests spend their time in the engine or in waiting, so they compile without optimisation. Code
+// of theirs that runs for each row or byte belongs into WeirCommandIO or WeirFlinkInput.
+let coldModules = Set(["WeirCommand", "WeirEditor", "WeirFlink"] + package.targets.filter(\.isTest).map(\.name))
+for (modules, flag) in [(hotModules, "-enforce-exclusivity=unchecked"), (coldModules, "-Onone")] {
   for target in package.targets where modules.contains(target.name) {
     target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags([flag], .when(configuration: .release))]
   }
+}
+
+// A filtered test run builds only the targets that WEIR_TARGETS names, and their dependencies: see `.ci/test`.
+if let names = Context.environment["WEIR_TARGETS"] {
+  var needed = Set<String>()
+  var pending = names.split(separator: " ").map(String.init)
+  while let name = pending.popLast() {
+    guard needed.insert(name).inserted, let target = package.targets.first(where: { $0.name == name }) else { continue }
+    for case .byNameItem(let dependency, _) in target.dependencies { pending.append(dependency) }
+  }
+  package.targets.removeAll { !needed.contains($0.name) }
+  package.products.removeAll { $0.name != "weir" || !needed.contains("WeirMain") }
 }
 
 // One file that runs on any Linux of the same processor: see `.ci/release`. Only the linking of the command differs.

@@ -1,5 +1,6 @@
 import Testing
 import WeirCommand
+import WeirCommandIO
 
 @Suite struct CellSplitterTests {
   /// Inputs and the pieces they are cut into; `name|text` is a cell.

@@ -1,3 +1,5 @@
+import WeirCommandIO
+
 /// An option of the command. `all` is the one list that parsing, `--help`, the manual and the completions of the shells
 /// derive from.
 package struct CommandOption: Sendable {

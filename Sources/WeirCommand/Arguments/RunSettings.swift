@@ -1,3 +1,5 @@
+import WeirCommandIO
+
 /// Options of the command line that apply to every run.
 package struct RunSettings: Equatable, Sendable {
   /// What `--module-dir` gave, in their order.

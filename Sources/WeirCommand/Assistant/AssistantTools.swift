@@ -1,6 +1,7 @@
 import Synchronization
 import Weir
 import WeirAnalytics
+import WeirCommandIO
 import WeirEditor
 import WeirHost
 import WeirRuntime

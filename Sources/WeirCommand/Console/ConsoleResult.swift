@@ -1,5 +1,6 @@
 import Weir
 import WeirAnalytics
+import WeirCommandIO
 import WeirEditor
 import WeirHost
 import WeirRuntime

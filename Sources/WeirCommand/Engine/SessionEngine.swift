@@ -1,5 +1,6 @@
 import Weir
 import WeirCluster
+import WeirCommandIO
 import WeirEditor
 import WeirRuntime
 import WeirSyntax

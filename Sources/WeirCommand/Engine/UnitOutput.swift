@@ -1,3 +1,5 @@
+import WeirCommandIO
+
 /// Where an engine shows values, in the order in which they come up. Calls may come from several threads.
 package protocol UnitOutput: AnyObject, Sendable {
   /// The format of the texts passed to `show`.

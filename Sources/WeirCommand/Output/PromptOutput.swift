@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirCommandIO
 import WeirHost
 import WeirTables
 

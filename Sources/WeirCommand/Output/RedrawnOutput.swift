@@ -1,3 +1,4 @@
+import WeirCommandIO
 import WeirHost
 import WeirTables
 

@@ -1,3 +1,5 @@
+import WeirCommandIO
+
 /// The settings that commands of the prompt change.
 package final class PromptState {
   package var mode: ValueView.Mode

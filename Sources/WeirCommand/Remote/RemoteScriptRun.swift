@@ -1,4 +1,5 @@
 import Synchronization
+import WeirCommandIO
 import WeirHost
 import WeirRuntime
 import WeirServer

@@ -1,4 +1,5 @@
 import WeirAnalytics
+import WeirFlinkInput
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -102,9 +103,9 @@ final class FlinkInput {
   private func noteTimestamps(_ values: [Int: Vector]) throws {
     guard plan.series != nil else { return }
     for column in values.values where column.type == .timestamp {
-      let times = UnsafeBufferPointer(start: column.pointer(Int64.self), count: column.count).lazy.filter { !$0.isNull }
-      guard let least = times.min(), let greatest = times.max() else { continue }
-      allTimestamps = min(least, allTimestamps?.lowerBound ?? .max)...max(greatest, allTimestamps?.upperBound ?? .min)
+      guard let own = FlinkCellReader.range(ofTimestamps: column) else { continue }
+      let known = allTimestamps ?? own
+      allTimestamps = min(own.lowerBound, known.lowerBound)...max(own.upperBound, known.upperBound)
     }
   }
 

@@ -1,3 +1,4 @@
+import WeirFlinkInput
 import WeirHost
 import WeirRuntime
 import WeirStreams

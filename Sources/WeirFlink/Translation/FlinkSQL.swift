@@ -93,8 +93,3 @@ enum FlinkSQL {
     String(String.UnicodeScalarView(text.unicodeScalars.flatMap { $0 == quote ? [$0, $0] : [$0] }))
   }
 }
-
-extension ElementType {
-  /// The length of the unit of a time that is not finer than milliseconds.
-  var unitMilliseconds: Int64 { nanosecondsPerUnit / 1_000_000 }
-}

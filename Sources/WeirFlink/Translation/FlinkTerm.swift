@@ -1,3 +1,4 @@
+import WeirFlinkInput
 import WeirRuntime
 import WeirTables
 

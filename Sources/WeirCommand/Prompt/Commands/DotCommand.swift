@@ -1,3 +1,5 @@
+import WeirCommandIO
+
 /// A command of the prompt. `all` is the one list that the prompt, `.help`, completion and the manual read.
 struct DotCommand: Sendable {
   /// What follows the name, as completion sees it.

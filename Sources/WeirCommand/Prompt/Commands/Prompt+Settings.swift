@@ -1,3 +1,4 @@
+import WeirCommandIO
 import WeirSyntax
 
 // Commands that change how the prompt shows things.

@@ -7,7 +7,7 @@ package struct ValueView: Sendable {
     case console, box, csv, tsv, json, jsonl, markdown, vertical, spreadsheet
 
     /// The mode that the end of a file's name stands for, before a `.gz`.
-    init?(fileName: String) {
+    package init?(fileName: String) {
       let fileName = fileName.dropLast(fileName.lowercased().hasSuffix(".gz") ? 3 : 0)
       guard let dot = fileName.lastIndex(of: ".") else { return nil }
       let ending = fileName[fileName.index(after: dot)...].lowercased()
@@ -30,9 +30,9 @@ package struct ValueView: Sendable {
   /// As of `DisplayOptions`.
   package var sizeNote: String?
   /// As of `DisplayOptions`.
-  var showsSeriesCells = false
+  package var showsSeriesCells = false
   /// The characters after which a cell of the mode `console` is cut.
-  var cellWidth = DisplayOptions.standard.cellWidth
+  package var cellWidth = DisplayOptions.standard.cellWidth
 
   package init(mode: Mode = .console, rows: Rows = .most(30), width: Int = 100, sizeNote: String? = nil) {
     self.mode = mode
@@ -49,7 +49,7 @@ package struct ValueView: Sendable {
 
   /// `value` without a newline at its end.
   /// - Throws: `.interrupted`.
-  static func text(_ value: borrowing Cell, _ view: ValueView) throws -> String {
+  package static func text(_ value: borrowing Cell, _ view: ValueView) throws -> String {
     switch view.mode {
     case .console: return view.console(value)
     case .box: return try RowsOfText(value, view).map { BoxView.text($0, view) } ?? view.console(value)
@@ -68,7 +68,7 @@ package struct ValueView: Sendable {
   /// A table whose rows go on to come, without its size.
   /// - Parameter count: of the last rows, which are shown alone, because the heading was shown before; nil for all.
   /// - Throws: `.interrupted`.
-  func text(_ table: Table, lastRows count: Int?) throws -> String {
+  package func text(_ table: Table, lastRows count: Int?) throws -> String {
     let view = ValueView(mode: mode, rows: .all, width: width)
     guard let count else { return try ValueView.text(.table(table), view) }
     switch mode {
@@ -98,7 +98,7 @@ package struct ValueView: Sendable {
   }
 
   /// The size of a table or matrix whose text lacks rows and does not tell how many; nil for other values.
-  func omittedRows(of value: borrowing Cell) -> String? {
+  package func omittedRows(of value: borrowing Cell) -> String? {
     guard mode == .console, sizeNote == nil, case .most(let most) = rows,
       let count = value.table?.snapshot.rowCount ?? value.matrix?.rows, count > most
     else { return nil }

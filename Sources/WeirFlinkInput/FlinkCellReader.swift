@@ -4,7 +4,7 @@ import WeirRuntime
 import WeirTables
 
 /// Reads one part of an input into the types of a table. Unlike `loadText`, it refuses a cell that does not fit.
-struct FlinkCellReader {
+package struct FlinkCellReader {
   private let loader: TextLoader
   private let path: String
   private let plan: AggregationPlan
@@ -12,7 +12,7 @@ struct FlinkCellReader {
   /// Flink's timestamps reach from the year 1 to 9999.
   private static let milliseconds: ClosedRange<Int64> = -62_135_596_800_000...253_402_300_799_999
 
-  init(_ loader: TextLoader, path: String, _ plan: AggregationPlan) {
+  package init(_ loader: TextLoader, path: String, _ plan: AggregationPlan) {
     (self.loader, self.path, self.plan) = (loader, path, plan)
   }
 
@@ -22,7 +22,7 @@ struct FlinkCellReader {
 
   /// - Parameter cells: for each column of the table its index in a record.
   /// - Returns: the values by the index of their column.
-  func load(_ columns: [Int], cells: [Int?]) throws -> (values: [Int: Vector], count: Int) {
+  package func load(_ columns: [Int], cells: [Int?]) throws -> (values: [Int: Vector], count: Int) {
     let ownName = plan.series?.tableName
     let present = columns.filter { cells[$0] != nil && (ownName == nil || $0 < cells.count - 1) }
     let texts = try load(present.isEmpty ? [0] : present.compactMap { cells[$0] }) { _ in .string }
@@ -100,5 +100,12 @@ struct FlinkCellReader {
       }
       throw error
     }
+  }
+
+  /// The earliest and the latest value of a TIMESTAMP column; nil if all are null.
+  package static func range(ofTimestamps column: Vector) -> ClosedRange<Int64>? {
+    let times = UnsafeBufferPointer(start: column.pointer(Int64.self), count: column.count).lazy.filter { !$0.isNull }
+    guard let least = times.min(), let greatest = times.max() else { return nil }
+    return least...greatest
   }
 }

@@ -4,10 +4,10 @@ import WeirTables
 
 /// Checks that the rows of an input come in the order of their time. For a time-series table it also checks that no row
 /// would overwrite another, and that each child table has one set of tags.
-struct FlinkOrderCheck {
-  let timeColumns: [Int]
+package struct FlinkOrderCheck {
+  package let timeColumns: [Int]
   /// The first and last time so far, in milliseconds.
-  private(set) var range: ClosedRange<Int64>?
+  package private(set) var range: ClosedRange<Int64>?
   private let series: AggregationPlan.Series?
   private let names: [String]
   /// The tags that jobs use.
@@ -16,12 +16,12 @@ struct FlinkOrderCheck {
   private var keys: Set<[ByteKey]> = []
   private var tags: [ByteKey: [ByteKey]] = [:]
 
-  init(timeColumns: [Int], _ plan: AggregationPlan, used: [Int]) {
+  package init(timeColumns: [Int], _ plan: AggregationPlan, used: [Int]) {
     (self.timeColumns, series, names) = (timeColumns, plan.series, plan.shape.names)
     tagColumns = plan.series?.tagColumns.dropLast().filter { used.contains($0) } ?? []
   }
 
-  mutating func check(_ values: [Int: Vector], count: Int, _ reader: FlinkCellReader) throws {
+  package mutating func check(_ values: [Int: Vector], count: Int, _ reader: FlinkCellReader) throws {
     let parts = try timeColumns.compactMap { values[$0] }.map { (try $0.cast(to: .long), $0.type.unitMilliseconds) }
     let keyValues = (series?.keyColumns ?? []).compactMap { values[$0] }
     let tagValues = tagColumns.compactMap { values[$0] }

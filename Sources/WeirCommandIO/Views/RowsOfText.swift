@@ -76,13 +76,13 @@ struct RowsOfText {
 }
 
 /// A value that has rows and columns, as vectors of one length.
-struct ValueColumns {
-  var names: [String]
-  var vectors: [Vector]
-  var rowCount: Int { vectors.first?.count ?? 0 }
+package struct ValueColumns {
+  package var names: [String]
+  package var vectors: [Vector]
+  package var rowCount: Int { vectors.first?.count ?? 0 }
 
   /// - Throws: `.interrupted` or `.memory` while erased keys of a dictionary are put out of the way.
-  init?(_ value: borrowing Cell) throws {
+  package init?(_ value: borrowing Cell) throws {
     if let table = value.table {
       let snapshot = table.snapshot
       (names, vectors) = (snapshot.names, snapshot.shownColumns)
