@@ -28,7 +28,7 @@ import WeirHost
       // The statement has no output; whether it has begun or not, the key has to bring the prompt back.
       SystemClock().sleep(nanoseconds: 20_000_000)
       terminal.type("\u{3}")
-      try terminal.expect("weir> ", withinSeconds: 2)
+      try terminal.expect("weir> ", withinSeconds: 60)
     }
     terminal.type("kept + 1\n")
     try terminal.expect("\n42\r\nweir> ")

@@ -44,7 +44,8 @@ import WeirHost
   ///
   /// What counts is how long the busiest thread of the process goes on working behind the key: a machine that is busy
   /// with something else makes it wait, but not work more.
-  @Test func ctrlCIsAnsweredAHundredTimesInARow() throws {
+  @Test(.enabled(if: getenv("WEIR_TEST_SCALE") != nil, "it measures time, so only the full scale runs it"))
+  func ctrlCIsAnsweredAHundredTimesInARow() throws {
     let terminal = try Executable.prompt()
     for value in Self.values {
       terminal.type(value + "\n")

@@ -192,7 +192,7 @@ extension PromptTests {
   ]) func tabCompletesWhatACommandTakes(keys: String, shown: String) throws {
     let dialogue = try Dialogue(files: ["/script.dos": "show from the file"])
     dialogue.terminal.type(keys)
-    try dialogue.terminal.expect("\n" + shown, withinSeconds: 3)
+    try dialogue.terminal.expect("\n" + shown)
     try dialogue.terminal.expect("weir> ")
     dialogue.terminal.type("\u{15}\u{4}")
     #expect(dialogue.finish() == .success)

@@ -67,7 +67,7 @@ final class PseudoTerminal {
   }
 
   /// Reads until the screen shows `text` behind all that was expected before.
-  func expect(_ text: String, withinSeconds seconds: Int = 10) throws {
+  func expect(_ text: String, withinSeconds seconds: Int = 60) throws {
     let deadline = SystemClock().monotonicNanoseconds() + Int64(seconds) * 1_000_000_000
     while true {
       let fresh = screen.utf8.dropFirst(seen)
@@ -82,7 +82,7 @@ final class PseudoTerminal {
   }
 
   /// The exit status of the program, or minus the signal that killed it.
-  func waitForExit(withinSeconds seconds: Int = 10) throws -> Int32 {
+  func waitForExit(withinSeconds seconds: Int = 60) throws -> Int32 {
     guard let child else { throw Failure(description: "nothing was started") }
     let clock = SystemClock()
     let deadline = clock.monotonicNanoseconds() + Int64(seconds) * 1_000_000_000

@@ -8,7 +8,7 @@ import WeirHost
   @Test(arguments: [false, true], [3, 4]) func accountsAddUpAndNoFillPrecedesItsOrder(
     isFutures: Bool, dataType: Int
   ) throws {
-    for round in 0..<3 * Scale.factor {
+    for round in 0..<Scale.rounds(3) {
       let seed = (Int(Scale.seed % 1000) * 1000 + round) * 10 + dataType
       let settings = "seed = \(seed); isFutures = \(isFutures); dataType = \(dataType); mode_ = \(round % 3 + 1)\n"
       let faults = try Session().evaluate(settings + Self.script)?.text

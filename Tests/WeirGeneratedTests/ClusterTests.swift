@@ -5,7 +5,7 @@ import Weir
 /// nodes have the same tables in the end.
 @Suite struct ClusterTests {
   @Test func tablesOutliveFaults() throws {
-    for number in 0..<(10 * Scale.factor) {
+    for number in 0..<Scale.rounds(10) {
       let session = Session()
       let seed = Int(Scale.seed) * 100_003 + number
       session["seed"] = Value(seed)

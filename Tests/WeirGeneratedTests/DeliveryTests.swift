@@ -96,7 +96,7 @@ import WeirTables
 
   /// In simulated time, so that the seed decides who is faster.
   @Test func everySubscriberGetsItsRowsOnce() throws {
-    for number in 0..<UInt64(20 * Scale.factor) {
+    for number in 0..<UInt64(Scale.rounds(20)) {
       let seed = Scale.seed &* 1_000_003 &+ number
       var delivery = Case(seed: seed)
       let script = delivery.script()
@@ -131,7 +131,7 @@ import WeirTables
 
   /// As `everySubscriberGetsItsRowsOnce`, on the threads of the machine.
   @Test func threadsOfTheMachineDeliverAlike() throws {
-    for number in 0..<UInt64(5 * Scale.factor) {
+    for number in 0..<UInt64(Scale.rounds(5)) {
       let seed = Scale.seed &* 1_000_033 &+ number
       var delivery = Case(seed: seed)
       let script = delivery.script()

@@ -6,7 +6,7 @@ import WeirHost
 /// a model, which has no index and no batches.
 @Suite struct EventOrderTests {
   @Test func eventsArriveInTheSpecifiedOrder() throws {
-    for round in 0..<UInt64(12 * Scale.factor) {
+    for round in 0..<UInt64(Scale.rounds(12)) {
       var random = SeededRandom(seed: Scale.seed &* 1_000_003 &+ round)
       let rules = (0..<8).map { _ in ListenerRule(&random) }
       var time = 0

@@ -145,7 +145,7 @@ import WeirHost
 
   /// Runs scripts that set `expected`, and compares it with `result`, without regard to the order of rows.
   private func check(_ script: (inout JoinTrial) -> String, result: () -> String) throws {
-    let snippets = (0..<Self.trialCount * Scale.factor).map { round in
+    let snippets = (0..<Scale.rounds(Self.trialCount)).map { round in
       var trial = JoinTrial(seed: Scale.seed &* 1_000_003 &+ UInt64(round))
       let body = script(&trial)
       return """

@@ -8,7 +8,7 @@ import WeirTables
 @Suite struct PlannerTests {
   @Test(arguments: [true, false]) func randomQueriesGiveTheSameWithAndWithoutRules(isNullLowest: Bool) throws {
     var (answeredCount, filledCount) = (0, 0)
-    let (roundCount, queryCount) = (20 * Scale.factor, 40)
+    let (roundCount, queryCount) = (Scale.rounds(20), 40)
     for round in 0..<UInt64(roundCount) {
       var generator = RandomQueries(seed: Scale.seed &* 1_000_003 &+ round)
       let tables = generator.tables()
@@ -29,7 +29,7 @@ import WeirTables
   }
 
   @Test(arguments: ["1e-7", "1e-6"]) func randomQueriesGiveTheSameInParts(threshold: String) throws {
-    for round in 0..<UInt64(8 * Scale.factor) {
+    for round in 0..<UInt64(Scale.rounds(8)) {
       var generator = RandomQueries(seed: Scale.seed &* 1_000_003 &+ round)
       let tables = generator.tables()
       let whole = try QueryRunner(tables, plansQueries: true)

@@ -19,7 +19,7 @@ import WeirTables
   @Test func partsOfColumnsGivePartsOfResults() throws {
     for example in Self.examples {
       guard let declared = example.declaredColumns else { continue }
-      for round in 0..<UInt64(10 * Scale.factor) {
+      for round in 0..<UInt64(Scale.rounds(10)) {
         // Scalars may stand beside columns.
         var random = SeededRandom(seed: Scale.seed &+ round)
         let columns = declared.filter { _ in declared.count == 1 || random.below(2) == 0 }

@@ -16,7 +16,7 @@ import WeirTables
   func batchesGiveWhatWholeColumnsGive(name: String) throws {
     let function = try #require(StandardCatalog.functions.function(name))
     let example = try #require(ExampleCall(function.declaration), "the example of \(name) must call it by its name")
-    for round in 0..<UInt64(6 * Scale.factor) {
+    for round in 0..<UInt64(Scale.rounds(6)) {
       let seed = Scale.seed &* 1_000_003 &+ round
       var trial = try RunningTrial(function, example, seed: seed, rowCount: round % 6 == 5 ? 3000 : 60)
       if let fault = try trial.fault() {

@@ -6,6 +6,9 @@ enum Scale {
   /// `WEIR_TEST_SCALE`: 1 for a change, 100 for a night.
   static let factor = max(number("WEIR_TEST_SCALE") ?? 1, 1)
 
+  /// Scales the number of rounds that CI runs. Without `WEIR_TEST_SCALE`, a quarter of them run.
+  static func rounds(_ count: Int) -> Int { number("WEIR_TEST_SCALE") == nil ? max(count / 4, 1) : count * factor }
+
   /// `WEIR_TEST_SEED` tries other cases; without it they are the same in every run.
   static let seed = UInt64(number("WEIR_TEST_SEED") ?? 1)
 

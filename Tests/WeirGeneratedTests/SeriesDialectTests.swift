@@ -7,7 +7,7 @@ import WeirHost
 @Suite struct SeriesDialectTests {
   @Test func bothKindsOfTableGiveTheSameAnswers() throws {
     var random = SeededRandom(seed: Scale.seed)
-    for round in 0..<(24 * Scale.factor) {
+    for round in 0..<Scale.rounds(24) {
       let trial = DialectTrial(wayIn: DialectTrial.WayIn.allCases[round % 4], &random)
       let name = "WEIR_TEST_SEED=\(Scale.seed), round \(round)"
       let session = Session(output: { _ in })

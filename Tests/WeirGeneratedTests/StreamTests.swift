@@ -8,7 +8,7 @@ struct StreamTests {
     "_wstart w, _wend e, count(*) n, sum(a) s, min(a) mi, max(a) ma, first(a) f, last(a) l, sum(b) * 2 v"
 
   /// Each run has 14 streams.
-  @Test(arguments: 0..<8 * UInt64(Scale.factor))
+  @Test(arguments: 0..<UInt64(Scale.rounds(8)))
   func givesWhatItsQueryGives(run: UInt64) throws {
     let seed = Scale.seed &* 1_000_000 &+ run
     var random = SeededRandom(seed: seed)
@@ -69,7 +69,7 @@ struct StreamTests {
   }
 
   /// Sums of doubles, whatever the order in which they came and went, have all the digits that the query has.
-  @Test(arguments: 0..<8 * UInt64(Scale.factor))
+  @Test(arguments: 0..<UInt64(Scale.rounds(8)))
   func isEqualInEveryBit(run: UInt64) throws {
     let seed = Scale.seed &* 1_000_000 &+ run
     var random = SeededRandom(seed: seed)

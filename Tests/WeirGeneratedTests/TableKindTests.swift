@@ -42,7 +42,7 @@ import WeirHost
     let directory = "/tmp/weir-kinds-\(getpid())"
     defer { try? LocalDisk().removeTree(directory) }
     let runner = SnippetRunner(process: ScriptProcess(directory: directory))
-    for _ in 0..<Scale.factor * 12 {
+    for _ in 0..<Scale.rounds(12) {
       let isChanging = random.below(4) > 0
       var walk = TableWalk(random: SeededRandom(seed: random.next()), isChanging: isChanging)
       let statements = (0..<Self.statementsEach).map { _ in walk.statement() }

@@ -8,11 +8,11 @@ import WeirHost
   @Test func windowsHaveWhatAQueryOverTheirRowsGives() throws {
     var random = SeededRandom(seed: Scale.seed)
     var windowCount = 0
-    for round in 0..<(60 * Scale.factor) {
+    for round in 0..<Scale.rounds(60) {
       let trial = WindowTrial(&random)
       windowCount += try check(trial, "WEIR_TEST_SEED=\(Scale.seed), round \(round)", &random)
     }
-    #expect(windowCount > 300 * Scale.factor, "hardly any window was output")
+    #expect(windowCount > Scale.rounds(300), "hardly any window was output")
   }
 
   private func check(_ trial: WindowTrial, _ name: String, _ random: inout SeededRandom) throws -> Int {

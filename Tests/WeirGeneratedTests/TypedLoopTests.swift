@@ -9,7 +9,7 @@ import WeirTables
   @Test(arguments: [false, true]) func randomLoopsRunAlikeBothWays(isInterrupted: Bool) {
     var endings: Set<ScriptError.Kind?> = []
     var typedStatementCount = 0
-    let roundCount = 150 * Scale.factor
+    let roundCount = Scale.rounds(150)
     for round in 0..<UInt64(roundCount) {
       var generator = RandomLoops(seed: Scale.seed &* 1_000_003 &+ round, isInterrupted: isInterrupted)
       let script = generator.script()

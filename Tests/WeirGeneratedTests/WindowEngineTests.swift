@@ -22,7 +22,7 @@ import WeirHost
 
   @Test func sessionsHaveWhatAQueryOverTheirRowsGives() throws {
     var random = SeededRandom(seed: Scale.seed)
-    for round in 0..<(40 * Scale.factor) {
+    for round in 0..<Scale.rounds(40) {
       let gap = random.element(of: [1, 5, 20])
       let rows = StreamRows(
         count: random.element(of: [5, 60]), keys: random.below(5) + 1, gap: gap, disorder: gap, &random)
@@ -67,7 +67,7 @@ import WeirHost
   /// After each batch the latest row of each key, as a query finds it.
   @Test func crossSectionsAreTheLatestRowsOfAllKeys() throws {
     var random = SeededRandom(seed: Scale.seed)
-    for round in 0..<(20 * Scale.factor) {
+    for round in 0..<Scale.rounds(20) {
       let rows = StreamRows(count: 40, keys: random.below(6) + 1, gap: 5, disorder: 0, &random)
       let ends = (0..<6).map { _ in random.below(39) + 1 }.sorted() + [40]
       var (batches, queries, start) = ("", "", 0)
@@ -96,7 +96,7 @@ import WeirHost
   /// where a query finds them.
   @Test func anomaliesAreWhereConditionsHold() throws {
     var random = SeededRandom(seed: Scale.seed)
-    for round in 0..<(20 * Scale.factor) {
+    for round in 0..<Scale.rounds(20) {
       let rows = StreamRows(count: 80, keys: random.below(4) + 1, gap: 4, disorder: 0, &random)
       try compare(
         """
@@ -122,7 +122,7 @@ import WeirHost
   /// Windows begin with each session. What comes before one belongs to its first window.
   @Test func dailyWindowsAreThoseOfTheirSessions() throws {
     var random = SeededRandom(seed: Scale.seed)
-    for round in 0..<(20 * Scale.factor) {
+    for round in 0..<Scale.rounds(20) {
       let minutes = random.element(of: [1, 5, 30])
       let times = (0..<80).map { _ in random.below(3 * 86_400) }.sorted()
       try compare(
