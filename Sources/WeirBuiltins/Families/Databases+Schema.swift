@@ -64,7 +64,7 @@ enum DatabaseSchema {
     entries.add("partitionColumnType", try numbers(schemes.map { Int($0.type.rawValue) }))
     let given = AnyVector(capacity: schemes.count)
     for scheme in schemes {
-      given.push(scheme.kind == .hash ? .int(scheme.count) : .vector(scheme.given.sharingHeader()))
+      given.push(scheme.kind == .hash ? .int(scheme.count) : .vector(try scheme.inReadingOrder().given.sharingHeader()))
     }
     entries.add("partitionSchema", schemes.count == 1 ? given.cell(at: 0) : .vector(given))
     entries.add("partitionSites", .void)

@@ -67,6 +67,8 @@ package final class QueryPartitioning {
     query.order.isEmpty && query.grouping.isEmpty && query.top == nil && query.limit == nil && !query.isExec
   }
 
+  package var hasConditions: Bool { !query.conditions.isEmpty }
+
   /// The partition levels of the table that the query reads; empty when it is not partitioned.
   package func levels() throws -> [PartitionLevel] {
     var levels: [PartitionLevel] = []
@@ -126,7 +128,14 @@ package final class QueryPartitioning {
           "the table is not partitioned by `\(column)`: `partitionType` and `partitionScheme` are needed")
       }
       var seen: Set<Int> = []
-      return chosen.filter { seen.insert(view.place(of: $0, at: level)).inserted }.map { partition in
+      var firsts = chosen.filter { seen.insert(view.place(of: $0, at: level)).inserted }
+      // The first partition of an outer level may lack the earliest days of an inner one.
+      let scheme = view.levels[level].scheme
+      if level > 0, scheme.kind == .value || scheme.kind == .range {
+        let byPlace = Dictionary(uniqueKeysWithValues: firsts.map { (view.place(of: $0, at: level), $0) })
+        firsts = try scheme.placesInReadingOrder().compactMap { byPlace[$0] }
+      }
+      return firsts.map { partition in
         let labels = view.path(of: partition).split(separator: "/")
         let path = labels.indices.map { $0 == level ? String(labels[$0]) : "*" }.joined(separator: "/")
         return (.place(view.place(of: partition, at: level), level: level), path)

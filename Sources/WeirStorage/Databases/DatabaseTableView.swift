@@ -1,51 +1,19 @@
 import WeirLog
 import WeirTables
 
-/// The partitions of a table on disk at one moment, in the order of their places.
+/// The partitions of a table on disk at one moment, in the order of their `PartitionRank`.
 struct DatabaseTableView: PartitionView {
   let shape: TableSnapshot
   private(set) var levels: [PartitionLevel]
   let definition: TableDefinition
   private(set) var partitions: [DatabasePartition]
-  private var ranks: [Rank]
+  private var ranks: [PartitionRank]
   private var number: Int
   private var databaseLevels: [DatabaseLevel]
   /// Whether a partition has a label that its level lacks. It gets a place when the value is added again.
   private var hasUnplaced: Bool
   /// The bounds of a query, by which `open` leaves blocks out. `rowCount(of:)` counts them all the same.
   private var filter: BlockFilter?
-
-  /// The place of a partition at each of the three levels that a database can have; `Int.max` for none.
-  private struct Rank {
-    var places = SIMD4<Int>.zero
-    /// The labels of the VALUE levels of strings, whose partitions are in the order of their bytes; else empty.
-    private var words: [String] = []
-
-    init(_ labels: [String], _ levels: [DatabaseLevel]) {
-      for (index, (label, level)) in zip(places.indices, zip(labels, levels)) {
-        places[index] = level.place(of: label) ?? .max
-        guard level.scheme.kind == .value, level.scheme.type.isLiteral else { continue }
-        words += Array(repeating: "", count: index - words.count) + [label]
-      }
-    }
-
-    var isUnplaced: Bool { places.max() == .max }
-
-    /// Nil for equal words. Inlined into the loop of `precedes`, it crashes the optimiser of Swift 6.3.
-    @inline(never) private static func order(_ first: String, _ second: String) -> Bool? {
-      first.hasSameBytes(as: second) ? nil : first.bytesPrecede(second)
-    }
-
-    func precedes(_ other: Rank, paths: @autoclosure () -> (String, String)) -> Bool {
-      for level in places.indices {
-        if level < words.count, let precedes = Self.order(words[level], other.words[level]) { return precedes }
-        if places[level] != other.places[level] { return places[level] < other.places[level] }
-      }
-      // A SEQ database has no levels; `Part2` comes before `Part10`.
-      let (first, second) = paths()
-      return (first.utf8.count, first) < (second.utf8.count, second)
-    }
-  }
 
   /// - Parameter call: runs partition functions.
   init(
@@ -56,7 +24,7 @@ struct DatabaseTableView: PartitionView {
     number = version.number
     databaseLevels = levels
     self.levels = definition.partitionLevels(levels, call)
-    let placed = version.partitions.all.map { (rank: Rank($0.labels, levels), partition: $0) }
+    let placed = version.partitions.all.map { (rank: PartitionRank($0.labels, levels), partition: $0) }
       .sorted { $0.rank.precedes($1.rank, paths: ($0.partition.path, $1.partition.path)) }
     partitions = placed.map(\.partition)
     ranks = placed.map(\.rank)
@@ -79,7 +47,7 @@ struct DatabaseTableView: PartitionView {
     (number, databaseLevels, self.levels) = (next.number, levels, definition.partitionLevels(levels, call))
     for (old, new) in changes {
       guard let labels = (new ?? old)?.labels else { continue }
-      let rank = Rank(labels, levels)
+      let rank = PartitionRank(labels, levels)
       let start = position(of: rank, labels)
       let replaced = start..<start + (old == nil ? 0 : 1)
       partitions.replaceSubrange(replaced, with: new.map { [$0] } ?? [])
@@ -90,14 +58,14 @@ struct DatabaseTableView: PartitionView {
   }
 
   /// The index that a partition has, or would have.
-  private func position(of rank: Rank, _ labels: [String]) -> Int {
+  private func position(of rank: PartitionRank, _ labels: [String]) -> Int {
     let path = labels.joined(separator: "/")
     return ranks.indices.partitionPoint(where: { ranks[$0].precedes(rank, paths: (partitions[$0].path, path)) })
   }
 
   /// The index of a partition; nil for one without rows.
   func index(of labels: [String]) -> Int? {
-    let index = position(of: Rank(labels, databaseLevels), labels)
+    let index = position(of: PartitionRank(labels, databaseLevels), labels)
     return index < count && partitions[index].labels == labels ? index : nil
   }
 
