@@ -27,10 +27,21 @@ package enum ManifestFile {
   package static func read<Value>(
     _ path: String, kind: FormatMark, on disk: any Disk, _ body: (inout ByteDecoder) throws -> Value
   ) throws -> Value {
+    try read(path, kind: kind, orEarlier: nil, on: disk) { decoder, _ in try body(&decoder) }
+  }
+
+  /// Reads a file that has the mark `kind`, or that of its earlier version.
+  /// - Throws: `.io` for a file that is missing, damaged, of another kind or of a newer version.
+  package static func read<Value>(
+    _ path: String, kind: FormatMark, orEarlier earlier: FormatMark?, on disk: any Disk,
+    _ body: (inout ByteDecoder, _ isEarlier: Bool) throws -> Value
+  ) throws -> Value {
     let bytes = try onDisk { try disk.contents(of: path) }
     return try bytes.withUnsafeBytes { bytes in
       var header = ByteDecoder(bytes, at: FilePlace(path))
-      guard try kind.matches(try header.run(kind.bytes.count), in: path) else {
+      let mark = try header.run(kind.bytes.count)
+      let isEarlier = earlier?.bytes.elementsEqual(mark) ?? false
+      guard try isEarlier || kind.matches(mark, in: path) else {
         throw FilePlace(path).damaged("it is no file of this kind")
       }
       let length = Int(try header.number(UInt32.self))
@@ -40,7 +51,7 @@ package enum ManifestFile {
       guard header.isAtEnd else { throw header.next.damaged("something stands behind its end") }
       guard Checksum.of(contents) == sum else { throw start.damaged("its checksum differs") }
       var decoder = ByteDecoder(contents, at: start)
-      let value = try body(&decoder)
+      let value = try body(&decoder, isEarlier)
       guard decoder.isAtEnd else { throw decoder.next.newer("unknown fields at its end") }
       return value
     }

@@ -59,7 +59,7 @@ package struct SiteSettings: Sendable {
     return .shared(
       DatabaseHome(
         directory, on: databaseDisk ?? disk, isReadOnly: isReadOnly, newValues: configuration.newValues,
-        threads: threads, call: PartitionCalls.values))
+        threads: threads, entropy: host?.entropy ?? SystemEntropy(), call: PartitionCalls.values))
   }
 }
 

@@ -21,6 +21,7 @@ package final class Database: Sendable {
   /// Runs the functions by which tables tell their partitions.
   var call: PartitionFunction.Caller { home.call }
   var threads: any Threads { home.threads }
+  var entropy: any Entropy { home.entropy }
   /// Of a local database; one under the home directory lives by that one's.
   private let lock: (any FileLock)?
   private let home: DatabaseHome

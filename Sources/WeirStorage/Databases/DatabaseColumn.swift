@@ -1,3 +1,4 @@
+import WeirHost
 import WeirLog
 import WeirTables
 
@@ -11,6 +12,9 @@ package struct DatabaseColumn: Sendable, Equatable {
   package let scale: Int
   package let isList: Bool
   package var comment: String
+  /// Identifies the column in backups and in restored tables, also under another name or type. It is drawn when the
+  /// column is created. A column of an earlier format derives it from its number and name when it is first read.
+  var identity: UInt64
 
   /// - Throws: `.unsupported` for a column type that cannot be stored.
   package init(number: Int, name: String, like column: Vector, comment: String = "") throws {
@@ -21,6 +25,17 @@ package struct DatabaseColumn: Sendable, Equatable {
     scale = column.scale
     isList = column.storage == .array
     self.comment = comment
+    identity = DatabaseColumn.identity(number, name, seed: 0)
+  }
+
+  /// The number and name are part of it, because each run of a simulation draws the same seeds.
+  static func identity(_ number: Int, _ name: String, seed: UInt64) -> UInt64 {
+    PathWord.hash("\(seed) \(number) \(name)")
+  }
+
+  /// Gives a new column an identity that no column of another table has.
+  mutating func drawIdentity(from entropy: any Entropy) {
+    identity = DatabaseColumn.identity(number, name, seed: entropy.nextSeed(for: "columns"))
   }
 
   /// Nulls, or empty lists.
@@ -58,6 +73,7 @@ package struct DatabaseColumn: Sendable, Equatable {
     isList = try decoder.number(UInt8.self) == 1
     scale = Int(try decoder.number(Int16.self))
     comment = try decoder.text()
+    identity = DatabaseColumn.identity(number, name, seed: 0)
   }
 }
 
@@ -145,7 +161,7 @@ package struct TableDefinition: Sendable {
     encoder.add(duplicates.rawValue)
     encoder.add(comment)
     encoder.add(UInt32(olderCount ?? 0))
-    var parts: Parts = acceptsOlderRows ? .olderRows : []
+    var parts: Parts = acceptsOlderRows ? [.identities, .olderRows] : .identities
     if !sortKeyMappings.isEmpty { parts.insert(.sortKeyMappings) }
     let hasFunctions = partitionFunctions.contains { $0 != nil }
     if hasFunctions { parts.insert(.partitionFunctions) }
@@ -154,6 +170,7 @@ package struct TableDefinition: Sendable {
     for function in partitionFunctions where hasFunctions {
       if let function { function.encode(into: &encoder) } else { encoder.add([String]()) }
     }
+    for column in columns { encoder.add(column.identity) }
   }
 
   /// What else there is to a definition.
@@ -164,6 +181,8 @@ package struct TableDefinition: Sendable {
     static let sortKeyMappings = Parts(rawValue: 2)
     /// They follow, one for each level.
     static let partitionFunctions = Parts(rawValue: 4)
+    /// The identities follow, one for each column.
+    static let identities = Parts(rawValue: 8)
   }
 
   init(_ decoder: inout ByteDecoder) throws {
@@ -189,6 +208,7 @@ package struct TableDefinition: Sendable {
       functions.append(parts.contains(.partitionFunctions) ? try PartitionFunction.decode(&decoder) : nil)
     }
     partitionFunctions = functions
+    for index in columns.indices where parts.contains(.identities) { columns[index].identity = try decoder.number() }
   }
 
   /// Rows of the columns' types.

@@ -40,6 +40,15 @@ package final class DatabaseCommit {
   package func create(
     _ name: String, _ definition: TableDefinition, replacing replaced: DatabaseTable? = nil
   ) throws -> DatabaseTable {
+    var definition = definition
+    for index in definition.columns.indices { definition.columns[index].drawIdentity(from: database.entropy) }
+    return try create(name, keepingIdentitiesOf: definition, replacing: replaced)
+  }
+
+  /// Makes a table as `create` does, whose columns are those of a backup.
+  func create(
+    _ name: String, keepingIdentitiesOf definition: TableDefinition, replacing replaced: DatabaseTable? = nil
+  ) throws -> DatabaseTable {
     let secured = database.secured(table: name)
     try AccessGate.require(.create, to: secured)
     if replaced != nil { try AccessGate.require(.drop, to: secured) }

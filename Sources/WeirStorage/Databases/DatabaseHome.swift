@@ -21,6 +21,8 @@ package final class DatabaseHome: Sendable {
   let call: PartitionFunction.Caller
   /// They sort and encode the columns of large writes.
   let threads: any Threads
+  /// The source of the identities of new columns.
+  let entropy: any Entropy
   private let state = Mutex(State())
 
   private struct State {
@@ -30,7 +32,7 @@ package final class DatabaseHome: Sendable {
   /// - Parameter call: runs the functions by which tables tell their partitions.
   package init(
     _ directory: String, on disk: any Disk, isReadOnly: Bool = false, newValues: NewValuePolicy = .add,
-    threads: any Threads = SerialThreads(),
+    threads: any Threads = SerialThreads(), entropy: any Entropy = SystemEntropy(),
     call: @escaping PartitionFunction.Caller = { function, _ in
       throw KernelError.unsupported("nothing here runs the partition function `\(function.call)`")
     }
@@ -38,6 +40,7 @@ package final class DatabaseHome: Sendable {
     (self.directory, self.disk, self.isReadOnly, self.newValues) = (directory, disk, isReadOnly, newValues)
     self.call = call
     self.threads = threads
+    self.entropy = entropy
   }
 
   /// The directory, made and taken for this process.

@@ -13,7 +13,9 @@ extension DatabaseTable {
         guard !definition.columns.contains(where: { $0.name.lowercased() == name.lowercased() }) else {
           throw KernelError(.name, "A column with name <\(name)> already exists in table. RefId:S01014")
         }
-        definition.columns.append(try DatabaseColumn(number: definition.nextColumn, name: name, like: column))
+        var added = try DatabaseColumn(number: definition.nextColumn, name: name, like: column)
+        added.drawIdentity(from: database.entropy)
+        definition.columns.append(added)
         definition.nextColumn += 1
       }
     }

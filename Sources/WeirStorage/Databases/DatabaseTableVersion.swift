@@ -11,7 +11,9 @@ struct DatabaseTableVersion: Sendable {
   var partitions = PartitionMap()
   var nextFile = 0
 
-  private static let kind: FormatMark = "weirtbl1"
+  private static let kind: FormatMark = "weirtbl2"
+  /// The mark of manifests whose columns have no stored identities.
+  private static let earlierKind: FormatMark = "weirtbl1"
 
   var files: [DatabaseFile] { partitions.all.flatMap { $0.files } }
 
@@ -62,8 +64,8 @@ struct DatabaseTableVersion: Sendable {
   /// - Throws: `.io` for a manifest that is missing or damaged.
   init(of table: Int, _ state: DatabaseState, in directory: String, on disk: any Disk) throws {
     let path = Database.manifestPath(of: table, in: directory)
-    self = try ManifestFile.read(path, kind: DatabaseTableVersion.kind, on: disk) {
-      try DatabaseTableVersion(&$0, of: table, in: directory, on: disk)
+    self = try ManifestFile.read(path, kind: Self.kind, orEarlier: Self.earlierKind, on: disk) { decoder, _ in
+      try DatabaseTableVersion(&decoder, of: table, in: directory, on: disk)
     }
     let pending = try state.pending[table]?.withUnsafeBytes { bytes in
       var decoder = ByteDecoder(bytes, at: FilePlace(FilePath.join(directory, Database.manifestName)))

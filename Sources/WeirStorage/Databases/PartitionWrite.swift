@@ -35,6 +35,12 @@ struct PartitionWrite {
     }
   }
 
+  /// The number of rows that a partition has after the changes so far.
+  func rowCount(of labels: [String]) -> Int {
+    let path = labels.joined(separator: "/")
+    return (changed[path] ?? before.partitions[path])?.rowCount ?? 0
+  }
+
   /// Records that rows with all columns were added: later rows must have the new columns, too.
   mutating func noteNewShape() { hasNewShape = true }
 
@@ -158,7 +164,8 @@ struct PartitionWrite {
       guard !old.isList, shape.storage != .array, old.type.isStoredConvertible(to: shape.type) else {
         throw KernelError.unsupported("the column `\(name)` of type \(old.type.name) cannot become \(shape.type.name)")
       }
-      let new = try DatabaseColumn(number: next.nextColumn, name: name, like: shape, comment: old.comment)
+      var new = try DatabaseColumn(number: next.nextColumn, name: name, like: shape, comment: old.comment)
+      new.identity = old.identity
       next.nextColumn += 1
       next.columns[index] = new
       for partition in before.partitions.all { changed[partition.path] = try converted(partition, old, new) }

@@ -26,7 +26,7 @@ package enum PathWord {
     return String(decoding: name[..<end], as: UTF8.self) + "%" + String(hash(word), radix: 16)
   }
 
-  private static func hash(_ word: String) -> UInt64 {
+  static func hash(_ word: String) -> UInt64 {
     word.utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
   }
 }
