@@ -41,6 +41,7 @@ extension StandardCatalog {
         "setRetentionPolicy(database(\"dfs://weirExample\"), 240)\nexec count(*) from example", gives: "3")
     ) { call in
       try DatabasePaths.database(call, 0).requireManagement()
+      call.warn(["no partition expires; remove old ones with `dropPartition`"])
       return .missing
     },
     Builtin(

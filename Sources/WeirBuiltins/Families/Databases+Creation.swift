@@ -22,10 +22,15 @@ enum DatabaseCreation {
     let sequence = kind == .sequence ? try sequenceCount(call, directory) : nil
     let engine = try word(call, 4)
     let atomicity = try word(call, 5)
+    let granularity = try word(call, 6)
+    if kind != nil { try checkLocations(call, levels) }
     let database = try call.session.databases.make(
       directory, levels: levels, sequenceCount: sequence, engine: engine, atomicity: atomicity,
-      granularity: try word(call, 6))
-    try checkLocations(call, database)
+      granularity: granularity)
+    if kind == nil { try checkLocations(call, database.levels.map(\.scheme)) }
+    if let granularity, granularity.uppercased() != database.granularity {
+      call.warnOfIgnored(["chunkGranularity"], "\(database.directory) exists, with \(database.granularity)")
+    }
     return Cell(object: DatabaseHandle(database), kind: .resource)
   }
 
@@ -54,6 +59,7 @@ enum DatabaseCreation {
     guard let kind, call.has(2) else {
       throw KernelError.arguments("database: a database in memory needs `partitionType` and `partitionScheme`")
     }
+    call.warnOfIgnored(["engine", "atomic", "chunkGranularity"], "only the call that names a directory sets it")
     switch kind {
     case .composite: throw KernelError.unsupported("Composite partitioning is not supported for in-memory tables.")
     case .sequence: throw KernelError.unsupported("SEQ is for databases on disk at a path of their own.")
@@ -107,10 +113,10 @@ enum DatabaseCreation {
   }
 
   /// Partitions lie where the process runs; the list is looked at for its length only.
-  private static func checkLocations(_ call: borrowing Call, _ database: Database) throws {
+  private static func checkLocations(_ call: borrowing Call, _ levels: [PartitionScheme]) throws {
     guard call.has(3), !call[3].isVoid else { return }
     let count = try call.vector(3).count
-    let partitions = database.levels.reduce(1) { $0 * $1.scheme.count }
+    let partitions = levels.reduce(1) { $0 * $1.count }
     guard count == partitions else {
       throw call.invalid(3, "must name a place for each of the \(partitions) partitions, got \(count)")
     }
@@ -126,6 +132,7 @@ enum DatabaseCreation {
         throw KernelError.arguments(
           "createPartitionedTable: a table in memory is partitioned by one column, got \(columns.count)")
       }
+      call.warnOfIgnored(["sortColumns", "keepDuplicates", "primaryKey", "encryptMode"], "the table is in memory")
       return Cell(object: try partitioned(call, scheme, by: columns[0]), kind: .resource)
     }
     return try naming(call.name) { try storedPartitionedTable(call, columns) }
@@ -154,34 +161,36 @@ enum DatabaseCreation {
   private static func make(
     _ call: borrowing Call, _ database: Database, _ columns: [String], sort: Int, encryption: Int
   ) throws -> Cell {
-    if call.has(encryption), !call[encryption].isVoid, try call.string(encryption).lowercased() != "plaintext" {
-      throw KernelError.unsupported(
-        "\(call.name): tables on disk are not encrypted, `encryptMode` can only be plaintext")
-    }
     let template = try call.table(1).snapshot
-    var sortColumns = call.has(sort) && !call[sort].isVoid ? try call.strings(sort) : []
+    let name = try call.string(2)
+    var options = StoredTableOptions()
+    options.encryptMode = try call.string(encryption, default: options.encryptMode)
     // Without its name, the primary key stands at the position of `sortColumns`.
+    if call.isGiven(sort) { options.sortColumns = try call.strings(sort) }
     let key = call.index(of: "primaryKey")
-    if call.has(key), !call[key].isVoid {
-      guard database.hasPrimaryKeys, sortColumns.isEmpty else {
+    if call.isGiven(key) {
+      guard database.hasPrimaryKeys, options.sortColumns.isEmpty else {
         throw call.invalid(key, "needs the engine PKEY, and no `sortColumns`")
       }
-      sortColumns = try call.strings(key)
+      options.primaryKey = try call.strings(key)
     }
-    if !database.hasPrimaryKeys { try check(sortColumns, of: template, call) }
+    options.duplicates = try duplicates(call, sort + 1)
+    let warnings = try options.check(for: name, in: database)
+    if !database.hasPrimaryKeys { try check(options.sortColumns, of: template, call) }
     let hasMappings = call.has(sort + 2) && !call[sort + 2].isVoid
     let partitioning = try call.session.partitioning(columns, of: template)
     let definition = try TableDefinition(
       shape: template, partitionColumns: partitioning.columns, functions: partitioning.functions,
-      sortColumns: sortColumns, duplicates: try duplicates(call, sort + 1),
+      sortColumns: options.keyColumns, duplicates: options.duplicates ?? .all,
       sortKeyMappings: hasMappings ? try TableDefinition.sortKeyMappings(call[sort + 2]) : [])
     if database.hasPrimaryKeys, call.has(sort + 4), !call[sort + 4].isVoid {
       guard let indexes = call[sort + 4].dictionary else { throw call.expected(sort + 4, "a dictionary") }
       let (names, kinds) = (try indexes.keys, try indexes.values)
       for row in 0..<names.count { try definition.checkIndex(kinds.text(at: row), on: names.text(at: row)) }
     }
-    return Cell(
-      object: try call.session.databases.makeTable(try call.string(2), definition, in: database), kind: .resource)
+    let table = try call.session.databases.makeTable(name, definition, in: database)
+    call.warn(warnings)
+    return Cell(object: table, kind: .resource)
   }
 
   /// All but the last of several sort columns are an index, which exact times would make as large as the table.
@@ -201,8 +210,8 @@ enum DatabaseCreation {
   }
 
   /// The constants FIRST, LAST and ALL, or their names.
-  static func duplicates(_ call: borrowing Call, _ index: Int) throws -> DuplicatePolicy {
-    guard call.has(index), !call[index].isVoid else { return .all }
+  private static func duplicates(_ call: borrowing Call, _ index: Int) throws -> DuplicatePolicy? {
+    guard call.isGiven(index) else { return nil }
     guard let policy = DuplicatePolicy(designator: call[index]) else {
       throw call.invalid(index, "must be ALL, LAST or FIRST")
     }
@@ -245,7 +254,7 @@ enum DatabaseCreation {
     guard levels.count == 1, let column = shape.columnIndex(levels[0].column),
       levels[0].scheme.fits(shape.columns[column])
     else { return .table(rows) }
-    let memory = try PartitionedTable(levels[0].scheme, like: rows, column: levels[0].column)
+    let memory = try PartitionedTable(try levels[0].scheme.inReadingOrder(), like: rows, column: levels[0].column)
     try memory.append(shape.columns)
     return Cell(object: memory, kind: .resource)
   }

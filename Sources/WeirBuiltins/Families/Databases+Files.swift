@@ -68,6 +68,7 @@ private enum DatabaseLoading {
       guard columns.count == 1 else {
         throw KernelError.arguments("a table in memory is partitioned by one column, got \(columns.count)")
       }
+      call.warnOfIgnored(["sortColumns"], "the table is in memory")
       let table = try PartitionedTable(scheme, like: rows, column: columns[0])
       try table.append(rows.snapshot.columns)
       return Cell(object: table, kind: .resource)
@@ -88,10 +89,22 @@ private enum DatabaseLoading {
     }
     if let made { return Cell(object: made, kind: .resource) }
     let present = try databases.table(name, in: database)
+    try warnOfOtherColumns(call, present.definition, of: name)
     let table = try withRecords(call, in: database, for: try present.columnShape()) { records in
       try fill(call, with: records, in: database) { _ in present }
     }
     return Cell(object: table, kind: .resource)
+  }
+
+  /// An existing table keeps its own partitioning and sort columns.
+  private static func warnOfOtherColumns(_ call: borrowing Call, _ table: TableDefinition, of name: String) throws {
+    let partitioning = zip(table.partitionColumns, table.partitionFunctions).map { $1?.call ?? $0 }
+    for (parameter, own) in [("partitionColumns", partitioning), ("sortColumns", table.sortColumns)] {
+      let index = call.index(of: parameter)
+      let given = call.isGiven(index) ? try call.strings(index).filter { !$0.isEmpty } : []
+      guard !given.isEmpty, given.map({ $0.lowercased() }) != own.map({ $0.lowercased() }) else { continue }
+      call.warnOfIgnored([parameter], "the table \(name) exists, with (\(own.joined(separator: ", ")))")
+    }
   }
 
   private enum Records {
@@ -183,6 +196,9 @@ private enum DatabaseLoading {
     }
     let sortColumns = call.has(8) && !call[8].isVoid ? try call.strings(8) : []
     if !database.hasPrimaryKeys { try DatabaseCreation.check(sortColumns, of: shape, call) }
+    if database.hasPrimaryKeys, !sortColumns.isEmpty {
+      call.warn([Database.keyNotice(sortColumns, of: try call.string(1))])
+    }
     let partitioning = try call.session.partitioning(columns, of: shape)
     return try TableDefinition(
       shape: shape, partitionColumns: partitioning.columns, functions: partitioning.functions, sortColumns: sortColumns)

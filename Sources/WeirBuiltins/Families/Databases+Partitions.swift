@@ -169,12 +169,8 @@ private enum PartitionDropping {
     }
     let names = isNamed ? [try call.string(2)] : database.tableNames
     let tables = try names.map { try call.session.databases.table($0, in: database) }
-    let conditions = try self.conditions(call)
-    let paths = try conditions.map { try database.paths(with: $0) } ?? call.strings(1).map(path)
-    let levels = database.levels.count
-    if let short = paths.first(where: { $0.split(separator: "/").count < levels }) {
-      throw call.invalid(1, "must name all \(levels) levels of a partition, got /\(short)")
-    }
+    let argument = try PartitionArgument(call, 1, of: database)
+    let (paths, conditions) = (argument.paths, argument.conditions)
     let databases = call.session.databases
     guard try call.bool(4, default: false) else {
       return try databases.dropPartitions(paths, of: tables, in: database, values: nil)
@@ -186,24 +182,5 @@ private enum PartitionDropping {
         "dropPartition: `deleteSchema` is for a database of one table, and values of its first level")
     }
     try databases.dropPartitions(paths, of: tables, in: database, values: values)
-  }
-
-  /// Without the slash at its beginning.
-  private static func path(_ text: String) -> String { text.split(separator: "/").joined(separator: "/") }
-
-  /// Values for each level, nil for all of a level; nil when paths are given.
-  private static func conditions(_ call: borrowing Call) throws -> [Vector?]? {
-    if let tuple = call[1].tuple {
-      return try (0..<tuple.count).map { index in
-        let values = tuple.cell(at: index)
-        if values.isVoid || values.isMissing { return nil }
-        return try values.vector ?? Vector.repeating(values, count: 1)
-      }
-    }
-    let values = try call.vectorOrScalar(1)
-    if values.type.isLiteral, values.count > 0, (0..<values.count).allSatisfy({ values.text(at: $0).hasPrefix("/") }) {
-      return nil
-    }
-    return [values]
   }
 }

@@ -52,6 +52,9 @@ extension StandardCatalog {
     ) { call in
       if let stored = call[0].databaseTable {
         try stored.changeType(of: try call.string(1), like: try call.vector(2))
+        if try !call.vector(2).isEmpty {
+          call.warn(["a table on disk takes only the type of `newCol`, and keeps its values; use `update` for values"])
+        }
         return call[0].copy()
       }
       try call[0].segmentedTable?.check(.replace(call.name))

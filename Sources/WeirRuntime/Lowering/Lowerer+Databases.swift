@@ -35,6 +35,10 @@ extension Lowerer {
     return CreateDatabaseTableAction(
       database, create.name.last.text, columns, comments: create.columns.map { lowerOption("comment", $0, scope) },
       indexes: create.columns.map { lowerOption("indexes", $0, scope) },
+      constraints: create.columns.compactMap { column in
+        let words = constraint(of: column, besides: ["comment", "compress", "indexes"])
+        return words.map { "the `\($0)` of `\(column.name.text)`" }
+      },
       partitionColumns: create.partitionedBy.map { $0.plainName ?? TreePrinter.metacode.text($0) }, options: options,
       ifNotExists: create.ifNotExists, span: span)
   }

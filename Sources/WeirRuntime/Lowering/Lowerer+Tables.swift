@@ -45,12 +45,16 @@ extension Lowerer {
 
   /// What other databases say of a column behind its type, and a table in memory cannot hold to.
   private func constraintError(_ column: ColumnDefinition) -> ScriptError? {
-    let known: Set = ["comment", "compress"]
-    let option = column.options.lazy.compactMap { $0.keyword?.text.lowercased() }.first { !known.contains($0) }
-    guard let words = column.isKey ? "primary key" : option == "not" ? "not null" : option else { return nil }
+    guard let words = constraint(of: column, besides: ["comment", "compress"]) else { return nil }
     return ScriptError(
       .unsupported, "a table in memory has no `\(words)` of a column", at: column.name.span,
       hint: column.isKey ? "`keyedTable(`id, …)` makes a table with a key" : nil)
+  }
+
+  /// The words of the first option of a column that is not among the known ones, such as `not null`.
+  func constraint(of column: ColumnDefinition, besides known: Set<String>) -> String? {
+    let option = column.options.lazy.compactMap { $0.keyword?.text.lowercased() }.first { !known.contains($0) }
+    return column.isKey ? "primary key" : option == "not" ? "not null" : option
   }
 
   func columnType(_ column: ColumnDefinition) -> TableColumnType? {

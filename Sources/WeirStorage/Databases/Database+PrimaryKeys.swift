@@ -4,6 +4,12 @@ import WeirTables
 extension Database {
   package var hasPrimaryKeys: Bool { engine == "PKEY" }
 
+  /// The warning for a table of a PKEY database whose key was given as sort columns.
+  package static func keyNotice(_ columns: [String], of table: String) -> String {
+    "the engine PKEY has no sort columns: (\(columns.joined(separator: ", "))) is the primary key of \(table), "
+      + "so a row replaces an earlier one with the same key"
+  }
+
   /// The definition as the engine of this database stores it.
   /// - Throws: `.value`, `.type` for sort columns or a primary key that the engine does not take.
   func applyingEngine(to definition: TableDefinition) throws -> TableDefinition {

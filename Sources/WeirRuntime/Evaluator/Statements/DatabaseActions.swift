@@ -76,6 +76,8 @@ final class CreateDatabaseTableAction: CatalogAction {
   let columns: [TableColumnType]
   let comments: [Node?]
   let indexes: [Node?]
+  /// The constraints of columns, such as "the `not null` of `id`". They have no effect.
+  let constraints: [String]
   /// Or functions of columns.
   let partitionColumns: [String]
   let options: [String: Node]
@@ -83,13 +85,14 @@ final class CreateDatabaseTableAction: CatalogAction {
 
   init(
     _ database: StoredName, _ name: String, _ columns: [TableColumnType], comments: [Node?], indexes: [Node?],
-    partitionColumns: [String], options: [String: Node], ifNotExists: Bool, span: SourceSpan
+    constraints: [String], partitionColumns: [String], options: [String: Node], ifNotExists: Bool, span: SourceSpan
   ) {
     self.database = database
     self.name = name
     self.columns = columns
     self.comments = comments
     self.indexes = indexes
+    self.constraints = constraints
     self.partitionColumns = partitionColumns
     self.options = options
     self.ifNotExists = ifNotExists
@@ -101,9 +104,11 @@ final class CreateDatabaseTableAction: CatalogAction {
     if ifNotExists, database.tableNames.contains(name) { return }
     let shape = try TableSnapshot(names: columns.map(\.name), columns: try columns.map { try $0.nulls(0) })
     let partitioning = try frame.session.partitioning(partitionColumns, of: shape)
+    let stored = try storedOptions(frame, database)
+    let warnings = try stored.check(for: name, in: database)
     let definition = try TableDefinition(
       shape: shape, partitionColumns: partitioning.columns, functions: partitioning.functions,
-      sortColumns: try keyColumns(frame, database), duplicates: try duplicates(frame),
+      sortColumns: stored.keyColumns, duplicates: stored.duplicates ?? .all,
       sortKeyMappings: try options["sortKeyMappingFunction"].map {
         try TableDefinition.sortKeyMappings(try $0.eval(frame))
       } ?? [],
@@ -113,19 +118,24 @@ final class CreateDatabaseTableAction: CatalogAction {
       if let index { try definition.checkIndex(try index.eval(frame).text, on: column.name) }
     }
     _ = try databases.makeTable(name, definition, in: database)
+    frame.session.site.notifyOnce(warnings + constraints.map { "a table on disk does not enforce \($0)" })
   }
 
-  /// The sort columns, or the primary key.
-  private func keyColumns(_ frame: Frame, _ database: Database) throws -> [String] {
-    let (own, other) = database.hasPrimaryKeys ? ("primaryKey", "sortColumns") : ("sortColumns", "primaryKey")
+  private func storedOptions(_ frame: Frame, _ database: Database) throws -> StoredTableOptions {
+    let other = database.hasPrimaryKeys ? "sortColumns" : "primaryKey"
     if let node = options[other] {
       throw ScriptError(.value, "the engine \(database.engine) takes no `\(other)`", at: node.span)
     }
-    return try options.texts(own, frame) ?? []
+    var stored = StoredTableOptions()
+    stored.sortColumns = try options.texts("sortColumns", frame) ?? []
+    stored.primaryKey = try options.texts("primaryKey", frame) ?? []
+    stored.duplicates = try duplicates(frame)
+    stored.encryptMode = try options.text("encryptMode", frame) ?? stored.encryptMode
+    return stored
   }
 
-  private func duplicates(_ frame: Frame) throws -> DuplicatePolicy {
-    guard let node = options["keepDuplicates"] else { return .all }
+  private func duplicates(_ frame: Frame) throws -> DuplicatePolicy? {
+    guard let node = options["keepDuplicates"] else { return nil }
     guard let policy = DuplicatePolicy(designator: try node.eval(frame)) else {
       throw ScriptError(.value, "keepDuplicates is ALL, LAST or FIRST", at: node.span)
     }
