@@ -453,7 +453,7 @@ extension Database {
 
 extension PartitionScheme {
   /// Whether two LIST schemes put the same values together.
-  fileprivate func hasLists(of other: PartitionScheme) -> Bool {
+  func hasLists(of other: PartitionScheme) -> Bool {
     guard count == other.count else { return false }
     do {
       return try (0..<count).allSatisfy { place in

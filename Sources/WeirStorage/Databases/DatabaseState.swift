@@ -41,6 +41,10 @@ struct DatabaseState: Sendable {
   }
 
   func write(to path: String, on disk: any Disk) throws {
+    try ManifestFile.replace(path, kind: DatabaseState.kind, with: try encoded(), on: disk)
+  }
+
+  func encoded() throws -> [UInt8] {
     var encoder = ByteEncoder()
     encoder.add(directory)
     encoder.add(UInt64(number))
@@ -65,46 +69,49 @@ struct DatabaseState: Sendable {
       encoder.add(UInt64(bytes.count))
       encoder.add(bytes)
     }
-    try ManifestFile.replace(path, kind: DatabaseState.kind, with: encoder.bytes, on: disk)
+    return encoder.bytes
   }
 
   /// - Throws: `.io` for a manifest that is missing or damaged.
   init(reading path: String, on disk: any Disk) throws {
-    self = try ManifestFile.read(path, kind: DatabaseState.kind, on: disk) { decoder in
-      let directory = try decoder.text()
-      let number = try decoder.count()
-      let (engine, atomicity) = (try decoder.text(), try decoder.text())
-      let sequence = Int(try decoder.number(UInt32.self))
-      var levels: [DatabaseLevel] = []
-      for _ in 0..<(try decoder.number(UInt32.self)) {
-        let place = decoder.next
-        let code = try decoder.number(UInt8.self)
-        let hash = code == DatabaseState.hashCode ? BucketHash.unsignedRemainder : .signedRemainder
-        guard let kind = code == DatabaseState.hashCode ? .hash : PartitionScheme.Kind(rawValue: Int(code)) else {
-          throw place.newer("the unknown partition scheme \(code)")
-        }
-        levels.append(DatabaseLevel(try PartitionScheme(kind, try decoder.vector(), hash: hash)))
+    self = try ManifestFile.read(path, kind: DatabaseState.kind, on: disk) { try DatabaseState.decode(&$0, in: path) }
+  }
+
+  /// Reads a state that reaches to the end of the decoder's bytes.
+  static func decode(_ decoder: inout ByteDecoder, in path: String) throws -> DatabaseState {
+    let directory = try decoder.text()
+    let number = try decoder.count()
+    let (engine, atomicity) = (try decoder.text(), try decoder.text())
+    let sequence = Int(try decoder.number(UInt32.self))
+    var levels: [DatabaseLevel] = []
+    for _ in 0..<(try decoder.number(UInt32.self)) {
+      let place = decoder.next
+      let code = try decoder.number(UInt8.self)
+      let hash = code == DatabaseState.hashCode ? BucketHash.unsignedRemainder : .signedRemainder
+      guard let kind = code == DatabaseState.hashCode ? .hash : PartitionScheme.Kind(rawValue: Int(code)) else {
+        throw place.newer("the unknown partition scheme \(code)")
       }
-      var state = DatabaseState(
-        directory, levels: levels, sequenceCount: sequence == 0 ? nil : sequence, engine: engine, atomicity: atomicity)
-      state.number = number
-      state.nextTable = Int(try decoder.number(UInt32.self))
-      for _ in 0..<(try decoder.number(UInt32.self)) {
-        let name = try decoder.text()
-        state.tables[name] = Int(try decoder.number(UInt32.self))
-      }
-      if !decoder.isAtEnd { state.granularity = try decoder.text() }
-      guard !decoder.isAtEnd else { return state }
-      let (place, markBytes) = (decoder.next, DatabaseState.pendingMark.bytes.count)
-      var rest = ByteDecoder(try decoder.rest(), at: place)
-      guard decoder.next.offset - place.offset > markBytes,
-        try DatabaseState.pendingMark.matches(try rest.run(markBytes), in: path)
-      else { throw place.newer("unknown fields at its end") }
-      while !rest.isAtEnd {
-        let table = Int(try rest.number(UInt32.self))
-        state.pending[table] = Array(try rest.run(try rest.count()))
-      }
-      return state
+      levels.append(DatabaseLevel(try PartitionScheme(kind, try decoder.vector(), hash: hash)))
     }
+    var state = DatabaseState(
+      directory, levels: levels, sequenceCount: sequence == 0 ? nil : sequence, engine: engine, atomicity: atomicity)
+    state.number = number
+    state.nextTable = Int(try decoder.number(UInt32.self))
+    for _ in 0..<(try decoder.number(UInt32.self)) {
+      let name = try decoder.text()
+      state.tables[name] = Int(try decoder.number(UInt32.self))
+    }
+    if !decoder.isAtEnd { state.granularity = try decoder.text() }
+    guard !decoder.isAtEnd else { return state }
+    let (place, markBytes) = (decoder.next, DatabaseState.pendingMark.bytes.count)
+    var rest = ByteDecoder(try decoder.rest(), at: place)
+    guard decoder.next.offset - place.offset > markBytes,
+      try DatabaseState.pendingMark.matches(try rest.run(markBytes), in: path)
+    else { throw place.newer("unknown fields at its end") }
+    while !rest.isAtEnd {
+      let table = Int(try rest.number(UInt32.self))
+      state.pending[table] = Array(try rest.run(try rest.count()))
+    }
+    return state
   }
 }

@@ -1,0 +1,92 @@
+import WeirTables
+
+/// Matches the columns of a backup with those of a table that may have changed since.
+///
+/// A column is found by its identity, and otherwise by its name. If that leaves a column without a match, and the
+/// identities cannot decide, all columns may be matched by position.
+struct ColumnMatch {
+  /// The tables in which a column may be found by position, if it has the same type there.
+  enum Positions {
+    /// None: the identities are known, so a column that is not found was dropped.
+    case never
+    /// A table whose columns were only renamed, as far as their numbers tell.
+    /// - Parameter mayReuseNames: the table is known to be the source of the backup, so one column may have taken the
+    ///   name of another.
+    case ofRenamedColumns(mayReuseNames: Bool)
+    /// Also a table that shares no column with the backup, which the user has named as the target.
+    case ofAnyTable
+  }
+
+  /// The index in the table of each column of the backup; nil for one without a match.
+  let targets: [Int?]
+
+  init(_ copied: [DatabaseColumn], to table: [DatabaseColumn], positions: Positions) {
+    let byIdentity = copied.map { column in table.firstIndex { $0.identity == column.identity } }
+    let byName = copied.map { column in table.firstIndex { $0.name.lowercased() == column.name.lowercased() } }
+    let claimed = Set(byIdentity)
+    let found = zip(byIdentity, byName).map { $0 ?? (claimed.contains($1) ? nil : $1) }
+    let sharesColumns = claimed != [nil]
+    var allowsPositions = true
+    var checksNumbers = true
+    var mayReuseNames = false
+    switch positions {
+    case .never: allowsPositions = false
+    case .ofRenamedColumns(let isAllowed):
+      // A table with only drawn identities was created after the backup, so none of its columns was renamed from it.
+      allowsPositions = sharesColumns || table.contains(where: \.hasDerivedIdentity)
+      mayReuseNames = isAllowed
+    case .ofAnyTable: checksNumbers = sharesColumns
+    }
+    let fitsByPosition =
+      allowsPositions && found.contains(nil) && copied.count <= table.count
+      && copied.indices.allSatisfy { index in
+        if let own = byIdentity[index] { return own == index }
+        if byName[index] == index { return true }
+        return (byName[index] == nil || mayReuseNames) && copied[index].hasType(of: table[index])
+          && (!checksNumbers || copied[index].number == table[index].number)
+      }
+    targets = fitsByPosition ? copied.indices.map { $0 } : found
+  }
+
+  /// Returns the rows of a copy as columns of the table. Columns that the copy lacks are null.
+  /// - Throws: `.value` if a column has no match, or its values would change; `.type` for a type that the table rejects.
+  func columns(of copy: TableSnapshot, for table: TableDefinition) throws -> [Vector] {
+    let hint = "read the copy with `loadBackup`, and append the columns that you need"
+    if let lost = targets.firstIndex(of: nil) {
+      throw KernelError(.value, "the table lacks the column `\(copy.names[lost])` of the backup", hint: hint)
+    }
+    let given = try table.columns.indices.map { index -> Vector in
+      if let source = targets.firstIndex(of: index) { return copy.columns[source] }
+      let column = table.columns[index]
+      guard !table.partitionColumns.contains(column.name) else {
+        throw KernelError(.value, "the backup lacks the partitioning column `\(column.name)`", hint: hint)
+      }
+      return try column.nulls(copy.rowCount)
+    }
+    let converted = try table.converted(given)
+    for (index, column) in table.columns.enumerated() where try !converted[index].keepsValues(of: given[index]) {
+      throw KernelError(
+        .value,
+        "the column `\(column.name)` of type \(column.type.name) cannot hold the \(given[index].type.name) values of "
+          + "the backup", hint: hint)
+    }
+    return converted
+  }
+}
+
+extension DatabaseColumn {
+  fileprivate var hasDerivedIdentity: Bool { identity == DatabaseColumn.identity(number, name, seed: 0) }
+
+  /// Whether both have one type; STRING and SYMBOL count as one.
+  fileprivate func hasType(of other: DatabaseColumn) -> Bool {
+    isList == other.isList && (type == other.type || type.isLiteral && other.type.isLiteral)
+  }
+}
+
+extension Vector {
+  /// Whether converting these values back gives the original ones.
+  fileprivate func keepsValues(of original: Vector) throws -> Bool {
+    if type == original.type && scale == original.scale || type.isLiteral && original.type.isLiteral { return true }
+    return try cast(to: original.type, scale: original.scale).storedBytes() == original.storedBytes()
+  }
+}
