@@ -193,6 +193,17 @@ def test_a_script_leaves_its_events_to_the_next_process(receiver, tmp_path):
     assert values(receiver.wait(1)) == [1]
 
 
+def test_the_outbox_of_format_5_is_sent(receiver, tmp_path):
+    sample = Path(__file__).parents[1] / "StoredFormats/outboxes"
+    (tmp_path / "home").mkdir()
+    subprocess.run(["tar", "-C", tmp_path / "home", "-xzf", sample / "home.tar.gz"], check=True)
+    # The stored stream names its port.
+    receiver.port = int((sample / "weir.cfg").read_text().rsplit(":", 1)[1])
+    receiver.start()
+    printed(tmp_path, "select * from p.d", "--config", sample / "weir.cfg", "--home", "home")
+    assert values(receiver.wait(2)) == [1, 2]
+
+
 def test_pause_and_drop_of_a_held_stream(server, receiver, tmp_path):
     run(server.start(*allowing(tmp_path, receiver.port)), TABLES + stream(receiver.url, PAUSE) + insert(1))
     eventually(lambda: status(server) == ["held"])
