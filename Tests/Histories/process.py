@@ -11,10 +11,12 @@ Example:
 
 import json
 import os
+import resource
 import select
 import shutil
 import subprocess
 import tempfile
+from contextlib import contextmanager
 from pathlib import Path
 
 BINARY = Path(os.environ.get("WEIR_BINARY", Path(__file__).parents[2] / ".build/release/weir")).absolute()
@@ -89,14 +91,15 @@ class Process:
 
     def restart(self, kill: bool = False, settings: dict | None = None, environment: dict | None = None) -> None:
         """Ends the input, or sends SIGKILL, and opens the same home again, with new settings if they are given."""
-        self.script.append("// SIGKILL" if kill else "// exit")
-        self.stop(kill)
+        if self._child.returncode is None:
+            self.stop(kill)
         self.settings = self.settings if settings is None else settings
         self.environment = self.environment if environment is None else environment
         self._start()
 
     def stop(self, kill: bool = False) -> None:
         """Ends the process and keeps its files."""
+        self.script.append("// SIGKILL" if kill else "// exit")
         if kill:
             self._child.kill()
         try:
@@ -107,10 +110,21 @@ class Process:
         if not kill and self._child.returncode not in (0, 1):
             raise self._failure("ended badly")
 
+    @contextmanager
+    def file_size_limit(self, size: int):
+        """Makes writes beyond `size` bytes of a file fail, as on a full disk."""
+        self.script.append(f"// files are limited to {size} bytes")
+        before = resource.prlimit(self._child.pid, resource.RLIMIT_FSIZE)
+        resource.prlimit(self._child.pid, resource.RLIMIT_FSIZE, (size, before[1]))
+        yield
+        resource.prlimit(self._child.pid, resource.RLIMIT_FSIZE, before)
+        self.script.append("// the limit ends")
+
     def close(self) -> None:
         """Kills the process and removes its files."""
-        self._child.kill()
-        self._child.__exit__()
+        if not self._child.stdout.closed:
+            self._child.kill()
+            self._child.communicate()
         shutil.rmtree(self.directory)
 
     def notices(self) -> str:
