@@ -188,7 +188,7 @@ def create_wrongly(state: State) -> bool:
     if table is None:
         return False
     (path, name), columns = address, _random_columns(state)
-    texts = [opening(path, replace(table, columns=columns), is_new=True)]
+    texts = [opening(path, replace(table, columns=columns, key=()), is_new=True)]
     if table.database:
         handle, empty = f'database("{path}")', f"table({shape(table.columns)})"
         texts = [f"createDimensionTable({handle}, {empty}, `{name})", f'database("{path}", HASH, [INT, 7])']
@@ -364,6 +364,20 @@ def replace_column(state: State) -> bool:
     text = f"n = replaceColumn!({state.variable(address)}, `{column.name}, {values})"
     state.change(address, text, lambda _: after, _column_verdict(table))
     return True
+
+
+def change_columns(state: State) -> bool:
+    """Makes several changes to the columns of one table, preferably of one that has a backup."""
+    copied = {copy.table.identity for archive in state.archives.values() for copy in archive.copies.values()}
+    if not state.pick_table(lambda table: table.identity in copied or not copied)[1]:
+        return False
+    changes = [add_column, add_column, drop_column, drop_column, rename_column, rename_column, replace_column]
+    persistence, state.persistence, has_run = state.persistence, 1, False
+    for change in state.chance.choices(changes, k=state.chance.randint(2, 3)):
+        has_run |= change(state)
+        state.verify()
+    state.persistence = persistence
+    return has_run
 
 
 def reorder_columns(state: State) -> bool:

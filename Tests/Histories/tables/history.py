@@ -30,6 +30,7 @@ WRITES = {
     definitions.drop_column: 2,
     definitions.rename_column: 2,
     definitions.replace_column: 2,
+    definitions.change_columns: 2,
     definitions.reorder_columns: 1,
     definitions.add_partitions: 1.5,
     definitions.drop_partition: 2,
@@ -56,7 +57,7 @@ def full_disk(state: State) -> bool:
         state.file_size_limit = None
 
 
-# `loadTextEx` makes a SEQ table in steps that are not judged one by one.
+# A SEQ database is made by a statement that must succeed.
 ON_FULL_DISK = {
     one: weight for one, weight in WRITES.items() if one not in (definitions.create_table, definitions.recreate)
 }
@@ -81,6 +82,8 @@ OTHERS = {
 }
 OPERATIONS = {operation.__name__: operation for operation in WRITES | OTHERS}
 WEIGHTS = {operation.__name__: weight for operation, weight in (WRITES | OTHERS).items()}
+BACKUPS = ["backup_database", "backup_table", "backup_partitions", "backup_query"]
+RESTORES = ["restore", "restore_to_output", "restore_table", "restore_database", "migrate"]
 FEATURES = """VALUE RANGE HASH LIST SEQ COMPO OLAP TSDB PKEY dimension_tables local_databases mvcc_tables keyed_tables
     stream_tables rare_types null_keys old_handles other_columns other_targets queries_of_columns other_policies
     long_columns""".split()
@@ -93,7 +96,9 @@ class TableHistory:
 
     def __init__(self, seed: int):
         chance = Random(f"tables {seed}")
-        self.weights = swarm(chance, WEIGHTS, always=["create_table", "append"])
+        # A restore has nothing to do without a backup, so most seeds get one of each.
+        pair = [chance.choice(BACKUPS), chance.choice(RESTORES)] if chance.random() < 0.8 else []
+        self.weights = swarm(chance, WEIGHTS, always=["create_table", "append", *pair])
         chosen = swarm(chance, dict.fromkeys(FEATURES, 1))
         features = {one for one in FEATURES if chance.random() < RARE_FEATURES.get(one, 1) and one in chosen}
         policy = chance.choice(["skip", "fail"])

@@ -120,14 +120,17 @@ class Table:
         """Each row must have a partition. A row that replaces another takes its position."""
         changed = {}
         for place, new in self.grouped(rows).items():
-            changed[place] = self.partitions.get(place, []) + new
-            if self.keeps != "ALL":
-                by_key = {}
-                keep = by_key.__setitem__ if self.keeps == "LAST" else by_key.setdefault
-                for row in changed[place]:
-                    keep(self.values(row, self.key), row)
-                changed[place] = list(by_key.values())
+            changed[place] = self._without_duplicates(self.partitions.get(place, []) + new)
         return self.written(changed)
+
+    def _without_duplicates(self, rows: list[tuple]) -> list[tuple]:
+        if self.keeps == "ALL":
+            return rows
+        by_key = {}
+        keep = by_key.__setitem__ if self.keeps == "LAST" else by_key.setdefault
+        for row in rows:
+            keep(self.values(row, self.key), row)
+        return list(by_key.values())
 
     def upserted(self, rows: list[tuple], key: tuple[int, ...], nulls: tuple | None, sorting: tuple) -> "Table":
         """The first row with the key gets the values, but for those in `nulls`. Other rows are appended."""
@@ -147,7 +150,7 @@ class Table:
                 merged.sort(key=lambda row: [nulls_first(value) for value in self.values(row, sorting)])
             elif sorting and self.partitions:
                 order = Order.OPEN
-            changed[place] = merged
+            changed[place] = self._without_duplicates(merged)
         return self.written(changed, Order.OPEN if self.key and key != self.key else order)
 
     def filtered(self, keeps) -> "Table":

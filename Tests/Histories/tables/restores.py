@@ -130,10 +130,10 @@ def _restore(state: State, text: str, requests: list[Request]) -> bool:
 
 
 def _pick_copy(state: State) -> tuple[tuple[str, str], str] | tuple[None, None]:
-    return pick(state.chance, [(key, name) for key, one in state.archives.items() for name in one.names()]) or (
-        None,
-        None,
-    )
+    copies = [(key, name) for key, archive in state.archives.items() for name in archive.names()]
+    of_latest = [(key, name) for key, name in copies if (key[1], name) == state.latest]
+    is_persistent = state.chance.random() < state.persistence
+    return pick(state.chance, is_persistent and of_latest or copies) or (None, None)
 
 
 def _target_path(state: State, path: str) -> str:

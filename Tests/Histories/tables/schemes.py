@@ -49,7 +49,7 @@ class Level:
             return str(place).replace(".", "")
         if self.kind == "RANGE":
             return f"{self.given[place]}_{self.given[place + 1]}".replace(".", "")
-        return {"HASH": "Key", "LIST": "List", "SEQ": "Seq"}[self.kind] + str(place)
+        return {"HASH": "Key", "LIST": "List", "SEQ": "Part"}[self.kind] + str(place)
 
     def literal(self, values) -> str:
         return vector(values, "STRING" if self.role == "sym" else TYPES[self.role])

@@ -77,6 +77,9 @@ class State:
         """Statements that must succeed, and that run before the next attempt."""
         self.file_size_limit: int | None = None
         self.operation, self.chance = "", Random(0)
+        self.latest: Address | None = None
+        self.persistence = 0.5
+        """The share of choices that stay with the latest table."""
         self.has_dump = False
         self._readings: dict[str, dict[str, Reading] | None] = {}
         self._queries: list = []
@@ -90,7 +93,12 @@ class State:
     def pick_table(
         self, accepts: Callable[[Table], bool] = lambda _: True
     ) -> tuple[Address, Table] | tuple[None, None]:
-        address = pick(self.chance, [address for address, table in self.tables.items() if accepts(table)])
+        """Steps often stay with one table, so that long chains of operations meet on it."""
+        accepted = [address for address, table in self.tables.items() if accepts(table)]
+        address = pick(self.chance, accepted)
+        if self.chance.random() < self.persistence and self.latest in accepted:
+            address = self.latest
+        self.latest = address or self.latest
         return address, self.tables.get(address)
 
     def names_in(self, path: str) -> list[str]:

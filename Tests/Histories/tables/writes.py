@@ -110,6 +110,12 @@ def updating(state: State, name: str, table: Table, of_keys: bool = False, is_sq
             raise Refusal("an updated row would have no partition")
         return table.updated(rows)
 
+    if of_keys and table.engine == "TSDB" and table.keeps != "ALL":
+        # The manual does not say which row stays when an update makes the sort columns of two rows equal.
+        try:
+            apply(table)
+        except Refusal:
+            return None
     return Change(text, apply, Exemption.KEY_COLUMN if of_keys and table.keeps != "ALL" else None)
 
 
