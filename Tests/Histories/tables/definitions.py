@@ -290,6 +290,10 @@ def add_column(state: State) -> bool:
     if not name:
         return False
     column, variable = _new_column(state, name), state.variable(address)
+    # Values can pass unnoticed into another column only if its type takes them.
+    if not table.columns[-1].role and state.chance.random() < 0.6:
+        last = table.columns[-1].type
+        column = replace(column, type=state.chance.choice([last, "DOUBLE", "LONG"]) if last in NUMBERS else last)
     text = f"n = addColumn({variable}, `{name}, {column.type})"
     if state.chance.random() < 0.3:
         text = f"alter table {variable} add {name} {column.type}"

@@ -88,7 +88,7 @@ FEATURES = """VALUE RANGE HASH LIST SEQ COMPO OLAP TSDB PKEY dimension_tables lo
     stream_tables rare_types null_keys old_handles other_columns other_targets queries_of_columns other_policies
     long_columns""".split()
 # These features are enabled for the given share of the seeds that choose them.
-RARE_FEATURES = {"other_policies": 0.3, "SEQ": 0.3, "local_databases": 0.3, "long_columns": 0.02}
+RARE_FEATURES = {"other_policies": 0.3, "SEQ": 0.3, "local_databases": 0.3, "long_columns": 0.005}
 
 
 class TableHistory:

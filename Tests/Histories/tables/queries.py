@@ -159,6 +159,9 @@ def _replay(chance, name, table, x, at):
     if day is None or day.identity not in table.partitioning or day.type != "DATE":
         return None
     when = table.positions[day.identity]
+    # `replayDS` makes one source of each partition, and the days of lists may interleave.
+    if any(level.kind == "LIST" and position == when for level, position in table.levels):
+        return None
 
     def replay(table):
         return [(row[when], row[at]) for row in sorted(table.rows, key=lambda row: row[when])] or None
