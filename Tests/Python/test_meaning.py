@@ -32,8 +32,9 @@ HOW_TO_REPEAT = {
 
 # The differences that the language itself makes, and that the variants therefore leave out: each has two texts with
 # their results. `m` is a table in memory and `d.s` a time-series table; both have one row, in which `v` is 7.
+# The variants of `update` and `delete` do have line breaks before signs, comments, rows of constants and metacode.
 DIFFERENCES = {
-    "constants make a vector in scripts": ("sum(3 -2 * 2)", 2, "select 3 -2 * 2 from d.s", -1),
+    "constants make a vector where no rows change": ("sum(3 -2 * 2)", 2, "select 3 -2 * 2 from d.s", -1),
     "a minus after a mere function begins its argument": ("abs -2", 2, "abs = 5; abs -2", 3),
     "two minuses open a comment in time-series SQL": ("select v--1 from m", 8, "select v from d.s where v = 7--1", 7),
     "integers divide to an integer in scripts": ("select v / 2 from m", 3, "select v / 2 from d.s", 3.5),
@@ -45,8 +46,7 @@ DIFFERENCES = {
         "select v / 2 from (select v from d.s)",
         3.5,
     ),
-    "`--` is no comment in an update of a variable": ("update m set v = 1 -- 1; m.v[0]", 2, "select 1 -- 1", 1),
-    "a line break ends what is complete": ("7\n- 2", -2, "7 -\n2", 5),
+    "outside of SQL a line break ends what is complete": ("7\n- 2", -2, "7 -\n2", 5),
     "`>` at the end of a line closes metacode": ("c = <7 >\n-2", -2, "eval(<7 > -2>)", True),
     "outside of queries `in` binds like a product": ("2 + 5 in [7]", 2, "select 2 + 5 in [7] from m", True),
     "`all` before a bracket is a call": ("select all (v) from m", True, "select all v from m", 7),

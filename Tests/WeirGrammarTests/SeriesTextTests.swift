@@ -37,7 +37,8 @@ struct SeriesTextTests {
     ("create stream s into o as\n select ts, v from t", true),
     ("create stream s into o as select ts, v from t;", false),
     ("create stream s into o as select ts, v from t\n", false), ("create view v as select a from t -- all", true),
-    ("delete from t where ts < 5", true), ("delete from mine where a < 5", false), ("select a from t", true),
+    ("delete from t where ts < 5", true), ("delete from mine where a < 5", true), ("select a from t", true),
+    ("update mine set a = 1 where a < 5", true), ("update mine set a = 1 where a < 5\n", false),
     ("select a from t\\G", false), ("exec a from t", false), ("select a from mine", false),
     ("select a\nfrom t", true), ("select a\nfrom mine", false), ("select a\nfrom t\nx = 1", false),
   ])

@@ -83,6 +83,7 @@ extension Lowerer {
   /// A variable of this function, of one around it (captured), or of the session.
   func variable(_ name: String, _ scope: Scope, at span: SourceSpan) -> Node? {
     if let slot = scope.slot(of: name) {
+      scope.noteUse(of: name, at: span)
       return LocalNode(slot: slot, name: name, isConstant: scope.constants.contains(name), span: span)
     }
     if let field = field(name, scope, at: span) { return FieldNode(field, name: name, span: span) }

@@ -14,7 +14,24 @@ extension Lowerer {
     return lowerObserved(statement, scope, recorder)
   }
 
-  func lowerStatement(_ statement: Statement, _ scope: Scope) -> Action {
+  func lowerStatement(_ written: Statement, _ scope: Scope) -> Action {
+    switch written.kind {
+    case .update, .delete:
+      guard !written.isFormat2 else { return lowerChecked(written, scope) }
+      let reading = ChangeReading(
+        isVariable: { self.isVariable($0, scope) },
+        isElementwise: { name in
+          let declaration = (self.function(named: name) as? BuiltinFunction)?.declaration
+          return declaration?.isElementwise == true || declaration?.rowwiseFrom == 1
+        })
+      do { return lowerChecked(try reading.checked(written), scope) } catch {
+        return failedAction(ScriptError(error, at: written.span))
+      }
+    default: return lowerChecked(written, scope)
+    }
+  }
+
+  private func lowerChecked(_ statement: Statement, _ scope: Scope) -> Action {
     let span = statement.span
     if let action = lowerTimeSeries(statement, scope) { return action }
     switch statement.kind {

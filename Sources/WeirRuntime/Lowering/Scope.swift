@@ -10,6 +10,8 @@ final class Scope {
   /// The module whose text this is part of; nil for a script.
   let module: Module?
   private var slots: [String: Int] = [:]
+  /// For each parameter, the span from the first to the last place at which the function names it.
+  private var parameterUses: [String: SourceSpan] = [:]
   /// Parameters that the function may not change, and captured variables.
   private(set) var readOnly: Set<String> = []
   /// Variables of the scopes around, in the order of their capture: the name, the slot here, and the node that reads
@@ -44,7 +46,20 @@ final class Scope {
 
   func addParameter(_ name: String, isMutable: Bool) {
     _ = makeSlot(name)
+    parameterUses[name] = SourceSpan.none
     if !isMutable { readOnly.insert(name) }
+  }
+
+  /// Records that a parameter is named. Other names are ignored.
+  func noteUse(of name: String, at span: SourceSpan) {
+    guard !isSealed, span != .none, let uses = parameterUses[name] else { return }
+    parameterUses[name] = uses == .none ? span : uses.through(span)
+  }
+
+  /// Whether the name is a parameter that the function names only within a span.
+  func isParameter(_ name: String, namedOnlyAt span: SourceSpan) -> Bool {
+    guard !isTopLevel, let uses = parameterUses[name], uses != .none else { return false }
+    return span.start <= uses.start && uses.end <= span.end
   }
 
   func slot(of name: String) -> Int? { slots[name] }

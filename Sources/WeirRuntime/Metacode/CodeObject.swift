@@ -124,7 +124,7 @@ extension Expression {
 
 extension TreePrinter {
   /// As metacode shows itself.
-  static var metacode: TreePrinter { TreePrinter(embedded: { ($0 as? EmbeddedValue)?.text ?? "<value>" }) }
+  package static var metacode: TreePrinter { TreePrinter(embedded: { ($0 as? EmbeddedValue)?.text ?? "<value>" }) }
 }
 
 extension Cell {

@@ -30,6 +30,7 @@ final class DeleteAction: Action {
       query.items = [SelectItem(expression: Expression(.quotedColumn(RowNumberColumn.name)))]
     }
     plans = QueryPlans(query, scope, names: names)
+    plans.changeGuard = ChangeGuard(conditions: statement.conditions + [statement.having].compactMap(\.self), at: span)
     super.init(span: span)
   }
 
@@ -87,14 +88,13 @@ final class DeleteAction: Action {
     var rows = try source?.rows(frame, numbersFirstTable: true) ?? SourceRows(snapshot, name: qualifier)
     if source == nil { rows.keyed = keyed.map { KeyedRows(table: $0, snapshot: snapshot) } }
     if statement.grouping == nil {
-      let execution = QueryExecution(
-        try plans.plan(for: rows, frame.session, isPartitioned: isPartitioned), rows, frame)
+      let execution = QueryExecution(try plans.plan(changing: rows, frame, isPartitioned: isPartitioned), rows, frame)
       try execution.filterSource()
       return execution.rows.parts[0]
     }
     // `context by … having`: the rows that `having` leaves.
     rows.append(RowNumberColumn.name, try RowNumberColumn.make(for: rows))
-    let plan = try plans.plan(for: rows, frame.session, isPartitioned: isPartitioned)
+    let plan = try plans.plan(changing: rows, frame, isPartitioned: isPartitioned)
     return try RowNumberColumn.rows(try QueryExecution(plan, rows, frame).run().columns[0])
   }
 }

@@ -197,6 +197,8 @@ final class QueryPlans {
   /// Nil for a statement without subqueries.
   let subqueryResults: SubqueryResults?
   private var known: [QueryPlan] = []
+  /// Checks each new plan of an `update` or `delete`; nil for a query.
+  var changeGuard: ChangeGuard?
 
   /// A function that is called with tables of several shapes in turn keeps a plan for each.
   private static let countMax = 4
@@ -226,10 +228,18 @@ final class QueryPlans {
     }
     let meanings = NameMeanings(names, scope, session)
     let plan = try QueryPlan(statement, for: source, scope, isPartitioned: isPartitioned, meanings: meanings)
+    try changeGuard?.checkNames(plan.columns, scope, session)
     plan.columns.outer = outer
     plan.columns.subqueryResults = subqueryResults
     if known.count == QueryPlans.countMax { known.removeFirst() }
     known.append(plan)
+    return plan
+  }
+
+  /// The plan for rows that an `update` or `delete` is about to change.
+  func plan(changing source: SourceRows, _ frame: Frame, isPartitioned: Bool = false) throws -> QueryPlan {
+    let plan = try plan(for: source, frame.session, isPartitioned: isPartitioned)
+    try changeGuard?.checkNumbers(plan, source, frame)
     return plan
   }
 

@@ -34,6 +34,8 @@ final class UpdateTableAction: Action {
       query.items.append(SelectItem(expression: Expression(.quotedColumn(RowNumberColumn.name))))
     }
     plans = QueryPlans(query, scope, names: names)
+    plans.changeGuard = ChangeGuard(
+      conditions: statement.conditions + [statement.having].compactMap(\.self), settings: statement.settings, at: span)
     super.init(span: span)
   }
 
@@ -231,8 +233,8 @@ final class UpdateTableAction: Action {
 
   private func plan(_ source: SourceRows, _ conditions: Conditions, _ frame: Frame) throws -> QueryPlan {
     switch conditions {
-    case .all: try plans.plan(for: source, frame.session)
-    case .ofRows: try plans.plan(for: source, frame.session, isPartitioned: true)
+    case .all: try plans.plan(changing: source, frame)
+    case .ofRows: try plans.plan(changing: source, frame, isPartitioned: true)
     case .none: try plans.plan(for: source, frame.session).ofFilteredRows
     }
   }

@@ -57,6 +57,9 @@ extension Lexer {
       // A comment at `set v = v--1 where …` would take the condition away.
       let isTight = !hasBlankAfter && !flags.contains(.blankBefore) && !flags.contains(.newlineBefore)
       if sql.kind != nil, sql.firstWord == .update, !isSQLFile, isTight, tokens.last?.kind != .comma { return false }
+      if !isSQLFile, let isComment = isCommentInChange(sql, isBetweenBlanks: hasBlankAfter && flags == .blankBefore) {
+        return isComment
+      }
       if isSQLFile || (sql.kind != nil && sql.kind != .query) { return true }
       if sql.kind == .query, flags.contains(.blankBefore), hasBlankAfter { return true }
       if sql.isTimeSeries {
@@ -76,6 +79,17 @@ extension Lexer {
       default: false
       }
     return hasBlankAfter && (isBehindSign || flags.contains(.newlineBefore))
+  }
+
+  /// Whether a `--` within a line of an `update` or `delete` opens a comment; nil where the general rules decide. The
+  /// parser rejects two minuses that may be meant as a comment.
+  private func isCommentInChange(_ sql: SQLTracker, isBetweenBlanks: Bool) -> Bool? {
+    guard let part = sql.changePart, let last = tokens.last, !flags.contains(.newlineBefore) else { return nil }
+    if SQLTracker.needsOperand(last) || last.kind == .leftParenthesis { return isBetweenBlanks ? true : nil }
+    let text = DashText(bytes, after: position)
+    // A comment at `set v = v -- 1 where …` would take the condition away.
+    if part == .settings, text.hasLaterWhere, text.startsWithArithmetic || !sql.isTimeSeries { return false }
+    return isBetweenBlanks && !sql.isTimeSeries && !text.startsWithArithmetic ? true : nil
   }
 
   /// Whether a `--` before a digit or after an operand could be meant as `a - -b`. After the table of a query,

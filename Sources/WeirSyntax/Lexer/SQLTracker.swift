@@ -13,6 +13,17 @@ struct SQLTracker {
     case storedDefinition
   }
 
+  /// The parts of an `update` or `delete`.
+  enum ChangePart {
+    /// An `update` before its `where`.
+    case settings
+    case conditions
+  }
+
+  /// Nil outside of `update` and `delete`. Unlike `kind`, it is set for all kinds of table.
+  private(set) var changePart: ChangePart?
+  /// The bracket depth at which the current `update` or `delete` began.
+  private var changeDepth = 0
   /// Nil outside of SQL statements.
   private(set) var kind: Kind?
   /// Whether the current SQL statement is one on time-series tables.
@@ -38,7 +49,12 @@ struct SQLTracker {
       let quotes = token.kind == .closedWord ? 1 : 0
       return String(decoding: bytes[Int(token.start) + quotes..<Int(token.end) - quotes], as: UTF8.self)
     }
-    if kind != nil, let previous, ends(at: token, after: previous, text) { (kind, isTimeSeries) = (nil, false) }
+    if let previous {
+      if kind != nil, ends(at: token, after: previous, depth: statementDepth, text) {
+        (kind, isTimeSeries) = (nil, false)
+      }
+      followChange(at: token, after: previous, text)
+    }
     switch token.kind {
     case .leftParenthesis, .leftBracket, .leftBrace: bracketDepth += 1
     case .rightParenthesis, .rightBracket, .rightBrace: bracketDepth -= 1
@@ -48,6 +64,7 @@ struct SQLTracker {
       // `start = 1` on a line of its own is an assignment, though its word could continue a statement.
       if previous.hasNewlineBefore, bracketDepth <= statementDepth, before.map(Self.needsOperand) != true {
         (kind, isTimeSeries) = (nil, false)
+        if bracketDepth <= changeDepth { changePart = nil }
       }
       if kind == nil, before?.kind != .comma, before?.kind != .leftParenthesis { variables.insert(text(previous)) }
     case .question, .cast:
@@ -65,6 +82,24 @@ struct SQLTracker {
         names.isDatabaseInUse = true
       }
     default: return
+    }
+  }
+
+  private mutating func followChange(at token: Token, after previous: Token, _ text: (Token) -> String) {
+    if changePart != nil {
+      // A `>` at the end of a line closes metacode.
+      let endsMetacode = previous.kind == .greater && token.hasNewlineBefore
+      if endsMetacode || ends(at: token, after: previous, depth: changeDepth, text) {
+        changePart = nil
+      } else if token.keyword == .where, bracketDepth == changeDepth {
+        changePart = .conditions
+      }
+    } else if previous.keyword == .update || previous.keyword == .delete, !token.hasNewlineBefore,
+      [.identifier, .closedWord, .doubleQuoted, .macro].contains(token.kind),
+      !Parser.operatorWords.contains(token.keyword)
+    {
+      changePart = previous.keyword == .update ? .settings : .conditions
+      changeDepth = bracketDepth
     }
   }
 
@@ -117,8 +152,8 @@ struct SQLTracker {
 
   private func isDatabase(_ name: String) -> Bool { databases.contains(name.lowercased()) || names.isDatabase(name) }
 
-  private func ends(at token: Token, after previous: Token, _ text: (Token) -> String) -> Bool {
-    guard bracketDepth <= statementDepth else { return false }
+  private func ends(at token: Token, after previous: Token, depth: Int, _ text: (Token) -> String) -> Bool {
+    guard bracketDepth <= depth else { return false }
     switch token.kind {
     case .semicolon, .rightParenthesis, .rightBracket, .rightBrace: return true
     default: break

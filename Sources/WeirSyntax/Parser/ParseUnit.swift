@@ -28,8 +28,8 @@ package enum OpenEnd: Sendable {
   case source([SelectItem])
   /// `where` behind a `delete` or `update` of all rows.
   case condition
-  /// Any clause or operator after a time-series statement that is stored, selects or deletes rows, or has several
-  /// lines.
+  /// Any clause or operator after another `delete` or `update`, or after a time-series statement that is stored,
+  /// selects rows, or has several lines.
   case clause
 }
 
@@ -68,6 +68,7 @@ package func parseExpressionText(
   let mark = parser.beginAmbiguity()
   let item: SelectItem
   do { item = try parser.parseSelectItem(bareAlias: false) } catch { throw parser.hintingAtComment(error, from: 0) }
+  try parser.refuseDateComment()
   let ambiguity = parser.endAmbiguity(mark)
   _ = parser.take(.semicolon)
   guard parser.isAt(.endOfText) else {

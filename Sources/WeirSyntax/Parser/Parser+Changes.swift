@@ -3,6 +3,7 @@ extension Parser {
   ///
   /// grammar: update
   mutating func parseUpdate() throws(SyntaxError) -> UpdateStatement {
+    let first = index
     advance()
     let saved = mode
     enterQueryStatement()
@@ -12,10 +13,11 @@ extension Parser {
     var update = UpdateStatement(
       table: table, settings: try parseSettings(), source: nil, conditions: [], grouping: nil)
     if take(.from) { update.source = try parseTableSource() }
-    if isAt(.where) { update.conditions = try parseConditions() } else { noteOpenEnd(.condition) }
+    if isAt(.where) { update.conditions = try parseConditions() }
     if isAt(.context), isNext(.by) { update.grouping = try parseGrouping() }
     if take(.having) { update.having = try parseExpression() }
     _ = take(.map)
+    try endChange(from: first, changesAllRows: update.conditions.isEmpty && update.having == nil)
     return update
   }
 
@@ -35,6 +37,7 @@ extension Parser {
   ///
   /// grammar: delete
   mutating func parseDelete() throws(SyntaxError) -> DeleteStatement {
+    let first = index
     advance()
     let saved = mode
     enterQueryStatement()
@@ -47,10 +50,71 @@ extension Parser {
       guard take(.from) else { throw expected("`from` after the table", hint: "write `delete from t where …`") }
       statement = DeleteStatement(table: table, source: try parseTableSource(), conditions: [])
     }
-    if isAt(.where) { statement.conditions = try parseConditions() } else { noteOpenEnd(.condition) }
+    if isAt(.where) { statement.conditions = try parseConditions() }
     if isAt(.context), isNext(.by) { statement.grouping = try parseGrouping() }
     if take(.having) { statement.having = try parseExpression() }
     _ = isAt(.map) && endsItem(1) && take(.map)
+    try endChange(from: first, changesAllRows: statement.conditions.isEmpty && statement.having == nil)
     return statement
+  }
+
+  // MARK: Text with two readings
+
+  /// Rejects a layout under which the statement may change other rows than it seems to, and makes the prompt wait.
+  /// - Parameter first: the index of the statement's first token.
+  private mutating func endChange(from first: Int, changesAllRows: Bool) throws(SyntaxError) {
+    noteOpenEnd(changesAllRows ? .condition : .clause)
+    guard !options.readsFormat2Statements else { return }
+    var isInConditions = tokens[first].keyword == .delete
+    for offset in first..<index {
+      if tokens[offset].keyword == .where { isInConditions = true }
+      if areTwoMinuses(at: offset), !subtractsNegation(at: offset, isInConditions: isInConditions) {
+        throw ambiguousDashes(at: offset)
+      }
+    }
+    guard isAt(.subtract), endsLine(current),
+      tokens[first..<index].contains(where: { [.set, .on, .where, .by].contains($0.keyword) })
+    else { return }
+    throw SyntaxError(
+      "this line is ambiguous: it may continue the `\(tokens[first].keyword.rawValue)` before it", at: span(current),
+      hint: "write a blank after the minus to subtract, or end that statement with `;`")
+  }
+
+  /// Whether `--` follows an operand at a token.
+  private func areTwoMinuses(at offset: Int) -> Bool {
+    offset > 0 && tokens[offset].kind == .subtract && tokens[offset + 1].kind == .subtract
+      && isAdjacent(tokens[offset + 1]) && !SQLTracker.needsOperand(tokens[offset - 1])
+  }
+
+  /// Whether the `--` at a token cannot be meant as a comment. Generated text has `a--1` for a negative number.
+  private func subtractsNegation(at offset: Int, isInConditions: Bool) -> Bool {
+    if DashText(source.bytes, after: Int(tokens[offset].start)).startsWithDate { return false }
+    let operand = tokens[offset + 2]
+    if isAdjacent(tokens[offset]), isAdjacent(operand) {
+      if operand.kind == .number || operand.kind == .duration { return true }
+      if !isInConditions, tokens[offset - 1].kind == .identifier { return true }
+    }
+    // A comment would take away the condition, or a closing bracket.
+    var depth = 0
+    for token in tokens[(offset + 2)..<max(index, offset + 2)].prefix(while: { !$0.hasNewlineBefore }) {
+      if token.kind == .leftParenthesis || token.kind == .leftBracket { depth += 1 }
+      if token.kind == .rightParenthesis || token.kind == .rightBracket { depth -= 1 }
+      if depth < 0 || token.keyword == .where && !isInConditions { return true }
+    }
+    return false
+  }
+
+  /// Rejects `id < 3 -- 2024-03-15` as the text of one expression, which may become the condition of a change.
+  func refuseDateComment() throws(SyntaxError) {
+    for offset in 0..<index where areTwoMinuses(at: offset) {
+      if DashText(source.bytes, after: Int(tokens[offset].start)).startsWithDate { throw ambiguousDashes(at: offset) }
+    }
+  }
+
+  func ambiguousDashes(at offset: Int) -> SyntaxError {
+    SyntaxError(
+      "`--` is ambiguous here: it may open a comment, or subtract a negative value",
+      at: span(tokens[offset]).through(span(tokens[offset + 1])),
+      hint: "write `//` for a comment, or `a - -b` to subtract")
   }
 }

@@ -86,6 +86,7 @@ extension Parser {
       peek(1).hasBlankBefore, peek(1).kind == .identifier,
       mode.isQuery || peek(2).kind == .identifier && !endsLine(peek(2))
     else { return nil }
+    if mode.isQuery { return ambiguousDashes(at: index - 1) }
     return SyntaxError(
       "`--` opens a comment only at the beginning of a line", at: span(sign).through(span(current)),
       hint: "write `//`")

@@ -12,16 +12,44 @@ extension Parser {
     }
   }
 
-  /// Inside a query a line may begin with what begins no statement.
+  /// Inside a query a line may begin with an operator, unless the line has the form of a statement.
   private func continuesOverNewline(_ token: Token) -> Bool {
     guard mode.isQuery else { return false }
     if continuesTimeSeries(token) || token.kind == .subtract && mode.bareAliases && isBeforeSource() { return true }
     switch token.kind {
-    case .andSign, .orSign, .equal, .notEqual, .greater, .greaterOrEqual, .lessOrEqual, .add, .multiply, .divide:
-      return true
-    case .identifier: return isOperatorWord()
-    default: return false
+    case .identifier: return isOperatorWord() || isNamedOperator()
+    case .subtract: return peek(1).hasBlankBefore && !options.readsFormat2Statements
+    // `&x = y`, `&f` and `@jit` begin statements.
+    case .bitAnd, .at: return !isName(peek(1)) || peek(1).hasBlankBefore && peek(2).kind != .assign
+    case .less, .joinSign: return !isMetacodeLine()
+    case .assign, .colon: return true
+    default: return BinaryOperator(token.kind) != nil
     }
+  }
+
+  /// The functions that conditions use between two operands.
+  private static let namedOperators: Set<String> = ["notIn", "notLike", "notBetween", "ilike", "regexp", "xor"]
+
+  private func isNamedOperator() -> Bool {
+    peek(1).hasBlankBefore && startsOperand(1) && Self.namedOperators.contains(text(current))
+  }
+
+  /// Whether the `<` here opens a quoted statement, or metacode that a `>` closes before the line ends.
+  private func isMetacodeLine() -> Bool {
+    if [.select, .exec, .update, .delete, .insert, .with].contains(peek(1).keyword) { return true }
+    var depth = 0
+    for distance in 1..<4_000 {
+      let (token, next) = (peek(distance), peek(distance + 1))
+      switch token.kind {
+      case .leftParenthesis, .leftBracket, .leftBrace: depth += 1
+      case .rightParenthesis, .rightBracket, .rightBrace: depth -= 1
+      case .greater where depth == 0 && (endsLine(next) || next.kind == .dot || next.kind == .rightBrace): return true
+      case .semicolon, .endOfText: return false
+      default: break
+      }
+      if depth < 0 || depth == 0 && endsLine(next) && !SQLTracker.needsOperand(token) { return false }
+    }
+    return false
   }
 
   /// Whether the `from` of the query is still to come, so that the line cannot begin another statement.

@@ -147,7 +147,7 @@ extension Parser {
   func awaitsSemicolon(_ statement: Statement) -> Bool {
     guard tokens[index - 1].flags.contains(.timeSeries) else { return false }
     switch statement.kind {
-    case .createStream, .delete: return true
+    case .createStream: return true
     case .createNamed(let create): return create.query != nil
     case .expression(let expression):
       if case .select(let query) = expression.kind, !query.isExec, query.source != nil { return true }

@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
@@ -125,6 +126,19 @@ def parse_expr(spelling: Spelling) -> Script:
     return at_top_level(spelling, f"parseExpr({arguments}).eval()", {})
 
 
+def condition_as_code(spelling: Spelling) -> Script:
+    """The condition of a `delete` is parsed outside of a query, where `in` and `not` bind more tightly."""
+    if spelling.statement.is_series or not spelling.statement.template.startswith("delete from"):
+        return top_level(spelling)
+    condition = re.split(r"\bwhere\b", spelling.text, maxsplit=1)[1]
+    spelling.may_be_ambiguous |= bool(re.search(r"\b(in|between)\b", condition))
+    arguments = f"{spelling.names['a']}, parseExpr({json.dumps(condition)})"
+    # While `erase!` runs, its table has no name that could qualify a column.
+    is_erased = "." not in condition and random.Random(spelling.seed).random() < 0.5
+    line = f"erase!({arguments})" if is_erased else f"sqlDelete({arguments}).eval()"
+    return at_top_level(spelling, line, spelling.variables)
+
+
 def define(spelling: Spelling, name: str, variables: dict[str, str]) -> tuple[str, list[str]]:
     """Returns a function that runs the statement, and the arguments for it."""
     tables = [] if "shared tables" in spelling.liberties else memory_tables(spelling)
@@ -215,6 +229,7 @@ PLACES = {
     "job": Place(job, needs=SHARED),
     "metacode": Place(metacode),
     "parseExpr": Place(parse_expr),
+    "condition as code": Place(condition_as_code, lacks=frozenset({"letter case", "comments"})),
     "runScript": Place(run_script),
     "test file": Place(case_of_test, door="test"),
     "sql file": Place(sql_file, is_sql_text=True),

@@ -214,27 +214,33 @@ class Spelling:
             if left.text == sign.text == "-" and not gaps[index]:
                 # With a blank after them, two minuses may open a comment in any query.
                 gaps[index + 1] = ""
-            elif self.has_vectors and sign == MINUS and gaps[index] and not gaps[index + 1]:
-                if left.role == right.role == "constant":
-                    gaps[index + 1] = " "
-                elif is_column_and_function(tokens, index - 1):
+            elif sign == MINUS and gaps[index] and not gaps[index + 1]:
+                may_be_vector = self.has_vectors and left.role == right.role == "constant"
+                if may_be_vector or "\n" in gaps[index]:
+                    # Two minuses at the start of a line open a comment.
+                    if self.statement.changes_table and right.text != "-":
+                        self.may_be_ambiguous = True
+                    else:
+                        gaps[index + 1] = " "
+                elif self.has_vectors and is_column_and_function(tokens, index - 1):
                     self.may_be_ambiguous = True
         return "".join(gap + token.text for gap, token in zip(gaps, tokens, strict=True))
 
     def line_break(self, left: Token, right: Token, depth: int) -> str:
         begins_clause = self.is_query and right.role == "word" and right.text.lower() in CLAUSE_WORDS
-        is_allowed = depth > 0 or begins_clause or left.role in (",", "sign")
+        is_allowed = depth > 0 or begins_clause or left.role in (",", "sign") or self.is_query and right.role == "sign"
         if not is_allowed or left.text == ">" or not self.takes("line breaks", 0.5 if begins_clause else 0.1):
             return ""
         table = self.names["a"]
-        comments = [f" // it's {table}", f" /* {table} -1 */"] + [f" -- it's {table}"] * self.has_dashes(left)
+        comments = [f" // it's {table}", f" /* {table} -1 */"]
+        comments += [f" -- it's {table}", " -- 2024-03-15"] * self.has_dashes(left)
         return self.pick("comments", "", *comments) + "\n  "
 
     def has_dashes(self, left: Token) -> bool:
-        """Whether `--` opens a comment after a token. The lexer must know by then that it reads time-series SQL."""
-        may_be_variable = self.statement.kind == "update" and {"use", "variables like tables"} <= self.liberties
-        is_known = not may_be_variable and not self.statement.template.startswith("with")
-        return self.statement.is_series and left.text.lower() != "delete" and is_known
+        """Whether `--` opens a comment after a token. The lexer must know by then that it reads SQL."""
+        if self.statement.changes_table:
+            return left.text.lower() != "delete"
+        return self.statement.is_series and not self.statement.template.startswith("with")
 
     def blank(self, left: Token, right: Token) -> str:
         if left.text == right.text == "-":
