@@ -1,3 +1,4 @@
+import WeirRuntime
 import WeirSyntax
 import WeirTables
 
@@ -40,6 +41,15 @@ extension ExpressionBinder {
           throw KernelError.range("DOUBLE would round an integer of 2^53 or more: compute it with + - * % of integers")
         }
       }
+      return values
+    }
+  }
+
+  /// A condition that fails for a number other than 0 and 1.
+  func requiringFlags(_ condition: VectorExpression, at span: SourceSpan) throws -> VectorExpression {
+    guard condition.type.form != .boolean else { return condition }
+    return condition.mapped(to: condition.type) { values in
+      try NumericCondition.requireFlags(values, at: span)
       return values
     }
   }

@@ -54,6 +54,14 @@ struct ExpressionBinder {
   var storedIntegers: [SourceSpan] = []
   /// Whether the binder is within one of `storedIntegers`.
   var isExact = false
+  /// The source locations of the expressions whose values an `update` gives to a string column or tag.
+  var storedStrings: [SourceSpan] = []
+  /// Whether the binder is within one of `storedStrings`.
+  var storesString = false
+  /// The source locations of the conditions of a change that `NumericCondition` has to check.
+  var flagConditions: [SourceSpan] = []
+  /// Gives a notice once in each session; nil where there is nobody to tell.
+  var notify: ((String) -> Void)?
 
   func bind(_ expression: Expression) throws -> VectorExpression { try bindKeepingKind(expression).plain }
 
@@ -61,7 +69,11 @@ struct ExpressionBinder {
   func bindKeepingKind(_ expression: Expression) throws -> VectorExpression {
     var binder = self
     binder.isExact = isExact || storedIntegers.contains(expression.span)
-    do { return try binder.bound(expression) } catch { throw ScriptError(error, at: expression.span) }
+    binder.storesString = storesString || storedStrings.contains(expression.span)
+    do {
+      let bound = try binder.bound(expression)
+      return flagConditions.contains(expression.span) ? try requiringFlags(bound, at: expression.span) : bound
+    } catch { throw ScriptError(error, at: expression.span) }
   }
 
   private func bound(_ expression: Expression) throws -> VectorExpression {
@@ -204,6 +216,7 @@ struct ExpressionBinder {
       return try comparison(operation, bindKeepingKind(left), bindKeepingKind(right))
     }
     var joins = try operation == .add && (isJoining || isFormat4 || asksToJoin(right) || asksToJoin(left))
+    if operation == .add, !joins, storesString, let sum = try storedSum(left, right) { return sum }
     if operation == .subtract { try refuseSubtraction(from: left.lastOperand) }
     if let shifted = try shiftedByMonths(operation, left, right) { return shifted }
     var first = try bindTerm(left, isJoining: joins)
@@ -229,6 +242,9 @@ struct ExpressionBinder {
         try requireNoTicks()
       }
       if let whole = exactArithmetic(operation, first, second), !isMoment { return whole }
+      if operation == .add, !isMoment, !isLength, let sum = try sumWithString(first, second, of: left, right) {
+        return exact(sum, of: [first, second])
+      }
       let result = try arithmetic(operation, isMoment ? moment(first) : first, isLength ? moment(second) : second)
       return exact(result, of: [first, second])
     case .bitAnd, .bitOr:
@@ -246,7 +262,7 @@ struct ExpressionBinder {
   }
 
   /// Whether a string is a column, or a number in quotes. Only two such strings are added; others are joined.
-  private func isWrittenNumber(_ operand: Expression) throws -> Bool {
+  func isWrittenNumber(_ operand: Expression) throws -> Bool {
     switch operand.kind {
     case .constant(.string(let literal)) where literal.style == .single || literal.style == .double:
       Double(literal.text) != nil

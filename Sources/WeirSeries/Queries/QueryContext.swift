@@ -29,6 +29,10 @@ struct QueryContext {
   var refusesTicks = false
   /// See `ExpressionBinder.storedIntegers`.
   var storedIntegers: [SourceSpan] = []
+  /// See `ExpressionBinder.storedStrings`.
+  var storedStrings: [SourceSpan] = []
+  /// See `ExpressionBinder.flagConditions`.
+  var flagConditions: [SourceSpan] = []
 
   init(_ site: SeriesSite, _ session: SessionContext, _ variables: CapturedVariables, _ precision: TimePrecision) {
     let owner = QueryOwner(session, database: session.timeSeriesDatabase)
@@ -79,7 +83,8 @@ struct QueryContext {
       clock: clock, variables: variables, scope: scope, placeholders: moment?.values ?? [:],
       random: { entropy.makeRandom(for: "time-series rand") }, system: SystemFunctions(owner: owner), caller: caller,
       comparesFloatsAsStored: !owner.isFormat2, isFormat4: owner.isFormat4,
-      refusesTicks: refusesTicks, storedIntegers: storedIntegers)
+      refusesTicks: refusesTicks, storedIntegers: storedIntegers, storedStrings: storedStrings,
+      flagConditions: flagConditions, notify: { [weak owner = site.site] in owner?.notifyOnce([$0]) })
   }
 
   /// The value of an expression without columns, as a timestamp; nil for null.

@@ -18,7 +18,8 @@ extension StatementRun {
     case .family(let family): (source, tables) = (SeriesSource(family, name: nil), family.children)
     }
     if found.isVirtual { throw KernelError.virtualTable(found.name, "stores no rows") }
-    let context = try context(source.precision).counting(operands: statement.conditions)
+    let context = try source.guarding(context(source.precision), conditions: statement.conditions)
+      .counting(operands: statement.conditions)
     let scope = DeletionScope(source)
     let binder = context.binder(scope)
     let conditions = try statement.conditions.map { binder.condition(try binder.bind($0)) }

@@ -37,10 +37,15 @@ struct UpdateRun {
     case .table(let table): source = SeriesSource(table, name: nil)
     case .family(let family): source = SeriesSource(family, name: nil)
     }
-    var context = run.context(source.precision)
-    let integers = source.columns.filter { $0.type.form == .integer }.map(\.name)
-    context.storedIntegers = statement.settings
-      .filter { integers.contains($0.column.tableName?.last.seriesText ?? "") }.map(\.value.span)
+    var context = try source.guarding(
+      run.context(source.precision), conditions: statement.conditions, settings: statement.settings)
+    let columns = source.columns
+    func values(for isWanted: (DataType) -> Bool) -> [SourceSpan] {
+      let names = columns.filter { isWanted($0.type) }.map(\.name)
+      return statement.settings.filter { names.contains($0.column.tableName?.last.seriesText ?? "") }.map(\.value.span)
+    }
+    context.storedIntegers = values { $0.form == .integer }
+    context.storedStrings = values { $0.form == .text }
     self.context = context
   }
 
