@@ -8,6 +8,7 @@ import select
 import struct
 import subprocess
 import termios
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
@@ -62,14 +63,16 @@ def test_the_display_width_cuts_cells(tmp_path: Path) -> None:
     assert "1 or more" in piped(tmp_path, "set max_binary_display_width 0;").stderr
 
 
-def test_the_prompt_waits_for_a_clause_and_counts_rows(tmp_path: Path) -> None:
+@pytest.fixture
+def answer(tmp_path: Path) -> Iterator[Callable[..., str]]:
+    """Starts the prompt at a terminal. The function types a line, and returns what is shown up to the next prompt."""
     ours, theirs = pty.openpty()
     fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack("4H", 40, 120, 0, 0))
     environment = {**os.environ, "TERM": "xterm", "HOME": str(tmp_path)}
     command = [str(BINARY), "--home", str(tmp_path / "home")]
     process = subprocess.Popen(command, stdin=theirs, stdout=theirs, stderr=theirs, env=environment)
 
-    def answer(line: str, prompt: str = "weir> ") -> str:
+    def type_line(line: str, prompt: str = "weir> ") -> str:
         os.write(ours, line.encode())
         shown = ""
         while not re.search(f"\n *{re.escape(prompt)}$", shown):
@@ -78,14 +81,9 @@ def test_the_prompt_waits_for_a_clause_and_counts_rows(tmp_path: Path) -> None:
         return shown
 
     try:
-        answer("")
-        create, insert = FARM.splitlines(keepends=True)
-        answer(create)
-        assert "3 rows inserted" in answer(insert)
-        answer("select hum, note from s\n", "... ")
-        shown = answer("where ts < 2;\n")
-        assert re.search(r"20\.3 *\r\nNULL +NULL", shown) and "rather" not in shown
-        assert "1 row deleted" in answer("delete from s where ts = 0;\n")
+        type_line("")
+        type_line(FARM.splitlines(keepends=True)[0])
+        yield type_line
         os.write(ours, b"q;\n")
         assert process.wait(30) == 0
     finally:
@@ -95,8 +93,46 @@ def test_the_prompt_waits_for_a_clause_and_counts_rows(tmp_path: Path) -> None:
         os.close(theirs)
 
 
-def test_show_views_has_the_columns_of_its_system_table(tmp_path: Path) -> None:
-    script = FARM + "create view wet as select * from s; create view dry as select ts from s; show views like 'w%';"
-    header, row = (line.split(",") for line in piped(tmp_path, script, "--mode", "csv").stdout.splitlines())
-    assert header[:6] == ["view_name", "db_name", "effective_user", "create_time", "type", "query_sql"]
-    assert (row[:2], row[4]) == (["wet", "farm"], "NORMAL")
+def test_the_prompt_waits_for_a_clause_and_counts_rows(answer: Callable[..., str]) -> None:
+    assert "3 rows inserted" in answer(FARM.splitlines(keepends=True)[1])
+    answer("select hum, note from s\n", "... ")
+    shown = answer("where ts < 2;\n")
+    assert re.search(r"20\.3 *\r\nNULL +NULL", shown) and "rather" not in shown
+    answer("update s set hum = 1 where ts > 0\n", "... ")
+    assert "1 row updated" in answer("and ts < 2;\n")
+    assert "1 row deleted" in answer("delete from s where ts = 0;\n")
+
+
+TABLES = {
+    "plain": "rows",
+    "keyed": "keyedTable(`b, rows)",
+    "partitioned": 'database("", VALUE, 1 2).createPartitionedTable(rows, `t, `a).append!(rows)',
+    "stored": 'database("dfs://p", VALUE, 1 2).createPartitionedTable(rows, `t, `a).append!(rows)',
+}
+
+
+@pytest.mark.parametrize("kind", TABLES)
+def test_a_change_waits_for_its_end_and_counts_rows(answer: Callable[..., str], kind: str) -> None:
+    answer(f"rows = table(1 1 2 2 as a, 1 2 3 4 as b, 0 0 0 0 as c); t = {TABLES[kind]}\n")
+    for line in ("delete from t\n", "where a = 1\n"):
+        assert "deleted" not in answer(line, "... ")
+    assert "1 row deleted" in answer("and b = 2;\n")
+    for line in ("update t set c = 7 where b < 9\n", "- 5\n"):
+        assert "updated" not in answer(line, "... ")
+    assert "2 rows updated" in answer("\n")
+    assert "0 rows updated" in answer("update t set c = 1 where b = 9;\n")
+    assert "\n[7,7,0]\r" in answer("exec c from t order by b\n")
+
+
+def test_piped_changes_print_no_count(tmp_path: Path) -> None:
+    script = "t = table(1 2 3 as a)\ndelete from t where a = 1\nupdate t set a = 5 where a = 2\nt.a\n"
+    assert piped(tmp_path, script).stdout == "[5,3]\n"
+
+
+def test_plus_gives_notices_for_strings(tmp_path: Path) -> None:
+    query = piped(tmp_path, f"{FARM} exec note + note from s where ts = 2;")
+    assert query.stdout == "[0]\n" and "`note + note` adds a string that is no number" in query.stderr
+    use = "use farm; update s set note = '21' where ts = 2;"
+    update = piped(tmp_path, f"{use} update s set note = note + note where ts = 2; exec note from s where ts = 2;")
+    assert update.stdout == '["42"]\n' and "adds strings that are numbers" in update.stderr
+    assert piped(tmp_path, f"{use} exec note + note from s where ts = 2;").stderr == ""

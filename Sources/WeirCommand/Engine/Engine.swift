@@ -23,7 +23,7 @@ package protocol Engine: AnyObject, Sendable {
   func takeJobFailures() -> [ScriptFailure]
 
   /// Whether `text` is the beginning of something longer: an open bracket, string or comment, an unfinished statement,
-  /// a query whose table is still to come, a change whose condition may be.
+  /// a query whose table is still to come, an `update` or `delete` without its `;`.
   func needsMoreInput(_ text: String) -> Bool
 
   /// Whether `line` begins another statement, while a change of all rows at the end of `text` could still get its

@@ -22,7 +22,7 @@ package protocol UnitOutput: AnyObject, Sendable {
   /// The table that was just shown lacks rows, and has no line with its size.
   func noteOmittedRows(_ size: String)
 
-  /// A statement has changed rows of time-series tables, such as "2 rows inserted".
+  /// A statement has changed rows, such as "2 rows deleted".
   func noteChangedRows(_ count: String)
 
   /// A statement at the top level is done.

@@ -35,11 +35,12 @@ extension Lowerer {
     guard session.output is any ShellOutput else { return action }
     let verb: String? =
       switch statement.kind {
-      case .insert: "inserted"
+      case .insert where action is TimeSeriesAction || action is TimeSeriesInsertAction: "inserted"
+      case .update: "updated"
       case .delete: "deleted"
       default: nil
       }
-    if let verb, action is TimeSeriesAction || action is TimeSeriesInsertAction {
+    if let verb {
       return ShellAction(action, after: { shell, session in shell.noteChangedRows(session.matchedRowCount, verb) })
     }
     return statement.isVertical ? ShellAction(action, isVertical: true) : action

@@ -24,7 +24,7 @@ package protocol ShellOutput: OutputSink {
   var isVertical: Bool { get set }
   /// The value of `set max_binary_display_width`; nil before it.
   var cellWidth: Int? { get set }
-  /// A statement at the top level has changed rows of time-series tables.
-  /// - Parameter verb: "inserted" or "deleted".
+  /// A statement at the top level has updated or deleted rows, or inserted rows into time-series tables.
+  /// - Parameter verb: "inserted", "updated" or "deleted".
   func noteChangedRows(_ count: Int, _ verb: String)
 }
