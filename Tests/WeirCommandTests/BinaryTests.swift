@@ -108,8 +108,8 @@ import WeirHost
     terminal.type("t = table(1 2 3 as id)\n")
     try terminal.expect("weir> ")
     for (first, second) in [
-      ("delete from t", "// one of them\nwhere id = 1;"), ("update t set id = 7", "where id = 2;"), ("x = select id", "from t"),
-      ("select * from t,", "t"),
+      ("delete from t", "// one of them\nwhere id = 1;"), ("update t set id = 7", "where id = 2;"),
+      ("x = select id", "from t"), ("select * from t,", "t"),
     ] {
       terminal.type(first + "\n")
       try terminal.expect("  ... ")

@@ -83,6 +83,8 @@ struct ChangeReading {
     switch expression.kind {
     case .vector(let elements) where elements.count == 1: elements.compactMap(\.self)
     case .index(let target, _): [target]
+    // `size -5 -1` is a call, which the query rejects with a better message if `size` is a column.
+    case .prefix(_, let operand): [Self.firstOperand(of: operand)]
     case .infix(_, let function, let list) where Self.tests.contains(function.plainName ?? ""): [list]
     case .infix(let left, _, let right): [left, right]
     case .call(let function, let arguments) where !isElementwise(function.plainName ?? ""):
@@ -91,6 +93,10 @@ struct ChangeReading {
       [target] + arguments.compactMap(\.value)
     default: []
     }
+  }
+
+  private static func firstOperand(of expression: Expression) -> Expression {
+    if case .binary(_, let left, _) = expression.kind { firstOperand(of: left) } else { expression }
   }
 
   /// Rejects `2 -1`, which is a vector in the script language and a difference in SQL.
@@ -113,15 +119,6 @@ struct ChangeReading {
   private static let tests: Set<String> = ["in", "like", "between"]
 
   private func check(_ operation: BinaryOperator, _ left: Expression, _ right: Expression, at span: SourceSpan) throws {
-    // The parser cannot tell that a text of `parseExpr` becomes part of a change. `a -- 1` has these distances.
-    if operation == .subtract, span.file == SourceLibrary.noFile, case .unary(.negate, let operand) = right.kind,
-      right.span.start == left.span.end + 2, operand.span.start >= right.span.start + 2,
-      operand.span.end == right.span.end
-    {
-      throw ScriptError(
-        .syntax, "`--` is ambiguous here: it may open a comment, or subtract a negative value", at: span,
-        hint: "write `//` for a comment, or `a - -b` to subtract")
-    }
     guard operation.level > .predicate, left.span != .none, left.span.end <= right.span.start,
       span.start <= left.span.start, right.span.end <= span.end
     else { return }

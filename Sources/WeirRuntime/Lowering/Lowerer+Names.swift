@@ -149,6 +149,7 @@ extension Lowerer {
     if !scope.isTopLevel, session.globals.isDefined(name) || unitNames.contains(name) {
       return "a function does not see the session's variables: pass `\(name)` as an argument, or share it"
     }
+    if isCalled, let hint = session.hint(forRejectedView: name) { return hint }
     if isBesideText, !isCalled { return "a text needs quotes: `\"\(name)\"`" }
     if scope.columns?.results.contains(name) == true {
       return "`\(name)` is a result of this query: `having` sees those of groups, a query around this one sees all"

@@ -249,6 +249,16 @@ extension SessionContext {
     return function
   }
 
+  /// The hint for the name of a function view whose text an earlier release accepted, and this one rejects; nil for any
+  /// other name.
+  func hint(forRejectedView name: String) -> String? {
+    guard let view = keptView(name), !view.isModule else { return nil }
+    let text = source(of: view)
+    guard let error = parseUnit(text, options: parserOptions()).diagnostics.first else { return nil }
+    return "the function view has an error in line \(text.position(of: error.span.start).line): \(error.message); "
+      + "`getFunctionViews()` has its text"
+  }
+
   /// The text of a module that was kept for all sessions.
   func moduleView(named name: String) -> SourceText? {
     guard let view = keptView(name), view.isModule else { return nil }

@@ -68,7 +68,7 @@ package func parseExpressionText(
   let mark = parser.beginAmbiguity()
   let item: SelectItem
   do { item = try parser.parseSelectItem(bareAlias: false) } catch { throw parser.hintingAtComment(error, from: 0) }
-  try parser.refuseDateComment()
+  try parser.refuseDashComments()
   let ambiguity = parser.endAmbiguity(mark)
   _ = parser.take(.semicolon)
   guard parser.isAt(.endOfText) else {

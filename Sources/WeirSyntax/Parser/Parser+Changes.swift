@@ -62,7 +62,7 @@ extension Parser {
 
   /// Rejects a layout under which the statement may change other rows than it seems to, and makes the prompt wait.
   /// - Parameter first: the index of the statement's first token.
-  private mutating func endChange(from first: Int, changesAllRows: Bool) throws(SyntaxError) {
+  mutating func endChange(from first: Int, changesAllRows: Bool) throws(SyntaxError) {
     noteOpenEnd(changesAllRows ? .condition : .clause)
     guard !options.readsFormat2Statements else { return }
     var isInConditions = tokens[first].keyword == .delete
@@ -104,10 +104,18 @@ extension Parser {
     return false
   }
 
-  /// Rejects `id < 3 -- 2024-03-15` as the text of one expression, which may become the condition of a change.
-  func refuseDateComment() throws(SyntaxError) {
-    for offset in 0..<index where areTwoMinuses(at: offset) {
-      if DashText(source.bytes, after: Int(tokens[offset].start)).startsWithDate { throw ambiguousDashes(at: offset) }
+  /// Rejects `id < 3 -- 42` and `--2024-03-15` in the text of one expression, which may become part of a change.
+  func refuseDashComments() throws(SyntaxError) {
+    var isCondition = false
+    for offset in 0..<index {
+      if BinaryOperator(tokens[offset].kind)?.level == .comparison || tokens[offset].kind == .assign
+        || Self.operatorWords.contains(tokens[offset].keyword)
+      {
+        isCondition = true
+      }
+      guard areTwoMinuses(at: offset) else { continue }
+      let isDate = DashText(source.bytes, after: Int(tokens[offset].start)).startsWithDate
+      if isDate || isCondition && tokens[offset + 2].hasBlankBefore { throw ambiguousDashes(at: offset) }
     }
   }
 

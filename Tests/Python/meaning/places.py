@@ -179,6 +179,9 @@ def module(spelling: Spelling) -> Script:
 
 def function_view(spelling: Spelling) -> Script:
     """One process stores the function, and the next one calls it."""
+    # A change that is refused defines no function to store.
+    if spelling.may_be_ambiguous and spelling.statement.changes_table:
+        return function(spelling)
     definitions, call = function_and_call(spelling)
     result = script(spelling, [call])
     result.setup = "\n".join(create_memory_tables(spelling))
