@@ -43,6 +43,13 @@ package enum ShapeBinary {
 
   private static func body(_ code: Int, _ rest: inout Text, depth: Int) throws -> [UInt8] {
     func header(_ code: Int) -> [UInt8] { [1, UInt8(code), 0, 0, 0] }
+    var afterWord = rest
+    if word(&afterWord) == ShapeText.empty {
+      rest = afterWord
+      var encoder = ByteEncoder()
+      if code == 1 { for _ in 0..<2 { encoder.add(Double.nan.bitPattern) } } else { encoder.add(UInt32(0)) }
+      return header(code) + encoder.bytes
+    }
     let content: [UInt8] =
       switch code {
       case 1: Array(try list(&rest, pair).dropFirst(4))
@@ -111,11 +118,13 @@ package enum ShapeBinary {
     func list(_ member: () throws -> String) throws -> String {
       var members: [String] = []
       for _ in 0..<(try number(4)) { members.append(try member()) }
-      return "(" + members.joined(separator: ", ") + ")"
+      return members.isEmpty ? ShapeText.empty : "(" + members.joined(separator: ", ") + ")"
     }
     let code = Int(try number(4))
     switch code {
-    case 1: return (code, "(\(try pair()))")
+    case 1:
+      let point = try pair()
+      return (code, point == "nan nan" ? ShapeText.empty : "(\(point))")
     case 2: return (code, try list(pair))
     case 3: return (code, try list { try list(pair) })
     case 4...7:

@@ -106,6 +106,8 @@ struct ExpressionBinder {
       return .jsonMember(member, of: try bindName(column, of: table))
     case .call(let function, let arguments):
       guard let name = function.seriesName?.text.lowercased(), expression.isOwnOperation || caller == nil else { break }
+      // Scripts have defined their own `trunc` since before this dialect had one.
+      if name == "trunc", try caller?.session.function(named: function.seriesName?.text ?? name) != nil { break }
       return try bindCall(name, arguments.operands)
     case .tuple(let elements) where elements.count == 1:
       if let element = elements[0] { return try bindKeepingKind(element) }

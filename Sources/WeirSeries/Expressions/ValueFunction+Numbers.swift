@@ -14,7 +14,7 @@ extension ValueFunction {
     "abs": keepingType { try ElementMath.absolute(.vector($0)).elements },
     "sign": keepingType { try ElementMath.signum(.vector($0)).elements.cast(to: $0.type, scale: $0.scale) },
     "ceil": rounding(1...1, .up), "floor": rounding(1...1, .down), "round": rounding(1...2, .toNearestOrAwayFromZero),
-    "truncate": rounding(2...2, .towardZero), "bit_count": bitCount,
+    "truncate": rounding(2...2, .towardZero), "trunc": rounding(2...2, .towardZero), "bit_count": bitCount,
   ]
 
   private static func real(_ body: @escaping @Sendable (Double) -> Double) -> ValueFunction {

@@ -12,6 +12,7 @@ extension SeriesFunctionDeclaration {
       gives: "1.3"),
     .scalar(
       "truncate(x, digits)", "Cuts a number off after a number of decimal places.", "truncate(1.29, 1)", gives: "1.2"),
+    .scalar("trunc(x, digits)", "Another name for `truncate`.", "trunc(1.29, 1)", gives: "1.2"),
     .scalar("sqrt(x)", "The square root.", "sqrt(9)", gives: "3"),
     .scalar("pow(x, y)", "`x` to the power of `y`.", "pow(2, 3)", gives: "8"),
     .scalar("exp(x)", "e to the power of `x`.", "exp(0)", gives: "1"),

@@ -7,13 +7,14 @@ struct SeriesClock: Sendable {
   let precision: TimePrecision
   let zone: TimeZone
 
-  /// `2022-09-26 15:15:01.5`, `2022-9-6`, with `T`, `Z` or `+08:00`. Digits finer than the tick are cut off.
+  /// `2022-09-26 15:15:01.5`, `2022-9-6`, with `T`, `Z` or `+08:00`. Digits finer than the tick are cut off,
+  /// and blanks around the text are ignored.
   /// - Returns: nil for any other text.
   func ticks(ofText text: TextBytes) -> Int64? {
     if let (seconds, nanoseconds) = SeriesClock.plainTime(text) {
       return ticks(ofLocal: seconds, nanoseconds, offset: nil)
     }
-    let (text, offset) = SeriesClock.withoutOffset(TextEdit.trimmed(text, left: false, right: true, onlySpaces: true))
+    let (text, offset) = SeriesClock.withoutOffset(TextEdit.trimmed(text, left: true, right: true, onlySpaces: true))
     let split = text.firstIndex(where: { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "T") })
     guard let day = TemporalParser.parse(text.bytes(0..<(split ?? text.count)), as: .date),
       let nanoseconds = split.map({ SeriesClock.timeOfDay(text.bytes($0 + 1..<text.count)) }) ?? 0

@@ -46,13 +46,14 @@ struct ShapeRelation {
 
   /// They share a point.
   var intersects: Bool { meetings.contains { $0.first != .exterior && $0.second != .exterior } }
-  /// No point of the second lies outside of the first.
-  var covers: Bool { !meets(.exterior, .interior) && !meets(.exterior, .boundary) }
+  /// The second has points, and none of them lies outside of the first.
+  var covers: Bool { intersects && !meets(.exterior, .interior) && !meets(.exterior, .boundary) }
   /// The same, and their interiors share a point.
   var contains: Bool { covers && meets(.interior, .interior) }
   /// The second lies in the interior of the first.
   var containsProperly: Bool { contains && !meets(.boundary, .interior) && !meets(.boundary, .boundary) }
-  var equals: Bool { contains && !meets(.interior, .exterior) && !meets(.boundary, .exterior) }
+  /// They have the same points, as two empty shapes do.
+  var equals: Bool { meetings.isEmpty || contains && !meets(.interior, .exterior) && !meets(.boundary, .exterior) }
   /// They share points, but none of their interiors.
   var touches: Bool { intersects && !meets(.interior, .interior) }
 }

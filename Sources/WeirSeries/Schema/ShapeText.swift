@@ -36,6 +36,9 @@ struct ShapeText {
     "MULTIPOLYGON": .list(.rings), "GEOMETRYCOLLECTION": .shapes,
   ]
 
+  /// The word for a shape without points, as in `POINT EMPTY`.
+  static let empty = "EMPTY"
+
   private mutating func readShape() -> Bool {
     let name = rest.prefix { $0.isLetter }.uppercased()
     guard let part = ShapeText.parts[name] else { return false }
@@ -43,7 +46,13 @@ struct ShapeText {
     skipBlanks()
     text += name + " "
     size += 5
-    return read(part)
+    guard rest.prefix(while: \.isLetter).uppercased() == ShapeText.empty else { return read(part) }
+    rest = rest.dropFirst(ShapeText.empty.count)
+    skipBlanks()
+    text += ShapeText.empty
+    // An empty point has two NaNs, and any other shape a count of 0.
+    size += name == "POINT" ? 16 : 4
+    return true
   }
 
   /// - Returns: false where something else stands.
