@@ -62,7 +62,7 @@ extension SeriesSite {
       // The sources of a virtual table may be in any database.
       case .createTable(let create) where create.kind != .virtualTable: [create.name]
       case .createSubtables(let tables) where tables[0].columnSources == nil: tables.map { $0.name }
-      case .alterTable(let alter) where !alter.isVirtual: [alter.table]
+      case .alterTable(let alter) where !alter.isVirtual: [alter.table] + alter.furtherTags.map(\.table)
       case .describe(let name): [name]
       case .drop(let drop) where ![.database, .stream, .topic, .consumerGroup].contains(drop.kind): drop.names
       case .show(let show) where show.words == ["queries"]: []

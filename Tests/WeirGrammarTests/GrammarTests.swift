@@ -31,6 +31,7 @@ struct GrammarTests {
       (TemplateKind.allCases.map(\.rawValue) + AssemblyRule.allCases.map(\.rawValue)).map { String($0).lowercased() })
     let others = letters.union(FillClause.Mode.allCases.map(\.rawValue)).union(["include", "hint_keeporder", "at"])
       .union(["consumer", "kill", "max_binary_display_width", "meta", "nodelay_create_subtable"])
+      .union(["compress", "delimiter", "encode", "header", "level", "text"])
     #expect(words.subtracting(keywords).subtracting(others) == [], "words of the grammar that are no keywords")
     #expect(keywords.subtracting(words) == [], "keywords that no rule has")
   }

@@ -212,6 +212,7 @@ struct SentenceGenerator {
     "duration": ["3d", "10s", "500ms", "1m", "2XNYS"],
     "temporal": ["2012.06.13", "13:30:10", "2012.06M", "13:30m", "2012.06.13T13:30:10.008", "2012.06.13 13:30:10"],
     "blank": [" "],
+    "columnsInString": ["'ts timestamp, v int'", "\"ts timestamp, name varchar(8)\""],
     "path": ["rows.csv", "/tmp/a-1/more.sql"],
   ]
 

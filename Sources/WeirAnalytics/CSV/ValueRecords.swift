@@ -22,14 +22,22 @@ package struct ValueRecords {
 
   private static let singleQuote = UInt8(ascii: "'")
 
+  /// Whether the first record holds names; nil leaves it to its cells.
+  private let hasHeader: Bool?
+
+  /// - Parameter delimiter: nil to guess it.
   /// - Throws: `.value` with the line of a misplaced quote; `.io` for JSON.
-  package init(_ input: TextInput) throws {
+  package init(_ input: TextInput, delimiter: String? = nil, hasHeader: Bool? = nil) throws {
+    self.hasHeader = hasHeader
     guard !input.isJSON else { throw KernelError(.io, "'\(input.path)' holds JSON, not CSV; `loadText` reads it") }
     let bytes = input.text.bytes
     // Single quotes may hide commas, which the guess of the delimiter does not know.
     let firstLine = bytes.prefix { $0 != 10 }.filter { $0 != 32 }
     let hasCommas = zip(firstLine, firstLine.dropFirst()).contains { $0 == (44, 39) || $0 == (39, 44) }
-    let opening = TextOpening(bytes, try TextFormat(delimiter: hasCommas ? "," : nil))
+    var format = try TextFormat(delimiter: delimiter ?? (hasCommas ? "," : nil))
+    // A caller that knows the layout has no titles to skip.
+    if hasHeader != nil { format.hasHeader = false }
+    let opening = TextOpening(bytes, format)
     let copy = TextPieces.padded(UnsafeBufferPointer(rebasing: bytes.dropFirst(opening.skippedBytes)))
     defer { copy.deallocate() }
     if input.text.file.hasLostBytes { throw DecodedText.shorterError(input.path) }
@@ -78,7 +86,8 @@ package struct ValueRecords {
 
   private mutating func add(_ record: Record) {
     guard record.cells.contains(where: { $0 != nil }) else { return }
-    let isHeader = header == nil && records.isEmpty && ValueRecords.areNames(record.cells.compactMap { $0 })
+    let isHeader =
+      header == nil && records.isEmpty && (hasHeader ?? ValueRecords.areNames(record.cells.compactMap { $0 }))
     // Some programs end every record with a delimiter.
     var record = record
     while record.cells.count > (isHeader ? 0 : header?.cells.count ?? .max), record.cells.last == .some(nil) {

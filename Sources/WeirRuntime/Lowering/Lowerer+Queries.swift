@@ -10,6 +10,11 @@ extension Lowerer {
       guard scope.columns != nil else { return lowerSelect(statement, scope, outer: rowAround, at: span) }
       return SubqueryValueNode(lowerSubquery(statement, isValue: true, scope, at: span))
     case .exists(let statement): return ExistsNode(lowerSubquery(statement.askingForRows, scope, at: span))
+    case .inlineTable:
+      var query = SelectStatement(span: span)
+      query.items = [SelectItem(expression: Expression(.star, span: span), span: span)]
+      query.source = TableSource(.table(expression), span: span)
+      return lowerTimeSeries(query, scope, at: span) ?? notYet("this source", at: span)
     case .metacode(let content): return lowerMetacode(content, scope, at: span)
     case .macroColumn(let name, _): return failed(.syntax, "`_$\(name)` can only stand inside of metacode", at: span)
     case .star: return lowerStar(scope, at: span)

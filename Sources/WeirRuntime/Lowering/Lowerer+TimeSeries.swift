@@ -116,7 +116,7 @@ extension Lowerer {
       {
         let rest = takingOrdinaryTables(of: query, scope, into: &tables)
         source.kind = .table(Expression(.select(rest), span: expression.span))
-      } else if timeSeriesTable(expression, scope) == nil {
+      } else if timeSeriesTable(expression, scope) == nil, !expression.isInlineTable {
         let name = TimeSeriesRows.tableName(tables.count)
         let rows = isJoinCall(expression, scope) ? lowerJoinedRows(expression, scope) : lowerTable(expression, scope)
         tables.append((name, SnapshotNode(rows)))
@@ -174,7 +174,7 @@ extension Lowerer {
     case .maintainDatabase, .setTimeZone: return true
     case .resetQueryCache: return true
     case .createNamed(let create):
-      if create.table != nil { return true }
+      if create.table != nil || create.indexed.map({ isTimeSeriesName($0.table, scope) }) == true { return true }
       return ["view", "topic"].contains(create.kind) || (create.kind == "index" && usesTimeSeries)
     case .createDatabase(let create): return create.partitionedBy.isEmpty && isPlain(create.name)
     case .use(let use):
@@ -187,7 +187,7 @@ extension Lowerer {
     case .drop(let drop):
       switch drop.kind {
       case .stream, .superTable, .virtualTable, .tsma, .view, .topic, .consumerGroup: return true
-      case .index: return usesTimeSeries
+      case .index: return usesTimeSeries || drop.names.allSatisfy { isTimeSeriesName($0, scope) }
       case .database: return drop.names.allSatisfy { isPlain($0) && !isSchema($0.last.text) }
       case .table: return drop.names.allSatisfy { isTimeSeriesName($0, scope) }
       default: return false
@@ -196,7 +196,7 @@ extension Lowerer {
       return insert.targets.count > 1 || insert.targets[0].subtable != nil
         || timeSeriesTable(insert.targets[0].table, scope) != nil
     case .delete(let delete): return delete.source == nil && timeSeriesTable(delete.table, scope) != nil
-    case .update(let update): return timeSeriesTable(update.table, scope) != nil
+    case .update(let update): return update.setsTags || timeSeriesTable(update.table, scope) != nil
     default: return false
     }
   }
@@ -301,7 +301,7 @@ extension Lowerer {
     switch source.kind {
     case .table(let expression):
       if case .select(let query) = expression.kind { return isTimeSeries(query, scope) }
-      return timeSeriesTable(expression, scope) != nil || isJoinCall(expression, scope)
+      return timeSeriesTable(expression, scope) != nil || isJoinCall(expression, scope) || expression.isInlineTable
     case .join(_, let left, let right, _, _), .product(let left, let right):
       return [left, right].contains { !$0.isWithoutTable && isTimeSeries($0, scope) }
     }
@@ -360,6 +360,10 @@ extension Lowerer {
 extension SelectStatement {
   /// The query as a statement of its own.
   package var statement: Statement { Statement(.expression(Expression(.select(self), span: span)), span: span) }
+}
+
+extension Expression {
+  fileprivate var isInlineTable: Bool { if case .inlineTable = kind { true } else { false } }
 }
 
 extension TableSource {

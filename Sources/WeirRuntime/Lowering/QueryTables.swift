@@ -84,6 +84,7 @@ struct QueryTables {
   private mutating func kinds(ofTable table: Expression) -> Kinds {
     switch table.kind {
     case .select(let query): return kinds(of: query)
+    case .inlineTable: return .timeSeries
     case .name(let name):
       if let common = commonTables[name.text] { return common }
       if variables.contains(name.text) || isLater && !lowerer.knowsTimeSeriesTable(name.text) { return .script }

@@ -101,6 +101,7 @@ package struct NameCollector {
     case .select(let query), .exists(let query), .quantified(_, let query):
       subqueries.append(query)
       visit(query)
+    case .inlineTable(let table): visitAll(table.values)
     case .columnRange: hasColumnRange = true
     case .embedded: if expression.embeddedFunction != nil { hasEmbeddedFunction = true }
     case .constant, .constants, .macroColumn, .defaultValue, .operatorFunction, .star: return
@@ -184,6 +185,7 @@ package struct NameCollector {
     case .createSubtables(let children): visitAll(children.flatMap(\.clause.tagValues))
     case .alterTable(let alter):
       for case .setTags(let settings) in alter.changes { visitAll(settings.map(\.value)) }
+      visitAll(alter.furtherTags.flatMap(\.settings).map(\.value))
     case .createStream(let create): if let query = create.query { visit(query) }
     case .createNamed(let create): if let query = create.query { visit(query) }
     default: visitControl(statement)

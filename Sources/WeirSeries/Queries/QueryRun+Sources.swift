@@ -13,6 +13,11 @@ extension QueryRun {
       if case .select(let query) = expression.kind {
         return try statement.callsSequenceFunction ? timedRows(of: query, alias) : derived(query, alias)
       }
+      if case .inlineTable(let table) = expression.kind {
+        do { return try InlineSource.read(table, alias: alias, context) } catch {
+          throw ScriptError(error, at: expression.span)
+        }
+      }
       guard let name = expression.tableName else {
         throw ScriptError(.type, "a query on time-series tables reads tables", at: written.span)
       }

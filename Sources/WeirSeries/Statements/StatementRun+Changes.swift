@@ -67,10 +67,15 @@ extension StatementRun {
   // MARK: Alter
 
   func alterTable(_ alter: AlterTableStatement) throws {
+    if !alter.furtherTags.isEmpty { return try setTagsOfSeveralTables(alter) }
     let found = try site.tableOrFamily(alter.table, in: session, for: .describe)
     try requireUnused(alter, found)
     guard found.isVirtual || !alter.isVirtual else { throw Self.notVirtual(alter.table) }
     for change in alter.changes {
+      if case .setCompression(let name, let options) = change {
+        try checkCompression(options, of: name, in: found)
+        continue
+      }
       if let effects = try virtualEffects(of: change, on: found) {
         try site.commit(effects)
         continue
@@ -79,7 +84,7 @@ extension StatementRun {
       case (_, .options(let written)):
         let options = try options(written, over: found.options)
         if options != found.options { try site.commit([.setOptions(found.path, options)]) }
-      case (.table(let table), .setTags(let settings)): try setTags(settings, of: table)
+      case (.table(let table), .setTags(let settings)): try site.commit(try tagEffects(settings, of: table))
       case (.table(let table), _) where table.family == nil:
         try site.commit(try changes(change, of: found.altered).map { .alter(SeriesPath(table), $0) })
       case (.family(let family), _):
@@ -111,7 +116,23 @@ extension StatementRun {
     }
   }
 
-  private func setTags(_ settings: [UpdateStatement.Setting], of table: SeriesTable) throws {
+  /// `alter table a set tag … b set tag …`: checks all values, and then stores them in one commit.
+  private func setTagsOfSeveralTables(_ alter: AlterTableStatement) throws {
+    var seen: Set<ObjectIdentifier> = []
+    var effects: [SeriesEffect] = []
+    for (name, settings) in [(table: alter.table, settings: alter.tagSettings)] + alter.furtherTags {
+      do {
+        let found = try site.tableOrFamily(name, in: session, for: .describe)
+        guard found.isVirtual || !alter.isVirtual else { throw Self.notVirtual(name) }
+        guard case .table(let table) = found else { throw KernelError.unsupported("tags are set for one child table") }
+        guard seen.insert(ObjectIdentifier(table)).inserted else { throw KernelError(.name, "a table is named twice") }
+        effects += try virtualEffects(of: .setTags(settings), on: found) ?? tagEffects(settings, of: table)
+      } catch { throw ScriptError(error, at: name.span) }
+    }
+    try site.commit(effects)
+  }
+
+  private func tagEffects(_ settings: [UpdateStatement.Setting], of table: SeriesTable) throws -> [SeriesEffect] {
     guard let family = table.family else { throw KernelError.value("a normal table has no tags") }
     let reader = ValueReader(context(table.database.precision))
     let values = try settings.map { setting in
@@ -122,7 +143,7 @@ extension StatementRun {
     }
     var tags = table.tags
     for (tag, value) in values { tags[tag] = value }
-    if tags != table.tags { try site.commit([.setTags(SeriesPath(table), tags)]) }
+    return tags == table.tags ? [] : [.setTags(SeriesPath(table), tags)]
   }
 
   func changes(_ change: AlterTableStatement.Change, of table: any AlteredTable) throws -> [SchemaChange] {

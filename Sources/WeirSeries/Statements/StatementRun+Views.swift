@@ -9,8 +9,7 @@ extension StatementRun {
     case "view": try createView(create, text: session.text(of: span))
     case "topic": try createTopic(create, text: session.text(of: span))
     case "tsma", "recursive tsma": try createTSMA(create)
-    // Tags are found without one.
-    default: return
+    default: if let indexed = create.indexed, !isFormat2 { try checkIndex(on: indexed.table, indexed.tag) }
     }
   }
 

@@ -214,6 +214,7 @@ struct StatementRun {
   }
 
   private func createSubtables(_ tables: [CreateSubtable]) throws {
+    if let file = tables[0].file { return try createChildren(tables[0], from: file) }
     var planned: [(name: String, family: SuperTable, tags: [Scalar])] = []
     var further: [SeriesEffect] = []
     for table in tables {

@@ -32,6 +32,9 @@ struct UpdateRun {
     self.statement = statement
     self.name = name
     found = try run.site.tableOrFamily(name, in: run.session)
+    if statement.setsTags, case .table = found {
+      throw ScriptError(.type, "`alter table using` names a super table", at: name.span)
+    }
     guard !found.isVirtual else { throw KernelError.virtualTable(found.name, "stores no rows") }
     switch found {
     case .table(let table): source = SeriesSource(table, name: nil)
@@ -66,6 +69,9 @@ struct UpdateRun {
     let wanted = written.column.tableName?.last.seriesText ?? ""
     guard let index = source.columns.dropLast().firstIndex(where: { $0.name == wanted }) else {
       throw ScriptError(KernelError.noColumn(wanted, among: source.columns.dropLast().map(\.name)), at: span)
+    }
+    guard !statement.setsTags || index >= source.valueCount else {
+      throw ScriptError(missing: .column, "there is no such tag", at: span)
     }
     guard !source.orderingColumns.contains(index) else {
       throw ScriptError(.value, "Cannot update primary key column '\(wanted)'", at: span)

@@ -3,7 +3,7 @@ import WeirHost
 import WeirRuntime
 import WeirSyntax
 
-/// A CSV file of rows for `insert into t file 'x.csv'`; see `ValueRecords`.
+/// A CSV file that a statement names, as in `insert into t file 'x.csv'`; see `ValueRecords`.
 struct ValueFile {
   private let path: String
   private let span: SourceSpan
@@ -11,14 +11,14 @@ struct ValueFile {
   private let session: SessionContext
 
   /// - Throws: `.io` when the file cannot be read.
-  init(_ name: Expression, _ session: SessionContext) throws {
+  init(_ name: Expression, _ session: SessionContext, delimiter: String? = nil, hasHeader: Bool? = nil) throws {
     guard case .constant(.string(let literal)) = name.kind else {
       throw ScriptError(.type, "a file has its name in quotes", at: name.span)
     }
     (path, span, self.session) = (literal.text, name.span, session)
     do {
       let input = try TextInput(try session.host.disk.map(literal.text), path: literal.text)
-      contents = try ValueRecords(input)
+      contents = try ValueRecords(input, delimiter: delimiter, hasHeader: hasHeader)
       session.site.notifyOnce(input.notices(advice: "if that is wrong, save it as UTF-8") + contents.notices)
     } catch { throw ScriptError(error, at: name.span) }
   }
@@ -36,21 +36,39 @@ struct ValueFile {
     let target = try ordered(target, names) { (try? convert([], $0)) != nil }
     let rows = try contents.records.map { record -> [Expression?] in
       try Interruption.check()
-      return record.cells.map { cell in
-        Expression(.constant(cell.map { .string(StringLiteral($0, style: .single)) } ?? .null), span: span)
-      }
+      return values(of: record)
     }
     do { return try convert(rows, target) } catch {
       for (row, record) in zip(rows, contents.records) {
         try Interruption.check()
-        do { _ = try convert([row], target) } catch {
-          var located = ScriptError(error, at: span)
-          located.text = "'\(path)', line \(record.line): \(located.text)"
-          throw located
-        }
+        do { _ = try convert([row], target) } catch { throw located(error, at: record) }
       }
       throw error
     }
+  }
+
+  /// The names in the header; nil without one.
+  var names: [String]? { contents.header?.cells.map { $0 ?? "" } }
+
+  /// Calls `body` with the cells of each record, as a statement would have them.
+  /// - Throws: the error of `body`, with the line of its record.
+  func forEachRow(_ body: ([Expression]) throws -> Void) throws {
+    for record in contents.records {
+      try Interruption.check()
+      do { try body(values(of: record)) } catch { throw located(error, at: record) }
+    }
+  }
+
+  private func values(of record: ValueRecords.Record) -> [Expression] {
+    record.cells.map { cell in
+      Expression(.constant(cell.map { .string(StringLiteral($0, style: .single)) } ?? .null), span: span)
+    }
+  }
+
+  private func located(_ error: any Error, at record: ValueRecords.Record) -> ScriptError {
+    var located = ScriptError(error, at: span)
+    located.text = "'\(path)', line \(record.line): \(located.text)"
+    return located
   }
 
   /// A value of a file, or null for a mark such as `NA` in a column that holds no strings.

@@ -8,9 +8,6 @@ extension Parser {
     let saved = mode
     enterQueryStatement()
     defer { mode = saved }
-    if isAt(.using), isName(peek(1)), isNext(.set, 2) || peek(2).kind == .dot {
-      throw missingFeature("alter table using", at: span(current), hint: "write `update s set tag = … where …`")
-    }
     let table = try parseQualifiedName("the table's name")
     var changes = [try parseChange()]
     while isAt(.comma) {
@@ -26,7 +23,37 @@ extension Parser {
     }
     var statement = AlterTableStatement(table: table, changes: changes)
     statement.isVirtual = isVirtual
+    guard changes.count == 1, case .setTags = changes[0] else { return statement }
+    while startsTagClause() {
+      statement.furtherTags.append((try parseQualifiedName("a table's name"), try parseTagSettings()))
+    }
     return statement
+  }
+
+  /// Whether `t set tag` or `d.t set tag` begins `distance` ahead.
+  func startsTagClause(_ distance: Int = 0) -> Bool {
+    let end = distance + (peek(distance + 1).kind == .dot ? 3 : 1)
+    return isNext(.set, end) && isNext(.tag, end + 1) && (isName(peek(distance)) || peek(distance).kind == .closedWord)
+  }
+
+  func startsTagUpdate() -> Bool { isNext(.table) && isNext(.using, 2) && startsTagClause(3) }
+
+  /// `alter table using s set tag g = 1 [where …]`
+  ///
+  /// grammar: tagUpdate
+  mutating func parseTagUpdate() throws(SyntaxError) -> UpdateStatement {
+    let first = index
+    for _ in 0..<3 { advance() }
+    let saved = mode
+    enterQueryStatement()
+    defer { mode = saved }
+    let table = try parseTableReference()
+    var update = UpdateStatement(
+      table: table, settings: try parseTagSettings(), source: nil, conditions: [], grouping: nil)
+    update.setsTags = true
+    if isAt(.where) { update.conditions = try parseConditions() }
+    try endChange(from: first, changesAllRows: update.conditions.isEmpty)
+    return update
   }
 
   /// `alter database d keep 10`, `flush database d`, `trim database d`, `compact database d`
@@ -130,7 +157,16 @@ extension Parser {
     advance()
     if take(.tag) { return .modifyTag(try parseColumnDefinition()) }
     if isAt(.column), isName(peek(1)) || peek(1).kind == .closedWord { advance() }
-    return .modifyColumn(try parseColumnDefinition())
+    guard startsCompression(1) else { return .modifyColumn(try parseColumnDefinition()) }
+    let name = try parseIdentifier("a column's name")
+    var options: [Argument] = []
+    while startsCompression(0) { options.append(try parseWordOption()) }
+    return .setCompression(name, options)
+  }
+
+  /// Whether `encode`, `compress` or `level` and a string stand `distance` ahead.
+  private func startsCompression(_ distance: Int) -> Bool {
+    isString(distance + 1) && ["encode", "compress", "level"].contains(text(peek(distance)).lowercased())
   }
 
   /// `set tag g = 1, h = 2`

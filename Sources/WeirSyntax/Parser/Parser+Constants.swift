@@ -49,7 +49,7 @@ extension Parser {
     let token = current
     if endsLine(token) || !startsConstant() || isBareAlias() { return false }
     switch token.kind {
-    case .word, .closedWord: return true
+    case .word, .closedWord: return !(mode.isQuery && startsTagClause())
     case .doubleQuoted, .singleQuoted:
       return token.hasBlankBefore || tokens[index - 1].kind == token.kind || tokens[index - 1].kind == .word
     default: return token.hasBlankBefore

@@ -40,6 +40,9 @@ extension Parser {
   private mutating func parseCreateTable(_ kind: CreateTableStatement.Kind) throws(SyntaxError) -> Statement.Kind {
     advance()
     let ifNotExists = takeIfNotExists()
+    if kind == .table, isAt(.using), isName(peek(1)) || peek(1).kind == .closedWord, !isNext(.using) {
+      return .createSubtables([try parseSubtableFile(ifNotExists)])
+    }
     let name = try parseQualifiedName("the table's name")
     if isAt(.using) { return .createSubtables(try parseSubtables(ifNotExists, name)) }
     if isAt(.as) {
@@ -73,6 +76,22 @@ extension Parser {
       let name = try parseQualifiedName("a table's name")
       result.append(CreateSubtable(ifNotExists: ifNotExists, name: name, clause: try parseSubtableClause()))
     }
+  }
+
+  /// `using s (tbname, g) file 'children.csv'`
+  ///
+  /// grammar: subtableFile
+  private mutating func parseSubtableFile(_ ifNotExists: Bool) throws(SyntaxError) -> CreateSubtable {
+    advance()
+    let superTable = try parseQualifiedName("a super table's name")
+    guard isAt(.leftParenthesis) else { throw expected("`(`, `tbname` and the tags of the file") }
+    let fields = try parseIdentifierList("a tag's name")
+    let clause = SubtableClause(superTable: superTable, tagNames: fields, tagValues: [])
+    try expect(.file, "and its path in quotes")
+    guard isString(0) else { throw expected("a path in quotes") }
+    var children = CreateSubtable(ifNotExists: ifNotExists, name: superTable, clause: clause)
+    children.file = parseStringToken()
+    return children
   }
 
   private func startsSubtable() -> Bool {
@@ -136,6 +155,12 @@ extension Parser {
     let ifNotExists = takeIfNotExists()
     let name = try parseQualifiedName("a name")
     var statement = CreateNamedStatement(kind: kind, ifNotExists: ifNotExists, name: name)
+    if kind == "index", startsIndexedTag() {
+      advance()
+      let table = try parseQualifiedName("a table's name")
+      statement.indexed = (table, try parseIdentifierList("a tag's name")[0])
+      return statement
+    }
     // `with meta` and `only meta` become options of one word each.
     while kind == "topic", isAt(.identifier), ["with", "only", "meta"].contains(text(current).lowercased()) {
       let word = advance()
@@ -150,6 +175,12 @@ extension Parser {
       statement.query = isAt(.leftParenthesis) ? try parseSubquery() : try parseQuery()
     }
     return statement
+  }
+
+  /// `on s (g)`, `on d.s (g)`
+  private func startsIndexedTag() -> Bool {
+    let opening = peek(2).kind == .dot ? 4 : 2
+    return isAt(.on) && peek(opening).kind == .leftParenthesis && peek(opening + 2).kind == .rightParenthesis
   }
 
   /// grammar: createDatabase

@@ -6,7 +6,7 @@ extension Parser {
     default: return false
     }
     let token = current
-    if endsLine(token) { return false }
+    if endsLine(token) || mode.isQuery && startsTagClause() { return false }
     // `tag->'name' match '^a'`
     if case .lambda = base.kind, mode.isQuery, token.kind == .identifier,
       Self.seriesOperators.contains(text(token).lowercased())

@@ -56,7 +56,7 @@ extension Parser {
   private mutating func parseSingleSource() throws(SyntaxError) -> TableSource {
     if isJoinInParentheses(0) { return try parseJoinInParentheses() }
     let start = current.start
-    let table = try parseTableReference()
+    let table = if let inline = try parseInlineTable() { inline } else { try parseTableReference() }
     let alias = try parseSourceAlias()
     var names: [Identifier] = []
     if alias != nil, case .select = table.kind, !endsLine(current), isAt(.leftParenthesis) {

@@ -95,6 +95,7 @@ extension Parser {
       return try parseUserStatement()
     case .grant where startsPrivileges(), .revoke where startsPrivileges(): return try parsePrivileges()
     case .create where peek(1).kind == .identifier: return try parseCreate()
+    case .alter where startsTagUpdate(): return .update(try parseTagUpdate())
     case .alter where isNext(.table) || isNext(.stable) || isNext(.vtable): return .alterTable(try parseAlter())
     case .drop where startsDrop(): return .drop(try parseDrop())
     case .show where startsShow(): return .show(try parseShow())

@@ -14,6 +14,7 @@ extension TreePrinter {
     case .defaultValue: "DFLT"
     case .operatorFunction(let operation): operation.spelling
     case .embedded(let value): embedded(value)
+    case .inlineTable(let table): text(table)
     case .star: "*"
     case .columnRange(let first, let last): "\(first)...\(last)"
     default: operationText(expression)

@@ -13,10 +13,10 @@ extension TreePrinter {
     case .createNamed(let create):
       "create \(create.replaces ? "or replace " : "")\(create.kind) \(condition(create.ifNotExists))\(text(create.name))"
         + options(create.options) + (create.query.map { " as " + text($0) } ?? "")
-        + topicText(create)
+        + topicText(create) + indexText(create)
     case .alterTable(let alter):
       "alter \(alter.isVirtual ? "vtable" : "table") \(text(alter.table)) "
-        + alter.changes.map(text).joined(separator: ", ")
+        + alter.changes.map(text).joined(separator: ", ") + furtherTagsText(alter)
     case .drop(let drop):
       "drop \(drop.kind.rawValue) \(drop.ifExists ? "if exists " : "")\(drop.isForced ? "force " : "")"
         + drop.names.map(text).joined(separator: drop.kind == .consumerGroup ? " on " : ", ")
@@ -65,7 +65,9 @@ extension TreePrinter {
   }
 
   private func text(_ update: UpdateStatement) -> String {
-    var parts = ["update \(text(update.table)) set " + update.settings.map(text).joined(separator: ",")]
+    let table = text(update.table)
+    let head = update.setsTags ? "alter table using \(table) set tag " : "update \(table) set "
+    var parts = [head + update.settings.map(text).joined(separator: ",")]
     if let source = update.source { parts.append("from \(text(source))") }
     if !update.conditions.isEmpty { parts.append("where \(list(update.conditions))") }
     if let grouping = update.grouping { parts.append(text(grouping)) }
@@ -128,7 +130,30 @@ extension TreePrinter {
     return column.isKey ? plain + " primary key" : plain
   }
 
+  func text(_ table: InlineTable) -> String {
+    switch table.rows {
+    case .values(let groups):
+      let rows = groups.map { "(" + list($0, separator: ", ") + ")" }
+      return "text(\(columns(table.columns))) values \(rows.joined(separator: " "))"
+    case .file(let path, let hasHeader, let delimiter):
+      let options = "header=\(hasHeader), delimiter=\(quoted(delimiter))"
+      return "file(\(text(path)), \(quoted(columns(table.columns))), \(options))"
+    }
+  }
+
+  private func furtherTagsText(_ alter: AlterTableStatement) -> String {
+    alter.furtherTags.map { " \(text($0.table)) \(text(AlterTableStatement.Change.setTags($0.settings)))" }.joined()
+  }
+
+  private func indexText(_ create: CreateNamedStatement) -> String {
+    create.indexed.map { " on \(text($0.table)) (\($0.tag.text))" } ?? ""
+  }
+
   private func text(_ subtable: CreateSubtable) -> String {
+    if let file = subtable.file {
+      let names = subtable.clause.tagNames.map(\.text).joined(separator: ",")
+      return "\(condition(subtable.ifNotExists))using \(text(subtable.name)) (\(names)) file \(text(file))"
+    }
     let sources = subtable.columnSources ?? []
     let columns = sources.isEmpty ? "" : " (" + sources.map(sourceText).joined(separator: ", ") + ")"
     return "\(condition(subtable.ifNotExists))\(text(subtable.name))\(columns) "
@@ -147,6 +172,7 @@ extension TreePrinter {
     case .dropColumns(let names): "drop " + names.map(\.text).joined(separator: ", ")
     case .renameColumn(let old, let new): "rename \(old.text) to \(new.text)"
     case .modifyColumn(let column): "modify \(text(column))"
+    case .setCompression(let name, let options): "modify column \(name.text)" + wordOptions(options)
     case .addTag(let tag): "add tag \(text(tag))"
     case .dropTag(let name): "drop tag \(name.text)"
     case .renameTag(let old, let new): "rename tag \(old.text) \(new.text)"

@@ -73,6 +73,8 @@ package struct Expression: Sendable {
 
     // Queries
     case select(SelectStatement)
+    /// `text(…) values (…)` and `file(…)`, only after `from` and `join`.
+    case inlineTable(InlineTable)
     case metacode(Metacode)
     case caseWhen(CaseExpression)
     /// `exists (select …)`.

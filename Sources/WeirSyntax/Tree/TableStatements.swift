@@ -66,6 +66,8 @@ package struct UpdateStatement: Sendable {
   package var conditions: [Expression]
   package var grouping: GroupingClause?
   package var having: Expression?
+  /// Whether it is written as `alter table using s set tag …`, which changes only tags of child tables.
+  package var setsTags = false
 
   package init(
     table: Expression, settings: [Setting], source: TableSource?, conditions: [Expression], grouping: GroupingClause?,
@@ -168,6 +170,9 @@ package struct CreateSubtable: Sendable {
   package var columnSources: [SourceDefinition]?
   /// The tags that are written with `from`, by their index in `clause.tagValues`, where they are null.
   package var tagSources: [Int: SourceDefinition] = [:]
+  /// The path of `create table using s (tbname, g) file 'children.csv'`. Then `name` is that of the super table, and
+  /// `clause.tagNames` are the columns of the file.
+  package var file: Expression?
 
   package init(ifNotExists: Bool, name: QualifiedName, clause: SubtableClause) {
     self.ifNotExists = ifNotExists
@@ -214,6 +219,8 @@ package struct CreateNamedStatement: Sendable {
   package var table: QualifiedName?
   /// The source of a topic without a query: `as stable s`, `as database d`.
   package var topicSource: (isDatabase: Bool, name: QualifiedName)?
+  /// The table and tag of `create index i on s (g)`.
+  package var indexed: (table: QualifiedName, tag: Identifier)?
 
   package init(kind: String, ifNotExists: Bool, name: QualifiedName, options: [Argument] = []) {
     self.kind = kind
@@ -229,6 +236,8 @@ package struct AlterTableStatement: Sendable {
     case dropColumns([Identifier])
     case renameColumn(Identifier, to: Identifier)
     case modifyColumn(ColumnDefinition)
+    /// `modify column c encode 'e' compress 'c' level 'l'`
+    case setCompression(Identifier, [Argument])
     case addTag(ColumnDefinition)
     case dropTag(Identifier)
     case renameTag(Identifier, to: Identifier)
@@ -241,6 +250,8 @@ package struct AlterTableStatement: Sendable {
 
   package var table: QualifiedName
   package var changes: [Change]
+  /// The further tables of `alter table a set tag g = 1 b set tag g = 2`.
+  package var furtherTags: [(table: QualifiedName, settings: [UpdateStatement.Setting])] = []
   /// `alter vtable`.
   package var isVirtual = false
 
