@@ -40,6 +40,12 @@ enum PagePart: Equatable {
     }
   }
 
+  /// Whether this is a `text` block that can hold the output of a `dos` block.
+  var isOutput: Bool {
+    guard case .block(let info, _) = self else { return false }
+    return info == "text" || info.hasPrefix("text varies")
+  }
+
   /// The targets of the links and pictures in a line of prose.
   var links: [String] {
     guard case .prose(let line) = self else { return [] }

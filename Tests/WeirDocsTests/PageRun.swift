@@ -39,7 +39,7 @@ struct PageRun {
     case "text" where scripts.last == index - 2: break
     case "console":
       try finishSession()
-      parts[index] = .block(info: info, lines: try transcript(lines))
+      try setOutput(at: index, to: transcript(lines, lastFails: words.contains("fails")))
     // Tests/Python/test_package_manual.py runs these.
     case "pycon": break
     case "swift": try Self.requireCompiled(lines)
@@ -48,14 +48,27 @@ struct PageRun {
     }
   }
 
-  /// Runs the lines that begin with `$ `. A command that is meant to fail ends in `; echo $?`.
-  private func transcript(_ lines: [String]) throws -> [String] {
-    try lines.filter { $0.hasPrefix("$ ") }.flatMap { line in [line] + (try succeed(String(line.dropFirst(2)))) }
+  /// Replaces the lines of a block, unless they differ only in the parts that the block marks as varying.
+  private mutating func setOutput(at index: Int, to output: [String]) throws {
+    guard case .block(let info, let written) = parts[index] else { return }
+    if let varying = try VaryingOutput(info: info), varying.isSame(written, output) { return }
+    parts[index] = .block(info: info, lines: output)
   }
 
-  private func succeed(_ command: String) throws -> [String] {
+  /// Runs the lines that begin with `$ `.
+  /// - Parameter lastFails: whether the last command must fail. All others must succeed.
+  private func transcript(_ lines: [String], lastFails: Bool) throws -> [String] {
+    let commands = lines.filter { $0.hasPrefix("$ ") }
+    return try commands.enumerated().flatMap { index, line -> [String] in
+      [line] + (try run(String(line.dropFirst(2)), fails: lastFails && index == commands.count - 1))
+    }
+  }
+
+  private func run(_ command: String, fails: Bool = false) throws -> [String] {
     let (status, lines) = try shell.run(command)
-    guard status == 0 else { throw PageError(description: "`\(command)` fails:\n" + lines.joined(separator: "\n")) }
+    guard (status != 0) == fails else {
+      throw PageError(description: "`\(command)` \(fails ? "succeeds" : "fails"):\n" + lines.joined(separator: "\n"))
+    }
     return lines
   }
 
@@ -65,14 +78,14 @@ struct PageRun {
     defer { (command, scripts) = ("weir", []) }
     let code = scripts.map { Array(parts[$0].lines.dropFirst().dropLast()) }
     try shell.write(code.flatMap { $0 + ["go", "print(\"\(Self.separator)\")", "go"] }, to: ".session.dos")
-    let outputs = try succeed(command + " .session.dos")
+    let outputs = try run(command + " .session.dos")
       .split(separator: Self.separator, omittingEmptySubsequences: false)
     guard outputs.count == scripts.count + 1, outputs[scripts.count].isEmpty else {
       throw PageError(description: "a session ends early or prints after its last block: \(outputs)")
     }
     for (index, output) in zip(scripts, outputs) {
-      if index + 2 < parts.count, case .block("text", _) = parts[index + 2] {
-        parts[index + 2] = .block(info: "text", lines: Array(output))
+      if index + 2 < parts.count, parts[index + 2].isOutput {
+        try setOutput(at: index + 2, to: Array(output))
       } else if !output.isEmpty {
         throw PageError(description: "a `text` block is missing for: " + output.joined(separator: "\n"))
       }
