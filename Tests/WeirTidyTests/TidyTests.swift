@@ -70,15 +70,23 @@ import Testing
     #expect(RepositoryFile(path: "Sources/Weir/A.swift", text: text).declaredTypes == ["A", "C", "D", "E"])
   }
 
-  /// Newcomers begin at these pages, which must not send them to a place that has moved.
-  @Test(arguments: ["ARCHITECTURE.md", "Tests/README.md"]) func everyPathForContributorsExists(name: String) throws {
+  /// Newcomers begin at these pages and at the modules' code maps, which must not name a file that has moved.
+  @Test func everyPathForContributorsExists() {
     let files = RepositoryFile.all()
     let paths = NamedPaths(among: files)
-    let page = try #require(files.first { $0.path == name })
-    var folder = ""
-    for (index, line) in page.text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
-      for path in paths.missing(in: line, &folder) {
-        Issue.record("\(name):\(index + 1): there is no `\(path)`")
+    let guides = files.filter { ["ARCHITECTURE.md", "Tests/README.md"].contains($0.path) }
+    let codeMaps = files.filter { $0.path.hasSuffix(".docc/CodeMap.md") }
+    #expect(guides.count == 2 && !codeMaps.isEmpty)
+    for map in codeMaps {
+      let isLinked = guides.contains { $0.text.contains("](\(map.path))") }
+      #expect(isLinked, "ARCHITECTURE.md has no link to \(map.path)")
+    }
+    for page in guides + codeMaps {
+      var folder = ""
+      for (index, line) in page.text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
+        for path in paths.missing(in: line, &folder) {
+          Issue.record("\(page.path):\(index + 1): there is no `\(path)`")
+        }
       }
     }
   }
