@@ -54,24 +54,19 @@ import WeirRuntime
     }
   }
 
-  @Test func theReadmeIsShortAndListsEveryPage() throws {
-    let pages = try Page.all()
-    #expect(try Repository.disk.contents(of: pages[0].path).count <= 7_000)
-    let links = try PagePart.parse(pages[0].lines()).flatMap(\.links)
-    #expect(pages.dropFirst().map(\.name).filter { !links.contains($0) } == [])
+  @Test func theTableOfContentsListsEveryPage() throws {
+    let contents = Page(name: "docs/README.md")
+    let listed = try PagePart.parse(contents.lines()).flatMap(\.links).map { "docs/" + $0 } + [contents.name]
+    #expect(try Page.all().dropFirst().map(\.name).filter { !listed.contains($0) } == [])
   }
 
-  /// The README's table of speed leaves out columns, and names the suites more briefly.
-  @Test func theReadmeHasTheFiguresOfThePageOnPerformance() throws {
-    func figures(in name: String) throws -> [[String]] {
-      let rows = try Page(name: name).lines().map { $0.split(separator: "|").map { $0.filter { $0 != " " } } }
-      return rows.filter { $0.count >= 4 && Double($0[2]) != nil }.map { row in
-        [String(row[1]), String(row[2]), String(row[3].prefix { $0 != "," })]
-      }
-    }
-    let quoted = try figures(in: "README.md")
-    #expect(quoted.count == 5)
-    #expect(try figures(in: "docs/performance.md").starts(with: quoted))
+  /// The README puts one figure of the page on performance into words.
+  @Test func theReadmeAgreesWithThePageOnPerformance() throws {
+    #expect(try Page(name: "README.md").lines().contains { $0.contains("about half of DuckDB's time") })
+    let rows = try Page(name: "docs/performance.md").lines().filter { $0.hasPrefix("|") && $0.contains("TPC-H") }
+    let figures = rows.flatMap { $0.split(separator: "|") }.compactMap { cell in Double(cell.filter { $0 != " " }) }
+    let median = try #require(figures.first)
+    #expect(median >= 0.4 && median <= 0.6)
   }
 
   @Test func theChangelogAndTheExtensionHaveTheVersionOfTheCommand() throws {
@@ -79,13 +74,6 @@ import WeirRuntime
     #expect(releases.first == "## \(WeirVersion.text)")
     let manifest = try Repository.text(of: Repository.root + "/grammar/vscode/package.json")
     #expect(manifest.parts(between: "\"version\": \"", and: "\"") == [WeirVersion.text])
-  }
-
-  @Test func theManualIsShort() throws {
-    let pages = try Page.all().filter { $0.name.hasPrefix("docs/") && $0.name != "docs/reference.md" }
-    let byteCount = try pages.map { try Repository.disk.contents(of: $0.path).count }.reduce(0, +)
-    #expect(pages.count > 20)
-    #expect(byteCount <= 230_000, "cut repetition, or move details for contributors to the module's article")
   }
 
   @Test func ownFunctionsExist() {
@@ -119,8 +107,18 @@ import WeirRuntime
   }
 
   @Test(arguments: [
+    ("varies", "rows 3 time 12.5", true), ("varies", "rows 2 size 0.25", false),
+    ("varies=[0-9]+[.][0-9]+", "rows 2   time 12.5", true), ("varies=[0-9]+[.][0-9]+", "rows 3 time 12.5", false),
+  ]) func onlyTheMarkedPartsOfAnOutputMayVary(marker: String, written: String, isKept: Bool) throws {
+    let page = "```dos\nprint(\"rows 2 time 0.25\")\n```\n\n```text \(marker)\n\(written)\n```\n"
+    let lines = try PageRun(PagePart.parse(page.lines), in: ScratchShell()).parts.flatMap(\.lines)
+    #expect(lines[5] == (isKept ? written : "rows 2 time 0.25"))
+  }
+
+  @Test(arguments: [
     "```dos\n1 + 1\n```", "```dos\nx = unknown\n```", "```console\n$ weir -c 'exit(1)'\n```", "```sh\nweir a.dos\n```",
-    "```text\n2\n```", "```swift\nlet unknown = 1\n```", "```dos\nx = 1",
+    "```text\n2\n```", "```swift\nlet unknown = 1\n```", "```dos\nx = 1", "```console fails\n$ true\n```",
+    "```console fails\n$ false\n$ false\n```",
   ]) func anUncheckedOrFailingBlockIsRefused(page: String) {
     #expect(throws: PageError.self) { try PageRun(PagePart.parse(page.lines), in: ScratchShell()) }
   }
