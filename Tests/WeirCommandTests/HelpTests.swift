@@ -30,6 +30,11 @@ import WeirHost
     #expect(names.contains(function[...]))
   }
 
+  @Test(arguments: ["permission", "write-ahead log", "backpressure", "predicate pushdown", "Hive partitioning"])
+  func aStandardTermFindsASectionOfTheManual(term: String) throws {
+    #expect(try output(".search \(term)").contains("\n.manual "))
+  }
+
   @Test func subjectsNameFunctionsThatExist() {
     let known = Set(LanguageCatalog.declarations.map(\.name) + LanguageTopic.all.map(\.name))
     let named = FunctionSearch.subjects.flatMap { $0.functions.split(separator: " ") }
@@ -45,7 +50,7 @@ import WeirHost
   /// A new page must be added to `Sources/CManual/pages.c`.
   @Test func theExecutableHasEveryPageOfTheManual() throws {
     let (disk, folder) = (LocalDisk(), FilePath.parent(of: #filePath) + "/../../docs")
-    for name in try disk.list(folder) where name.hasSuffix(".md") && name != "reference.md" {
+    for name in try disk.list(folder) where name.hasSuffix(".md") && !["reference.md", "README.md"].contains(name) {
       let lines = ManualSection.all.filter { $0.page + ".md" == name }.flatMap(\.lines)
       let isSame = try lines.joined(separator: "\n").utf8.elementsEqual(disk.contents(of: "\(folder)/\(name)"))
       #expect(isSame, "\(name)")

@@ -19,6 +19,7 @@ extension FunctionSearch {
       "createSimCluster haStreamTable getStreamingLeader getRaftStatus"
     ),
     ("csv tsv json jsonl gzip file load save", "loadText saveText"),
+    ("permission privilege access", "grant deny revoke getUserAccess"),
     ("unit test assertion", "test assert @testing eqObj"),
   ]
 
