@@ -72,12 +72,13 @@ let package = Package(
     .target(name: "CWeir"),
     .target(
       name: "WeirArrow", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CWeir"]),
+    .target(name: "CHelp", exclude: ["README.md", "Topics"]),
     .target(
       name: "Weir",
       dependencies: [
         "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables",
         "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirConnect",
-        "WeirStorage",
+        "WeirStorage", "CHelp",
       ]),
     .target(name: "WeirFoundation", dependencies: ["Weir"]),
     .target(name: "CTLS"),

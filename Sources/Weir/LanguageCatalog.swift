@@ -38,5 +38,6 @@ package enum LanguageCatalog {
     isUnlisted: { ownNames.contains($0) || undocumentedNames.contains($0) },
     isWeirOnly: { ownNames.contains($0) && !clientNames.contains($0) },
     files: { try FileSources.open($0, in: $1) },
-    timeSeries: { SeriesSite.of($0) }, wideFeed: { try WideSite.of($1).feed(named: $0) })
+    timeSeries: { SeriesSite.of($0) }, wideFeed: { try WideSite.of($1).feed(named: $0) },
+    helpText: { $0.help?.plainText(aliases: $0.aliases) ?? $0.signature })
 }

@@ -8,7 +8,7 @@ import WeirTables
 /// languages, on columns of each kind that its example takes. Moving, cumulative and row functions also get a matrix of
 /// 1,000 rows, and windows of 20. Prints nanoseconds for a row or cell, slowest first.
 ///
-/// The calls come from the examples of the declarations, with a column in place of one argument. Other vectors of
+/// The calls come from the samples of the help texts, with a column in place of one argument. Other vectors of
 /// that argument's length are repeated beside it.
 func benchmarkFunctions(_ words: [String]) throws {
   // The command sets up `malloc` in this way.
@@ -78,7 +78,7 @@ private struct FunctionSweep {
 
   mutating func time(_ function: Builtin) {
     let index = function.rowArguments?.lowerBound ?? 0
-    guard var arguments = arguments(of: function.name, in: function.example?.script ?? ""), index < arguments.count,
+    guard var arguments = arguments(of: function.name, in: function.help?.sampleScript ?? ""), index < arguments.count,
       let model = try? script.evaluate("ofExample = take(\(arguments[index]), rowCount); ofExample[0]")
     else { return untimed.append(function.name) }
     let first = arguments[index]
@@ -104,7 +104,7 @@ private struct FunctionSweep {
 
   /// Puts columns in place of the parameters `X`, `Y` and `T`.
   mutating func timeAlongLines(_ function: Builtin, takesVectors: Bool) {
-    guard let written = arguments(of: function.name, in: function.example?.script ?? ""),
+    guard let written = arguments(of: function.name, in: function.help?.sampleScript ?? ""),
       let parameters = arguments(of: function.name, in: function.signature)
     else { return untimed.append(function.name) }
     time(function.name, in: script, (takesVectors ? [("DOUBLE", "DOUBLE")] : []) + [("matrix", "Matrix")]) { kind in
@@ -127,7 +127,7 @@ private struct FunctionSweep {
 
   mutating func time(_ function: SeriesFunctionDeclaration) {
     let name = "\(function.name) (time series)"
-    let call = function.example.script.split(separator: "select ").last?.dropLast(" x;".count) ?? ""
+    let call = function.help?.sampleScript?.split(separator: "select ").last?.dropLast(" x;".count) ?? ""
     guard !function.signature.hasSuffix("()") else { return }
     guard let arguments = arguments(of: function.name, in: String(call)), let written = arguments.first else {
       return untimed.append(name)

@@ -107,8 +107,9 @@ final class StubEngine: Engine {
 private struct StubInspection: Inspection {
   func functions() -> [FunctionEntry] {
     [
-      FunctionEntry(name: "mine", signature: "mine(x)", summary: "", example: nil, isBuiltIn: false),
-      FunctionEntry(name: "avg", signature: "avg(X)", summary: "The mean.", example: "avg(1 2)\n1.5", isBuiltIn: true),
+      FunctionEntry(name: "mine", signature: "mine(x)", summary: "", isBuiltIn: false),
+      FunctionEntry(
+        name: "avg", signature: "avg(X)", summary: "The mean.", examples: ["avg(1 2)\n1.5"], isBuiltIn: true),
     ]
   }
 

@@ -1,6 +1,7 @@
+import Weir
 import WeirRuntime
 
-/// The call of a function in its own example, taken apart at its arguments.
+/// The call of a function in the sample of its help, taken apart at its arguments.
 struct ExampleCall {
   let function: Builtin
   /// The script up to the first argument, and behind the last one.
@@ -15,7 +16,7 @@ struct ExampleCall {
   /// - Returns: nil for an example in which the function is not called by `name(…)`, and for one whose answer changes.
   init?(_ function: Builtin) {
     // Examples write to /tmp; here their files belong into the working directory.
-    let script = (function.example?.script ?? "").replacing("\"/tmp/", with: "\"")
+    let script = (function.help?.sampleScript ?? "").replacing("\"/tmp/", with: "\"")
     guard !ExampleCall.changing.contains(where: script.contains) else { return nil }
     guard let open = ExampleCall.start(of: function.name, in: script) else { return nil }
     var arguments = [""]

@@ -100,7 +100,7 @@ extension StandardCatalog {
       guard let function = catalog.function(name) else {
         throw KernelError(.name, "there is no built-in function `\(name)`")
       }
-      return .string(helpText(function.declaration))
+      return .string(catalog.helpText?(function.declaration) ?? function.declaration.signature)
     },
   ]
 
@@ -133,15 +133,6 @@ extension StandardCatalog {
         session.globals.remove(name)
       }
     }
-  }
-
-  private static func helpText(_ declaration: Builtin) -> String {
-    var lines = [declaration.signature, "", declaration.summary]
-    if !declaration.aliases.isEmpty {
-      lines += ["", "Also called " + declaration.aliases.joined(separator: ", ") + "."]
-    }
-    if let example = declaration.example { lines += ["", example.script, "//> " + example.result] }
-    return lines.joined(separator: "\n")
   }
 }
 

@@ -1,11 +1,12 @@
 import Weir
 import WeirBuiltins
 import WeirRuntime
+import WeirSeries
 
 extension ReadingStatements {
   /// The statements that "Refresh" may repeat. A built-in counts as a change unless a list here names it or its topic.
   static let standard: ReadingStatements = {
-    var readers = Set(LanguageTopic.seriesFunctions.map(\.name)).union(words(otherReaders))
+    var readers = Set(SeriesFunctionDeclaration.all.map(\.name)).union(words(otherReaders))
     var callers: Set<String> = []
     for topic in LanguageCatalog.topics {
       let names = topic.functions.map(\.name).filter { !$0.hasSuffix("!") }

@@ -1,3 +1,5 @@
+import Weir
+
 /// Information about a session, for commands and completion at the prompt.
 package protocol Inspection {
   /// Everything that can be called: what scripts defined, then the built-in functions, each in alphabetical order.
@@ -38,26 +40,30 @@ package struct DatabaseEntry: Equatable, Sendable {
   }
 }
 
-package struct FunctionEntry: Equatable, Sendable {
+package struct FunctionEntry: Sendable {
   package var name: String
   /// As in `msum(X, window, [minPeriods])`.
   package var signature: String
-  /// One sentence; empty for functions of scripts.
+  /// The first paragraph of the description; empty for functions of scripts.
   package var summary: String
-  /// A script and what it shows; nil without one.
-  package var example: String?
+  /// Scripts with their results.
+  package var examples: [String]
+  /// The source of the further paragraphs and the parameters; nil for an entry that has only a summary.
+  package var help: FunctionHelp?
   package var isBuiltIn: Bool
   /// What other languages call it.
   package var foreignNames: [String]
 
   package init(
-    name: String, signature: String, summary: String, example: String?, isBuiltIn: Bool, foreignNames: [String] = []
+    name: String, signature: String, summary: String, examples: [String] = [], help: FunctionHelp? = nil,
+    isBuiltIn: Bool, foreignNames: [String] = []
   ) {
     self.foreignNames = foreignNames
     self.name = name
     self.signature = signature
     self.summary = summary
-    self.example = example
+    self.examples = examples
+    self.help = help
     self.isBuiltIn = isBuiltIn
   }
 }

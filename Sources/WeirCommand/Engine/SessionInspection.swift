@@ -11,7 +11,7 @@ struct SessionInspection: Inspection {
       known.merge(module.functions) { own, _ in own }
     }
     let scripted = own.sorted { $0.key < $1.key }.map { name, function in
-      FunctionEntry(name: name, signature: Self.signature(name, function), summary: "", example: nil, isBuiltIn: false)
+      FunctionEntry(name: name, signature: Self.signature(name, function), summary: "", isBuiltIn: false)
     }
     let foreign = foreignNames()
     let builtIn = session.catalog.declarations.flatMap { Self.entries($0, foreign) } + unbuilt()
@@ -27,12 +27,13 @@ struct SessionInspection: Inspection {
 
   /// One for the name and one for each alias.
   private static func entries(_ declaration: Builtin, _ foreign: [String: [String]]) -> [FunctionEntry] {
-    let example = declaration.example.map { "\($0.script)\n\($0.result)" }
+    let help = declaration.help
+    let examples = help?.examples.map(\.text) ?? []
     let parameters = declaration.signature.drop { $0 != "(" }
     return ([declaration.name] + declaration.aliases).map {
-      let summary = declaration.summary + (LanguageCatalog.ownNames.contains($0) ? " Only Weir has it." : "")
+      let summary = (help?.summary ?? "") + (LanguageCatalog.ownNames.contains($0) ? " Only Weir has it." : "")
       return FunctionEntry(
-        name: $0, signature: $0 + parameters, summary: summary, example: example, isBuiltIn: true,
+        name: $0, signature: $0 + parameters, summary: summary, examples: examples, help: help, isBuiltIn: true,
         foreignNames: foreign[$0] ?? [])
     }
   }
@@ -40,8 +41,7 @@ struct SessionInspection: Inspection {
   /// Documented functions that scripts may name and not call.
   private func unbuilt() -> [FunctionEntry] {
     session.catalog.unbuilt.all.compactMap(session.catalog.unbuilt.function).map {
-      FunctionEntry(
-        name: $0.name, signature: "\($0.name)(…)", summary: "(\($0.explanation))", example: nil, isBuiltIn: true)
+      FunctionEntry(name: $0.name, signature: "\($0.name)(…)", summary: "(\($0.explanation))", isBuiltIn: true)
     }
   }
 

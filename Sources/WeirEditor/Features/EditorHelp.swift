@@ -8,21 +8,30 @@ import WeirSyntax
 package struct EditorHelp {
   /// A line of code: a signature, or the form of a statement.
   let heading: String
+  /// Paragraphs, separated by empty lines.
   let summary: String
-  let example: Example?
+  /// Scripts with their results.
+  private var examples: [String]
   /// The parameters as the heading shows them, with their names.
   private(set) var parameters: [(label: String, name: String)] = []
   /// Whether the summary comes from a script. Links and tags in it stay text.
   private var isFromScript = false
 
   package init(heading: String, summary: String, example: Example? = nil) {
-    (self.heading, self.summary, self.example) = (heading, summary, example)
+    self.heading = heading
+    self.summary = summary
+    examples = example.map { [$0.text] } ?? []
   }
 
   /// - Parameter name: the name or alias by which the function is called.
-  private init(_ name: String, signature: String, summary: String, example: Example?) {
+  private init(_ name: String, signature: String, help: FunctionHelp?, isWeirOnly: Bool = false) {
     let list = signature.drop { $0 != "(" }
-    self.init(heading: name + list, summary: summary, example: example)
+    let described = (help?.allParameters ?? []).map { parameter in
+      parameter.names.map { "`\($0)`" }.joined(separator: ", ") + ": " + parameter.text
+    }
+    let paragraphs = (help?.allParagraphs ?? []) + (isWeirOnly ? ["Only Weir has it."] : []) + described
+    self.init(heading: name + list, summary: paragraphs.joined(separator: "\n\n"))
+    examples = help?.examples.map(\.text) ?? []
     var depth = 0
     let labels = list.dropFirst().dropLast().split { character in
       if "({".contains(character) { depth += 1 } else if ")}".contains(character) { depth -= 1 }
@@ -41,8 +50,8 @@ package struct EditorHelp {
       self.init(heading: "\(name)(…)", summary: "This function is \(unbuilt.explanation).")
       return
     }
-    let summary = declaration.summary + (LanguageCatalog.ownNames.contains(name) ? " Only Weir has it." : "")
-    self.init(name, signature: declaration.signature, summary: summary, example: declaration.example)
+    let isWeirOnly = LanguageCatalog.ownNames.contains(name)
+    self.init(name, signature: declaration.signature, help: declaration.help, isWeirOnly: isWeirOnly)
   }
 
   /// For a function of time-series statements.
@@ -50,7 +59,7 @@ package struct EditorHelp {
     let name = written.lowercased()
     guard let known = SeriesFunctionDeclaration.all.first(where: { $0.name == name || $0.aliases.contains(name) })
     else { return nil }
-    self.init(name, signature: known.signature, summary: known.summary, example: known.example)
+    self.init(name, signature: known.signature, help: known.help)
   }
 
   /// - Parameter written: the word that names the symbol.
@@ -99,15 +108,11 @@ package struct EditorHelp {
       let fence = String(repeating: "`", count: max(3, longest + 1))
       return isMarkdown ? "\(fence)weir\n\(text)\n\(fence)" : text
     }
-    let sample = example.map { example in
-      let lines = example.result.split(separator: "\n", omittingEmptySubsequences: false)
-      return code(([example.script] + lines.map { "//> " + $0 }).joined(separator: "\n"))
-    }
     var prose = summary
     if isMarkdown, isFromScript {
       for sign in ["\\", "<", "["] { prose.replace(sign, with: "\\" + sign) }
     }
-    let parts = [withHeading ? code(heading) : "", prose, sample ?? ""].filter { !$0.isEmpty }
+    let parts = ([withHeading ? code(heading) : "", prose] + examples.map(code)).filter { !$0.isEmpty }
     return ["kind": isMarkdown ? "markdown" : "plaintext", "value": .string(parts.joined(separator: "\n\n"))]
   }
 }

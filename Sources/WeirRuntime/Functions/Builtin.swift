@@ -17,7 +17,7 @@ package enum AxisRule: Sendable {
   case vector
 }
 
-/// An example in the reference: a script, and the value of its last expression.
+/// An example in the help: a script, and the last lines that it shows.
 package struct Example: Sendable {
   package let script: String
   package let result: String
@@ -25,6 +25,12 @@ package struct Example: Sendable {
   package init(_ script: String, gives result: String) {
     self.script = script
     self.result = result
+  }
+
+  /// The script, followed by the lines of the result as `//>` comments.
+  package var text: String {
+    let lines = result.split(separator: "\n", omittingEmptySubsequences: false)
+    return ([script] + lines.map { $0.isEmpty ? "//>" : "//> " + $0 }).joined(separator: "\n")
   }
 }
 
@@ -58,8 +64,7 @@ package typealias WindowedKernel = @Sendable (_ arguments: [Vector], _ ranges: R
 /// the body has to compute the result.
 package typealias ScalarFunction = @Sendable (RawCell) -> RawCell
 
-/// The declaration of a built-in function. Help, completion, the reference and the test of its example are derived from
-/// it.
+/// The declaration of a built-in function. Its description and examples are in `Sources/CHelp/Topics`.
 ///
 /// A class, because the start joins the lists of all families, which then copies no declaration. Modifiers such as
 /// `givingWay` complete a new declaration and return it.

@@ -14,6 +14,8 @@ package final class FunctionCatalog: Sendable {
   package let timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)?
   /// Finds the stream table with the changes of a wide table, by its `publishedName`.
   package let wideFeed: (@Sendable (String, SessionContext) throws -> Table?)?
+  /// Returns the text of `help` for a declaration; nil where the catalog has no texts.
+  package let helpText: (@Sendable (Builtin) -> String)?
   /// Opens the files that a string after `from` names, as a table.
   let files: (@Sendable (String, SessionContext) throws -> Cell)?
   /// What other languages call the functions; asked for by errors and `.search` only.
@@ -36,13 +38,15 @@ package final class FunctionCatalog: Sendable {
     isWeirOnly: @escaping @Sendable (String) -> Bool = { _ in false },
     files: (@Sendable (String, SessionContext) throws -> Cell)? = nil,
     timeSeries: (@Sendable (SessionContext) -> any TimeSeriesStatements)? = nil,
-    wideFeed: (@Sendable (String, SessionContext) throws -> Table?)? = nil
+    wideFeed: (@Sendable (String, SessionContext) throws -> Table?)? = nil,
+    helpText: (@Sendable (Builtin) -> String)? = nil
   ) {
     self.declarations = declarations
     self.unbuilt = unbuilt
     self.files = files
     self.timeSeries = timeSeries
     self.wideFeed = wideFeed
+    self.helpText = helpText
     self.isUnlisted = isUnlisted
     self.isWeirOnly = isWeirOnly
     foreign = foreignNames

@@ -69,7 +69,8 @@ struct FuzzDriver {
   /// The examples of all built-in functions, each a text to begin with.
   private static func writeExamples(into directory: String) {
     for declaration in LanguageCatalog.declarations {
-      guard let script = declaration.example?.script, let file = fopen("\(directory)/example_\(declaration.name)", "w")
+      guard let script = declaration.help?.sampleScript,
+        let file = fopen("\(directory)/example_\(declaration.name)", "w")
       else { continue }
       fputs(script, file)
       fclose(file)

@@ -1,3 +1,4 @@
+import Weir
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -10,7 +11,7 @@ extension Prompt {
       return say(paragraphs([command.usage, "  " + command.summary]))
     }
     let functions = engine.inspection.functions()
-    let topics = LanguageTopic.all(named: name) + [LanguageTopic.seriesFunction(named: name)].compactMap { $0 }
+    let topics = LanguageTopic.all(named: name).map { FunctionEntry($0) } + FunctionEntry.seriesFunctions(named: name)
     let topic = topics.isEmpty ? nil : topics.map(help).joined(separator: "\n\n")
     if let entry = functions.first(where: { $0.name == name }) {
       return say(([help(entry)] + (topic.map { [$0] } ?? [])).joined(separator: "\n\n"))
@@ -36,16 +37,17 @@ extension Prompt {
     var lines = [entry.signature]
     if !entry.summary.isEmpty { lines.append("  \(entry.summary)") }
     if !entry.isBuiltIn { lines.append("  Defined in this session.") }
-    return paragraphs(lines) + (entry.example.map(example) ?? "")
-  }
-
-  private func help(_ topic: LanguageTopic) -> String {
-    paragraphs([topic.form, "  \(topic.summary)"]) + (topic.example.map { example("\($0.script)\n\($0.result)") } ?? "")
+    var parts = [paragraphs(lines)] + entry.details.map { paragraphs(["  " + $0]) }
+    if let parameters = entry.help?.allParameters, !parameters.isEmpty {
+      let items = parameters.map { "  " + TextWidth.wrapped($0.line, to: width - 4).joined(separator: "\n    ") }
+      parts.append((["Parameters:"] + items).joined(separator: "\n"))
+    }
+    return (parts + entry.examples.map(example)).joined(separator: "\n\n")
   }
 
   private func example(_ text: String) -> String {
-    (["", "", "Example:"] + text.split(separator: "\n", omittingEmptySubsequences: false).map { "  \($0)" }).joined(
-      separator: "\n")
+    let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
+    return (["Example:"] + lines.map { "  \($0)" }).joined(separator: "\n")
   }
 
   private func paragraphs(_ lines: [String]) -> String { TextColumns.paragraphs(lines, width: width) }

@@ -13,12 +13,7 @@ extension Prompt {
   func search(_ text: String) {
     let search = FunctionSearch(text)
     guard !search.isEmpty else { return complain(".search needs a word") }
-    let topics = (LanguageTopic.all + LanguageTopic.seriesFunctions).map {
-      FunctionEntry(
-        name: $0.name, signature: $0.form, summary: $0.summary, example: nil, isBuiltIn: true,
-        foreignNames: $0.otherNames)
-    }
-    let found = search.results(in: topics + engine.inspection.functions().filter(\.isBuiltIn))
+    let found = search.results(in: FunctionEntry.languageTopics + engine.inspection.functions().filter(\.isBuiltIn))
     let unbuiltNames = Set(LanguageCatalog.functions.unbuilt.all)
     let isUnbuilt = { (entry: FunctionEntry) in unbuiltNames.contains(entry.name) && entry.summary.hasPrefix("(") }
     let parts = [

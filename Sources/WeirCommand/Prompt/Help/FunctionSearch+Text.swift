@@ -1,3 +1,4 @@
+import Weir
 import WeirRuntime
 
 extension FunctionSearch {
@@ -8,17 +9,16 @@ extension FunctionSearch {
     let query = query.cut(toBytes: 200).split(separator: " ").prefix(12).joined(separator: " ")
     let search = FunctionSearch(query)
     guard !search.isEmpty else { return nil }
-    let topics = (LanguageTopic.all + LanguageTopic.seriesFunctions).map {
-      FunctionEntry(
-        name: $0.name, signature: $0.form, summary: $0.summary,
-        example: $0.example.map { "\($0.script)\n\($0.result)" }, isBuiltIn: true, foreignNames: $0.otherNames)
-    }
-    let entries = topics + SessionInspection(session: session).functions().filter(\.isBuiltIn)
+    let entries = FunctionEntry.languageTopics + SessionInspection(session: session).functions().filter(\.isBuiltIn)
     let page = ManualSection.at(query).flatMap(\.lines).filter { !$0.hasPrefix("<!--") }
     let found = page.isEmpty ? Array(search.results(in: entries).prefix(12)) : entries.filter { $0.name == query }
-    var parts = found.enumerated().map { index, entry in
-      let example = index < 4 ? entry.example.map { "\nExample and its result:\n\($0)" } : nil
-      return "\(entry.signature)\n\(entry.summary)\(example ?? "")"
+    var parts = found.enumerated().map { index, entry -> String in
+      var lines = [entry.signature, entry.summary]
+      guard index < 4 else { return lines.joined(separator: "\n") }
+      lines += entry.details
+      lines += (entry.help?.allParameters ?? []).map { "- " + $0.line }
+      lines += entry.examples.map { "Example and its result:\n\($0)" }
+      return lines.joined(separator: "\n")
     }
     parts +=
       page.isEmpty

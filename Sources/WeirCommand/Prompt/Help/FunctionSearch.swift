@@ -1,5 +1,7 @@
-/// Finds functions by what they do: by the words of their names and summaries, by the names that other languages have,
-/// and by words that mean the same.
+import Weir
+
+/// Finds functions by what they do: by the words of their names and descriptions, by the names that other languages
+/// have, and by words that mean the same.
 package struct FunctionSearch {
   private let query: String
   /// For each word of the query, the words that mean it.
@@ -92,12 +94,15 @@ package struct FunctionSearch {
     let foreignNames: [Substring]
     let subjects: [Substring]
     let summary: [String]
+    /// The words of the function's own further paragraphs, which count for less than those of the summary.
+    let details: [String]
 
     init(_ function: FunctionEntry) {
       name = function.name.lowercased()
       foreignNames = function.foreignNames.flatMap { [$0[...]] + $0.split(separator: "_") }
       subjects = FunctionSearch.subjectWords[function.name] ?? []
       summary = FunctionSearch.words(of: function.summary)
+      details = function.help?.paragraphs.dropFirst().flatMap(FunctionSearch.words) ?? []
     }
 
     func score(_ word: String) -> Int {
@@ -105,7 +110,7 @@ package struct FunctionSearch {
       if subjects.contains(word[...]) { return 7 }
       if word.count > 2, name.contains(word) { return 5 }
       if foreignNames.contains(word[...]) { return 4 }
-      return FunctionSearch.score(word, in: summary)
+      return max(FunctionSearch.score(word, in: summary), FunctionSearch.score(word, in: details) / 2)
     }
   }
 

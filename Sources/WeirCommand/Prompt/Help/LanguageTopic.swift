@@ -1,6 +1,6 @@
 import WeirRuntime
 
-/// A word of the language that `.help` explains. What functions do, their declarations say.
+/// A word of the language that `.help` explains. Functions have a `FunctionHelp` instead.
 package struct LanguageTopic: Sendable {
   package let name: String
   /// Words that belong to it.
