@@ -147,7 +147,7 @@ import WeirHost
     try terminal.expect("\n[240,250]\r\n")
     // A command ends the statement, too.
     terminal.type("delete from t where ts < 3\n.help csum\n")
-    try terminal.expect("The cumulative sum.")
+    try terminal.expect("csum(x)\r\n  On time-series tables: ")
     terminal.type("exec v from o\nPARTITION BY tbname\n")
     try terminal.expect("\n[250]\r\n")
     try terminal.expect("`partition by` belongs to a query")

@@ -26,13 +26,23 @@ import WeirHost
     ("fail-over", "haStreamTable"), ("stream window", "createTimeSeriesEngine"), ("join", "wj"), ("K线", "plot"),
   ])
   func aSubjectFindsItsFunctions(query: String, function: String) throws {
-    let names = try output(".search \(query)").split(separator: "\n").prefix(10).map { $0.prefix { $0 != " " } }
+    // An indented line continues a summary.
+    let lines = try output(".search \(query)").split(separator: "\n").filter { !$0.hasPrefix(" ") }
+    let names = lines.prefix(10).map { $0.prefix { $0 != " " } }
     #expect(names.contains(function[...]))
   }
 
   @Test(arguments: ["permission", "write-ahead log", "backpressure", "predicate pushdown", "Hive partitioning"])
   func aStandardTermFindsASectionOfTheManual(term: String) throws {
     #expect(try output(".search \(term)").contains("\n.manual "))
+  }
+
+  @Test func describesParametersBeforeTheExample() throws {
+    let parts = try output(".help createTimeSeriesEngine").split(separator: "\nParameters:\n")
+    try #require(parts.count == 2)
+    let described = parts[1].split(separator: "\nExample:\n")[0]
+    #expect(["dummyTable", "updateTime", "acceptedDelay"].filter { !described.contains($0) } == [])
+    #expect(parts[1].contains("\n  //> "))
   }
 
   @Test func subjectsNameFunctionsThatExist() {

@@ -9,7 +9,6 @@ extension PromptTests {
     (".help nothing", "weir: there is no function `nothing`; .search looks for words\r\n"),
     (".help timer", "timer [COUNT] { … }\r\n  Prints how long a block takes.\r\n"),
     (".help .timer", ".timer on|off\r\n  how long each statement takes\r\n"),
-    ("?avg", "avg(X)\r\n  The mean.\r\n\r\nExample:\r\n  avg(1 2)\r\n  1.5\r\n\r\n" + seriesAverage),
     (".help mine", "mine(x)\r\n  Defined in this session.\r\n"),
     (".help agv", "weir: there is no function `agv`; did you mean `avg`?\r\n"),
     (".search xyzzy", "weir: no function and no page of the manual has to do with `xyzzy`\r\n"),
@@ -46,10 +45,20 @@ extension PromptTests {
     #expect(dialogue.finish() == .success)
   }
 
+  @Test func helpShowsTheFunctionsOfBothLanguages() throws {
+    let dialogue = try Dialogue()
+    dialogue.terminal.type("?avg\n")
+    try dialogue.terminal.expect("\navg(X)\r\n  The mean.\r\n\r\nExample:\r\n  avg(1 2)\r\n  1.5\r\n\r\n")
+    try dialogue.terminal.expect("avg(x)\r\n  On time-series tables: ")
+    try dialogue.terminal.expect("\r\nExample:\r\n")
+    dialogue.terminal.type(".quit\n")
+    #expect(dialogue.finish() == .success)
+  }
+
   @Test(arguments: ["MEAN", "平均"]) func aSearchListsFunctionsBeforeTheManual(word: String) throws {
     let dialogue = try Dialogue()
     dialogue.terminal.type(".search \(word)\n")
-    try dialogue.terminal.expect("\n" + meanFunctions + "\r\nIn the manual")
+    for part in ["\navg ", " The mean.\r\n", "\nmavg ", "\r\n\r\nIn the manual"] { try dialogue.terminal.expect(part) }
     dialogue.terminal.type(".quit\n")
     #expect(dialogue.finish() == .success)
   }
@@ -198,27 +207,3 @@ extension PromptTests {
     #expect(dialogue.finish() == .success)
   }
 }
-
-private let seriesAverage = """
-  avg(x)\r
-    On time-series tables: The mean.\r
-  \r
-  Example:\r
-    create database if not exists demo; use demo;\r
-    create table if not exists t (ts timestamp, v int);\r
-    insert into t values (0, 1) (10000, 4) (20000, 4) (30000, 7);\r
-    select avg(v) x from t;\r
-    x\r
-    -\r
-    4\r
-
-  """
-
-private let meanFunctions = """
-  avg   On time-series tables: The mean.\r
-  avg   The mean.\r
-  mavg  On time-series tables: The mean of each `n` consecutive values.\r
-  twa   On time-series tables: The time-weighted average of the line through the\r
-        values.\r
-
-  """

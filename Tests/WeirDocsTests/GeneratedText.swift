@@ -3,7 +3,7 @@ import WeirBuiltins
 import WeirRuntime
 import WeirSeries
 
-/// The parts of the manual that are made from declarations.
+/// The parts of the manual that are made from declarations and help texts.
 enum GeneratedText {
   static func named(_ name: String) throws -> [String] {
     switch name {
@@ -32,18 +32,58 @@ enum GeneratedText {
   private static func reference() -> [String] {
     let all = LanguageCatalog.declarations
     var lines = ["\(all.count) functions, and \(all.flatMap(\.aliases).count) other names for them.", ""]
-    lines += topics.map { "- [\($0.title)](#\($0.title.lowercased().filter { $0 != "," }.replacing(" ", with: "-")))" }
+    lines += topics.map { "- [\($0.title)](#\(anchor($0.title)))" }
     for topic in topics {
-      lines += ["", "## \(topic.title)", ""]
-      for function in topic.functions {
-        let aliases = function.aliases.map { " Also `\($0)`\(mark($0))." }.joined()
-        lines.append("- `\(function.signature)`\(mark(function.name)): \(prose(function.summary))\(aliases)")
-      }
+      lines += ["", "## \(topic.title)"]
+      let functions = topic.functions.compactMap { function in function.help.map { ($0, function.aliases) } }
+      lines += entries(functions, topic: topic.title) { LanguageCatalog.ownNames.contains($0) ? " (Weir only)" : "" }
     }
     return lines
   }
 
-  private static func mark(_ name: String) -> String { LanguageCatalog.ownNames.contains(name) ? " (Weir only)" : "" }
+  /// The shared sections that the functions use, then the functions with their aliases.
+  /// - Parameter mark: returns the remark that follows a name.
+  private static func entries(
+    _ functions: [(FunctionHelp, [String])], topic: String, mark: (String) -> String
+  ) -> [String] {
+    var lines: [String] = []
+    var seen: Set<String> = []
+    for section in functions.flatMap({ $0.0.sections }) where seen.insert(section.heading).inserted {
+      lines += ["", "### \(topic): \(section.heading)"] + description(of: section)
+    }
+    for (help, aliases) in functions {
+      lines += ["", "### \(help.name)", "", "`\(help.heading)`\(mark(help.name))"] + description(of: help)
+      var notes = references(of: help, topic: topic)
+      let otherNames = aliases.map { "`\($0)`" + mark($0) }.joined(separator: ", ")
+      if !aliases.isEmpty { notes.append("Also called \(otherNames).") }
+      if !notes.isEmpty { lines += ["", notes.joined(separator: " ")] }
+    }
+    return lines
+  }
+
+  private static func description(of help: FunctionHelp) -> [String] {
+    let items = help.parameters.map { "- \(code($0.names)): \(prose($0.text))" }
+    return help.paragraphs.flatMap { ["", prose($0)] } + (items.isEmpty ? [] : [""] + items)
+  }
+
+  /// A sentence for each shared section, with the parameters that the function takes from it.
+  private static func references(of help: FunctionHelp, topic: String) -> [String] {
+    let own = help.parameters.flatMap(\.names)
+    var remaining = help.allParameters.flatMap(\.names).filter { !own.contains($0) }
+    return help.sections.map { section -> String in
+      let described = section.parameters.flatMap(\.names)
+      let taken = remaining.filter { described.contains($0) }
+      remaining.removeAll { described.contains($0) }
+      let subject = taken.isEmpty ? "See also" : "For \(code(taken)), see"
+      return "\(subject) [\(section.heading)](#\(anchor(topic + " " + section.heading)))."
+    }
+  }
+
+  private static func code(_ names: [String]) -> String { names.map { "`\($0)`" }.joined(separator: ", ") }
+
+  private static func anchor(_ heading: String) -> String {
+    heading.lowercased().filter { $0.isLetter || $0.isNumber || " -_".contains($0) }.replacing(" ", with: "-")
+  }
 
   private static func ownFunctions() -> [String] {
     ["| topic | functions |", "|---|---|"]
@@ -54,10 +94,9 @@ enum GeneratedText {
   }
 
   private static func seriesFunctions() -> [String] {
-    SeriesFunctionDeclaration.all.sorted { $0.name < $1.name }.map { function -> String in
-      let aliases = function.aliases.map { " Also `\($0)`." }.joined()
-      return "- `\(function.signature)`: \(prose(function.summary))\(aliases)"
-    }
+    let declarations = SeriesFunctionDeclaration.all.sorted { $0.name < $1.name }
+    let functions = declarations.compactMap { function in function.help.map { ($0, function.aliases) } }
+    return entries(functions, topic: "Time-series queries") { _ in "" }
   }
 
   private static func unbuiltFunctions() -> [String] {

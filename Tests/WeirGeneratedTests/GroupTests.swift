@@ -7,7 +7,14 @@ import WeirRuntime
 /// Functions over the columns of a query: `context by` and `group by` give what a query for each group alone gives.
 @Suite struct GroupTests {
   /// Functions that draw random numbers give others the second time.
-  private static let examples = LanguageCatalog.declarations.filter { !$0.summary.contains("andom") }.compactMap {
+  private static let drawing = Set(
+    """
+    shuffle shuffle! norm rand randBeta randBinomial randChiSquare randDiscrete randExp randF randGamma randLogistic
+    randMultivariateNormal randNormal randPoisson randStudent randUniform randWeibull setRandomSeed kmeans predict
+    startNemesis stopNemesis
+    """.split(whereSeparator: \.isWhitespace).map { String($0) })
+
+  private static let examples = LanguageCatalog.declarations.filter { !drawing.contains($0.name) }.compactMap {
     ExampleCall($0)
   }
 

@@ -34,22 +34,26 @@ struct ScriptTests {
   /// Fails, too, for `WEIR_SCRIPTS` that choose no script.
   @Test func thereAreScripts() { #expect(!ScriptFile.all.isEmpty) }
 
-  /// The example of every built-in shows what its declaration says.
-  @Test(arguments: LanguageCatalog.declarations.indices)
+  /// The examples and the sample of every function, of both languages, show what its help says.
+  @Test(arguments: HelpTopic.all.flatMap(\.functions).indices)
   func exampleIsTrue(index: Int) {
-    let declaration = LanguageCatalog.declarations[index]
-    guard let example = declaration.example else {
-      Issue.record("\(declaration.name) has no example")
-      return
+    let help = Self.helpEntries[index]
+    #expect(!help.examples.isEmpty, "\(help.name) has no example")
+    for example in help.examples + [help.sample].compactMap({ $0 }) {
+      let player = Player()
+      for step in example.steps {
+        let shown = player.play(step.script).map { String($0.dropFirst(4)) }
+        // Tests/Python/test_parquet.py has DuckDB's library, which this process may lack.
+        if help.name.hasPrefix("parquet::"), shown.contains(where: { $0.contains("weirdb[parquet]") }) { break }
+        let expected = step.result.split(separator: "\n", omittingEmptySubsequences: false).map {
+          GoldenScript.trimmed(String($0))
+        }
+        #expect(Array(shown.suffix(expected.count)) == expected, "\(help.name): \(step.script)")
+      }
     }
-    let shown = Player().play(example.script).map { String($0.dropFirst(4)) }
-    // Tests/Python/test_parquet.py has DuckDB's library, which this process may lack.
-    if declaration.name.hasPrefix("parquet::"), shown.contains(where: { $0.contains("weirdb[parquet]") }) { return }
-    let expected = example.result.split(separator: "\n", omittingEmptySubsequences: false).map {
-      GoldenScript.trimmed(String($0))
-    }
-    #expect(Array(shown.suffix(expected.count)) == expected, "\(declaration.name): \(example.script)")
   }
+
+  private static let helpEntries = HelpTopic.all.flatMap(\.functions)
 
   /// A function that is built has to leave the list of those that are not.
   @Test func unbuiltFunctionsAreNotBuilt() {
@@ -66,7 +70,6 @@ struct ScriptTests {
         seen[name] = declaration.name
       }
       #expect(declaration.signature.contains("(") && declaration.signature.hasSuffix(")"), "\(declaration.signature)")
-      #expect(!declaration.summary.isEmpty)
     }
   }
 }

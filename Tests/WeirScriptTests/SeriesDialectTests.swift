@@ -1,17 +1,8 @@
 import Testing
 import WeirRuntime
-import WeirSeries
 import WeirSyntax
 
 struct SeriesDialectTests {
-  @Test func examplesOfFunctionsAreTrue() {
-    let player = Player()
-    for function in SeriesFunctionDeclaration.all {
-      let expected = function.example.result.split(separator: "\n").map { "//> \($0)" }
-      #expect(player.play(function.example.script) == expected, "\(function.name)")
-    }
-  }
-
   /// Runs a statement as a journal of format 2 has it.
   private func replay(_ text: String, _ player: Player) throws {
     let session = player.session

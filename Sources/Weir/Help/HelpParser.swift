@@ -4,7 +4,7 @@ import WeirRuntime
 ///
 /// The parser reports no errors, because the files are part of the program: `Tests/Python/test_help_texts.py` rejects
 /// a malformed one.
-struct HelpParser {
+package struct HelpParser {
   /// The part of an entry that the next line of text continues.
   private enum Block {
     case none
@@ -23,7 +23,7 @@ struct HelpParser {
 
   /// Returns the entries of the functions, each with its shared sections.
   /// - Parameter text: UTF-8 with a zero at its end.
-  static func functions(in text: UnsafePointer<UInt8>) -> [FunctionHelp] {
+  package static func functions(in text: UnsafePointer<UInt8>) -> [FunctionHelp] {
     var parsers: [HelpParser] = []
     for line in lines(of: text) where !line.hasPrefix("#") {
       if let heading = rest(of: line, after: "== ") {
