@@ -107,7 +107,8 @@ package struct HelpParser {
   /// Parses `a, b: text` and `a (no effect): text`.
   private static func parameter(_ line: String) -> FunctionHelp.Parameter {
     let head = line.prefix { $0 != ":" }
-    let parts = [head.hasSuffix(" (no effect)") ? "Has no effect." : "", line[head.endIndex...].dropFirst(2)]
+    let text = String(line[head.endIndex...].dropFirst(2))
+    let parts: [String] = [head.hasSuffix(" (no effect)") ? "Has no effect." : "", text]
     return FunctionHelp.Parameter(
       names: names(in: head.prefix { $0 != "(" }), text: parts.filter { !$0.isEmpty }.joined(separator: " "))
   }
