@@ -46,6 +46,7 @@ extension SeriesSite {
       for index in effects.indices {
         present = index
         guard let store = store(changedBy: effects[index]) else { continue }
+        if case .insert(let rows) = effects[index] { try separateIfLate(rows, in: store) }
         try lock.released { try store.compactIfSparse() }
         if !store.segments.isEmpty { try thawRows(of: store, changedBy: effects[index]) }
       }
@@ -114,10 +115,7 @@ extension SeriesSite {
     case .createDatabase(let name, let precision, let delay):
       add(SeriesDatabase(name, precision: precision, created: now, syncDelay: delay))
     case .setSyncDelay(let name, let delay): try databaseInUse(name).syncDelay = delay
-    case .setRetention(let name, let retention):
-      let database = try databaseInUse(name)
-      if retention != database.retention { (database.retention, database.showsExpiredRows) = (retention, false) }
-      findNextExpiry()
+    case .setRetention(let name, let retention): setRetention(of: try databaseInUse(name), to: retention)
     case .dropDatabase(let name):
       guard let database = database(name) else { return }
       let stores = database.stores
@@ -139,8 +137,9 @@ extension SeriesSite {
       // Journals of earlier releases may have such a record. Its rows never reached a table.
       if isRepeating, part.namesChildBeyondStore { return }
       let now = now
-      changes.append(try lock.released { try part.write(now: now) })
-      noteExpiredRows(part)
+      let change = try lock.released { try part.write(now: now) }
+      changes.append(change)
+      noteExpiredRows(change, in: part.database)
     case .addSegments(let path, let summaries, let lastTimes):
       guard let store = try existing(path).ownStore, lastTimes.count == store.lines.count else {
         throw KernelError.shape("segments do not belong to \(path)")
@@ -156,7 +155,9 @@ extension SeriesSite {
     case .setView(let path, let definition):
       try databaseInUse(path.database).setView(try definition.map(view), path.name)
     case .addStream(let definition):
-      guard let stream = try restoreStream(definition), stream.options.fillsHistory else { return }
+      guard let stream = try restoreStream(definition) else { return }
+      stream.begin(now: now)
+      guard stream.options.fillsHistory else { return }
       try stream.replayHistory(now: now)
       network.note(stream)
     case .stream(let number, let command): try apply(command, to: number)
@@ -206,17 +207,39 @@ extension SeriesSite {
     switch found {
     case .table(let table):
       try network.announceDrop(of: table, now: now)
+      defer { reportLostSources { $0.table === table } }
       if table.family != nil { try table.store.erase(table.store.sealedTimes(ofTables: [table.ordinal])) }
       table.database.remove(table)
     case .family(let family):
       for child in family.children { try network.announceDrop(of: child, now: now) }
       family.database.remove(family)
+      reportLostSources { $0.reads(family) }
+    }
+  }
+
+  private func reportLostSources(_ isDropped: (StreamSource) -> Bool) {
+    for stream in network.streams where !isRepeating && isDropped(stream.source) {
+      if let reason = stream.lostSourceReason { tell("the stream `\(stream.name)` has stopped: \(reason)") }
+    }
+  }
+
+  /// Lengthens the strings that streams have given the length of a source's column, when that column grows.
+  private func widenTargets(of found: Found, for change: SchemaChange) throws {
+    let old = (change.isTag ? found.altered.tags : found.altered.columns)[change.index]
+    for stream in network.streams where stream.target.isOwned && stream.reads(old.name, of: found) {
+      let target = stream.target.destination.found
+      for (column, isTag) in stream.target.places(ofType: old.type) {
+        let known = (isTag ? target.altered.tags : target.altered.columns)[column]
+        let wider = SeriesColumn(name: known.name, type: change.column.type)
+        try alter(target, SchemaChange(operation: .changeType, isTag: isTag, index: column, column: wider))
+      }
     }
   }
 
   private func alter(_ found: Found, _ change: SchemaChange) throws {
     let (index, column) = (change.index, change.column)
     moveSources(of: found, for: change)
+    if change.operation == .changeType { try widenTargets(of: found, for: change) }
     if change.operation == .drop {
       for stream in streams where stream.target.store === found.ownStore { stream.target.note(drop: change) }
     }
@@ -241,7 +264,7 @@ extension SeriesSite {
   func setTags(of path: SeriesPath, to values: [Scalar]) throws {
     guard case .table(let table) = try existing(path), values.count == table.tags.count
     else { throw KernelError.value("\(path) has no such tags") }
-    try network.announceOtherTags(of: table, now: now) {
+    try network.announce(tags: values, of: table, now: now) {
       guard let family = table.family else { return table.tags = values }
       for (tag, value) in values.enumerated() { family.setTag(tag, of: table, to: value) }
     }
@@ -285,13 +308,24 @@ extension SeriesSite {
     case .claim(let owners):
       stream.target.owners?.restore(owners)
       return
-    case .pause: stream.pause()
-    case .resume(let ignoresUntreated): stream.resume(ignoresUntreated: ignoresUntreated)
+    case .target(let isOwned, let loss):
+      stream.target.isOwned = isOwned
+      stream.target.loss = loss
+      return
+    case .withhold(let step): return stream.withheld.append(step)
+    case .release: return stream.withheld.discardFirst()
+    case .pause:
+      try network.announceRows(of: stream.source.store, now: now)
+      stream.pause(now: now)
+    case .resume(let ignoresUntreated):
+      try network.announceRows(of: stream.source.store, now: now)
+      stream.resume(ignoresUntreated: ignoresUntreated, now: now)
     case .recalculate(let ticks): stream.replayRecalculation(ticks, now: now)
     case .published: return try network.discardOutput(of: stream, now: now)
-    case .checkpoint(let state):
+    case .checkpoint(let state, let format):
       try network.discardOutput(of: stream, now: now)
-      try stream.restore(checkpoint: state, into: try unused(stream).core, bytesMax: streamBytesMax, now: now)
+      let core = try unused(stream).core
+      try stream.restore(checkpoint: state, format: format, into: core, bytesMax: streamBytesMax, now: now)
       try limitLateRows(of: stream)
     case .suspend(let reason, let unwrittenFrom):
       stream.suspend(because: reason, now: now)

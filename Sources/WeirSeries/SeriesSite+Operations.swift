@@ -56,7 +56,7 @@ extension SeriesSite {
         StreamLag(database: $0.database ?? $0.definition.database, name: $0.name, rows: 0, isRunning: false)
       }
       return streams.map {
-        StreamLag(database: $0.database, name: $0.name, rows: $0.lagRows, isRunning: $0.status == "ready")
+        StreamLag(database: $0.database, name: $0.name, rows: $0.lagRows, isRunning: $0.state == "ready")
       } + lost
     }
   }
@@ -65,7 +65,7 @@ extension SeriesSite {
 extension SeriesStream {
   var lagRows: Int {
     var rows = source.store.isNoted ? max(0, source.store.count - source.store.announcedCount) : 0
-    for entry in queue { rows += entry.input.inserted.count }
+    if worksWhilePaused { rows += pause?.rows.count ?? 0 }
     for step in backlog { if case .input(let input) = step.work { rows += input.inserted.count } }
     return rows
   }

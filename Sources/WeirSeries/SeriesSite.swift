@@ -63,6 +63,8 @@ package final class SeriesSite: @unchecked Sendable {
   /// The version of the rules by which the present statement is read.
   var rules = JournalStatement.currentRules
   var format2 = Format2Replay()
+  /// The format of the journal that is being replayed.
+  var replayedFormat = SeriesJournal.format
   var attempts: RecoveryAttempts?
   /// While the journal is opened: streams with a larger state are suspended; all streams if it is negative.
   var streamBytesMax = Int.max
@@ -94,6 +96,14 @@ package final class SeriesSite: @unchecked Sendable {
     network.didPublish = { [unowned self] in recordOutput(of: $0, $1, childCount: $2) }
     network.didChange = { [unowned self] in try logRows(of: $0) }
     network.didSuspend = { [unowned self] in recordSuspension(of: $0) }
+    network.didLose = { [unowned self] in reportLoss(of: $0) }
+    network.widen = { [unowned self] stream, changes in
+      let effects = changes.map { SeriesEffect.alter(SeriesPath(stream.targetDatabase, stream.targetName), $0) }
+      guard !effects.isEmpty else { return }
+      recordApplied(effects)
+      try apply(effects)
+    }
+    network.isFollowing = { [unowned self] in reading.hasBegun }
     network.didStep = { [unowned self] in post(eventsOf: $0, to: $1) }
     network.didRemove = { [unowned self] in discardOutbox(of: $0) }
   }
@@ -118,6 +128,7 @@ package final class SeriesSite: @unchecked Sendable {
       if isCalling { return try body() }
       try openJournal()
       now = site.host.clock.wallNanoseconds()
+      try settleBeforeExpiry()
       if network.nextWake <= now || (reads && network.isOwing) { try settle(reads: reads, for: scope) }
       let value = try body()
       // The output of streams and replay add messages outside of any write.
@@ -306,6 +317,7 @@ package final class SeriesSite: @unchecked Sendable {
   func limitLateRows(of stream: SeriesStream) throws {
     let lateRowsMax = try site.settings.configuration.number("lateRowsMax", default: 100_000)
     stream.untreated.entriesMax = lateRowsMax
+    stream.pause?.rows.entriesMax = lateRowsMax
     (stream.core as? WindowStreamCore)?.lateRows.entriesMax = lateRowsMax
   }
 

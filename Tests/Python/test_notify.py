@@ -139,7 +139,7 @@ def test_a_silent_receiver_holds_up_no_insert(server, tmp_path):
         port = silent.getsockname()[1]
         server.start("--log-requests", *allowing(tmp_path, port, more="notifyQueueDepth=5"))
         run(server, TABLES + stream(f"ws://ann:s3cret@{HOST}:{port}/in?token=s3cret") + insert(*range(8)))
-        assert status(server, "status, notify_sent, notify_queued, notify_dropped") == ["ready", 0, 5, 3]
+        assert status(server, "status, notify_sent, notify_queued, notify_dropped") == ["Running", 0, 5, 3]
         shown = [status(server, "*"), server.rows("show create stream p.s")]
         shown.append(client(server).run("toStdJson(getStreamTopology())"))
         assert server.stop() == 0
@@ -174,7 +174,7 @@ def test_a_held_stream_catches_up(server, receiver, tmp_path, ending):
         assert status(server.start(*options), "status, notify_queued") == ["held", 3]
     receiver.start()
     assert values(receiver.wait(8)) == list(range(1, 9))
-    eventually(lambda: status(server, "status, notify_queued, notify_dropped") == ["ready", 0, 0])
+    eventually(lambda: status(server, "status, notify_queued, notify_dropped") == ["Running", 0, 0])
     assert server.rows("select count(*) from p.o") == [[8]]
     server.stop()
     run(server.start(*options), insert(9))
@@ -209,7 +209,7 @@ def test_pause_and_drop_of_a_held_stream(server, receiver, tmp_path):
     eventually(lambda: status(server) == ["held"])
     server.rows("stop stream p.s")
     receiver.start()
-    eventually(lambda: status(server, "status, notify_sent") == ["paused", 1])
+    eventually(lambda: status(server, "status, notify_sent") == ["Stopped", 1])
     receiver.stop()
     run(server, "start stream p.s;" + insert(2))
     eventually(lambda: status(server) == ["held"])

@@ -21,6 +21,8 @@ def hertz(rpm) { return rpm / 60 }
 """
 JOIN = "select a.ts from p1 a"
 STREAM = "select _wstart, count(*) n from"
+SESSIONS = "session(ts, 1m) from pumps partition by"
+PEAKS = "select _twstart ts, max(rpm) n from %%trows"
 WIDE = "ts timestamp, a nchar(9000), b"
 
 # For each rule a statement that only Weir runs, and a similar one that TDengine runs too.
@@ -149,6 +151,11 @@ RULES = {
         "create stream s4 interval(1m) sliding(1m) from p1 into ovens as select _twstart ts, max(rpm) n from %%trows",
         "create stream s4 interval(1m) sliding(1m) from p1 into o4 as select _twstart ts, max(rpm) n from %%trows",
     ),
+    "stream-tag": (
+        f"create stream s5 {SESSIONS} hall into o5 as {PEAKS}; alter table p2 set tag hall = 5",
+        f"create stream s5 {SESSIONS} tbname into o5 as {PEAKS}; alter table p2 set tag hall = 5",
+    ),
+    "expired-row": ("insert into ovens values (now - 101d, 1)", "insert into ovens values (now - 99d, 1)"),
 }
 
 

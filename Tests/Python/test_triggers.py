@@ -173,11 +173,9 @@ class Case:
         child, other = self.children
         self.insert(child, [(LATE, chance.randint(1, 2), chance.randint(3, 9))])
         self.check("a late row")
-        # TDengine has no `delete_recalc` for count windows with a step above 1.
-        if not (self.options.counts_deleted and self.trigger.ignores_late and not self.trigger.is_sliding):
-            self.run(f"delete from {child} where ts = {LATE};")
-            self.children[child].delete(LATE)
-            self.check("a delete")
+        self.run(f"delete from {child} where ts = {LATE};")
+        self.children[child].delete(LATE)
+        self.check("a delete")
         # Nested windows and those that read their neighbour are also computed again beside the range.
         if "open" not in self.options.events and not (self.children[child].is_nested or self.options.reads_previous):
             self.run(f"delete from {self.name}; recalculate stream {self.name} from {BASE + 1700} to {BASE + 6500};")

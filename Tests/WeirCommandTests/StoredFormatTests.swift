@@ -87,6 +87,12 @@ import WeirHost
     }
   }
 
+  @Test func ignoredRowsAndWithheldOutputOpen() throws {
+    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/ledger'")
+    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home.tar.gz") == "")
+    #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
+  }
+
   @Test func heldStreamsAndHorizonsOpen() throws {
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/streams/home.tar.gz';"
     let script = """

@@ -20,6 +20,8 @@ import WeirRuntime
     "session(ts, 2s) from st partition by tbname stream_options(delete_recalc)", "session(ts, 1s) from st",
     "state_window(a) from st partition by tbname "
       + "stream_options(delete_recalc | event_type(window_open | window_close))",
+    "state_window(nullif(a, 0)) extend(1) from st partition by tbname",
+    "state_window(nullif(a, 0)) extend(2) from st partition by tbname stream_options(delete_recalc)",
     "count_window(3, 1) from st partition by tbname",
     "sliding(5s) from st partition by tbname", "count_window(3) from st partition by tbname",
   ]
@@ -85,8 +87,7 @@ import WeirRuntime
       let reopened = try Life(disk)
       flushed = reopened
       try reopened.run("use d")
-      // Where late rows are ignored, a delete counts them after a flush.
-      for index in Self.queries.indices.dropLast(2) {
+      for index in Self.queries.indices {
         #expect(try Self.output(index, reopened) == Self.output(index, whole), "step \(step): \(Self.queries[index])")
       }
     }

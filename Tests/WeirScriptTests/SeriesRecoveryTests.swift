@@ -91,7 +91,7 @@ import WeirRuntime
     try Life(disk).run(Self.table)
     let path = "/home/series/journal0.log"
     var bytes = try disk.contents(of: path)
-    let mark = try #require(bytes.firstRange(of: Array("weirmap3".utf8)))
+    let mark = try #require(bytes.firstRange(of: Array("weirmap4".utf8)))
     bytes[mark.upperBound - 1] += 1
     try disk.write(bytes, to: path)
     #expect(message { try Life(disk).run("use d") }.contains("newer Weir"))

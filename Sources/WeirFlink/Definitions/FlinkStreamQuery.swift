@@ -64,7 +64,7 @@ struct FlinkStreamQuery {
       query.items[index].expression = try rewriter.rewrite(item.expression)
     }
     query.conditions = try conditions.map(rewriter.rewrite) + Self.preFilters(event)
-    query.partition = event.partition.map { SelectItem(expression: Self.column($0), span: $0.span) }
+    query.partition = event.partition.map { SelectItem(expression: $0, span: $0.span) }
     query.window = window(of: event, at: span)
     if case .session = query.window, let condition = conditions.first {
       refusals.add("a `where` within the sessions of a trigger", at: condition.span, hint: "write it as `pre_filter`")
@@ -142,14 +142,15 @@ struct FlinkStreamQuery {
   }
 
   /// Whether a condition is `street = %%1` for this key.
-  private static func selects(_ condition: Expression, key: Identifier, _ keys: [Identifier]) -> Bool {
+  private static func selects(_ condition: Expression, key: Expression, _ keys: [Expression]) -> Bool {
     guard case .binary(.equal, let left, let right) = condition.kind else { return false }
-    return [left, right].allSatisfy { (placeholder($0, keys) ?? $0).word?.text.lowercased() == key.text.lowercased() }
+    func spelling(_ expression: Expression) -> String { expression.word?.text.lowercased() ?? text(expression) }
+    return [left, right].allSatisfy { spelling(placeholder($0, keys) ?? $0) == spelling(key) }
       && text(left) != text(right)
   }
 
   /// The expression that a placeholder such as `_twstart` or `%%1` is in a query over windows; nil for others.
-  private static func placeholder(_ expression: Expression, _ keys: [Identifier]) -> Expression? {
+  private static func placeholder(_ expression: Expression, _ keys: [Expression]) -> Expression? {
     guard case .name(let written) = expression.kind else { return nil }
     let (word, span) = (written.text.lowercased(), expression.span)
     switch word {
@@ -161,7 +162,7 @@ struct FlinkStreamQuery {
       guard word.hasPrefix("%%"), let number = Int(word.dropFirst(2)), keys.indices.contains(number - 1) else {
         return nil
       }
-      return column(keys[number - 1])
+      return keys[number - 1]
     }
   }
 
@@ -176,10 +177,6 @@ struct FlinkStreamQuery {
 
   private static func name(_ text: String, at span: SourceSpan) -> Expression {
     Expression(.name(Name(text)), span: span)
-  }
-
-  private static func column(_ name: Identifier) -> Expression {
-    Expression(name.isQuoted ? .quotedColumn(name.text) : .name(Name(name.text)), span: name.span)
   }
 
   private static func text(_ expression: Expression) -> String {

@@ -116,7 +116,7 @@ extension EventPlan {
     var reach: Int64 = 0
     while true {
       let end = tick.clampedSum(reach * step)
-      var rows = try storedRows(message.key, min(tick, end)...max(tick, end), now: message.time)
+      var rows = try storedRows(message.key, min(tick, end)...max(tick, end), columns: source.used, now: message.time)
       let ticks = rows.ticks
       if let nearest = step < 0 ? ticks.max() : ticks.min(), let index = ticks.firstIndex(of: nearest) {
         try rows.keep([index])

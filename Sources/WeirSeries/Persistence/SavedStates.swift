@@ -36,6 +36,12 @@ extension ByteDecoder {
     }
   }
 
+  /// Words in groups of one width.
+  mutating func records(width: Int) throws -> [[Int64]] {
+    let words = try words()
+    return stride(from: 0, to: words.count - words.count % width, by: width).map { Array(words[$0..<$0 + width]) }
+  }
+
   mutating func truth() throws -> Bool { try number(UInt8.self) == 1 }
 
   mutating func states<State: SavedState>(_ type: State.Type = State.self) throws -> [State] {

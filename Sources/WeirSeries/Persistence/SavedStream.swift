@@ -118,24 +118,22 @@ struct SavedStream: SavedState {
 extension SeriesStream {
   func save(_ encoder: inout ByteEncoder) {
     encoder.add(deviations.rawValue << 1 | (isPaused ? 1 : 0))
-    encoder.add(UInt64(queue.count))
-    for (input, time) in queue {
-      encoder.add(time)
-      input.save(&encoder)
-    }
+    // Earlier formats have the input of a pause here.
+    encoder.add(UInt64(0))
     untreated.save(&encoder)
     core.save(&encoder)
   }
 
   /// Restores the rest of its record in an image. A state that does not fit into memory suspends the stream.
-  func restore(image decoder: inout ByteDecoder, bytesMax: Int, now: Int64) throws {
+  func restore(image decoder: inout ByteDecoder, format: Int, bytesMax: Int, now: Int64) throws {
     var skipped = decoder
     try restoreFlags(&skipped)
     let state = try skipped.rest()
     let isRestored = try restoring(bytes: state.count, bytesMax: bytesMax, now: now) {
-      try restore(&decoder)
+      let queued = try restore(&decoder)
       restoreBacklog(try decoder.states())
       evictedBefore = try decoder.word()
+      if format < 6 { try assumeHistory(queued: queued) }
     }
     // The state may have had input without output. It ends with the length of an empty backlog and one more word.
     if !isRestored, isPaused || state.dropLast(8).suffix(8).contains(where: { $0 != 0 }) { unwrittenFrom = .min }
@@ -143,17 +141,19 @@ extension SeriesStream {
 
   private func restoreFlags(_ decoder: inout ByteDecoder) throws {
     let flags = try decoder.number(UInt8.self)
-    (isPaused, deviations) = (flags & 1 == 1, Deviations(rawValue: flags >> 1))
-    hasDroppedRows = deviations.contains(.droppedTables)
+    deviations = Deviations(rawValue: flags >> 1)
+    if flags & 1 == 1 { beginPause() }
   }
 
-  func restore(_ decoder: inout ByteDecoder) throws {
+  /// - Returns: the input of a pause, in earlier formats.
+  func restore(_ decoder: inout ByteDecoder) throws -> [(input: StreamInput, now: Int64)] {
     try restoreFlags(&decoder)
-    for _ in 0..<(try decoder.count()) {
-      let time = try decoder.number(Int64.self)
-      queue.append((try StreamInput(saved: &decoder), time))
+    let queued = try (0..<decoder.count()).map { _ in
+      let now = try decoder.number(Int64.self)
+      return (input: try StreamInput(saved: &decoder), now: now)
     }
     untreated = try LateRows(saved: &decoder)
     try core.restore(&decoder)
+    return queued
   }
 }

@@ -176,7 +176,10 @@ extension KeyRange: SavedState {
 }
 
 extension StreamCommand: SavedState {
-  private enum Kind: UInt8 { case drop = 1, pause, resume, recalculate, published, checkpoint, suspend, claim }
+  private enum Kind: UInt8 {
+    case drop = 1, pause, resume, recalculate, published, format5Checkpoint, suspend, claim
+    case checkpoint, target, withhold, release
+  }
 
   func save(_ encoder: inout ByteEncoder) {
     switch self {
@@ -189,9 +192,17 @@ extension StreamCommand: SavedState {
       encoder.add(Kind.recalculate.rawValue)
       encoder.add(ticks: ticks)
     case .published: encoder.add(Kind.published.rawValue)
-    case .checkpoint(let state):
-      encoder.add(Kind.checkpoint.rawValue)
+    case .checkpoint(let state, let format):
+      encoder.add((format < 6 ? Kind.format5Checkpoint : .checkpoint).rawValue)
       encoder.add(counted: state)
+    case .target(let isOwned, let loss):
+      encoder.add(Kind.target.rawValue)
+      encoder.add(isTrue: isOwned)
+      encoder.add(loss ?? "")
+    case .withhold(let step):
+      encoder.add(Kind.withhold.rawValue)
+      encoder.add(step)
+    case .release: encoder.add(Kind.release.rawValue)
     case .suspend(let reason, let unwrittenFrom):
       encoder.add(Kind.suspend.rawValue)
       encoder.add(reason)
@@ -214,7 +225,13 @@ extension StreamCommand: SavedState {
     case .resume: self = .resume(ignoresUntreated: try decoder.truth())
     case .recalculate: self = .recalculate(try decoder.ticks())
     case .published: self = .published
-    case .checkpoint: self = .checkpoint(try decoder.countedBytes())
+    case .format5Checkpoint: self = .checkpoint(try decoder.countedBytes(), format: 5)
+    case .checkpoint: self = .checkpoint(try decoder.countedBytes(), format: 6)
+    case .target:
+      let (isOwned, loss) = (try decoder.truth(), try decoder.text())
+      self = .target(isOwned: isOwned, loss: loss.isEmpty ? nil : loss)
+    case .withhold: self = .withhold(try decoder.states())
+    case .release: self = .release
     case .suspend: self = .suspend(try decoder.text(), unwrittenFrom: try decoder.number())
     case .claim:
       var owners: [String: Int64] = [:]
@@ -229,7 +246,10 @@ extension StreamCommand: SavedState {
 }
 
 extension StreamStep: SavedState {
-  private enum Kind: UInt8 { case input = 1, history, wake, output, recalculate, otherTags, missingRows }
+  private enum Kind: UInt8 {
+    case input = 1, history, wake, output, recalculate, otherTags, missingRows
+    case move, retag, drop, pause
+  }
 
   func save(_ encoder: inout ByteEncoder) {
     func begin(_ kind: Kind) {
@@ -238,7 +258,7 @@ extension StreamStep: SavedState {
     }
     switch work {
     case .input(let input):
-      begin(.input)
+      begin(input.isMove ? .move : .input)
       input.save(&encoder)
     case .history(let rows):
       begin(.history)
@@ -250,6 +270,14 @@ extension StreamStep: SavedState {
       encoder.add(ticks: ticks)
     case .otherTags: begin(.otherTags)
     case .missingRows: begin(.missingRows)
+    case .retag(let table, let tags):
+      begin(.retag)
+      table.save(&encoder)
+      encoder.add(scalars: tags)
+    case .drop(let tables):
+      begin(.drop)
+      encoder.add(tables)
+    case .pause: begin(.pause)
     }
   }
 
@@ -257,7 +285,13 @@ extension StreamStep: SavedState {
     let place = decoder.next
     let (kind, now) = (Kind(rawValue: try decoder.number()), try decoder.number(Int64.self))
     switch kind {
-    case .input: self.init(.input(try StreamInput(saved: &decoder)), now: now)
+    case .input, .move:
+      var input = try StreamInput(saved: &decoder)
+      input.isMove = kind == .move
+      self.init(.input(input), now: now)
+    case .retag: self.init(.retag(try TableState(saved: &decoder), try decoder.scalars()), now: now)
+    case .drop: self.init(.drop(try decoder.states()), now: now)
+    case .pause: self.init(.pause, now: now)
     case .history: self.init(.history(try SeriesSource.Rows(saved: &decoder)), now: now)
     case .wake: self.init(.wake, now: now)
     case .output: self.init(.output, now: now)

@@ -33,8 +33,10 @@ final class SeriesJournal {
   /// The size of the file below which a failed renewal is not tried again.
   private var retryBytes = 0
 
-  /// The mark of the file is `weirmap3` for format 4, `weirmap2` for format 3, and `weirmap1` for format 2.
-  private static let version = 3
+  /// The mark of the file is `weirmap4` for format 6, `weirmap3` for formats 4 and 5, `weirmap2` for format 3, and
+  /// `weirmap1` for format 2.
+  private static let version = 4
+  static let format = 6
   /// The first version whose records are effects.
   private static let effectsVersion = 2
   private static let identity: UInt64 = 0x7365_7269_6573
@@ -168,7 +170,7 @@ final class SeriesJournal {
     fileprivate mutating func take(_ bytes: UnsafeRawBufferPointer, at place: FilePlace, _ replay: Replay) throws {
       let record = try JournalRecord(bytes, at: place)
       if case .imageEnd = record { imageBytes = place.offset }
-      try replay(record, place, version + 1)
+      try replay(record, place, version < SeriesJournal.version ? version + 1 : SeriesJournal.format)
     }
   }
 

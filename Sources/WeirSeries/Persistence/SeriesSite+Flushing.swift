@@ -89,34 +89,44 @@ extension SeriesSite {
       case .whole(let named): (named === database, false)
       case .compacting(let named): (named === database, named === database)
       }
-    let (span, firstTime) = (database.segmentSpan, database.firstTime(now: Expiry.removalTime(at: now)))
-    defer { if isWhole { database.showsExpiredRows = false } }
+    let (span, firstTick) = (database.segmentSpan, database.firstTick(now: Expiry.removalTime(at: now)))
+    let firstTime = database.precision.stored(firstTick)
+    defer { if isWhole { database.hasReportedExpiredRows = false } }
     // A small head is cheaper in the image than in a file of its own.
     let sealedBytesMin = isWhole ? 1 : max(1, try headBytesMax() / 64)
-    let (streams, segments) = (network.streams, segments)
+    let (streams, segments, now) = (network.streams, segments, now)
     for store in database.stores {
-      store.segments.removeAll { $0.times.upperBound < firstTime }
-      guard isThorough || store.headBytes >= sealedBytesMin else { continue }
+      let (seals, expires) = (isThorough || store.headBytes >= sealedBytesMin, store.hasRows(before: firstTime))
+      guard seals || expires else { continue }
+      let readers = streams.filter { $0.source.store === store }
       try lock.released {
-        for stream in streams where stream.source.store === store { stream.evictClosedWindows() }
+        var retained = RetainedTimes()
+        for stream in readers {
+          if seals { stream.evictClosedWindows() }
+          if expires { stream.expireRows(before: firstTick, retaining: &retained, now: now) }
+        }
+        try store.removeExpiredSegments(before: firstTime, keeping: retained)
+        guard seals else { return }
         var hasMerged: Bool
         var passCount = store.segments.count
         repeat {
           hasMerged = try store.thawForMerge(span: span, isThorough: isThorough)
-          try store.seal(span: span, from: firstTime, into: segments)
+          try store.seal(span: span, from: firstTime, keeping: retained, into: segments)
           passCount -= 1
         } while isThorough && hasMerged && passCount > 0
       }
     }
+    database.removedBefore = firstTime
   }
 
   /// Finds when the clock passes the end of the oldest segment plus `keep`.
   func findNextExpiry() {
     if !lock.hasClaims { nextExpiry = .max }
     for database in listedDatabases where lock.mayTouch(database.name) {
-      guard let keep = database.retention.keepMilliseconds,
-        let oldest = database.stores.flatMap(\.segments).map(\.times.upperBound).min()
-      else { continue }
+      guard let keep = database.retention.keepMilliseconds else { continue }
+      // Earlier segments have only rows that streams retain.
+      let ends = database.stores.flatMap(\.segments).map(\.times.upperBound).filter { $0 >= database.removedBefore }
+      guard let oldest = ends.min() else { continue }
       let end = database.precision == .milliseconds ? oldest : oldest / 1_000_000
       nextExpiry = min(nextExpiry, min(end + keep + 1, .max / 1_000_000) * 1_000_000)
     }
@@ -172,16 +182,5 @@ extension SeriesSite {
     guard unused.isSubset(of: segments.removed) else { return true }
     let headBytes = databases.flatMap(\.stores).reduce(0) { $0 + $1.headBytes }
     return headBytes <= droppedHeadBytes || (!unused.isEmpty && headBytes <= Self.waitingBytesMax)
-  }
-
-  /// Notes rows that are too old for their database, and says so once.
-  func noteExpiredRows(_ part: InsertPart) {
-    let database = part.database
-    guard database.retention.keepMilliseconds != nil, !database.showsExpiredRows else { return }
-    let (column, first) = (part.rows.columns[0], database.firstTime(now: now))
-    guard UnsafeBufferPointer(start: column.pointer(Int64.self), count: column.count).contains(where: { $0 < first })
-    else { return }
-    database.showsExpiredRows = true
-    if !isRepeating { tell("rows are older than the `keep` of the database `\(database.name)`: a flush drops them") }
   }
 }

@@ -84,6 +84,11 @@ extension SeriesSite {
     func effects() -> [SeriesEffect] {
       let path = SeriesPath(stream.targetDatabase, stream.targetName)
       var effects: [SeriesEffect] = stream.isWritten ? [.stream(stream.number, .published)] : []
+      switch stream.publication {
+      case .written: break
+      case .withheld(let step): effects.append(.stream(stream.number, .withhold(step)))
+      case .released: effects = [.stream(stream.number, .release)]
+      }
       if case .family(let family) = stream.target.destination, family.members.count > childCount {
         let children = family.members[childCount...].compactMap { $0 }
         effects.append(.createChildren(path, children.map { InsertPart.NewChild(name: $0.name, tags: $0.tags) }))
@@ -217,8 +222,10 @@ extension SeriesSite {
     guard journal?.isWritable == true, streams.contains(where: \.bindings.callsScripts) else { return }
     now = site.host.clock.wallNanoseconds()
     try SeriesSite.whole { try network.publish(now: now) }
-    for stream in streams where stream.bindings.callsScripts && stream.needsCheckpoint && stream.backlog.isEmpty {
-      recordApplied([.stream(stream.number, .checkpoint(stream.checkpoint()))])
+    for stream in streams where stream.bindings.callsScripts && stream.needsCheckpoint {
+      stream.catchUp()
+      guard stream.mayCheckpoint else { continue }
+      recordApplied([.stream(stream.number, .checkpoint(stream.checkpoint(), format: SeriesJournal.format))])
     }
   }
 

@@ -135,6 +135,7 @@ extension SeriesSite {
   }
 
   private func replay(_ record: JournalRecord, at place: FilePlace, format: Int) throws {
+    replayedFormat = format
     if case .image(let bytes, let start) = record {
       return try bytes.withUnsafeBytes { bytes in
         var decoder = ByteDecoder(bytes, at: start)
@@ -149,6 +150,7 @@ extension SeriesSite {
       }
       guard case .effects(let effects, let now) = record else { return }
       (self.now, network.isReplaying) = (now, true)
+      try settleBeforeExpiry()
       if locallyWritten.isEmpty { try applyToReadable(effects) } else { try applyBesideLocalOutput(effects) }
     } catch {
       try SeriesSite.rethrowShortage(error)
@@ -249,6 +251,8 @@ extension SeriesSite {
       return nil
     }
     stream.number = number
+    // Earlier formats do not say who has made the target.
+    if replayedFormat < 6 { stream.target.isOwned = stream.target.destination.created == saved.created }
     try restore(stream)
     try add(stream)
     return stream

@@ -9,6 +9,8 @@ struct SiteImage {
   enum Part: UInt8 {
     /// The suspension and the horizons of a stream.
     case streamLimits = 32
+    /// Since format 6: the rest of a stream's state, and the expired rows that queries see.
+    case streamHistory, shownExpiredRows
     case database = 1, rows, lines, format2Stream, format2View, format2LostStream, stream, view, lostStream
     case retention, segments, topic, options
   }
@@ -40,7 +42,8 @@ struct SiteImage {
       segmentNumbers: site.segmentNumbers,
       others: try site.databases.flatMap(segmentRecords) + site.streams.map(record)
         + site.databases.flatMap(\.views).map(record)
-        + site.lostStreams.map(record) + site.topics.map(record) + limits + claims)
+        + site.lostStreams.map(record) + site.topics.map(record) + limits + claims
+        + site.streams.map(historyRecord) + site.databases.flatMap(shownRowsRecords))
   }
 
   private static func encoder(_ part: Part) -> ByteEncoder {
@@ -107,7 +110,7 @@ struct SiteImage {
     var encoder = SiteImage.encoder(.retention)
     encoder.add(database.name)
     database.retention.save(&encoder)
-    encoder.add(isTrue: database.showsExpiredRows)
+    encoder.add(isTrue: database.hasReportedExpiredRows)
     return encoder.bytes
   }
 
@@ -155,6 +158,28 @@ struct SiteImage {
     return encoder.bytes
   }
 
+  private func historyRecord(of stream: SeriesStream) -> [UInt8] {
+    var encoder = SiteImage.encoder(.streamHistory)
+    encoder.add(UInt64(stream.number))
+    stream.saveHistory(&encoder)
+    return encoder.bytes
+  }
+
+  private func shownRowsRecords(of database: SeriesDatabase) -> [[UInt8]] {
+    database.members.compactMap { member in
+      guard let shown = member.ownStore?.shownExpiredTimes, !shown.isEmpty else { return nil }
+      var encoder = SiteImage.encoder(.shownExpiredRows)
+      encoder.add(database.name)
+      encoder.add(member.name)
+      encoder.add(UInt64(shown.count))
+      for (table, times) in shown.sorted(by: { $0.key < $1.key }) {
+        encoder.add(UInt64(table))
+        times.save(&encoder)
+      }
+      return encoder.bytes
+    }
+  }
+
   private func record(of topic: SeriesTopic) -> [UInt8] {
     var encoder = SiteImage.encoder(.topic)
     topic.save(&encoder)
@@ -187,10 +212,22 @@ struct SiteImage {
       let store = try store(&decoder)
       let count = try decoder.count()
       try store.restore(try store.columns.map { try decoder.elements(StoredType(of: $0), count: count) })
-    case .lines: try store(&decoder).arrange(try decoder.words().map { Int($0) })
+    case .lines:
+      let store = try store(&decoder)
+      store.arrange(try decoder.words().map { Int($0) })
+      // Earlier formats say only that the database has such rows.
+      guard site.replayedFormat < 6, let database = site.database(store.database), database.hasReportedExpiredRows
+      else { return }
+      _ = store.showExpired(0..<store.count, before: database.firstTime(now: site.site.host.clock.wallNanoseconds()))
     case .retention:
       let database = try site.databaseInUse(try decoder.text())
-      (database.retention, database.showsExpiredRows) = (try Retention(saved: &decoder), try decoder.truth())
+      (database.retention, database.hasReportedExpiredRows) = (try Retention(saved: &decoder), try decoder.truth())
+    case .shownExpiredRows:
+      let store = try store(&decoder)
+      for _ in 0..<(try decoder.count()) {
+        let table = try decoder.count()
+        store.shownExpiredTimes[table] = try SortedTimes(saved: &decoder)
+      }
     case .segments:
       let store = try store(&decoder)
       for (table, time) in zip(store.lines.indices, try decoder.words()) { store.setSealedTime(time, of: table) }
@@ -200,12 +237,17 @@ struct SiteImage {
     case .stream:
       let definition = try StreamDefinition(saved: &decoder)
       _ = try site.restoreStream(definition.stream, number: definition.number, try definition.bindings()) { stream in
-        try stream.restore(image: &decoder, bytesMax: site.streamBytesMax, now: site.site.host.clock.wallNanoseconds())
+        let now = site.site.host.clock.wallNanoseconds()
+        try stream.restore(image: &decoder, format: site.replayedFormat, bytesMax: site.streamBytesMax, now: now)
       }
+    case .streamHistory:
+      guard let stream = site.network.stream(numbered: try decoder.count()) else { return }
+      try stream.restoreHistory(&decoder)
+      site.network.note(stream)
     case .streamLimits: try site.network.stream(numbered: try decoder.count())?.restoreLimits(&decoder)
     case .format2Stream:
       _ = try site.restoreStream(try SavedStream(saved: &decoder), number: site.nextStreamNumber, BindingResults()) {
-        try $0.restore(&decoder)
+        try $0.assumeHistory(queued: try $0.restore(&decoder))
       }
     case .options: try site.apply(try decoder.states(SeriesEffect.self), isOfImage: true)
     case .topic: site.topics.append(try SeriesTopic(saved: &decoder))

@@ -26,11 +26,18 @@ extension PortabilityRule {
         else { return nil }
         return second.expression.columnReference?.name == table.columns[1].name ? nil : second.span
       }),
-    streamTarget,
+    streamTarget, streamTag, expiredRow,
   ]
 
   static let streamTarget = Self(
     "stream-target", "the target of a stream of the newer form has the names and types of its query", .binding)
+
+  // Source: "Operations and Limits" in TDengine 3.4's manual on streams.
+  static let streamTag = Self(
+    "stream-tag", "a tag is not set while a stream of the newer form is partitioned by it", .binding)
+
+  // Source: "Data Ingestion" in TDengine's manual.
+  static let expiredRow = Self("expired-row", "a new row is no older than the `keep` of its database", .binding)
 }
 
 extension CreateStreamStatement {

@@ -30,7 +30,9 @@ extension QueryBinding {
     guard let time = source.timeColumn ?? (statement.window == nil ? 0 : nil) else {
       throw KernelError.value("windows need a column of timestamps")
     }
-    let keysFollowFromChild = rule.isInterval && keysFollowFromChild
+    // The rows of a stream that calls script code may wait, and have to bring along the tags of their time.
+    let mayWait = context.caller?.isLasting == true && context.caller?.isUsed == true
+    let keysFollowFromChild = rule.isInterval && keysFollowFromChild && !mayWait
     let encoder = RowEncoder(
       keys: keys.map(\.expression), keysFollowFromChild: keysFollowFromChild, inputs: inputs, timeColumn: time,
       secondColumn: source.hasSecondKey ? 1 : nil, pool: pool)

@@ -6,9 +6,9 @@ import WeirTables
 struct QueryContext {
   let site: SeriesSite
   var owner: QueryOwner
-  let variables: CapturedVariables
+  var variables: CapturedVariables
   private(set) var clock: SeriesClock
-  private let nowNanoseconds: Int64
+  let nowNanoseconds: Int64
   /// The instant of the statement, in ticks.
   var now: Int64 { clock.precision.ticks(ofNanoseconds: nowNanoseconds) }
   /// Whether the query finds the events of a stream, for which one row can be a window.

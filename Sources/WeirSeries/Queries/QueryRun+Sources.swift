@@ -62,12 +62,14 @@ extension QueryRun {
         return try SeriesSource(ofSession: table, parts, name: alias, context.clock)
       }
     }
-    if let source = try context.moment?.source(name.last.seriesText, alias) { return try source.frozen() }
+    if let moment = context.moment, let source = try moment.source(name.last.seriesText, alias) {
+      return moment.showingWindow(try source.frozen(now: context.nowNanoseconds))
+    }
     switch try QuerySources.entry(name, context) {
     case .view(let view): return try rows(of: view, alias: alias)
     case .rows(var source):
       if let alias { for index in source.columns.indices { source.columns[index].table = alias } }
-      return source
+      return context.moment?.showingWindow(source) ?? source
     }
   }
 

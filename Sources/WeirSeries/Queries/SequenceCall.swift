@@ -9,6 +9,8 @@ struct SequenceCall {
   let type: DataType
   let input: VectorExpression
   private let parameters: [Scalar]
+  /// The ticks of the unit of `derivative`, where a tag gives them.
+  private let unitOfTag: VectorExpression?
   /// Whether `unique` shows null as a value, and `sample` shows it where there is no other. Format 4 does not.
   private let showsNull: Bool
 
@@ -24,9 +26,13 @@ struct SequenceCall {
       throw KernelError.type("`\(name)` needs numbers, got \(input.type.name)")
     }
     let form = input.type.form
+    let unitOfTag = function == .derivative ? try Self.unit(ofTag: arguments[1], binder) : nil
+    self.unitOfTag = unitOfTag
     parameters = try arguments.indices.dropFirst().map { index in
       let argument = arguments[index]
-      if index == function.unitIndex { return .integer(try TickSpan.unit(argument, binder.clock.precision)) }
+      if index == function.unitIndex {
+        return unitOfTag == nil ? .integer(try TickSpan.unit(argument, binder.clock.precision)) : .null
+      }
       let bound = try binder.bind(argument)
       guard bound.isConstant else { throw ScriptError(.value, "this is a constant in `\(name)`", at: argument.span) }
       var value = try bound.scalar(now: 0)
@@ -49,6 +55,23 @@ struct SequenceCall {
       let decimal = DataType(input.type.kind, length: DecimalValue.digitsMax)
       type = form.isDecimal ? decimal : form == .real ? .double : .bigint
     default: type = input.type
+    }
+  }
+
+  /// In the query of a stream, a tag with ticks or a length such as `'2s'` may be the unit. A value that is no length
+  /// of one second or more gives null.
+  /// - Returns: nil for any other argument.
+  private static func unit(ofTag argument: Expression, _ binder: ExpressionBinder) throws -> VectorExpression? {
+    guard !binder.placeholders.isEmpty, let name = argument.seriesName?.seriesText,
+      binder.scope.columnNames.contains(name), binder.caller?.event?.valueColumns.contains(name) == false
+    else { return nil }
+    let (tag, precision) = (try binder.bind(argument), binder.clock.precision)
+    guard tag.type.form == .integer || tag.type.form == .text else {
+      throw ScriptError(.type, "the unit of `derivative` is an integer or a string", at: argument.span)
+    }
+    return .scalars([tag], .bigint) { values in
+      let ticks = values[0].letters.map { (try? TickSpan(text: $0, precision))?.ticks ?? 0 } ?? values[0].tick
+      return ticks >= precision.ticksPerSecond ? .integer(ticks) : .null
     }
   }
 
@@ -87,18 +110,23 @@ struct SequenceCall {
       return (rows, try zip(sources, own).map { try $0.gather($1) }, counts)
     }
     let scan = try SequenceScan(times: times, ranges)
-    let values = try zip(calls, sources).map { try $0.values($1, scan) }
+    let values = try zip(calls, sources).map { try $0.values($1, scan, units: $0.unitOfTag?.values(batch)) }
     let rows = scan.shownRows
     return (rows, try values.map { try $0.gather(rows) }, ranges.map { rows.positions(of: $0).count })
   }
 
-  private func values(_ source: Vector, _ scan: SequenceScan) throws -> Vector {
+  private func values(_ source: Vector, _ scan: SequenceScan, units: Vector?) throws -> Vector {
     switch function {
     case .diff:
       return try scan.differences(source, dropsNegative: count(0, or: 0) & 1 == 1, showsNull: count(0, or: 0) < 2)
     case .csum: return try scan.sums(source)
     case .mavg: return try scan.averages(source.doubles(), length: count(0, or: 1))
-    case .derivative: return try scan.derivatives(source, unit: parameters[0].tick, dropsNegative: count(1, or: 0) == 1)
+    case .derivative:
+      let (dropsNegative, unit) = (count(1, or: 0) == 1, parameters[0].tick)
+      guard let units else { return try scan.derivatives(source, dropsNegative: dropsNegative) { _ in unit } }
+      return try scan.derivatives(source, dropsNegative: dropsNegative) {
+        units.isNull(at: $0) ? nil : units.integer(at: $0)
+      }
     case .statecount: return try scan.streaks(source, unit: nil)
     case .stateduration: return try scan.streaks(source, unit: Int64(count(2, or: 1)))
     case .lag, .lead:

@@ -71,7 +71,8 @@ struct SequenceScan {
   }
 
   /// `derivative`: the change in a unit of ticks.
-  func derivatives(_ source: Vector, unit: Int64, dropsNegative: Bool) throws -> Vector {
+  /// - Parameter unit: gives the unit of a row; nil where its change is null.
+  func derivatives(_ source: Vector, dropsNegative: Bool, unit: (_ row: Int) -> Int64?) throws -> Vector {
     let changes = try SequenceScan(times: times, ranges).differences(
       source, dropsNegative: dropsNegative, showsNull: true
     )
@@ -80,8 +81,8 @@ struct SequenceScan {
     return try scan(changes, to: StoredType(.double), from: Int64(0)) { last, row -> Double? in
       if values[row].isMissing, source.isNull(at: row) { return nil }
       defer { last = ticks[row] }
-      return values[row].isMissing || ticks[row] == last
-        ? nil : values[row] / (Double(ticks[row] &- last) / Double(unit))
+      if values[row].isMissing || ticks[row] == last { return nil }
+      return unit(row).map { values[row] / (Double(ticks[row] &- last) / Double($0)) } ?? .null
     }
   }
 

@@ -23,9 +23,7 @@ struct SeriesSnapshot {
   /// The precision in which a query reads the times; no coarser than that of the database.
   var readPrecision: TimePrecision
   /// Rows before this stored time have expired.
-  let firstTime: Int64
-  /// See `SeriesDatabase.showsExpiredRows`.
-  let showsExpiredRows: Bool
+  var firstTime: Int64
   /// The sources of virtual tables, whose `store` is empty; nil for other tables.
   let virtual: VirtualSnapshot?
 
@@ -44,7 +42,7 @@ struct SeriesSnapshot {
     } else {
       childColumns = try source.superTable?.childColumns() ?? []
     }
-    (firstTime, showsExpiredRows) = (now.map(database.firstTime) ?? .min, database.showsExpiredRows)
+    firstTime = now.map(database.firstTime) ?? .min
     virtual = rows.isVirtual ? try VirtualSnapshot(source.members(tables ?? source.ordinals), now: now) : nil
   }
 
@@ -87,9 +85,11 @@ extension SeriesSource {
     let own = if case .table(let table) = kind { table.columns } else { superTable?.columns ?? [] }
     let tags = if case .table(let table) = kind { table.tagColumns } else { superTable?.tags ?? [] }
     return columns.map { column in
-      if let place = own.index(of: column.name) { return .stored(place, own[place]) }
+      // A column that was dropped and added again may have another type.
+      let form = column.type.form
+      if let place = own.index(of: column.name), own[place].type.form == form { return .stored(place, own[place]) }
       if column.name == SeriesSource.tableName { return .tag(0) }
-      return tags.index(of: column.name).map { .tag($0 + 1) } ?? .missing(column.type.form)
+      return tags.index(of: column.name).flatMap { tags[$0].type.form == form ? .tag($0 + 1) : nil } ?? .missing(form)
     }
   }
 

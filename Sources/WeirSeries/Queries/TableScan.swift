@@ -24,8 +24,7 @@ struct TableScan: RowSource, @unchecked Sendable {
     // After a tick there may be finer units.
     let high = last >= precision.ticksMax ? .max : precision.stored(last + 1) - 1
     let wanted = low <= high && first <= precision.ticksMax ? tables ?? snapshot.tables : []
-    let times = StoreScan.Times(
-      low...max(low, high), expiredBefore: snapshot.firstTime, showsHead: snapshot.showsExpiredRows)
+    let times = StoreScan.Times(low...max(low, high), expiredBefore: snapshot.firstTime)
     store =
       try endsOnly
       ? StoreScan(endsOf: snapshot.store, tables: wanted, times: times)

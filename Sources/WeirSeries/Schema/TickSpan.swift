@@ -45,13 +45,17 @@ struct TickSpan: Sendable, Hashable {
       } else {
         return nil
       }
-    case .string(let literal):
-      let digits = literal.text.prefix { $0 == "-" || ($0.isASCII && $0.isNumber) }
-      guard let count = Int64(digits) else { return nil }
-      let unit = literal.text.dropFirst(digits.count)
-      if unit.isEmpty { self.init(ticks: count) } else { try self.init(count: count, unit: String(unit), precision) }
+    case .string(let literal): try self.init(text: literal.text, precision)
     default: return nil
     }
+  }
+
+  /// `'10s'`, or a number of ticks; nil for any other string.
+  init?(text: String, _ precision: TimePrecision) throws {
+    let digits = text.prefix { $0 == "-" || ($0.isASCII && $0.isNumber) }
+    guard let count = Int64(digits) else { return nil }
+    let unit = text.dropFirst(digits.count)
+    if unit.isEmpty { self.init(ticks: count) } else { try self.init(count: count, unit: String(unit), precision) }
   }
 
   /// - Parameter unit: in small letters or capitals.

@@ -9,6 +9,10 @@ extension ExpressionBinder {
   func subquery(_ expression: Expression) throws -> VectorExpression? {
     guard expression.isQuery else { return nil }
     return try correlated(expression, with: .constant(.null, .bigint)) { binder, query, _ in
+      if let values = try binder.values(ofEventQuery: query, isSingle: true) {
+        guard values.count < 2 else { throw KernelError.shape("a query that is a value gives \(values.count) rows") }
+        return values[0]
+      }
       let result = try binder.result(of: query)
       guard let values = result.vector else { return try binder.constant(result) }
       guard values.count < 2 else {
@@ -48,7 +52,29 @@ extension ExpressionBinder {
   }
 
   /// The values of a query with one column.
-  func members(ofQuery expression: Expression) throws -> [VectorExpression] { try constants(result(of: expression)) }
+  func members(ofQuery expression: Expression) throws -> [VectorExpression] {
+    try values(ofEventQuery: expression) ?? constants(result(of: expression))
+  }
+
+  /// The values of a query that names placeholders such as `%%tbname`, which the session does not know.
+  /// - Parameter isSingle: whether a query without rows gives a null of its type.
+  /// - Returns: nil for any other query.
+  private func values(ofEventQuery expression: Expression, isSingle: Bool = false) throws -> [VectorExpression]? {
+    guard let event = caller?.event, event.isNamed(in: expression) else { return nil }
+    switch expression.kind {
+    case .exists(let query): return [.constant(.integer(try event.run(query, variables).count > 0 ? 1 : 0), .bool)]
+    case .select(let query):
+      var result = try event.run(query, variables)
+      try result.convertTimes(to: max(result.precision, clock.precision))
+      guard result.columns.count == 1 else {
+        throw KernelError.shape("a query among values has one column, not \(result.columns.count)")
+      }
+      let (values, type) = (result.values[0], result.columns[0].type)
+      if result.count == 0, isSingle { return [.constant(.null, type)] }
+      return (0..<result.count).map { .constant(Scalar(values, at: $0), type) }
+    default: return nil
+    }
+  }
 
   /// A single value, or the only column.
   private func result(of query: Expression) throws -> Cell {

@@ -34,6 +34,8 @@ final class ScriptCaller {
   private var hasRun = false
   /// Nil except for a stream.
   private var bindings: BindingResults?
+  /// Nil except for a query that a stream runs for an event.
+  var event: EventScope?
 
   init(_ session: SessionContext) { (home, isLasting) = (.statement(session), false) }
 

@@ -21,6 +21,7 @@ extension SeriesSite {
       // A large insert writes its segments before its effects are recorded.
       for part in parts { try requireInsert(of: part) }
       for part in parts { try part.requireKeys() }
+      for part in parts { try requireUnexpired(part) }
       if let part = parts.first(where: { $0.store.isVirtual }) {
         throw KernelError.virtualTable(JournalRows(part).path.name, "stores no rows")
       }
@@ -66,7 +67,7 @@ extension SeriesSite {
       let times = column.pointer(Int64.self)
       // Expired rows go the usual way, which tells of them.
       guard rows.runs.allSatisfy({ times[rows.rows[$0.rows.lowerBound]] >= firstTime }) else { return nil }
-      let written = try rows.write(span: database.segmentSpan, from: firstTime, into: directory)
+      let written = try rows.write(span: database.segmentSpan, into: directory)
       var lastTimes = [Int64](repeating: .min, count: part.store.lines.count + part.newChildren.count)
       for run in rows.runs { lastTimes[run.table] = times[rows.rows[run.rows.upperBound - 1]] }
       return withExtendedLifetime(rows) {
@@ -88,8 +89,9 @@ extension SeriesSite {
     try requireNoCall()
     if store.isVirtual { return false }
     guard !network.isTarget(store), !hasHome || (journal?.isWritable == true && record != nil) else { return false }
-    guard database.retention.keepMilliseconds == nil || values[0].rawInteger >= database.firstTime(now: now) else {
-      return false
+    if database.retention.keepMilliseconds != nil {
+      let first = network.firstRegularTime(of: store, in: database, now: now) ?? database.firstTime(now: now)
+      guard values[0].rawInteger >= first else { return false }
     }
     let isAdded = try store.appendRow(values, to: table) { row in
       guard let journal else { return }

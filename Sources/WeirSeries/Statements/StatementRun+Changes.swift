@@ -50,11 +50,15 @@ extension StatementRun {
       batch.columns[index] = try context.clock.precision.ticks(rows.columns[index], of: source.precision)
     }
     let masks = try conditions.map { try $0.values(batch) }
+    // An open window of a stream may still count an expired row, so such rows are deleted too.
+    let (firstTime, shown) = (table.database.firstTime(now: site.now), table.store.shownExpiredTimes[table.ordinal])
+    let ticks = rows.columns[0]
     var runs: [Range<Int>] = []
     for row in 0..<rows.count where masks.allSatisfy({ mask in mask.pointer(Int64.self)[row] == 1 }) {
       let first = runs.last?.upperBound == row ? runs.removeLast().lowerBound : row
       runs.append(first..<row + 1)
-      count += 1
+      let time = source.precision.stored(ticks.integer(at: row))
+      if time >= firstTime || shown?.contains(time) == true { count += 1 }
     }
     func key(_ row: Int) -> RowKey {
       RowKey(
@@ -140,6 +144,10 @@ extension StatementRun {
         throw ScriptError(missing: .column, "there is no such tag", at: setting.column.span)
       }
       return (tag, try reader.value(setting.value, for: family.tags[tag]))
+    }
+    for (setting, (tag, _)) in zip(settings, values) where session.isPortable {
+      guard site.network.streams.contains(where: { $0.partitions(table, by: family.tags[tag].name) }) else { continue }
+      throw PortabilityRule.streamTag.refusal(at: setting.column.span)
     }
     var tags = table.tags
     for (tag, value) in values { tags[tag] = value }

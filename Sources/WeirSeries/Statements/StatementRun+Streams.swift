@@ -30,6 +30,7 @@ extension StatementRun {
     // The journal gets the stream only after it has taken in the history without an error.
     try site.network.publish(now: site.now)
     if isNew { target.attach() }
+    stream.target.isOwned = isNew
     func takeBack() {
       site.network.remove(stream)
       if isNew { target.detach() }
@@ -41,11 +42,12 @@ extension StatementRun {
     func start() throws {
       do {
         let now = site.now
+        stream.begin(now: now)
         if stream.options.fillsHistory { try site.lock.released { try stream.takeHistory(now: now) } }
         try stream.createChildren(now: now)
         try site.record(
           replaced.map { .stream($0, .drop) } + (isNew ? [target.creation] : []) + [
-            .addStream(try StreamDefinition(stream))
+            .addStream(try StreamDefinition(stream)), .stream(stream.number, .target(isOwned: isNew, loss: nil)),
           ])
       } catch {
         takeBack()

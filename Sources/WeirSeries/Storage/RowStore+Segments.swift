@@ -161,18 +161,20 @@ extension RowStore {
   // MARK: From the head to segments
 
   /// Writes the head as segments, one for each span of time, and empties it.
-  /// - Parameter firstTime: earlier rows have expired, and are dropped.
+  /// - Parameter firstTime: earlier rows have expired, and are dropped unless they are retained.
   /// - Throws: `.io`, `.memory`; the store is unchanged then.
   /// - Precondition: streams know all rows of the head.
-  func seal(span: Int64, from firstTime: Int64, into directory: SegmentDirectory) throws {
+  func seal(
+    span: Int64, from firstTime: Int64, keeping retained: RetainedTimes, into directory: SegmentDirectory
+  ) throws {
     var (rows, runs): (RowNumbers, [RowRun]) = (RowNumbers(), [])
     for table in lines.indices {
       let first = rows.count
-      select(table, into: &rows)
+      selectKept(table, from: firstTime, retained, into: &rows)
       if rows.count > first { runs.append(RowRun(table: table, rows: first..<rows.count)) }
     }
     let head = SegmentDraft(columns: columns, rows: rows.all, runs: runs)
-    let written = try head.write(span: span, from: firstTime, into: directory)
+    let written = try head.write(span: span, into: directory)
     try emptyHead()
     add(written)
   }

@@ -43,6 +43,11 @@ final class RowStore {
   private(set) var version = 0
   /// By the time of their first row.
   var segments: [SegmentView] = []
+  /// By table, the stored times of the head's rows that had expired when they were inserted. Queries see these rows
+  /// until the head is flushed, so that a script with fixed timestamps finds the rows that it has just written.
+  var shownExpiredTimes: [Int: SortedTimes] = [:]
+  /// Whether a row has come whose effect on streams depends on the statement that brought it.
+  var needsAnnouncing = false
 
   init(_ columns: [SeriesColumn], in database: SeriesDatabase, isFamily: Bool, hasSecondKey: Bool) throws {
     self.columns = try columns.map { try $0.type.storage(database.precision).empty() }
@@ -265,6 +270,7 @@ final class RowStore {
   func emptyHead() throws {
     columns = try columns.map { try StoredType(of: $0).empty() }
     (count, deadCount, announcedCount, owners, previous) = (0, 0, 0, [], [])
+    shownExpiredTimes = [:]
     lines = lines.map { Line(lastTime: $0.lastTime, sealedTime: $0.lastTime) }
   }
 
@@ -274,6 +280,7 @@ final class RowStore {
     select(table, into: &rows)
     deadCount += rows.count
     lines[table] = Line()
+    shownExpiredTimes[table] = nil
   }
 
   // MARK: Order
@@ -317,7 +324,8 @@ final class RowStore {
   /// The present rows of some tables.
   func snapshot(of tables: [Int]) -> StoreSnapshot {
     for table in tables { collect(table) }
-    return StoreSnapshot(segments: segments, head: columns.map { $0.sharingHeader() }, lines: lines)
+    return StoreSnapshot(
+      segments: segments, head: columns.map { $0.sharingHeader() }, lines: lines, shownExpiredTimes: shownExpiredTimes)
   }
 
   /// The row that has the key of a replaced one now.

@@ -12,16 +12,15 @@ struct SegmentDraft {
   private static let spansMax = 64
 
   /// Writes and syncs one segment for each span of time.
-  /// - Parameter firstTime: earlier rows have expired, and are left out.
-  func write(span: Int64, from firstTime: Int64, into directory: SegmentDirectory) throws -> [Segment] {
+  func write(span: Int64, into directory: SegmentDirectory) throws -> [Segment] {
     let column = columns[0]
     let times = column.pointer(Int64.self)
     var span = span
-    var pieces = self.pieces(span: span, from: firstTime)
+    var pieces = self.pieces(span: span)
     if pieces.count > Self.spansMax {
       var numbers = Set(pieces.keys)
       while numbers.count > Self.spansMax { (span, numbers) = (span * 2, Set(numbers.map { $0 / 2 })) }
-      pieces = self.pieces(span: span, from: firstTime)
+      pieces = self.pieces(span: span)
     }
     let written = try pieces.sorted { $0.key < $1.key }.map { _, pieces in
       let isAll = pieces.reduce(0) { $0 + $1.rows.count } == rows.count
@@ -36,12 +35,12 @@ struct SegmentDraft {
   }
 
   /// The runs cut at the borders of spans, by the number of the span.
-  private func pieces(span: Int64, from firstTime: Int64) -> [Int64: [RowRun]] {
+  private func pieces(span: Int64) -> [Int64: [RowRun]] {
     let column = columns[0]
     let times = column.pointer(Int64.self)
     var pieces: [Int64: [RowRun]] = [:]
     for run in runs {
-      var first = rows[run.rows].partitionPoint(where: { times[$0] < firstTime })
+      var first = run.rows.lowerBound
       while first < run.rows.upperBound {
         let number = times[rows[first]] / span
         let end = rows[first..<run.rows.upperBound].partitionPoint(where: { times[$0] / span == number })

@@ -5,7 +5,7 @@ import WeirTables
 struct SeriesChange {
   let store: RowStore
   /// Rows that came, in the order of the statement.
-  let inserted: Range<Int>
+  var inserted: Range<Int>
   /// Rows whose key came again; they may be among `inserted`.
   var replaced: [Int] = []
   var deleted: [Int] = []

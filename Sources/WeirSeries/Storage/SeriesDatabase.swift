@@ -18,9 +18,10 @@ final class SeriesDatabase {
   var mayReadOthers: Bool { readsOtherDatabases || !viewsByName.isEmpty }
   /// Why the database is refused: see `SeriesSite+Damage`.
   var failure: (any Error)?
-  /// Whether rows were inserted that had expired already. Queries then see the whole head until `flush database`, so
-  /// that a script with fixed timestamps finds the rows that it has just written.
-  var showsExpiredRows = false
+  /// Whether the user has been told of rows that had expired when they were inserted. `flush database` resets it.
+  var hasReportedExpiredRows = false
+  /// The stored time before which the last flush of this process has removed the rows that no stream needs.
+  var removedBefore = Int64.min
   /// Tables and super tables in the order of their creation. Dropped ones leave gaps until these are half of all.
   private var order: [SeriesSite.Found?] = []
   private var gapCount = 0

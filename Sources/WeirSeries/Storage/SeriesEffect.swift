@@ -84,11 +84,17 @@ enum StreamCommand {
   /// The stream has written its output for all rows so far. The other effects of the same record are that output.
   case published
   /// The saved state of its core, which replaces all input so far.
-  case checkpoint([UInt8])
+  case checkpoint([UInt8], format: Int)
   /// The stream has dropped its state, for this reason. Its output is missing from a tick on.
   case suspend(String, unwrittenFrom: Int64)
   /// Partitions have taken children of the target: see `SubtableOwners.numbers`.
   case claim([String: Int64])
+  /// Sets `StreamTarget.isOwned` and `StreamTarget.loss`.
+  case target(isOwned: Bool, loss: String?)
+  /// A step of output that was computed during a pause.
+  case withhold([StreamOutput])
+  /// The oldest withheld step has been written. The other effects of the same record are that output.
+  case release
 }
 
 extension RowStore {

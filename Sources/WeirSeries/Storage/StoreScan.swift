@@ -22,15 +22,15 @@ struct StoreScan {
     var rowCount: Int { pieces.reduce(0) { $0 + $1.rows.count } }
   }
 
-  /// The stored times that are read of the segments and of the head; nil for none.
+  /// The stored times that are wanted, divided by expiry; nil for none.
   struct Times {
-    let segments: ClosedRange<Int64>?
-    let head: ClosedRange<Int64>?
+    let live: ClosedRange<Int64>?
+    /// Of these, only the rows in `RowStore.shownExpiredTimes` are read.
+    let expired: ClosedRange<Int64>?
 
-    /// - Parameter showsHead: whether expired rows of the head are read.
-    init(_ wanted: ClosedRange<Int64>, expiredBefore first: Int64, showsHead: Bool) {
-      segments = first <= wanted.upperBound ? max(first, wanted.lowerBound)...wanted.upperBound : nil
-      head = showsHead ? wanted : segments
+    init(_ wanted: ClosedRange<Int64>, expiredBefore first: Int64) {
+      live = first <= wanted.upperBound ? max(first, wanted.lowerBound)...wanted.upperBound : nil
+      expired = wanted.lowerBound < first ? wanted.lowerBound...min(first - 1, wanted.upperBound) : nil
     }
   }
 
@@ -44,14 +44,14 @@ struct StoreScan {
   /// - Parameter tables: ascending ordinals.
   init(_ store: StoreSnapshot, tables: [Int], times: Times, _ threads: any Threads) throws {
     types = store.head.map(StoredType.init(of:))
-    try StoreScan.forEachSegment(of: store, tables, times.segments, threads) { view, index, runs in
+    try StoreScan.forEachSegment(of: store, tables, times.live, threads) { view, index, runs in
       add(.segment(index.file, fileColumns: view.fileColumns), runs.map { $0.piece })
     }
     var (rows, pieces): (RowNumbers, [Piece]) = (RowNumbers(), [])
     for table in tables {
       try Interruption.check()
       let first = rows.count
-      if let times = times.head { store.select(table, times, into: &rows) }
+      store.select(table, times, into: &rows)
       if rows.count > first { pieces.append(Piece(table: table, rows: first..<rows.count)) }
     }
     add(.head(store.head, rows), pieces)
@@ -169,7 +169,7 @@ struct StoreScan {
       )
     }
     var origins: [Origin] = []
-    try StoreScan.forEachSegment(of: store, tables, times.segments, SerialThreads()) { view, index, found in
+    try StoreScan.forEachSegment(of: store, tables, times.live, SerialThreads()) { view, index, found in
       var cursor = SegmentIndex.Cursor(index)
       for (piece, run) in found {
         func end(_ row: Int) throws -> End {
@@ -182,7 +182,7 @@ struct StoreScan {
     }
     var headRows: [Int] = []
     for table in tables {
-      guard let times = times.head, let (first, last, count) = store.ends(of: table, times) else { continue }
+      guard let (first, last, count) = store.ends(of: table, times) else { continue }
       let found = [first, last].enumerated().map {
         End(origin: origins.count, row: headRows.count + $0, time: store.time(of: $1))
       }

@@ -7,22 +7,31 @@ struct StoreSnapshot {
   let head: [Vector]
   /// By the ordinal of the table. Only those of the tables that the snapshot was taken for have all their rows.
   let lines: [RowStore.Line]
+  /// See `RowStore.shownExpiredTimes`.
+  let shownExpiredTimes: [Int: SortedTimes]
 
   func time(of row: Int) -> Int64 {
     let column = head[0]
     return column.pointer(Int64.self)[row]
   }
 
-  /// Adds the rows of the head that a table has in a range of stored times to a selection, in the order of their keys.
-  func select(_ table: Int, _ times: ClosedRange<Int64>, into selection: inout RowNumbers) {
-    lines[table].order.select(times, of: head[0], into: &selection)
+  /// Adds the visible rows of the head that a table has to a selection, in the order of their keys.
+  func select(_ table: Int, _ times: StoreScan.Times, into selection: inout RowNumbers) {
+    if let expired = times.expired, let shown = shownExpiredTimes[table] {
+      var rows = RowNumbers()
+      lines[table].order.select(expired, of: head[0], into: &rows)
+      for index in 0..<rows.count where shown.contains(time(of: rows[index])) { selection.add(rows[index]) }
+    }
+    if let live = times.live { lines[table].order.select(live, of: head[0], into: &selection) }
   }
 
   /// The first and the last of these rows, and their number.
-  func ends(of table: Int, _ times: ClosedRange<Int64>) -> (first: Int, last: Int, count: Int)? {
+  func ends(of table: Int, _ times: StoreScan.Times) -> (first: Int, last: Int, count: Int)? {
     let order = lines[table].order
     guard let first = order[order.start].map(Int.init), let last = order.last.map(Int.init) else { return nil }
-    if times.contains(time(of: first)), times.contains(time(of: last)) { return (first, last, order.count) }
+    if let live = times.live, live.contains(time(of: first)), live.contains(time(of: last)) {
+      return (first, last, order.count)
+    }
     var rows = RowNumbers()
     select(table, times, into: &rows)
     return rows.isEmpty ? nil : (rows[0], rows[rows.count - 1], rows.count)

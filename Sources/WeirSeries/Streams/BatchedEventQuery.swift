@@ -96,7 +96,7 @@ struct BatchedEventQuery {
     _ query: EventQuery, _ plan: EventPlan, _ placeholders: [(key: String, value: EventPlan.Placeholder)],
     _ values: [VectorExpression], at firstPlaceholder: Int
   ) throws {
-    let source = plan.asSource(try plan.source.read(RowNumbers()))
+    let source = plan.asSource(try plan.noRows())
     var moment = StreamMoment { source }
     moment.values = Dictionary(uniqueKeysWithValues: zip(placeholders.map(\.key), values))
     let context = query.context(moment, now: 0)

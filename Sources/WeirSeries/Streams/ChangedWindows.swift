@@ -29,10 +29,10 @@ struct ChangedWindows {
     return windows
   }
 
-  /// Removes and returns the windows that start before a tick, in the order of `sorted`.
-  mutating func take(before tick: Int64) -> [WindowID] {
-    let taken = sorted().filter { $0.start < tick }
-    windows.removeAll { $0.start < tick }
+  /// Removes and returns some windows, in the order of `sorted`.
+  mutating func take(where isTaken: (WindowID) -> Bool) -> [WindowID] {
+    let taken = sorted().filter(isTaken)
+    if !taken.isEmpty { windows.removeAll(where: isTaken) }
     sortedCount = windows.count
     return taken
   }

@@ -66,7 +66,7 @@ final class EventBuilder {
   private func plan(_ source: SeriesSource) throws -> EventPlan {
     let context = run.streamContext(source.precision)
     let options = try EventOptions(event.options, context)
-    let keys = try keys(source, context)
+    let (keys, keyColumns) = try keys(source, context)
     for kind in [event.kind] + event.layers.map(\.kind) { try checkPartitions(of: kind, source, keys) }
     try Self.check(event.layers, over: source)
     guard !options.flushesInner || !event.layers.isEmpty else {
@@ -99,13 +99,25 @@ final class EventBuilder {
       let binder = context.binder(rows)
       return binder.condition(try binder.bind(expression))
     }
-    let all = try StreamSource(source, used: Set(source.columns.indices))
+    let triggerColumns = layers.reduce(rows.used.union(trigger.windows?.used ?? []).union(keyColumns)) {
+      $0.union($1.windows.used)
+    }
+    // A virtual table has a row wherever one of the columns that are read has one. A source that the trigger does not
+    // use must not make the rows of the others late.
+    let isNarrow =
+      source.store?.isVirtual == true && options.windows.ignoresExpired && !isFormat4 && trigger.windows != nil
+      && triggerColumns.contains { $0 > 0 && $0 < source.valueCount }
+    let all = try StreamSource(
+      source, used: Set(source.columns.indices.filter { !isNarrow || $0 >= source.valueCount }).union(triggerColumns))
     var expressions = [options.filter].compactMap { $0 }
     if case .window(let window, _) = event.kind { expressions += window.expressions }
     func plan(_ query: EventQuery?, _ columns: [SeriesColumn]) throws -> EventPlan {
-      EventPlan(
-        trigger: trigger, source: all, keys: keys, filter: filter, options: settled, clock: context.clock, query: query,
-        columns: columns, notice: notice,
+      let names = query.map { $0.columnNames(of: all.name) } ?? []
+      let named = source.columns.indices.filter { names?.contains(source.columns[$0].name.lowercased()) != false }
+      return EventPlan(
+        trigger: trigger, source: all, namedColumns: triggerColumns.union(named), partitionColumns: keyColumns,
+        keys: keys, filter: filter, options: settled,
+        clock: context.clock, query: query, columns: columns, notice: notice,
         readsRows: query?.names("%%trows") == true,
         readsPrevious: query?.names("_tpre_wstart") == true || query?.names("_tpre_wend") == true, layers: layers,
         createsChildren: create.createsChildren && query != nil && !keys.isEmpty, isFormat4: isFormat4,
@@ -129,17 +141,26 @@ final class EventBuilder {
     return names.compactMap { try? site.database(of: $0, in: run.session).precision }.max() ?? .milliseconds
   }
 
-  private func keys(_ source: SeriesSource, _ context: QueryContext) throws -> [WindowScope.Key] {
-    let binder = context.binder(RowScope(source, hasWindow: false))
-    return try event.partition.map { name in
-      let wanted = name.seriesText
-      guard let place = source.columns.firstIndex(where: { $0.name == wanted }), place >= source.valueCount else {
-        throw ScriptError(.name, "events are parted by tags and `tbname`, not by `\(name.text)`", at: name.span)
+  /// The expressions of `partition by`, and the indices of the columns that they read.
+  private func keys(_ source: SeriesSource, _ context: QueryContext) throws -> ([WindowScope.Key], Set<Int>) {
+    var columns: Set<Int> = []
+    let keys = try event.partition.map { written in
+      func refusal(_ text: String) -> ScriptError {
+        ScriptError(.name, "events are parted by tags and `tbname`, not by `\(text)`", at: written.span)
       }
+      let (name, scope) = (written.seriesName, RowScope(source, hasWindow: false))
+      if let name, !source.columns.contains(where: { $0.name == name.seriesText }) { throw refusal(name.text) }
+      let expression = try context.binder(scope).bind(
+        name.map { Expression(.quotedColumn($0.seriesText), span: written.span) } ?? written)
+      if let value = scope.named.min(), value < source.valueCount { throw refusal(source.columns[value].name) }
+      guard !scope.named.isEmpty, written.isRepeatable, !StreamChecks.readsClock([written]) else {
+        throw refusal(written.canonicalText)
+      }
+      columns.formUnion(scope.named)
       return WindowScope.Key(
-        text: wanted, alias: nil, expression: try binder.bind(Expression(.quotedColumn(wanted), span: name.span)),
-        column: wanted)
+        text: name?.seriesText ?? written.canonicalText, alias: nil, expression: expression, column: name?.seriesText)
     }
+    return (keys, columns)
   }
 
   private func checkPartitions(of kind: StreamEvent.Kind, _ source: SeriesSource, _ keys: [WindowScope.Key]) throws {

@@ -16,12 +16,14 @@ extension EventPlan {
     let key = event.key
     var moment = StreamMoment { [self] in
       guard case .period = trigger else { return asSource(try rows(of: event.occasion, key, now: event.now)) }
-      return asSource(try SeriesSource.Rows.joined(event.rows) ?? source.read(RowNumbers()))
+      return asSource(try SeriesSource.Rows.joined(event.rows) ?? noRows())
     }
     moment.values = placeholders.mapValues { .constant($0.value(event), $0.type) }
+    moment.valueColumns = Set(source.source.columns[..<source.source.valueCount].map(\.name))
+    if trigger.windows != nil { moment.window = (source.store, clock.precision.stored(max(0, event.occasion.start))) }
     if !key.isEmpty, keys.contains(where: { $0.column == SeriesSource.tableName }) {
       moment.table = { [self] alias in
-        try child(key).map { SeriesSource($0, name: alias) } ?? asSource(try source.read(RowNumbers()))
+        try child(key).map { SeriesSource($0, name: alias) } ?? asSource(try noRows())
       }
     }
     return moment
@@ -75,13 +77,17 @@ extension EventPlan {
 
   /// `%%trows`. An opening has the rows of the window's first timestamp.
   private func rows(of occasion: StreamOccasion, _ key: [Scalar], now: Int64) throws -> SeriesSource.Rows {
-    guard let times = ticks(of: occasion) else { return try source.read(RowNumbers()) }
-    var rows = try storedRows(key, times, now: now)
+    guard let times = ticks(of: occasion) else { return try noRows() }
+    var rows = try storedRows(key, times, columns: Set(source.source.columns.indices), now: now)
     if occasion.event == .open, !isFormat4 {
       let (ticks, first) = (rows.ticks, rows.earliestTick)
       try rows.keep(ticks.indices.filter { ticks[$0] == first })
     }
     return rows
+  }
+
+  func noRows() throws -> SeriesSource.Rows {
+    SeriesSource.Rows(columns: try source.source.columns.map { try $0.type.form.stored.empty() }, tables: [])
   }
 
   /// The times of the rows that an event can have; nil for none.

@@ -31,8 +31,12 @@ struct EventPlan {
   }
 
   let trigger: Trigger
-  /// What triggers the stream, with all columns.
+  /// What triggers the stream.
   let source: StreamSource
+  /// The indices of the columns that the trigger or the query names.
+  let namedColumns: Set<Int>
+  /// Those that `partition by` names.
+  let partitionColumns: Set<Int>
   let keys: [WindowScope.Key]
   let filter: VectorExpression?
   let options: EventOptions
@@ -56,6 +60,20 @@ struct EventPlan {
   let isTriggerRowWise: Bool
   /// Whether the end of a window is the time of its last row.
   let includesWindowEnd: Bool
+
+  let partitionTables = PartitionTables()
+
+  /// The tables of each partition, as long as no child is added and no tag is set.
+  final class PartitionTables {
+    var version = (tags: -1, members: 0)
+    var byKey: [[Scalar]: [Int]] = [:]
+  }
+
+  /// Whether each partition has one table.
+  var isPartedByTable: Bool { source.table != nil || keys.contains { $0.column == SeriesSource.tableName } }
+
+  /// The indices of the columns that decide about the windows.
+  var windowColumns: Set<Int> { layers.reduce(trigger.windows?.used ?? []) { $0.union($1.windows.used) } }
 
   var outerLayers: ArraySlice<Layer> { layers.dropLast() }
 
@@ -104,31 +122,51 @@ struct EventPlan {
   /// Earlier rows trigger nothing, whenever they come.
   var firstTick: Int64 { isFormat4 ? .min : options.historyStart }
 
-  /// The rows of a partition in a range of ticks, as far as they count for the trigger.
-  func storedRows(_ key: [Scalar], _ times: ClosedRange<Int64>, now: Int64) throws -> SeriesSource.Rows {
-    // The child is read with the columns that the table had when the stream was made.
-    let all = source.source.columns.dropLast().map { SeriesColumn(name: $0.name, type: $0.type) }
-    let (values, tags) = (Array(all.prefix(source.source.valueCount)), Array(all.dropFirst(source.source.valueCount)))
-    let child = try child(key).map { try StreamSource(SeriesSource($0, values, tags, name: nil), used: source.used) }
-    let rows = try counted((child ?? source).storedRows(times), now: now)
-    guard child == nil, !keys.isEmpty else { return rows }
-    let columns = try keyColumns(rows, now: now)
-    var own = rows
-    try own.keep((0..<rows.count).filter { row in columns.map { Scalar($0, at: row) } == key })
-    return own
+  /// The ordinals of the tables that a partition has now, ascending.
+  func tables(of key: [Scalar]) throws -> [Int] {
+    if let table = source.table { return [table.ordinal] }
+    if isPartedByTable { return child(key).map { [$0.ordinal] } ?? [] }
+    guard let family = source.family else { return [] }
+    if partitionTables.version != (family.tagVersion, family.members.count) {
+      let ordinals = source.source.ordinals
+      let children = try SeriesSnapshot(source.source, tables: []).childRows(ordinals, now: 0)
+      let columns = try keys.map { try $0.expression.values(children) }
+      partitionTables.byKey = [:]
+      for (row, ordinal) in ordinals.enumerated() {
+        partitionTables.byKey[columns.map { Scalar($0, at: row) }, default: []].append(ordinal)
+      }
+      partitionTables.version = (family.tagVersion, family.members.count)
+    }
+    return partitionTables.byKey[key]?.filter { family.members[$0] != nil } ?? []
+  }
+
+  /// The partitions of some tables.
+  func keys(of tables: [TableState]) throws -> [[Scalar]] {
+    var columns = [Vector](repeating: try Vector.empty(.long), count: source.source.columns.count)
+    for (tag, index) in source.tagColumns.enumerated() {
+      columns[index] = try Vector.of(tables.map { $0.tags[tag] }, source.source.columns[index].type.form)
+    }
+    columns[columns.count - 1] = try StringVector(tables.map(\.name))
+    let values = try keyColumns(SeriesSource.Rows(columns: columns, tables: tables.map { Word($0.ordinal) }), now: 0)
+    return tables.indices.map { row in values.map { Scalar($0, at: row) } }
+  }
+
+  /// The rows of a partition in a range of ticks, as far as they pass `pre_filter`.
+  /// - Parameter columns: the indices of those that are read.
+  func storedRows(
+    _ key: [Scalar], _ times: ClosedRange<Int64>, columns: Set<Int>, now: Int64
+  ) throws -> SeriesSource.Rows {
+    try counted(try source.withoutHidden(try source.source.read(columns, times, tables: try tables(of: key))), now: now)
   }
 
   /// The rows of a partition in a range of ticks, as its windows know them.
-  func rowsBeforePendingSteps(_ key: [Scalar], _ times: ClosedRange<Int64>, now: Int64) throws -> [SeriesSource.Rows] {
+  func rowsBeforePendingSteps(_ key: [Scalar], _ times: ClosedRange<Int64>) throws -> [SeriesSource.Rows] {
     let first = max(times.lowerBound, firstTick)
     guard first <= times.upperBound else { return [] }
-    let tables = child(key).map { [$0.ordinal] }
+    let tables = try tables(of: key)
+    let own = Set(tables.lazy.map { Word($0) })
     return try source.rowsBeforePendingSteps(first...times.upperBound, of: tables).map { rows in
-      guard !keys.isEmpty, rows.count > 0 else { return rows }
-      let columns = try keyColumns(rows, now: now)
-      var own = rows
-      try own.keep((0..<rows.count).filter { row in columns.map { Scalar($0, at: row) } == key })
-      return own
+      try rows.selecting { own.contains($1) }
     }
   }
 
@@ -164,21 +202,10 @@ struct EventPlan {
   }
 
   /// The keys of all partitions that the tags of the children make.
-  func partitions(now: Int64) throws -> [[Scalar]] {
+  func partitions() throws -> [[Scalar]] {
     guard !keys.isEmpty else { return [[]] }
-    let members = source.table.map { [$0] } ?? source.family?.children ?? []
-    var rows = SeriesSource.Rows(
-      columns: [Vector](repeating: try Vector.empty(.long), count: source.source.columns.count),
-      tables: members.map { Word($0.ordinal) })
-    for index in source.source.valueCount..<rows.columns.count {
-      let column = source.source.columns[index]
-      let tag = (source.table?.tagColumns ?? source.family?.tags)?.index(of: column.name)
-      rows.columns[index] = try Vector.of(
-        members.map { member in tag.map { member.tags[$0] } ?? .text(member.name) }, column.type.form)
-    }
-    let columns = try keyColumns(rows, now: now)
     var seen: Set<[Scalar]> = []
-    return (0..<members.count).map { row in columns.map { Scalar($0, at: row) } }.filter { seen.insert($0).inserted }
+    return try keys(of: source.tables.map { source.state(of: $0) }).filter { seen.insert($0).inserted }
   }
 
   /// For `explain create stream`.
@@ -220,8 +247,8 @@ struct StreamOccasion {
 /// An event of one partition.
 final class StreamOccurrence {
   let occasion: StreamOccasion
-  /// The number of the partition, and its key.
-  let number: Int
+  /// The number of the partition; nil once the partitions have other numbers.
+  var number: Int?
   let key: [Scalar]
   /// For the clock: the rows since the last event.
   let rows: [SeriesSource.Rows]

@@ -30,7 +30,6 @@ struct EventRowReader {
   private var extents: ArraySlice<Extent> = []
   /// Adapts to the number of rows that events have.
   private var scanEventsMax = 64
-  private var tablesByKey: [[Scalar]: [Int]]?
 
   /// A query merges the partial aggregates of more rows than this, which rounds differently.
   private static let eventRowsMax = ColumnSlices.partRows
@@ -103,7 +102,7 @@ struct EventRowReader {
   private mutating func scan(now: Int64) throws -> Bool {
     let source = plan.source.source
     while true {
-      let whole = try findExtents(now: now)
+      let whole = try findExtents()
       let parts = try source.parts(columns, ticks: whole.ticks, tables: whole.tables)
       let rowCount = parts.rowCount
       if rowCount > extents.count * Self.eventRowsMax { return false }
@@ -112,14 +111,15 @@ struct EventRowReader {
         continue
       }
       if rowCount < Self.batchRowsMax / 8 { scanEventsMax = max(scanEventsMax, extents.count * 8) }
-      scanned = try plan.counted(try SourceReader(parts, of: source, columns).rows(), now: now)
+      let rows = try SourceReader(parts, of: source, columns).rows()
+      scanned = try plan.counted(try plan.source.withoutHidden(rows), now: now)
       return true
     }
   }
 
   /// Sets `extents` for as many events as one scan serves without reading many other rows.
   /// - Returns: the extent of that scan.
-  private mutating func findExtents(now: Int64) throws -> Extent {
+  private mutating func findExtents() throws -> Extent {
     var (found, tables): ([Extent], Set<Int>) = ([], [])
     var (first, last) = (Int64.max, Int64.min)
     // Tables times ticks stand for the number of rows.
@@ -132,7 +132,7 @@ struct EventRowReader {
         found.append(Extent(tables: [], ticks: 0...0))
         continue
       }
-      let own = try self.tables(of: event.key, now: now)
+      let own = try plan.tables(of: event.key)
       let new = own == found.last?.tables ? [] : own.filter { !tables.contains($0) }
       wantedArea += area(own.count, ticks.lowerBound, ticks.upperBound)
       let (low, high) = (min(first, ticks.lowerBound), max(last, ticks.upperBound))
@@ -143,21 +143,6 @@ struct EventRowReader {
     }
     extents = found[...]
     return Extent(tables: tables.sorted(), ticks: first...max(first, last))
-  }
-
-  /// The ordinals of the tables that a partition has now, ascending.
-  private mutating func tables(of key: [Scalar], now: Int64) throws -> [Int] {
-    if let child = plan.child(key) { return [child.ordinal] }
-    if let tablesByKey { return tablesByKey[key] ?? [] }
-    let source = plan.source.source
-    let ordinals = source.ordinals
-    let children = try SeriesSnapshot(source, tables: []).childRows(ordinals, now: 0)
-    let rows = SeriesSource.Rows(columns: children.columns, tables: ordinals.map { Word($0) })
-    let keys = try plan.keyColumns(rows, now: now)
-    var found: [[Scalar]: [Int]] = [:]
-    for (row, ordinal) in ordinals.enumerated() { found[keys.map { Scalar($0, at: row) }, default: []].append(ordinal) }
-    tablesByKey = found
-    return found[key] ?? []
   }
 
   /// Adds the indices of an event's rows in `scanned`. An opening has the rows of the window's first timestamp.

@@ -7,7 +7,9 @@ import WeirTables
 final class EventStreamCore: StreamCore {
   /// A partition of the trigger's table.
   final class Group {
-    let key: [Scalar]
+    var key: [Scalar]
+    /// The keys that its table had under other tags, for `delete_output_table`.
+    var formerKeys: [[Scalar]] = []
     /// Nanoseconds since 1970.
     let created: Int64
     /// Nil where the clock makes the events, for nested windows, and until `windows(of:)` is called.
@@ -29,12 +31,12 @@ final class EventStreamCore: StreamCore {
   private let frontRule: IntervalFront.Rule?
   private var frontRows: FrontRows
   private(set) var groups: [Group] = []
-  /// The groups that have windows, nested or not.
-  private var windowedGroups: [Group] = []
   /// The number of each group, by its key.
   private var numbers = HashSlots()
   /// By the ordinal of a table: the partition that its last row was in; -1 for none.
   private var numbersOfTables: [Int] = []
+  /// The latest time that a group had reached when it was removed.
+  var lastRemovedTick = Int64.min
   /// Found at the first event.
   private var way: BatchedEventQuery.Way?
   /// The results since the last output.
@@ -50,8 +52,8 @@ final class EventStreamCore: StreamCore {
   /// The events that wait for the end of the step, and replayed ones whose output the journal has not shown yet.
   private var pending: [StreamOccurrence] = []
   private(set) var hasComputedOutput = false
-  /// For `nodelay_create_subtable`: the number of groups that have their child in the target.
-  private var childCount = 0
+  /// For `nodelay_create_subtable`: the groups that have no child in the target yet.
+  private var childlessGroups: [Group] = []
 
   init(_ plan: EventPlan, now: Int64) {
     self.plan = plan
@@ -71,12 +73,17 @@ final class EventStreamCore: StreamCore {
   var windowCores: [WindowStreamCore] { groups.compactMap(windows(of:)) }
   var rereadSource: StreamSource? { plan.source }
   var byteCount: Int {
-    windowedGroups.reduce(frontRows.byteCount) { $0 + ($1.windows?.byteCount ?? $1.nested?.byteCount ?? 0) }
+    groups.reduce(frontRows.byteCount) { $0 + ($1.windows?.byteCount ?? $1.nested?.byteCount ?? 0) }
   }
 
-  func reads(_ column: Int) -> Bool { true }
+  var reach: Int64 { plan.trigger.windows?.program.rule.reach ?? 0 }
 
-  func emptied(now: Int64) -> any StreamCore { EventStreamCore(plan, now: now) }
+  func reads(_ column: Int) -> Bool { plan.namedColumns.contains(column) }
+
+  func emptied(now: Int64) -> any StreamCore {
+    plan.source.ledger.removeAll()
+    return EventStreamCore(plan, now: now)
+  }
 
   func evictClosedWindows() {
     for group in groups {
@@ -86,38 +93,66 @@ final class EventStreamCore: StreamCore {
     }
   }
 
-  func forgetRows(of isDropped: (_ table: Word) -> Bool) {
-    for windows in windowCores { windows.forgetRows(of: isDropped) }
-  }
+  // MARK: Groups
 
-  /// The partitions whose output goes with a child of the trigger's table.
-  func keysToDrop(with table: SeriesTable) -> [[Scalar]] {
-    guard plan.options.dropsOutput, plan.source.reads(table) else { return [] }
-    return groups.map(\.key).filter { plan.tableName($0) == table.name }
-  }
+  private static func hash(_ key: [Scalar]) -> UInt64 { UInt64(truncatingIfNeeded: key.hashValue) }
+
+  func number(of key: [Scalar]) -> Int? { numbers.number(Self.hash(key), where: { groups[$0].key == key }) }
 
   func group(_ key: [Scalar], now: Int64) -> Int {
-    let hash = UInt64(truncatingIfNeeded: key.hashValue)
-    if let known = numbers.number(hash, where: { groups[$0].key == key }) { return known }
-    numbers.insert(groups.count, hash)
+    if let known = number(of: key) { return known }
+    numbers.insert(groups.count, Self.hash(key))
     let group = Group(key, created: now)
-    if !plan.layers.isEmpty {
-      group.nested = NestedWindows(plan, key: key)
-      windowedGroups.append(group)
-    }
+    if !plan.layers.isEmpty { group.nested = NestedWindows(plan, key: key) }
     groups.append(group)
+    if plan.createsChildren { childlessGroups.append(group) }
     return groups.count - 1
+  }
+
+  /// Removes a group with its state. The last group gets its number.
+  func removeGroup(_ number: Int) {
+    let (group, last) = (groups[number], groups.count - 1)
+    lastRemovedTick = max(lastRemovedTick, windows(of: group)?.latest ?? .min)
+    numbers.remove(number, Self.hash(group.key))
+    if number < last {
+      numbers.remove(last, Self.hash(groups[last].key))
+      numbers.insert(number, Self.hash(groups[last].key))
+      groups[number] = groups[last]
+    }
+    groups.removeLast()
+    numbersOfTables = []
+    childlessGroups.removeAll { $0 === group }
+    forgetNumbersOfOutput()
+    guard plan.options.dropsOutput else { return }
+    let keys = [group.key] + group.formerKeys
+    waiting.parts.removeAll { keys.contains($0.key) }
+    pending.removeAll { keys.contains($0.key) }
+  }
+
+  /// Gives a group another key, under which its next events are written.
+  /// - Precondition: no group has that key.
+  func renameGroup(_ number: Int, to key: [Scalar]) {
+    let group = groups[number]
+    numbers.remove(number, Self.hash(group.key))
+    numbers.insert(number, Self.hash(key))
+    if plan.options.dropsOutput, !group.formerKeys.contains(group.key) { group.formerKeys.append(group.key) }
+    group.key = key
+    group.nested?.key = key
+    if plan.createsChildren { childlessGroups.append(group) }
+    forgetNumbersOfOutput()
+  }
+
+  private func forgetNumbersOfOutput() {
+    for index in waiting.parts.indices { waiting.parts[index].partition = nil }
+    for event in pending { event.number = nil }
   }
 
   /// The windows of a partition, with all its rows; nil for the clock and for nested windows.
   @discardableResult
   func windows(of group: Group) -> WindowStreamCore? {
     if group.windows == nil, let windows = plan.makeWindows(now: group.created) {
-      windows.readRows = { [unowned self, key = group.key, now = group.created] in
-        try plan.rowsBeforePendingSteps(key, $0, now: now)
-      }
+      windows.readRows = { [unowned self, unowned group] in try plan.rowsBeforePendingSteps(group.key, $0) }
       group.windows = windows
-      windowedGroups.append(group)
     }
     if let windows = group.windows, let frontRule { group.front?.hand(to: windows, frontRule, frontRows) }
     group.front = nil
@@ -157,10 +192,11 @@ final class EventStreamCore: StreamCore {
         if isTaken { continue }
       }
       let inserted = try input.inserted.subset(order[range])
-      let own = StreamInput(
+      var own = StreamInput(
         deleted: try deleted[number].flatMap { try input.deleted?.subset($0) },
         replaced: try replaced[number].flatMap { try input.replaced?.subset($0) }, inserted: inserted,
         stored: try stored.map { try input.stored.subset($0[number] ?? []) } ?? inserted)
+      own.expiry = input.expiry
       windows(of: groups[number])
       try take(own, by: number, now)
     }
@@ -199,7 +235,7 @@ final class EventStreamCore: StreamCore {
   }
 
   /// Makes the partitions that the tags of the children have, before they get rows.
-  func addPartitions(now: Int64) throws { for key in try plan.partitions(now: now) { _ = group(key, now: now) } }
+  func addPartitions(now: Int64) throws { for key in try plan.partitions() { _ = group(key, now: now) } }
 
   /// The indices of the rows by the ascending number of their partition, and the range of each partition among them.
   private func members(of rows: SeriesSource.Rows, _ now: Int64) throws -> ([Int], [(Int, Range<Int>)]) {
@@ -239,6 +275,7 @@ final class EventStreamCore: StreamCore {
   private func take(_ rows: TriggerRows, _ part: TriggerRows.Part, by number: Int, _ now: Int64) throws -> Bool {
     let group = groups[number]
     if let expiry = plan.options.expiry, part.ticks.lowerBound < group.latest.clampedDifference(expiry) { return false }
+    guard part.ticks.lowerBound > plan.source.ledger.lastRetaggedTick else { return false }
     var closings: [StreamOccasion]?
     if let frontRule, !skipsGaps {
       if group.front == nil { group.front = IntervalFront(after: group.windows, frontRule) }
@@ -262,6 +299,12 @@ final class EventStreamCore: StreamCore {
     if let expiry = plan.options.expiry {
       // Rows of one statement do not expire each other.
       let (oldest, ticks, deleted) = (group.latest.clampedDifference(expiry), input.inserted.ticks, input.deleted)
+      if input.earliestTick < oldest {
+        var ignored = try input.selecting { rows in try rows.selecting { time, _ in time < oldest } }
+        ignored.deleted = nil
+        try group.windows?.markIgnored(ignored, now: now)
+        group.nested?.ignore(ignored)
+      }
       input = try input.since(oldest)
       input.deleted = deleted
       for tick in ticks where tick < oldest { group.windows?.lateRows.add(tick, by: oldest - tick, now: now) }
@@ -276,18 +319,16 @@ final class EventStreamCore: StreamCore {
     }
     windows.skipGaps(skipsGaps)
     defer { windows.skipGaps(false) }
-    let ignored = plan.options.countsDeleted ? nil : input.deleted
-    if let ignored, !windows.movesBorders(removing: ignored) { input.deleted = nil }
-    try windows.lowerHorizons(for: input, now: now)
-    if let ignored {
-      input.deleted = nil
+    let final: FinalWindows?
+    (input, final) = try windows.admit(input, deletesSilently: !plan.options.countsDeleted, now: now)
+    if !plan.options.countsDeleted, let deleted = input.deleted.take() {
       // The windows are told of removed rows, which are no event.
       var none = input.inserted
       try none.keep([])
-      try windows.apply(StreamInput(deleted: ignored, replaced: nil, inserted: none, stored: none), now: now)
-      try windows.discardOutput(now: now)
-      if ignored.earliestTick < windows.safeTick { windows.doubtAnchor(in: 0) }
+      try windows.apply(StreamInput(deleted: deleted, replaced: nil, inserted: none, stored: none), now: now)
+      try windows.discardOccasions(plan, opened: &group.opened, now: now)
     }
+    windows.finalWindows = final
     try windows.apply(input, now: now)
     try findEvents(of: group, number, now)
   }
@@ -300,14 +341,18 @@ final class EventStreamCore: StreamCore {
   }
 
   private func handle(_ occasions: [StreamOccasion], _ number: Int, _ now: Int64) throws {
-    for occasion in occasions {
+    let ledger = plan.source.ledger
+    for occasion in occasions where occasion.start >= ledger.firstStart {
+      // An empty interval of a new table must not replace the final result of a dropped one.
+      let isEmpty = occasion.event == .close && occasion.rowCount == 0
+      if isEmpty, occasion.start < min(ledger.expiry, lastRemovedTick) { continue }
       if plan.options.events.contains(occasion.event) {
         try run(occasion, number, now)
       } else if hasComputedOutput, !isReplaying, !pending.isEmpty {
         // Notices keep the order of their events.
         pending.append(StreamOccurrence(occasion: occasion, number: number, key: groups[number].key, now: now))
       } else {
-        try notify(occasion, groups[number], nil, now)
+        try notify(occasion, groups[number].key, nil, now)
       }
     }
   }
@@ -347,7 +392,7 @@ final class EventStreamCore: StreamCore {
     while times.next <= now, passed < EventStreamCore.passedMax {
       passed += 1
       let (time, next) = (times.next, rule.next(after: times.next))
-      for key in try plan.partitions(now: time) {
+      for key in try plan.partitions() {
         let number = group(key, now: time)
         if plan.options.ignoresEmpty, !groups[number].hasRows { continue }
         try run(StreamOccasion(event: .time, start: times.last, end: time, next: next), number, time)
@@ -373,7 +418,7 @@ final class EventStreamCore: StreamCore {
     let group = groups[number]
     guard plan.query != nil else {
       hasComputedOutput = true
-      return try notify(occasion, group, nil, now)
+      return try notify(occasion, group.key, nil, now)
     }
     pending.append(StreamOccurrence(occasion: occasion, number: number, key: group.key, rows: group.rows, now: now))
     guard !isReplaying else { return }
@@ -442,7 +487,7 @@ final class EventStreamCore: StreamCore {
       guard plan.notice != nil else { continue }
       var own = found
       try own.keep(Array(start..<end))
-      try notify(event.occasion, groups[event.number], own, event.now)
+      try notify(event.occasion, event.key, own, event.now)
     }
   }
 
@@ -470,7 +515,7 @@ final class EventStreamCore: StreamCore {
         return
       }
     }
-    try notify(event.occasion, groups[event.number], result, event.now)
+    try notify(event.occasion, event.key, result, event.now)
   }
 
   /// Adds the rows of a result to the columns of the next output. Rows without a timestamp leave the result.
@@ -494,7 +539,7 @@ final class EventStreamCore: StreamCore {
     waiting.parts.append(StreamTarget.Part(partition: event.number, key: event.key, rows: rows, replacesTimes: false))
   }
 
-  private func notify(_ occasion: StreamOccasion, _ group: Group, _ result: SeriesResult?, _ now: Int64) throws {
+  private func notify(_ occasion: StreamOccasion, _ key: [Scalar], _ result: SeriesResult?, _ now: Int64) throws {
     guard let notice = plan.notice, notice.events.contains(occasion.event) || occasion.event == .time,
       !isHistory || notice.tellsHistory
     else { return }
@@ -503,7 +548,7 @@ final class EventStreamCore: StreamCore {
     }
     messages.add(
       StreamMessages.Message(
-        time: now, event: occasion.event, key: group.key, table: plan.tableName(group.key),
+        time: now, event: occasion.event, key: key, table: plan.tableName(key),
         start: occasion.start - plan.trigger.shift, end: occasion.end - plan.trigger.shift,
         result: result?.json(plan.resultClock) ?? ""), isNew: !isReplaying)
   }
@@ -516,11 +561,9 @@ final class EventStreamCore: StreamCore {
 
   /// An output without rows that makes the children of new partitions.
   private func newChildren() throws -> [StreamOutput] {
-    guard plan.createsChildren, childCount < groups.count else { return [] }
-    defer { childCount = groups.count }
-    let parts = (childCount..<groups.count).map {
-      StreamTarget.Part(partition: $0, key: groups[$0].key, rows: 0..<0, createsChild: true)
-    }
+    guard !childlessGroups.isEmpty else { return [] }
+    defer { childlessGroups = [] }
+    let parts = childlessGroups.map { StreamTarget.Part(partition: nil, key: $0.key, rows: 0..<0, createsChild: true) }
     return [StreamOutput(parts: parts, columns: try plan.columns.map { try Vector.of([], $0.type.form) })]
   }
 }
@@ -529,9 +572,7 @@ extension StreamInput {
   /// The part that concerns rows at or after a tick.
   fileprivate func since(_ first: Int64) throws -> StreamInput {
     guard first > .min else { return self }
-    return StreamInput(
-      deleted: try deleted?.since(first), replaced: try replaced?.since(first), inserted: try inserted.since(first),
-      stored: try stored.since(first))
+    return try selecting { try $0.since(first) }
   }
 }
 

@@ -4,12 +4,15 @@ struct LateRows {
     case expired, untreated
     /// A row was deleted or replaced after the clock had closed its window.
     case changed
+    /// The window of the row is closed, and rows of it have expired.
+    case final
 
     var text: String {
       switch self {
       case .expired: "expired"
       case .untreated: "paused with IGNORE UNTREATED"
       case .changed: "changed after the clock had closed its window"
+      case .final: "its window is older than `keep`"
       }
     }
   }
@@ -36,6 +39,11 @@ struct LateRows {
     count += 1
     if entries.count >= 2 * entriesMax { entries.removeFirst(entriesMax) }
     entries.append(Entry(time: time, delay: delay, arrival: now, reason: reason))
+  }
+
+  mutating func add(_ others: LateRows) {
+    entries = Array((entries + others.newest).suffix(entriesMax))
+    count += others.count
   }
 
   /// Whether there was a row in a range of times; true, too, where only the newest rows are known.

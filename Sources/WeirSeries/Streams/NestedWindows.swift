@@ -8,7 +8,7 @@ import WeirTables
 /// is in memory. After a late row or a restart the layers get the rows again.
 final class NestedWindows {
   private let plan: EventPlan
-  private let key: [Scalar]
+  var key: [Scalar]
   /// Nil until the layers have got rows in this process.
   private var root: LayerWindows?
   /// The time of the earliest row that the stream was given.
@@ -26,12 +26,40 @@ final class NestedWindows {
   var byteCount: Int { root?.byteCount ?? 0 }
   var wakeTime: Int64 { root?.wakeTime ?? .max }
 
+  /// No row of an open window is earlier.
+  var firstOpenTick: Int64 { min(resumeTick, limit + 1) }
+
+  /// The times before a tick whose rows the layers may get again.
+  func neededTicks(before end: Int64) -> [ClosedRange<Int64>] {
+    let first = max(firstTick, firstOpenTick)
+    return first < end ? [first...end - 1] : []
+  }
+
+  /// Makes the layers get the rows of the last outermost window again, because the table has others now.
+  func forgetLayers() { root = nil }
+
+  /// Keeps new rows from ever entering the layers. A changed row cannot keep its old values, and counts with the new.
+  func ignore(_ input: StreamInput) {
+    let replaced = Set(input.replaced?.ledgerKeys(nil) ?? [])
+    plan.source.ledger.mark(input.inserted.ledgerKeys(nil).filter { !replaced.contains($0) })
+    if replaced.contains(where: { $0.time >= resumeTick && $0.time <= limit }) { forgetLayers() }
+  }
+
   /// - Parameter now: nanoseconds since 1970, as in all methods.
   func take(_ input: StreamInput, now: Int64) throws -> [StreamOccasion] {
-    let options = plan.options
-    var inserted = input.inserted.ticks
-    if options.windows.ignoresExpired { inserted.removeAll { $0 <= limit } }
-    let deleted = options.countsDeleted ? input.deleted?.ticks ?? [] : []
+    let (options, ledger) = (plan.options, plan.source.ledger)
+    let firstLive = min(input.expiry, firstOpenTick)
+    let firstCounted = options.windows.ignoresExpired ? limit + 1 : firstLive
+    if input.inserted.earliestTick < firstCounted {
+      ignore(try input.selecting { rows in try rows.selecting { time, _ in time < firstCounted } })
+    }
+    let inserted = input.inserted.ticks.filter { $0 >= firstCounted }
+    var deleted = (input.deleted?.ledgerKeys(nil) ?? []).filter { $0.time >= firstLive && !ledger.hasOwnMark($0) }
+      .map(\.time)
+    if !options.countsDeleted {
+      if deleted.contains(where: { $0 >= resumeTick && $0 <= limit }) { forgetLayers() }
+      deleted = []
+    }
     let late = (inserted + deleted).filter { $0 <= limit }
     firstTick = min(firstTick, inserted.min() ?? .max)
     let reached = inserted.max()?.clampedDifference(options.windows.watermark) ?? limit
@@ -62,27 +90,48 @@ final class NestedWindows {
   ) throws -> [StreamOccasion] {
     let known = limit
     var first = max(firstTick, known + 1)
-    if root == nil || changed != nil {
-      first = resumeTick < changed?.lowerBound ?? .max ? resumeTick : firstTick
+    var changed = changed
+    let ledger = plan.source.ledger
+    // Whether the first outermost window may lack its first rows.
+    var beginsWithin = false
+    if firstTick < ledger.expiry, resumeTick != .max, let times = changed, times.lowerBound <= resumeTick {
+      // Where the earlier outermost windows begin has expired.
+      if resumeTick <= ledger.expiry || plan.layers[0].windows.program.rule.isCount {
+        first = resumeTick
+        changed = times.upperBound < resumeTick ? nil : resumeTick...times.upperBound
+      } else {
+        first = ledger.expiry
+        beginsWithin = !plan.layers[0].windows.program.rule.isInterval
+      }
+      root = nil
+    } else if root == nil || changed != nil {
+      first = resumeTick < changed?.lowerBound ?? .max ? resumeTick : max(firstTick, min(ledger.expiry, firstOpenTick))
       root = nil
     }
     limit = newLimit
     guard first <= limit else { return [] }
     let layers = root ?? LayerWindows(plan, level: 0, firstTick: first, now: now)
     root = layers
-    let rows = try plan.storedRows(key, first...limit, now: now)
+    let rows = try plan.storedRows(key, first...limit, columns: plan.source.used, now: now).selecting {
+      !ledger.hasOwnMark(RowLedger.Key(time: $0, table: $1))
+    }
     let ticks = rows.ticks
     var found: [StreamOccasion] = []
     // A change may move the start of the next outermost window, and of all later ones where they count rows.
-    var laterWindows = 0
+    var (laterWindows, windowCount) = (0, 0)
     let movesAll = layers.core.query.program.rule.isCount
     for (tick, places) in Dictionary(grouping: ticks.indices, by: { ticks[$0] }).sorted(by: { $0.key < $1.key }) {
       try Interruption.check()
       var peers = rows
       try peers.keep(places)
       let occasions = try layers.take(peers, at: tick, now: now)
-      if tick > known || (tick >= changed?.lowerBound ?? .max && (laterWindows < 2 || movesAll)) { found += occasions }
+      if tick > known {
+        found += occasions
+      } else if tick >= changed?.lowerBound ?? .max, laterWindows < 2 || movesAll, !beginsWithin || windowCount > 1 {
+        found += occasions.filter { $0.start >= ledger.expiry }
+      }
       guard layers.inner?.firstTick == tick else { continue }
+      windowCount += 1
       resumeTick = tick
       if tick > changed?.upperBound ?? .max { laterWindows += 1 }
     }

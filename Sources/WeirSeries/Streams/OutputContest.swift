@@ -60,6 +60,25 @@ struct OutputContest {
     return (place, next)
   }
 
+  var byteCount: Int { shown.count * 2 * (MemoryLayout<Place>.stride + MemoryLayout<SourceRow>.stride) }
+  var lastTime: Int64? { shown.keys.lazy.map(\.time).max() }
+
+  mutating func clear(_ place: Place) { (shown[place], rivals[place]) = (nil, nil) }
+
+  /// - Parameter isRemoved: is given each place with all its rows.
+  mutating func removePlaces(where isRemoved: (Place, [SourceRow]) -> Bool) {
+    let kept = shown.filter { !isRemoved($0.key, (rivals[$0.key] ?? []) + [$0.value]) }
+    rivals = rivals.filter { kept[$0.key] != nil }
+    shown = kept
+  }
+
+  /// Forgets some rows. The output is not changed.
+  mutating func removeRows(where isRemoved: (SourceRow) -> Bool) {
+    rivals = rivals.mapValues { $0.filter { !isRemoved($0) } }
+    for (place, row) in shown where isRemoved(row) { shown[place] = rivals[place]?.popLast() }
+    rivals = rivals.filter { !$0.value.isEmpty }
+  }
+
   private func has(_ row: SourceRow, at place: Place) -> Bool {
     shown[place] == row || rivals[place]?.contains(row) == true
   }

@@ -41,7 +41,8 @@ final class PointStreamCore: StreamCore {
 
   func noteOtherTags() { hasMovedRows = true }
 
-  func forgetRows(of isDropped: (_ table: Word) -> Bool) {
+  func forget(_ tables: [TableState], now: Int64) {
+    let isDropped = Set(tables.map { Word($0.ordinal) }).contains as (Word) -> Bool
     for partition in lines.indices where lines[partition].hasRow(of: isDropped) {
       let old = lines[partition]
       lines[partition] = TimeOrderedRows(inputCount: items.encoder.inputs.count)
@@ -56,7 +57,8 @@ final class PointStreamCore: StreamCore {
   }
 
   func take(_ input: StreamInput, now: Int64) throws {
-    for rows in [input.deleted, input.replaced].compactMap({ $0 }) { try forEach(in: rows, remove) }
+    // The points around an expired row are final. Only a row after all others of its partition may be that old.
+    for case let rows? in [input.deleted, input.replaced] { try forEach(in: try rows.since(input.expiry), remove) }
     var stored = input.stored
     if let filter, stored.count > 0 {
       let now = clock.precision.ticks(ofNanoseconds: now)
@@ -65,6 +67,7 @@ final class PointStreamCore: StreamCore {
       try stored.keep((0..<stored.count).filter { holds[$0] == 1 })
     }
     try forEach(in: stored) { row, partition in
+      if row[0] < input.expiry, let last = self.lines[partition].last, RowStamp(row) <= last { return }
       self.lines[partition].insert(row)
       self.touch(partition, row[0])
     }

@@ -13,6 +13,10 @@ final class RowStreamCore: StreamCore {
   private let readsClock: Bool
   /// Nil where each row of the source has a place of its own in the output, which follows from its values.
   var contest: OutputContest?
+  /// Whether the rows that want a place are those that the table has at its time. Then places can leave memory.
+  private let readsPlacesBack: Bool
+  /// Earlier places are in `contest` only if one of their rows is marked in the `RowLedger`, or since a late row.
+  var evictedBefore = Int64.min
   /// The key of each partition, by its number.
   private(set) var partitionKeys: [[Scalar]] = []
   private var partitionNumbers: [[Scalar]: Int] = [:]
@@ -20,27 +24,75 @@ final class RowStreamCore: StreamCore {
 
   init(
     _ source: StreamSource, filter: VectorExpression?, keys: [VectorExpression], items: [VectorExpression],
-    _ clock: SeriesClock, readsClock: Bool, isContested: Bool
+    _ clock: SeriesClock, readsClock: Bool, isContested: Bool, readsPlacesBack: Bool
   ) {
     (self.source, self.filter, self.keys, self.items) = (source, filter, keys, items)
     (self.clock, self.readsClock) = (clock, readsClock)
     contest = isContested ? OutputContest() : nil
+    self.readsPlacesBack = isContested && readsPlacesBack
   }
 
   var dependsOnStatements: Bool { readsClock }
 
   func emptied(now: Int64) -> any StreamCore {
-    RowStreamCore(
-      source, filter: filter, keys: keys, items: items, clock, readsClock: readsClock, isContested: contest != nil)
+    source.ledger.removeAll()
+    return RowStreamCore(
+      source, filter: filter, keys: keys, items: items, clock, readsClock: readsClock, isContested: contest != nil,
+      readsPlacesBack: readsPlacesBack)
   }
+
+  var rereadSource: StreamSource? { readsPlacesBack ? source : nil }
+  var byteCount: Int { contest?.byteCount ?? 0 }
 
   func noteOtherTags() { contest?.hasMovedRows = true }
 
+  func forget(_ tables: [TableState], now: Int64) {
+    let dropped = Set(tables.map { Word($0.ordinal) })
+    contest?.removeRows { dropped.contains($0.table) }
+    source.ledger.forget(dropped)
+  }
+
+  func evictClosedWindows() {
+    guard readsPlacesBack, let last = contest?.lastTime else { return }
+    evictedBefore = max(evictedBefore, last)
+    let (end, ledger) = (evictedBefore, source.ledger)
+    contest?.removePlaces { place, rows in
+      place.time < end && !rows.contains { ledger.isMarked(RowLedger.Key(time: $0.time, table: $0.table)) }
+    }
+  }
+
+  func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {
+    if readsPlacesBack { contest?.removePlaces { place, _ in place.time < tick } }
+  }
+
+  func assumeHistory() { if readsPlacesBack { source.markStoredRows() } }
+
+  /// Brings the evicted places of an input into `contest`.
+  private func readPlacesBack(for input: StreamInput, _ now: Int64) throws {
+    let ledger = source.ledger
+    if input.earliestTick < evictedBefore {
+      let times = Set(input.allRows.flatMap(\.ticks).filter { $0 < evictedBefore && $0 >= input.expiry })
+      let ticks = times.min().map { $0...(times.max() ?? $0) }
+      for batch in try ticks.map({ try source.rowsBeforePendingSteps($0, of: nil) }) ?? [] {
+        let rows = try batch.selecting { times.contains($0) && !ledger.isMarked(RowLedger.Key(time: $0, table: $1)) }
+        let known = try outputRows(of: try filtered(try source.withFormerTags(rows), now), now)
+        for row in known.indices { _ = contest?.add(known.sources[row], at: known.place(row)) }
+      }
+    }
+    guard input.inserted.earliestTick <= ledger.lastRetaggedTick else { return }
+    ledger.mark(input.inserted.ledgerKeys(nil).filter { ledger.tags(at: $0.time, of: $0.table) != nil })
+  }
+
   func take(_ input: StreamInput, now: Int64) throws {
     let tick = clock.precision.ticks(ofNanoseconds: now)
-    for rows in [input.deleted, input.replaced].compactMap({ $0 }) { try remove(rows, tick) }
+    if readsPlacesBack { try readPlacesBack(for: input, tick) }
+    // The output of an expired row is final.
+    for case let rows? in [input.deleted, input.replaced] { try remove(try rows.since(input.expiry), tick) }
     guard input.stored.count > 0 else { return }
     var new = try outputRows(of: try filtered(input.stored, tick), tick)
+    // Whether an expired rival is still stored would depend on a flush.
+    for row in readsPlacesBack && input.stored.earliestTick < input.expiry ? new.indices : []
+    where new.sources[row].time < input.expiry { contest?.clear(new.place(row)) }
     if contest != nil {
       new.indices = new.indices.filter { contest?.add(new.sources[$0], at: new.place($0)) ?? true }
     }
@@ -134,6 +186,7 @@ final class RowStreamCore: StreamCore {
 
   /// The conditions are not looked at: they may have held when the row came, and hold no more.
   private func remove(_ rows: SeriesSource.Rows, _ now: Int64) throws {
+    guard rows.count > 0 else { return }
     let old = try outputRows(of: rows, now)
     var removed: [Int: [StreamTarget.RemovedRow]] = [:]
     var next: [OutputContest.SourceRow] = []
@@ -157,7 +210,7 @@ final class RowStreamCore: StreamCore {
 
   /// Rows of the source as they are now, as far as they are there.
   private func present(_ rows: [OutputContest.SourceRow]) throws -> SeriesSource.Rows {
-    try SeriesSource.Rows.joined(try rows.map { try source.storedRows($0.time...$0.time, of: [Int($0.table)]) })
-      ?? source.read(RowNumbers())
+    let batches = try rows.map { try source.storedRows($0.time...$0.time, of: [Int($0.table)]) }
+    return try SeriesSource.Rows.joined(batches) ?? source.read(RowNumbers())
   }
 }

@@ -41,7 +41,7 @@ extension SeriesSite {
       try streams.compactMap { stream in
         if let source = stream.source.secured, try !AccessGate.permits(.read, to: source) { return nil }
         return StreamProgress(
-          name: "\(stream.database).\(stream.name)", status: stream.status,
+          name: "\(stream.database).\(stream.name)", status: stream.state,
           source: "\(stream.sourceDatabase).\(stream.source.name)",
           target: stream.targetName.isEmpty ? "" : "\(stream.targetDatabase).\(stream.targetName)",
           rows: stream.receivedRowCount,

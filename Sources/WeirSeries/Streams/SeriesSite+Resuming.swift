@@ -10,6 +10,13 @@ extension SeriesSite {
     recordApplied([.stream(stream.number, .suspend(reason, unwrittenFrom: stream.unwrittenFrom))])
   }
 
+  /// Journals and reports that a stream has not written something whole.
+  func reportLoss(of stream: SeriesStream) {
+    guard let loss = stream.target.loss else { return }
+    tell("the stream `\(stream.name)` has lost data: \(loss)")
+    recordApplied([.stream(stream.number, .target(isOwned: stream.target.isOwned, loss: loss))])
+  }
+
   /// - Parameter ignoresUntreated: writes nothing for the rows that came while the stream was suspended.
   /// - Throws: `.value` when the stream is suspended again. The next call goes on after the batches that were written.
   func rebuild(_ stream: SeriesStream, ignoresUntreated: Bool) throws {
@@ -17,12 +24,17 @@ extension SeriesSite {
     try claiming(database) {
       try SeriesSite.whole {
         try network.publish(now: now)
-        let first = max(0, stream.source.firstTick(now: now))
+        let first = max(0, stream.expiry(now: now))
+        let hasExpired = !ignoresUntreated && first > 0 && stream.unwrittenFrom < first
         stream.unwrittenFrom = ignoresUntreated ? .max : max(first, stream.unwrittenFrom)
         try commit(stream.outdatedOutput())
         try feedTable(to: stream, from: first)
+        if hasExpired {
+          stream.target.report("rows expired while the stream was held: windows older than `keep` were not written")
+          network.note(stream)
+        }
         guard stream.suspension == nil, journal != nil else { return }
-        recordApplied([.stream(stream.number, .checkpoint(stream.checkpoint()))])
+        recordApplied([.stream(stream.number, .checkpoint(stream.checkpoint(), format: SeriesJournal.format))])
       }
     }
     guard let reason = stream.suspension else { return }
@@ -77,41 +89,5 @@ extension SeriesStream {
       KeyRange(table: $0.ordinal, first: first, last: RowKey(time: .max))
     }
     return ranges.isEmpty ? [] : [.delete(path, ranges)]
-  }
-}
-
-/// The stored rows of a source in consecutive ranges of time, each with a bounded number of rows.
-private struct TimeBatches {
-  private let source: StreamSource
-  private var first: Int64
-  private let last: Int64
-  /// The ticks of the next range, less one.
-  private var span: Int64
-
-  private static let rowsMax = 1 << 16
-
-  /// - Precondition: `first` is not negative.
-  init(_ source: StreamSource, from first: Int64, through last: Int64) {
-    self.source = source
-    self.first = first
-    self.last = last
-    span = first <= last ? last - first : 0
-  }
-
-  mutating func next() throws -> (first: Int64, rows: SeriesSource.Rows)? {
-    while first <= last {
-      try Interruption.check()
-      span = min(span, last - first)
-      let ticks = first...first + span
-      let count = try source.source.parts(source.used, ticks: ticks).rowCount
-      if count > Self.rowsMax, span > 0 {
-        span /= 2
-        continue
-      }
-      first = ticks.upperBound + 1
-      if count < Self.rowsMax / 2, span < last / 2 { span = 2 * span + 1 }
-      if count > 0 { return (ticks.lowerBound, try source.storedRows(ticks)) }
-    }
-    return nil
   }
 }

@@ -11,7 +11,13 @@ struct StreamStep {
     /// Takes the output from the core and discards it: the journal has it.
     case output
     case recalculate(ClosedRange<Int64>)
+    /// `otherTags` comes only from images of earlier formats.
     case otherTags, missingRows
+    /// A table as it was, and its new tags.
+    case retag(TableState, [Scalar])
+    case drop([TableState])
+    /// Saves the core for `resume stream ignore untreated`.
+    case pause
   }
 
   let work: Work
@@ -23,17 +29,21 @@ struct StreamStep {
   /// Whether the step can have been stopped. The journal has the others only after they have ended.
   var mayBeLong: Bool {
     switch work {
-    case .input, .wake: true
-    case .history, .output, .recalculate, .otherTags, .missingRows: false
+    case .input, .wake, .retag: true
+    case .history, .output, .recalculate, .otherTags, .missingRows, .drop, .pause: false
     }
   }
+
+  var isPause: Bool { if case .pause = work { true } else { false } }
 }
 
 // Replay of the journal rebuilds the state of a stream from its input. A stream that calls script code must not run
 // then, so its steps wait in a backlog until a statement needs it. A checkpoint at the end of the process makes that
 // unnecessary.
 extension SeriesStream {
-  private var isDormant: Bool { isHeld || (isReplaying && bindings.callsScripts) }
+  private var isDormant: Bool {
+    isHeld || (isReplaying && bindings.callsScripts) || (isPaused && !worksWhilePaused)
+  }
 
   func perform(_ step: StreamStep) { perform([step]) }
 
@@ -43,26 +53,21 @@ extension SeriesStream {
     for step in steps { unwrittenFrom = min(unwrittenFrom, step.earliestTick) }
     guard suspension == nil else { return }
     guard !isDormant else { return backlog += steps }
-    let (all, replayedCount, hadDrops) = (backlog + steps, backlog.count, hasDroppedRows)
+    let (all, replayedCount) = (backlog + steps, backlog.count)
     // One row can start any number of events. The next record may suspend the stream for that, so replay waits for it.
     let waits = isReplaying && core is EventStreamCore && steps.last?.mayBeLong == true
     let end = waits ? all.count - 1 : all.count
     backlog = Array(all[end...])
-    forgetDroppedTables()
-    let pending = queue.isEmpty ? all : all + queuedSteps
     for index in 0..<end where suspension == nil {
-      do { try run(pending[index...], isReplayed: isReplaying || index < replayedCount) } catch {
+      do { try run(all[index...], isReplayed: isReplaying || index < replayedCount) } catch {
         handle(error, now: all[index].now)
         if suspension != nil { unwrittenFrom = all[index...].reduce(unwrittenFrom) { min($0, $1.earliestTick) } }
       }
     }
-    // Steps that have waited may bring rows of tables that were dropped since.
-    hasDroppedRows = hadDrops && !all.isEmpty
-    forgetDroppedTables()
   }
 
   /// Runs the steps of the backlog.
-  func catchUp() { if !backlog.isEmpty || hasDroppedRows { perform([]) } }
+  func catchUp() { if !backlog.isEmpty { perform([]) } }
 
   /// Runs the first of some steps.
   /// - Parameter steps: all steps whose changes the table has and the core lacks.
@@ -71,6 +76,8 @@ extension SeriesStream {
     let core = core
     needsCheckpoint = true
     core.rereadSource?.pendingSteps = steps
+    let expiry = expiry(now: step.now)
+    core.rereadSource?.ledger.expiry = expiry
     if isReplayed { core.postponeQueries(true) }
     defer {
       core.rereadSource?.pendingSteps = []
@@ -78,7 +85,8 @@ extension SeriesStream {
     }
     try StreamWatch(obeysStatement: !isReplaying).run {
       switch step.work {
-      case .input(let input):
+      case .input(var input):
+        input.expiry = expiry
         try core.take(input, now: step.now)
         try requireRoom(afterTaking: input.inserted.count)
       case .history(let rows): try core.takeHistory(rows, now: step.now)
@@ -87,50 +95,64 @@ extension SeriesStream {
       case .recalculate(let ticks): try core.recalculate(ticks, now: step.now)
       case .otherTags: core.noteOtherTags()
       case .missingRows: core.noteMissingRows()
+      case .retag(let table, let tags):
+        target.forgetChildren()
+        try core.retag(table, to: tags, now: step.now)
+      case .drop(let tables):
+        if core is EventStreamCore { target.forgetChildren() }
+        try core.forget(tables, now: step.now)
+      case .pause: pause?.state = savedState()
       }
     }
   }
 
-  /// Removes the rows of dropped children from the core. It waits for the next step, so many drops cost one pass.
-  func forgetDroppedTables() {
-    guard hasDroppedRows else { return }
-    hasDroppedRows = false
-    guard let members = source.family?.members else { return }
-    core.forgetRows { $0 >= members.count || members[Int($0)] == nil }
-  }
-
   /// When the clock needs the stream, in nanoseconds since 1970; `Int64.max` for never.
   var wakeTime: Int64 {
-    if isPaused || isHeld || suspension != nil { return .max }
+    if (isPaused && !worksWhilePaused) || isHeld || suspension != nil { return .max }
     // The steps of the backlog may have set a timer.
     if !backlog.isEmpty, case .maxDelay = options.trigger { return .min }
     return core.wakeTime
   }
 
+  /// Whether the core has taken all steps, except those of a pause.
+  var mayCheckpoint: Bool { backlog.first?.isPause != false }
+
   /// The state of the core as bytes.
-  /// - Precondition: the stream has written its output, and has no backlog.
+  /// - Precondition: the stream has written its output, and `mayCheckpoint`.
   func checkpoint() -> [UInt8] {
+    needsCheckpoint = false
+    return savedState()
+  }
+
+  private func savedState() -> [UInt8] {
     var encoder = ByteEncoder()
     core.save(&encoder)
     encoder.add(word: evictedBefore)
-    if hasLimits { saveLimits(&encoder) }
-    needsCheckpoint = false
+    saveLimits(&encoder)
+    saveCoreHistory(&encoder)
     return encoder.bytes
   }
 
   /// - Parameter unused: a core of the same stream that has had no input.
-  func restore(checkpoint bytes: [UInt8], into unused: any StreamCore, bytesMax: Int, now: Int64) throws {
+  func restore(checkpoint bytes: [UInt8], format: Int, into unused: any StreamCore, bytesMax: Int, now: Int64) throws {
     if suspension != nil { deviations.insert(.rebuilt) }
     suspension = nil
-    (core, backlog, needsCheckpoint) = (unused, [], false)
-    hasDroppedRows = deviations.contains(.droppedTables)
+    backlog = backlog.lastIndex(where: \.isPause).map { Array(backlog[$0...]) } ?? []
+    needsCheckpoint = false
     _ = try restoring(bytes: bytes.count, bytesMax: bytesMax, now: now) {
-      try bytes.withUnsafeBytes { bytes in
-        var decoder = ByteDecoder(bytes, at: FilePlace("the state of the stream `\(name)`"))
-        try core.restore(&decoder)
-        evictedBefore = try decoder.word()
-        if !decoder.isAtEnd { try restoreLimits(&decoder) }
-      }
+      try restore(state: bytes, format: format, into: unused)
+    }
+  }
+
+  func restore(state bytes: [UInt8], format: Int, into unused: any StreamCore) throws {
+    core = unused
+    target.forgetChildren()
+    try bytes.withUnsafeBytes { bytes in
+      var decoder = ByteDecoder(bytes, at: FilePlace("the state of the stream `\(name)`"))
+      try core.restore(&decoder)
+      evictedBefore = try decoder.word()
+      if !decoder.isAtEnd { try restoreLimits(&decoder) }
+      if format < 6 { assumeHistory() } else { try restoreCoreHistory(&decoder) }
     }
   }
 }

@@ -19,8 +19,11 @@ extension SeriesStream {
 
   /// Takes in a change of the source.
   /// - Parameter now: nanoseconds since 1970.
-  func receive(_ change: StreamChange, now: Int64) {
-    if let input = input(of: change, sharing: nil, now: now) { take(aligned: input, now: now) }
+  /// - Parameter isMove: see `StreamInput.isMove`.
+  func receive(_ change: StreamChange, isMove: Bool = false, now: Int64) {
+    guard var input = input(of: change, sharing: nil, now: now) else { return }
+    input.isMove = isMove
+    take(aligned: input, now: now)
   }
 
   /// The rows of a change of the source.
@@ -53,13 +56,14 @@ extension SeriesStream {
   }
 
   func suspend(because reason: String, now: Int64) {
-    for step in backlog + queuedSteps { unwrittenFrom = min(unwrittenFrom, step.earliestTick) }
+    for step in backlog { unwrittenFrom = min(unwrittenFrom, step.earliestTick) }
     // A rebuild removes no rows, and has to go on where it was stopped.
     if !isRebuilding { unwrittenFrom = firstIntervalStart(over: unwrittenFrom) }
     suspension = reason
     isSuspensionNew = true
     core = core.emptied(now: now)
-    queue = []
+    pause?.state = nil
+    target.forgetChildren()
     restoreBacklog([])
     needsCheckpoint = false
     BufferPool.giveBackIdle()
@@ -75,7 +79,7 @@ extension SeriesStream {
     let partitionCount = (core as? EventStreamCore)?.groups.count ?? 0
     guard unmeasuredRowCount >= max(Self.measuredRowsMin, 4 * partitionCount) else { return }
     unmeasuredRowCount = 0
-    let bytes = core.byteCount
+    let bytes = core.byteCount + (core.rereadSource?.ledger.byteCount ?? 0)
     if bytes > min(MemoryLimit.bytes / 16, 64 << 20) { try BufferPool.checkRoom(bytes: bytes) }
   }
 
@@ -136,10 +140,10 @@ extension StreamStep {
   /// The earliest timestamp whose output the step can change; `Int64.max` for none.
   var earliestTick: Int64 {
     switch work {
-    case .input(let input): input.allRows.map(\.earliestTick).min() ?? .max
+    case .input(let input): input.earliestTick
     case .history(let rows): rows.earliestTick
     case .recalculate(let ticks): ticks.lowerBound
-    case .wake, .output, .otherTags, .missingRows: .max
+    case .wake, .output, .otherTags, .missingRows, .retag, .drop, .pause: .max
     }
   }
 }

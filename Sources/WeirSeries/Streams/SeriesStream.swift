@@ -33,27 +33,37 @@ final class SeriesStream {
   private(set) var isRebuilding = false
   /// The rows that came since the size of the state was checked.
   var unmeasuredRowCount = 0
-  /// Whether the core may have rows of tables that were dropped.
-  var hasDroppedRows = false
+  /// Rows before this tick may have been removed, whatever the clock and `keep` say now.
+  var expiredBefore = Int64.min
   /// Steps that the core has not taken yet: see `SeriesStream+Steps`.
   var backlog: [StreamStep] = []
   /// Whether the core has changed since it was last saved.
   var needsCheckpoint = false
-  var isPaused = false
+  /// Nil for a stream that is not paused. See `SeriesStream+Pauses`.
+  var pause: StreamPause?
+  /// The output that was computed during a pause, and is not written yet.
+  var withheld = WithheldOutput()
+  /// What the last call of `publish` has done.
+  private(set) var publication = Publication.written
   /// Nil for a stream without `notify`.
   var outbox: NoticeOutbox?
   /// The rows that the source has handed over in this process.
   var receivedRowCount = 0
-  /// What happened to the source during a pause, and when.
-  var queue: [(input: StreamInput, time: Int64)] = []
   /// Whether there may be something to write.
-  private(set) var isDirty = false
+  var isDirty = false
   /// Whether the network has it among those that may write.
   var isWaiting = false
   /// Rows of pauses that were not treated.
   var untreated = LateRows()
   /// What may set the output apart from the query over the present rows.
   var deviations: Deviations = []
+
+  enum Publication {
+    case written
+    case withheld([StreamOutput])
+    /// The oldest step of `withheld` was written.
+    case released
+  }
 
   struct Deviations: OptionSet {
     let rawValue: UInt8
@@ -71,7 +81,7 @@ final class SeriesStream {
   /// What `ins_streams` tells of the stream; nil where all is well.
   var message: String? {
     if let holdReason { return holdReason }
-    return (core as? EventStreamCore)?.failure ?? failure ?? target.loss
+    return lostSourceReason ?? (core as? EventStreamCore)?.failure ?? failure ?? target.loss
       ?? (core.unfilledGap == nil ? nil : StreamGap.reason)
   }
 
@@ -85,9 +95,25 @@ final class SeriesStream {
     if !options.fillsHistory, source.lastTime != nil { deviations.insert(.earlierRows) }
   }
 
-  var status: String {
-    holdReason != nil || isPaused && outbox?.isHolding == true ? "held" : isPaused ? "paused" : "ready"
+  /// Why the stream gets no more rows; nil while it has its source.
+  var lostSourceReason: String? {
+    guard !source.name.isEmpty, !source.isAttached else { return nil }
+    return "its table `\(source.name)` was dropped; a new table of that name needs a new stream"
   }
+
+  var isPaused: Bool { pause != nil }
+
+  var state: String {
+    if holdReason != nil || isPaused && outbox?.isHolding == true { return "held" }
+    return isPaused ? "paused" : lostSourceReason == nil ? "ready" : "failed"
+  }
+
+  /// The state in the words of the TDengine release whose syntax the stream has.
+  var status: String {
+    guard (core as? EventStreamCore)?.plan.isFormat4 == false else { return state }
+    return ["ready": "Running", "paused": "Stopped", "failed": "Failed"][state] ?? state
+  }
+
   /// The statement without passwords.
   var text: String { Secrets.masked(definition.text) }
   var sourceDatabase: String { source.database }
@@ -102,8 +128,19 @@ final class SeriesStream {
       }
     return isSource
       && source.source.columns.indices.contains { index in
-        source.source.columns[index].name == column && (source.used.contains(index) || core.reads(index))
+        source.source.columns[index].name == column && reads(index)
       }
+  }
+
+  /// A trigger is given all columns, and names only some.
+  private func reads(_ column: Int) -> Bool {
+    core.reads(column) || !(core is EventStreamCore) && source.used.contains(column)
+  }
+
+  /// Whether a stream with a trigger of its own is partitioned by a tag of a table.
+  func partitions(_ table: SeriesTable, by tag: String) -> Bool {
+    guard let plan = (core as? EventStreamCore)?.plan, source.reads(table) else { return false }
+    return plan.partitionColumns.contains { source.source.columns[$0].name == tag }
   }
 
   /// Whether the stream goes when a database is dropped.
@@ -118,27 +155,61 @@ final class SeriesStream {
   /// So does what a pause leaves out: its rows are counted as they come.
   var dependsOnStatements: Bool { core.dependsOnStatements || isPaused }
 
+  /// The first tick that has not expired for the stream.
+  func expiry(now: Int64) -> Int64 { max(expiredBefore, source.firstTick(now: now)) }
+
+  // MARK: Tables
+
+  /// Notes which rows came before the stream.
+  func begin(now: Int64) {
+    guard let source = core.rereadSource else { return }
+    guard options.fillsHistory else { return source.markStoredRows() }
+    // The history has the rows that a query sees.
+    let expiry = expiry(now: now)
+    if expiry > .min, source.store.shownExpiredTimes.isEmpty { source.markStoredRows(before: expiry) }
+  }
+
+  /// Whether a table with other tags changes what the stream computes.
+  func reads(tagsOf old: TableState, besides new: TableState) -> Bool {
+    source.tagColumns.enumerated().contains { old.tags[$0] != new.tags[$0] && reads($1) }
+  }
+
+  /// Whether rows of a child with new tags are counted again under these.
+  var movesRows: Bool { core.countsRowsAgain && !source.store.isVirtual }
+
+  /// A table has got other tags, and its rows are not counted again.
+  func retag(_ table: TableState, to tags: [Scalar], now: Int64) {
+    deviations.insert(.oldTags)
+    isDirty = true
+    let step = StreamStep(.retag(table, tags), now: now)
+    pause?.tableSteps.append(step)
+    perform(step)
+  }
+
+  /// A table is dropped. The core forgets it before its next step, so that many drops cost one pass.
+  func forget(_ table: TableState, outputKeys: [[Scalar]], now: Int64) {
+    if table.lastTick > .min { deviations.insert(.droppedTables) }
+    withheld.removePartitions(outputKeys)
+    pause?.tableSteps.append(StreamStep(.drop([table]), now: now))
+    guard suspension == nil else { return }
+    var tables = takeLastDrops()
+    tables.append(table)
+    backlog.append(StreamStep(.drop(tables), now: now))
+  }
+
+  private func takeLastDrops() -> [TableState] {
+    guard case .drop(let tables)? = backlog.last?.work else { return [] }
+    backlog.removeLast()
+    return tables
+  }
+
   // MARK: Rows
-
-  /// Whether rows of a child with new tags are counted again under these. Otherwise they stay as they were counted.
-  var movesRows: Bool { core.countsRowsAgain && readsTags && !source.store.isVirtual }
-
-  private var readsTags: Bool {
-    let tags = source.source.valueCount..<source.source.columns.count
-    return tags.contains { source.used.contains($0) || core.reads($0) }
-  }
-
-  /// A child table has got other tags, and its rows stay as they were counted.
-  func keepOldTags() {
-    perform(StreamStep(.otherTags, now: 0))
-    if readsTags { deviations.insert(.oldTags) }
-  }
 
   func fail(_ error: any Error) { failure = ScriptError(error, at: .none).text }
 
   /// Takes in a change as rows, which is the only form that virtual tables have.
   func take(aligned input: StreamInput, now: Int64) {
-    guard !isPaused || suspension != nil else { return queue.append((input, now)) }
+    pause?.note(input, now: now)
     isDirty = true
     receivedRowCount += input.inserted.count
     if suspension != nil {
@@ -147,6 +218,7 @@ final class SeriesStream {
       }
     }
     perform(StreamStep(.input(input), now: now))
+    if isPaused, !worksWhilePaused { limitBacklog(now: now) }
   }
 
   func read(_ change: StreamChange, sharing shared: SharedRows?) throws -> StreamInput {
@@ -171,6 +243,7 @@ final class SeriesStream {
   func takeHistory(now: Int64) throws {
     if isHeld { return try replayHistory(now: now) }
     let watch = StreamWatch(obeysStatement: true, hasGrace: false)
+    core.rereadSource?.ledger.expiry = expiry(now: now)
     try watch.run { try core.takeHistory(try source.history(now: now), now: now) }
     noteHistory()
     needsCheckpoint = true
@@ -199,26 +272,49 @@ final class SeriesStream {
 
   func restoreBacklog(_ steps: [StreamStep]) { (backlog, isDirty) = (steps, !steps.isEmpty) }
 
-  var canPublish: Bool { isDirty && !isPaused && !isHeld && suspension == nil }
+  var canPublish: Bool {
+    guard !isHeld else { return false }
+    if !isPaused, !withheld.isEmpty { return true }
+    return isDirty && suspension == nil && (!isPaused || worksWhilePaused)
+  }
 
   /// Whether the target has the output for all input.
   var isWritten: Bool { !isDirty && !isRebuilding && suspension == nil }
 
-  /// Writes one step of what has changed. The stream stays dirty until the last step.
-  /// - Parameter thaw: moves rows of the target from segments to its head. It is called under the lock.
+  /// Writes one step of what has changed, or withholds it during a pause. The stream stays dirty until the last step.
+  /// - Parameter prepare: makes the target ready for some output. It is called under the lock.
   func publish(
-    now: Int64, _ lock: SeriesLock, _ watch: StreamWatch, thaw: (RowStore.TimeRanges) throws -> Void
+    now: Int64, _ lock: SeriesLock, _ watch: StreamWatch, prepare: ([StreamOutput]) throws -> Void
   ) -> [SeriesChange] {
+    var changes: [SeriesChange] = []
+    func write(_ outputs: [StreamOutput]) throws {
+      try target.store.compactIfSparse()
+      try prepare(outputs)
+      try lock.released {
+        for output in outputs { try target.write(output.parts, output.columns, now: now, into: &changes) }
+      }
+    }
+    if !isPaused, let step = withheld.first {
+      publication = .released
+      withheld.discardFirst()
+      do { try write(step) } catch {
+        // The rebuild after a suspension writes the output again.
+        unwrittenFrom = .min
+        handle(error, now: now)
+      }
+      return changes
+    }
+    publication = .written
     catchUp()
     guard suspension == nil else { return [] }
     needsCheckpoint = true
-    var changes: [SeriesChange] = []
     do {
-      try target.store.compactIfSparse()
       let outputs = try lock.released { try watch.run { try core.output(now: now) } }
-      try thaw(try target.sealedTimes(of: outputs))
-      try lock.released {
-        for output in outputs { try target.write(output.parts, output.columns, now: now, into: &changes) }
+      if !isPaused {
+        try write(outputs)
+      } else if outputs.contains(where: { !$0.parts.isEmpty }) {
+        publication = .withheld(outputs)
+        withheld.append(outputs)
       }
     } catch { handle(error, now: now) }
     isDirty = core.hasMoreOutput
@@ -228,7 +324,7 @@ final class SeriesStream {
 
   /// Replays `publish`, whose rows the journal has.
   func discardOutput(now: Int64) {
-    if isDirty, !isPaused { perform(StreamStep(.output, now: now)) }
+    if isDirty, !isPaused || worksWhilePaused { perform(StreamStep(.output, now: now)) }
     isDirty = false
     unwrittenFrom = .max
   }
@@ -237,7 +333,7 @@ final class SeriesStream {
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
     catchUp()
     if let holdReason { throw KernelError.value(holdReason) }
-    do { try run([StreamStep(.recalculate(times), now: now)] + queuedSteps[...], isReplayed: false) } catch {
+    do { try run([StreamStep(.recalculate(times), now: now)] + backlog[...], isReplayed: false) } catch {
       if ScriptError(error, at: .none).kind != .unsupported { handle(error, now: now) }
       throw (error as? IncompleteState)?.cause ?? error
     }
@@ -247,7 +343,7 @@ final class SeriesStream {
   }
 
   func replayRecalculation(_ times: ClosedRange<Int64>, now: Int64) {
-    (failure, isDirty) = (nil, true)
+    (failure, target.loss, isDirty) = (nil, nil, true)
     unwrittenFrom = min(unwrittenFrom, times.lowerBound)
     perform(StreamStep(.recalculate(times), now: now))
   }
@@ -263,6 +359,12 @@ final class SeriesStream {
 
   func beginRebuilding(now: Int64) {
     core = core.emptied(now: now)
+    target.forgetChildren()
+    let expiry = expiry(now: now)
+    if expiry > .min, let source = core.rereadSource {
+      source.markStoredRows(before: expiry)
+      source.ledger.firstStart = expiry
+    }
     suspension = nil
     failure = nil
     deviations.insert(.rebuilt)
@@ -303,32 +405,6 @@ final class SeriesStream {
     try requireRoom(afterTaking: rows.count)
   }
 
-  // MARK: Pauses
-
-  func pause() { isPaused = true }
-
   /// Ends the hold on the stream.
   func release() { if isHeld { (isHeld, isDirty) = (false, true) } }
-
-  /// - Parameter ignoresUntreated: forgets what happened during the pause.
-  func resume(ignoresUntreated: Bool) {
-    guard isPaused else { return }
-    isPaused = false
-    isDirty = true
-    if ignoresUntreated { for (input, time) in queue { noteUntreated(input, time) } }
-    let steps = ignoresUntreated ? queue.map { StreamStep(.missingRows, now: $0.time) } : queuedSteps
-    queue = []
-    hasDroppedRows = deviations.contains(.droppedTables)
-    perform(steps)
-  }
-
-  /// The input of the present pause.
-  var queuedSteps: [StreamStep] { queue.map { StreamStep(.input($0.input), now: $0.time) } }
-
-  private func noteUntreated(_ input: StreamInput, _ time: Int64) {
-    guard let column = source.source.timeColumn else { return }
-    for row in 0..<input.inserted.count {
-      untreated.add(Scalar(input.inserted.columns[column], at: row).tick, by: 0, now: time, .untreated)
-    }
-  }
 }

@@ -66,6 +66,7 @@ final class SharedRows {
 extension SeriesStream {
   /// Whether taking in new rows touches nothing but the stream itself.
   fileprivate var runsOnAnyThread: Bool {
-    (core as? WindowStreamCore)?.runsOnAnyThread == true && !bindings.callsScripts && backlog.isEmpty && !hasDroppedRows
+    (core as? WindowStreamCore)?.runsOnAnyThread == true && !bindings.callsScripts && backlog.isEmpty
+      && !source.store.needsAnnouncing
   }
 }

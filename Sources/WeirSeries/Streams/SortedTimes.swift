@@ -22,6 +22,12 @@ struct SortedTimes {
     if place == times.count || times[place] != time { times.insert(time, at: place) }
   }
 
+  mutating func formUnion(_ more: [Int64]) {
+    guard more.count > 16, let first = more.min() else { return more.forEach { insert($0) } }
+    let place = place(of: first)
+    times.replaceSubrange(place..., with: Set(times[place...] + more).sorted())
+  }
+
   /// - Returns: whether it was there.
   mutating func remove(_ time: Int64) -> Bool {
     let place = place(of: time)

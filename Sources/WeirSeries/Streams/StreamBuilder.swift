@@ -190,8 +190,17 @@ struct StreamBuilder {
     let core = RowStreamCore(
       try StreamSource(source, used: binding.used), filter: binding.filter, keys: binding.keys.map(\.expression),
       items: items, context.clock, readsClock: StreamChecks.readsClock(query),
-      isContested: isContested(source, binding))
+      isContested: isContested(source, binding),
+      readsPlacesBack: keepsTime(source) && !StreamChecks.readsClock(query)
+        && query.rowExpressions.allSatisfy(\.isRepeatable))
     return Computation(core: core, columns: columns, used: binding.used, keys: binding.keys)
+  }
+
+  /// Whether the first item is the timestamp of the row.
+  private func keepsTime(_ source: SeriesSource) -> Bool {
+    let (first, time) = (query.items[0].expression, source.timeColumn.map { source.columns[$0].name })
+    let word = first.seriesName?.seriesText
+    return first.isStar || word == time || word == "_rowts" || word == "_c0"
   }
 
   /// Whether several rows of the source may want one place in the output, or a row's place may change with a tag.
@@ -202,14 +211,10 @@ struct StreamBuilder {
       try? site.database(of: name, in: run.session).superTable(name.last.seriesText)
     }
     guard !source.hasSecondKey, !isKeyed, target?.hasSecondKey != true else { return false }
-    let time = source.timeColumn.map { source.columns[$0].name }
-    let first = query.items[0].expression
-    let word = first.seriesName?.seriesText
-    let isPlain = first.isStar || word == time || word == "_rowts" || word == "_c0"
     let hasTag = binding.keyColumns.contains { index in
       index >= source.valueCount && source.columns[index].name != SeriesSource.tableName
     }
-    guard isPlain, !hasTag else { return true }
+    guard keepsTime(source), !hasTag else { return true }
     guard case .family = source.kind else { return false }
     return !binding.keys.contains { $0.column == SeriesSource.tableName }
   }

@@ -58,9 +58,12 @@ struct StreamChecks {
 
   /// Whether the query asks for the time of the statement.
   static func readsClock(_ query: SelectStatement) -> Bool {
+    readsClock(query.items.map(\.expression) + query.conditions + query.partition.map(\.expression))
+  }
+
+  static func readsClock(_ expressions: [Expression]) -> Bool {
     var names = NameCollector()
     var calls = CallCollector()
-    let expressions = query.items.map(\.expression) + query.conditions + query.partition.map(\.expression)
     for expression in expressions {
       names.visit(expression)
       calls.visit(expression)

@@ -27,8 +27,24 @@ struct StreamInput {
   var inserted: SeriesSource.Rows
   /// Of several rows with one key the last one.
   var stored: SeriesSource.Rows
+  /// Whether these are the rows of a table that come back under other tags, after they were deleted under the old.
+  var isMove = false
+  /// The first tick that has not expired. The stream sets it for each step.
+  var expiry = Int64.min
 
   var allRows: [SeriesSource.Rows] { [deleted, replaced, inserted].compactMap { $0 } }
+  /// `Int64.max` without rows.
+  var earliestTick: Int64 { allRows.map(\.earliestTick).min() ?? .max }
+
+  /// The input with a part of each kind of rows.
+  func selecting(_ part: (SeriesSource.Rows) throws -> SeriesSource.Rows) rethrows -> StreamInput {
+    var input = self
+    input.deleted = try deleted.map(part).flatMap { $0.count > 0 ? $0 : nil }
+    input.replaced = try replaced.map(part).flatMap { $0.count > 0 ? $0 : nil }
+    input.inserted = try part(inserted)
+    input.stored = stored.count == inserted.count ? input.inserted : try part(stored)
+    return input
+  }
 }
 
 /// Rows that a stream writes: output columns, and which of their rows belong to which partition.
@@ -63,10 +79,11 @@ protocol StreamCore: AnyObject {
   /// A child table has got other tags: rows that it had before may be known under the old ones.
   func noteOtherTags()
 
+  /// A table has got other tags, and the core is not given its rows again.
+  func retag(_ table: TableState, to tags: [Scalar], now: Int64) throws
+
   /// Whether rows can be taken out and counted again, with the same result as if they had come only then.
   var countsRowsAgain: Bool { get }
-  /// Earlier rows were there before the stream, and are not counted; nil where all are.
-  var firstMovedTick: Int64? { get }
 
   /// Whether it looks up a column of the source by itself.
   /// - Parameter column: an index in the columns of the source.
@@ -102,8 +119,16 @@ protocol StreamCore: AnyObject {
   /// - Precondition: the output has been written.
   func evictClosedWindows()
 
+  /// Gives up the windows that are final because the rows before a tick leave the table.
+  /// - Parameter retained: gets the earlier rows that the core still needs.
+  /// - Precondition: the output has been written.
+  func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) throws
+
   /// Removes the rows of dropped tables from its state. That causes no output.
-  func forgetRows(of isDropped: (_ table: Word) -> Bool)
+  func forget(_ tables: [TableState], now: Int64) throws
+
+  /// The ticks by which a window reaches beyond one of its rows, as far as the rule of the windows bounds them.
+  var reach: Int64 { get }
 
   /// The first tick of a gap that is too long to be filled; nil where all gaps are.
   var unfilledGap: Int64? { get }
@@ -127,6 +152,13 @@ protocol StreamCore: AnyObject {
   func save(_ encoder: inout ByteEncoder)
   /// - Precondition: it has taken in nothing yet.
   func restore(_ decoder: inout ByteDecoder) throws
+
+  /// Saves the state that format 6 has added, except the ledger of `rereadSource`.
+  func saveHistory(_ encoder: inout ByteEncoder)
+  /// - Precondition: the rest of its state has been restored.
+  func restoreHistory(_ decoder: inout ByteDecoder) throws
+  /// Derives that state after `restore` of an earlier format.
+  func assumeHistory()
 }
 
 extension StreamCore {
@@ -149,13 +181,22 @@ extension StreamCore {
   var windowCores: [WindowStreamCore] { [] }
   var rereadSource: StreamSource? { nil }
   func evictClosedWindows() {}
-  func forgetRows(of isDropped: (_ table: Word) -> Bool) {}
+  func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {}
+  var reach: Int64 { 0 }
+  func saveHistory(_ encoder: inout ByteEncoder) {}
+  func restoreHistory(_ decoder: inout ByteDecoder) {}
+  func assumeHistory() {}
+
+  func retag(_ table: TableState, to tags: [Scalar], now: Int64) {
+    noteOtherTags()
+    rereadSource?.ledger.add(RowLedger.FormerTags(lastTick: table.lastTick, values: table.tags), of: table.ordinal)
+  }
+
   var hasComputedOutput: Bool { false }
   func postponeQueries(_ isReplaying: Bool) {}
   func skipGaps(_ skips: Bool) {}
   var needsOnlyRows: Bool { true }
   var countsRowsAgain: Bool { false }
-  var firstMovedTick: Int64? { nil }
   func noteMissingRows() {}
   func noteOtherTags() { noteMissingRows() }
   func reads(_ column: Int) -> Bool { false }

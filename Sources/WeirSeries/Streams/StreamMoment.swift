@@ -11,6 +11,19 @@ struct StreamMoment {
   /// `%%tbname`: the child table of the event; nil where partitions are no tables.
   var table: ((String?) throws -> SeriesSource)?
 
+  /// The store of the trigger's table, and the stored time from which it has all rows of the event's window.
+  var window: (store: RowStore, firstTime: Int64)?
+  /// The names of the trigger's columns that are no tags.
+  var valueColumns: Set<String> = []
+
+  /// A source in which the rows of the event's window have not expired. The stream has retained them.
+  func showingWindow(_ source: SeriesSource) -> SeriesSource {
+    guard let window, source.store === window.store, let firstTime = source.snapshot?.firstTime else { return source }
+    var source = source
+    source.snapshot?.firstTime = min(firstTime, window.firstTime)
+    return source
+  }
+
   /// The table that a placeholder stands for; nil for any other name.
   func source(_ name: String, _ alias: String?) throws -> SeriesSource? {
     switch name {
@@ -20,6 +33,21 @@ struct StreamMoment {
       return try table(alias)
     default: return nil
     }
+  }
+}
+
+/// The event of a stream, for the subqueries among the values of its query.
+struct EventScope {
+  let placeholders: Set<String>
+  /// See `StreamMoment.valueColumns`.
+  let valueColumns: Set<String>
+  let run: (SelectStatement, CapturedVariables) throws -> SeriesResult
+
+  /// Whether an expression has a placeholder.
+  func isNamed(in expression: Expression) -> Bool {
+    var collector = NameCollector()
+    collector.visit(expression)
+    return collector.names.contains { $0.hasPrefix("%%") || placeholders.contains($0.lowercased()) }
   }
 }
 
@@ -52,6 +80,36 @@ final class EventQuery {
     return collector.names.contains { $0.lowercased() == placeholder }
   }
 
+  /// The names that it has, in small letters; nil if it may select all columns of a table.
+  func columnNames(of table: String) -> Set<String>? {
+    let whole = Expression(.select(statement), span: statement.span)
+    var names: Set<String> = []
+    var selectsAll = false
+    func visit(_ query: SelectStatement) {
+      let sources = query.sourceNames.map(\.last.seriesText)
+      guard sources.contains(where: { $0.hasPrefix("%%") || $0 == table }) else { return }
+      for item in query.items where item.expression.isWildcard { selectsAll = true }
+      for expression in query.rowExpressions {
+        expression.forEachPart { part in
+          guard let (name, arguments) = part.call, name != "count" else { return true }
+          if arguments.contains(where: { $0.value?.isWildcard == true }) { selectsAll = true }
+          return true
+        }
+      }
+      for operation in query.setOperations { visit(operation.query) }
+    }
+    whole.forEachPart { part in
+      switch part.kind {
+      case .select(let query), .exists(let query), .quantified(_, let query): visit(query)
+      default: if let name = part.tableName { names.insert(name.last.seriesText.lowercased()) }
+      }
+      return true
+    }
+    var collector = NameCollector()
+    collector.visit(whole)
+    return selectsAll ? nil : names.union(collector.names.map { $0.lowercased() })
+  }
+
   /// Whether all tables that it names are in one database.
   func readsOnly(_ database: String) -> Bool {
     statement.sourceNames.allSatisfy { name in
@@ -63,6 +121,16 @@ final class EventQuery {
     var context = QueryContext(site, owner, variables, clock, now: now)
     context.moment = moment
     context.caller = caller.map(ScriptCaller.init(queryOf:))
+    context.caller?.event = EventScope(placeholders: Set(moment.values.keys), valueColumns: moment.valueColumns) {
+      [unowned self] query, variables in
+      var inner = self.context(moment, now: now)
+      inner.variables = variables
+      func run() throws -> SeriesResult { try QueryRun(context: inner).run(query) }
+      var result = try inner.caller.map { try $0.whileLearning(run) } ?? run()
+      result.dropHidden()
+      try result.dropKinds()
+      return result
+    }
     return context
   }
 

@@ -43,6 +43,14 @@ final class StreamNetwork {
   /// Called after each step of a stream with `notify`.
   var didStep: (SeriesStream, NoticeOutbox) -> Void = { _, _ in }
   var didRemove: (SeriesStream) -> Void = { _ in }
+  /// Called once for each new `StreamTarget.loss`.
+  var didLose: (SeriesStream) -> Void = { _ in }
+  /// Lengthens strings of a stream's target.
+  var widen: (SeriesStream, [SchemaChange]) throws -> Void = { _, _ in }
+  /// Whether another process writes the journal.
+  var isFollowing: () -> Bool = { false }
+  /// The time of the first statement since `settle` for which streams owe work, in nanoseconds since 1970.
+  private(set) var owedSince = Int64.max
   /// The answers of `isSelfContained`, by database.
   private var selfContained: [String: Bool] = [:]
   /// The number of streams with a trigger of their own, by the database of their source.
@@ -62,6 +70,8 @@ final class StreamNetwork {
     var feeds: [SeriesFeed] = []
     /// Whether one of them needs each statement.
     var needsStatements = false
+    /// The longest `StreamCore.reach` among them.
+    var reach: Int64 = 0
 
     /// How many rows may wait to be handed on.
     var rowsMax: Int { max(StreamNetwork.rowsMax, ofChild.count * StreamNetwork.childRowsMax) }
@@ -104,6 +114,7 @@ final class StreamNetwork {
     writers[ObjectIdentifier(stream.target.store), default: []].append(stream)
     (numbered[stream.number], stream.isReplaying) = (stream, isReplaying)
     update(ObjectIdentifier(store)) { readers in
+      readers.reach = max(readers.reach, stream.core.reach)
       if let table = stream.source.table, table.family != nil {
         readers.ofChild[Int32(table.ordinal), default: []].append(stream)
       } else {
@@ -234,8 +245,10 @@ final class StreamNetwork {
         store.announcedCount = store.count
         continue
       }
-      if change.isPlain, !known.needsStatements, store.count - store.announcedCount < known.rowsMax {
-        noteRows(of: store)
+      defer { store.needsAnnouncing = false }
+      let mayWait = !known.needsStatements && !store.needsAnnouncing
+      if change.isPlain, mayWait, store.count - store.announcedCount < known.rowsMax {
+        noteRows(of: store, now: now)
         continue
       }
       if change.isPlain {
@@ -263,27 +276,34 @@ final class StreamNetwork {
   func announceDrop(of table: SeriesTable, now: Int64) throws {
     guard let known = readers[ObjectIdentifier(table.store)] else { return }
     try announceRows(of: table.store, now: now)
+    for stream in known.whole + (known.ofChild[Int32(table.ordinal)] ?? []) where stream.source.reads(table) {
+      let keys = stream.withheld.isEmpty ? [] : try (stream.core as? EventStreamCore)?.keysToDrop(with: table) ?? []
+      stream.forget(stream.source.state(of: table), outputKeys: keys, now: now)
+    }
     guard table.lastTick != nil else { return }
     if known.feeds.contains(where: { $0.hasRemoved && $0.source.reads(table) }) { try thaw(table, now: now) }
     let rows = table.rowNumbers()
-    for stream in known.all where stream.source.reads(table) {
-      stream.deviations.insert(.droppedTables)
-      stream.hasDroppedRows = true
-    }
     for feed in known.feeds where feed.source.reads(table) {
       deliver(try feed.rows(of: StreamChange(deleted: rows.map { $0 }), now: now), to: feed)
     }
   }
 
-  /// Lets streams count the rows of a child again under the tags that `change` gives it.
-  func announceOtherTags(of table: SeriesTable, now: Int64, _ change: () -> Void) throws {
+  /// Tells streams and subscribers that a table gets other tags.
+  /// - Parameter change: sets the tags.
+  func announce(tags: [Scalar], of table: SeriesTable, now: Int64, _ change: () -> Void) throws {
     try announceRows(of: table.store, now: now)
-    let reading = streams.filter { $0.source.reads(table) }
-    for stream in reading { stream.catchUp() }
-    let moving = reading.filter(\.movesRows)
+    var (moving, others): ([SeriesStream], [(stream: SeriesStream, old: TableState, new: TableState)]) = ([], [])
+    for stream in streams where stream.source.reads(table) {
+      stream.catchUp()
+      let (old, new) = (stream.source.state(of: table), stream.source.state(of: table, tags: tags))
+      guard stream.reads(tagsOf: old, besides: new) else { continue }
+      if stream.movesRows { moving.append(stream) } else { others.append((stream, old, new)) }
+    }
     if !moving.isEmpty || feeds.contains(where: \.hasRemoved) { try thaw(table, now: now) }
     let rows = moving.map { stream -> RowNumbers in
-      let first = stream.core.firstMovedTick.map { table.database.precision.stored($0) } ?? .min
+      // The stream has not counted the rows from before it.
+      let earlier = stream.core.rereadSource?.ledger.earlierTick(of: Word(table.ordinal)) ?? .min
+      let first = earlier == .min ? .min : table.database.precision.stored(earlier + 1)
       var rows = RowNumbers()
       table.store.select(table.ordinal, first ... .max, into: &rows)
       return rows
@@ -298,15 +318,16 @@ final class StreamNetwork {
     for (feed, old) in zip(subscribed, old) {
       deliver(try old.followed(by: try feed.rows(of: StreamChange(inserted: all), now: now)), to: feed)
     }
-    for stream in reading where !stream.movesRows { stream.keepOldTags() }
+    for (stream, old, new) in others { stream.retag(old, to: new.tags, now: now) }
     for (stream, rows) in zip(moving, rows) where !rows.isEmpty {
-      stream.receive(StreamChange(inserted: rows), now: now)
-      note(stream)
-      if writesAtOnce(stream) { try publish(stream, now: now) }
+      stream.receive(StreamChange(inserted: rows), isMove: true, now: now)
     }
+    for stream in moving + others.map(\.stream) { note(stream) }
+    for stream in moving + others.map(\.stream) where writesAtOnce(stream) { try publish(stream, now: now) }
   }
 
-  private func noteRows(of store: RowStore) {
+  private func noteRows(of store: RowStore, now: Int64) {
+    owedSince = min(owedSince, now)
     guard !store.isNoted else { return }
     store.isNoted = true
     unannounced.append(store)
@@ -320,7 +341,7 @@ final class StreamNetwork {
 
   /// Hands on rows that came behind the others and are still there.
   @discardableResult
-  private func announceRows(of store: RowStore, now: Int64) throws -> [SeriesStream] {
+  func announceRows(of store: RowStore, now: Int64) throws -> [SeriesStream] {
     let rows = store.announcedCount..<store.count
     forgetNote(of: store)
     guard !rows.isEmpty, let known = readers[ObjectIdentifier(store)] else { return [] }
@@ -376,6 +397,11 @@ final class StreamNetwork {
       stream.isSuspensionNew = false
       didSuspend(stream)
     }
+    if stream.target.isLossNew {
+      stream.target.isLossNew = false
+      didLose(stream)
+    }
+    if stream.isDirty { owedSince = min(owedSince, lock.holder.now) }
     if stream.isDirty, !stream.isWaiting {
       stream.isWaiting = true
       waiting.append(stream)
@@ -403,7 +429,8 @@ final class StreamNetwork {
 
   func publish(_ stream: SeriesStream, now: Int64) throws {
     try prepareOutput(of: stream, now: now)
-    guard stream.canPublish else { return }
+    // The journal has the withheld output for a process that follows it.
+    guard stream.canPublish, !stream.isPaused || !isFollowing() else { return }
     try publish(stream, now: now, StreamWatch(obeysStatement: true), firstBytes: nil)
   }
 
@@ -419,11 +446,66 @@ final class StreamNetwork {
         return stream.handle(error, now: now)
       }
       let childCount = store.lines.count
-      let changes = stream.publish(now: now, lock, watch) { try thaw($0, of: store, now: now) }
+      let changes = stream.publish(now: now, lock, watch) { outputs in
+        try widen(stream, stream.target.widenings(for: outputs))
+        try thaw(try stream.target.sealedTimes(of: outputs), of: store, now: now)
+      }
       didPublish(stream, changes, childCount)
+      stream.limitBacklog(now: now)
+      for change in changes { showExpiredOutput(change, now: now) }
       try announce(changes, now: now)
     }
   }
+
+  // MARK: Expiry
+
+  /// The stored time from which a row in the order of its table cannot be late for an expired window; nil without
+  /// readers, and while nothing can have expired.
+  func firstRegularTime(of store: RowStore, in database: SeriesDatabase, now: Int64) -> Int64? {
+    let expiry = database.firstTick(now: now)
+    guard expiry > .min, let reach = readers[ObjectIdentifier(store)]?.reach else { return nil }
+    return database.precision.stored(min(expiry.clampedSum(reach), database.precision.ticksMax))
+  }
+
+  /// Hands on the rows of some databases, and lets the streams write whose output other streams read in these.
+  func settle(expiring databases: Set<String>, writes: Bool, now: Int64) throws {
+    defer { owedSince = .max }
+    func isDue(_ stream: SeriesStream) -> Bool {
+      mayTouch(stream) && databases.contains(stream.targetDatabase) && readersOfTarget(stream) != nil
+    }
+    func isDue(_ store: RowStore) -> Bool {
+      guard lock.mayTouch(store.database) else { return false }
+      return databases.contains(store.database) || readers[ObjectIdentifier(store)]?.all.contains(where: isDue) == true
+    }
+    guard !databases.isEmpty else { return }
+    while true {
+      if let store = unannounced.first(where: isDue) {
+        try announceRows(of: store, now: now)
+      } else if writes, let stream = waiting.first(where: { $0.canPublish && isDue($0) }) {
+        try publish(stream, now: now)
+      } else {
+        return
+      }
+    }
+  }
+
+  /// Lets queries see the expired output for rows that they see although these have expired.
+  func showExpiredOutput(_ change: SeriesChange, now: Int64) {
+    for stream in writers[ObjectIdentifier(change.store)] ?? [] {
+      let (source, database) = (stream.source, stream.target.database)
+      guard database.retention.keepMilliseconds != nil else { continue }
+      var end = database.firstTime(now: now)
+      if let last = source.store.shownExpiredTimes.values.lazy.compactMap(\.times.last).max() {
+        let tick = last / source.source.precision.stored(Int64(1)) + stream.core.reach + 1
+        end = min(end, database.precision.stored(stream.target.tick(min(tick, source.source.precision.ticksMax))) + 1)
+      } else if !source.originDatabases.contains(where: \.hasReportedExpiredRows) {
+        continue
+      }
+      _ = change.store.showExpired(change.inserted, before: end)
+    }
+  }
+
+  // MARK: Replay and the clock
 
   /// Replays `publish` of a stream, without its rows.
   func discardOutput(of stream: SeriesStream, now: Int64) throws {
@@ -456,62 +538,6 @@ final class StreamNetwork {
     }
     nextWake = streams.filter(mayTouch).map(\.wakeTime).min() ?? .max
     for stream in waiting where mayTouch(stream) && writesAtOnce(stream) { try publish(stream, now: now) }
-  }
-}
-
-extension SeriesChange {
-  /// The changes of each store as one: its rows lie one behind the other, whatever other stores got between them.
-  static func joined(_ changes: [SeriesChange]) -> [SeriesChange] {
-    var joined: [SeriesChange] = []
-    var places: [ObjectIdentifier: Int] = [:]
-    for change in changes where !change.isNothing {
-      guard let place = places[ObjectIdentifier(change.store)] else {
-        places[ObjectIdentifier(change.store)] = joined.count
-        joined.append(change)
-        continue
-      }
-      let earlier = joined[place]
-      joined[place] = SeriesChange(
-        store: change.store, inserted: earlier.inserted.lowerBound..<change.inserted.upperBound,
-        replaced: earlier.replaced + change.replaced, deleted: earlier.deleted + change.deleted)
-    }
-    return joined
-  }
-
-  /// What happened to all tables of the store.
-  fileprivate var whole: StreamChange {
-    StreamChange(inserted: RowNumbers(inserted), replaced: replaced, deleted: deleted)
-  }
-
-  /// Rows that came again with the values that they had, and those that they replaced: together no change.
-  fileprivate func repeatedRows() -> Set<Int> {
-    var repeated: Set<Int> = []
-    for old in replaced where old < inserted.lowerBound {
-      guard let new = store.successor(of: old), inserted.contains(new), store.haveEqualValues(old, new) else {
-        continue
-      }
-      repeated.formUnion([old, new])
-    }
-    return repeated
-  }
-
-  /// What happened to single children of a super table, in the order in which they first occur.
-  fileprivate func parts(isWanted: (Int32) -> Bool) -> [(table: Int32, StreamChange)] {
-    var parts: [(table: Int32, change: StreamChange)] = []
-    var places: [Int32: Int] = [:]
-    func change(_ row: Int, _ body: (inout StreamChange) -> Void) {
-      let table = store.owners[row]
-      if let last = parts.last, last.table == table { return body(&parts[parts.count - 1].change) }
-      if let place = places[table] { return body(&parts[place].change) }
-      guard isWanted(table) else { return }
-      places[table] = parts.count
-      parts.append((table, StreamChange()))
-      body(&parts[parts.count - 1].change)
-    }
-    for row in inserted { change(row) { $0.inserted.add(row) } }
-    for row in replaced { change(row) { $0.replaced.append(row) } }
-    for row in deleted { change(row) { $0.deleted.append(row) } }
-    return parts
   }
 }
 

@@ -8,6 +8,9 @@ struct StreamReferee {
   private let windows: WindowStreamCore?
   private let clock: SeriesClock
   private let outputs: [StreamOutput]
+  /// Earlier windows have lost rows to expiry, and are not compared.
+  private let firstStart: Int64
+  private let hasExpiry: Bool
   /// The times of the rows that the stream has written, where it knows them.
   private let written: [(key: [Scalar], times: [Int64])]
 
@@ -15,7 +18,10 @@ struct StreamReferee {
   init(_ stream: SeriesStream, _ site: SeriesSite, _ zone: TimeZone) throws {
     self.stream = stream
     clock = SeriesClock(precision: stream.source.source.precision, zone: zone)
+    // The window around the first live tick may have earlier rows, which the stream has retained.
     let rows = try stream.source.storedRows(.min ... .max)
+    firstStart = stream.source.store.shownExpiredTimes.isEmpty ? stream.expiry(now: site.now) : .min
+    hasExpiry = stream.expiry(now: site.now) > .min
     windows = stream.core as? WindowStreamCore
     switch stream.core {
     case let core as WindowStreamCore:
@@ -52,7 +58,7 @@ struct StreamReferee {
     let target = stream.target
     let parts = try outputs.flatMap { output in
       let expected = try target.writtenColumns.map { column, source in
-        (column: column, values: try target.fitted(output.columns[source], of: source, for: target.columns[column]))
+        (column: column, values: try target.uncut(output.columns[source], of: source, for: target.columns[column]))
       }
       return output.parts.map { (part: $0, columns: output.columns, expected: expected) }
     }
@@ -68,6 +74,20 @@ struct StreamReferee {
     for (key, times) in written {
       let surplus = times.filter { starts[key]?.contains($0) != true }
       found += try surplus.compactMap { try difference(surplus: $0, key) }
+    }
+    found.removeAll { $0.start < firstStart }
+    for key in partitions.sorted(by: { StreamTarget.groupNumber($0) < StreamTarget.groupNumber($1) }) {
+      guard let child = try target.knownChild(key) else { continue }
+      for (index, whole) in try target.cutTags(of: key, in: child) {
+        let column = child.tagColumns[index]
+        found.append(
+          Difference(
+            start: .null, partition: child.name, column: column.name, written: child.tags[index], expected: whole,
+            reason: "the tag was cut"))
+      }
+    }
+    if let reason = stream.lostSourceReason {
+      found.append(Difference(start: .null, partition: "", column: "", written: .null, expected: .null, reason: reason))
     }
     if let gap = stream.core.unfilledGap {
       found.append(
@@ -99,6 +119,8 @@ struct StreamReferee {
       core.query, stream.source, options, core.clock, readsClock: false,
       now: core.clockRule.isForced ? stream.created : now)
     try referee.takeHistory(rows, now: now)
+    // A row that was deleted since may have closed windows.
+    referee.latest = referee.latest.map { max($0, core.latest ?? $0) }
     referee.lastHistoryStart = core.lastHistoryStart
     if core.clockRule.isForced { referee.wake(now: now) }
     return try referee.wholeOutput(now: now)
@@ -140,6 +162,8 @@ struct StreamReferee {
           reason = "another table has the name of the subtable"
         } else if isShared, place != nil {
           reason = "several partitions write to this table"
+        } else if let whole = expected.letters, !type.type.holds(whole), written == .text(type.type.cut(whole)) {
+          reason = StreamTarget.cutReason(type)
         }
         own.append(
           Difference(
@@ -216,6 +240,7 @@ struct StreamReferee {
     }
     if stream.core is EventStreamCore { return "the rows that the query read have changed since its event" }
     if windows == nil, stream.core.dependsOnStatements { return "the query asks for the time of the statement" }
+    if hasExpiry, reach.lowerBound == .min { return "rows that decide about the window have expired" }
     return isMissing ? "the row was deleted from the target, or this is a fault of Weir" : "this is a fault of Weir"
   }
 }

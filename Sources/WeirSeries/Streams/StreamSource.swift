@@ -12,6 +12,9 @@ final class StreamSource {
   let store: RowStore
   /// The step that the core is taking, and later ones, whose changes the table has already.
   var pendingSteps: ArraySlice<StreamStep> = []
+  let ledger = RowLedger()
+  /// For a virtual table: the databases that store its columns.
+  var originDatabases: [SeriesDatabase] = []
   private var columns: [SeriesSnapshot.Column] = []
   /// The version of the store that `columns` belongs to.
   private var version = -1
@@ -45,7 +48,7 @@ final class StreamSource {
   var database: String { table?.database.name ?? family?.database.name ?? "" }
 
   /// The time of the last stored row in ticks; nil without rows.
-  var lastTime: Int64? { (table.map { [$0] } ?? family?.children ?? []).compactMap(\.lastTick).max() }
+  var lastTime: Int64? { tables.compactMap(\.lastTick).max() }
 
   // MARK: Rows
 
@@ -84,6 +87,17 @@ final class StreamSource {
     }
     guard let superTable else { return try StringVector([String](repeating: table?.name ?? "", count: tables.count)) }
     return try superTable.childColumns()[place].gather(tables.map { Int($0) })
+  }
+
+  /// Rows with the present values of some tags, as far as they lack these.
+  /// - Parameter indices: of columns. Those that are no tags are left as they are.
+  func adding(_ indices: Set<Int>, to rows: SeriesSource.Rows) throws -> SeriesSource.Rows {
+    if version != store.version { (columns, version) = (source.findColumns(), store.version) }
+    var rows = rows
+    for index in indices where rows.columns[index].count < rows.count {
+      if case .tag(let place) = columns[index] { rows.columns[index] = try tag(place, of: rows.tables) }
+    }
+    return rows
   }
 
   /// The rows that are stored now, in a range of ticks.
@@ -144,7 +158,10 @@ final class StreamSource {
   }
 
   /// The first tick that has not expired.
-  func firstTick(now: Int64) -> Int64 { source.database?.firstTick(now: now) ?? .min }
+  func firstTick(now: Int64) -> Int64 {
+    guard originDatabases.isEmpty else { return originDatabases.reduce(.min) { max($0, $1.firstTick(now: now)) } }
+    return source.database?.firstTick(now: now) ?? .min
+  }
 }
 
 // The first column of a stored table is its timestamp.

@@ -42,9 +42,13 @@ final class StreamTarget {
   private var secondKey: Int?
   /// By the number of the partition.
   private var children: [SeriesTable?] = []
-  /// Tells of a value that was written as null, because its column cannot hold it, or of a partition that has no table;
-  /// nil where there was none.
+  /// Tells of the first value that was cut or written as null, because its column cannot hold it, or of a partition
+  /// that has no table; nil where there was none.
   var loss: String?
+  /// Whether the user and the journal have still to learn of `loss`.
+  var isLossNew = false
+  /// Whether the stream has made the table. Its strings then grow as the stream needs.
+  var isOwned = false
   /// The owners of the names that `subtable` gives; nil where partitions with one name share its table.
   var owners: SubtableOwners?
 
@@ -85,7 +89,8 @@ final class StreamTarget {
 
   /// What becomes of the rows of one partition.
   struct Part {
-    let partition: Int
+    /// Nil where the number does not identify the partition.
+    var partition: Int?
     let key: [Scalar]
     /// Rows of the output columns.
     var rows: Range<Int>
@@ -115,7 +120,7 @@ final class StreamTarget {
         return try column.type.storage(clock.precision).nulls(count: count)
       }
       let values = try fitted(columns[source], of: source, for: column)
-      noteLoss(values, of: columns[source], in: column)
+      try noteLoss(values, of: columns[source], source, in: column)
       return try column.stored(values, clock.precision)
     }
     var (rows, tables): ([Int], [Int32]) = ([], [])
@@ -161,10 +166,89 @@ final class StreamTarget {
     return try fitted.values(RowBatch([], count: values.count, now: 0))
   }
 
-  private func noteLoss(_ fitted: Vector, of values: Vector, in column: SeriesColumn) {
-    guard loss == nil, fitted.hasNull else { return }
-    guard (0..<fitted.count).contains(where: { fitted.isNull(at: $0) && !values.isNull(at: $0) }) else { return }
-    loss = "a value is out of the range of `\(column.name)`, which is \(column.type.name): null was written"
+  private func noteLoss(_ fitted: Vector, of values: Vector, _ source: Int, in column: SeriesColumn) throws {
+    guard loss == nil else { return }
+    if try neededLength(of: values, source, in: column) != nil { return reportCut(in: column) }
+    guard fitted.hasNull, (0..<fitted.count).contains(where: { fitted.isNull(at: $0) && !values.isNull(at: $0) }) else {
+      return
+    }
+    reportRange(of: column)
+  }
+
+  /// Sets `loss`, unless there was an earlier one.
+  func report(_ text: String) {
+    guard loss == nil else { return }
+    loss = text
+    isLossNew = true
+  }
+
+  private func reportCut(in column: SeriesColumn) { report(Self.cutReason(column)) }
+
+  private func reportRange(of column: SeriesColumn) {
+    report("a value is out of the range of `\(column.name)`, which is \(column.type.name): null was written")
+  }
+
+  static func cutReason(_ column: SeriesColumn) -> String {
+    "a string is too long for `\(column.name)`, which is \(column.type.declaration): it was cut"
+  }
+
+  // MARK: Lengths of strings
+
+  /// Values of an output column for a column of the target, with strings at their whole length.
+  func uncut(_ values: Vector, of source: Int, for column: SeriesColumn) throws -> Vector {
+    guard column.type.isPlainText else { return try fitted(values, of: source, for: column) }
+    if types[source].isPlainText { return values }
+    return try fitted(values, of: source, for: SeriesColumn(name: column.name, type: .text))
+  }
+
+  /// The length that a column needs for some values; nil where it has that.
+  private func neededLength(of values: Vector, _ source: Int, in column: SeriesColumn) throws -> Int? {
+    guard column.type.isPlainText else { return nil }
+    let texts = try uncut(values, of: source, for: column)
+    let strings = texts as? StringVector
+    return (0..<texts.count).lazy.filter { strings?.bytes(at: $0).count ?? .max > column.type.length }
+      .compactMap { column.type.neededLength(for: Scalar(texts, at: $0)) }.max()
+  }
+
+  /// The changes that let a table of the stream's own hold some output.
+  func widenings(for outputs: [StreamOutput]) throws -> [SchemaChange] {
+    guard isOwned else { return [] }
+    var changes: [SchemaChange] = []
+    func widen(_ column: SeriesColumn, at index: Int, isTag: Bool, to lengths: [Int]) {
+      guard let length = lengths.max().map({ min($0, DataType.lengthMax) }), length > column.type.length else { return }
+      let wider = SeriesColumn(name: column.name, type: DataType(column.type.kind, length: length))
+      changes.append(SchemaChange(operation: .changeType, isTag: isTag, index: index, column: wider))
+    }
+    for (place, source) in writtenColumns where columns[place].type.isPlainText {
+      let lengths = try outputs.compactMap { try neededLength(of: $0.columns[source], source, in: columns[place]) }
+      widen(columns[place], at: place, isTag: false, to: lengths)
+    }
+    guard case .family(let family) = destination else { return changes }
+    for (place, column) in family.tags.enumerated() where column.type.isPlainText {
+      let parts = outputs.lazy.flatMap(\.parts).filter { self.lastChild(of: $0.partition) == nil }
+      // A tag that cannot be computed is reported when its partition is written.
+      let values = parts.compactMap { try? self.tag(place, of: $0.key, as: column) }
+      widen(column, at: place, isTag: true, to: values.compactMap(column.type.neededLength))
+    }
+    return changes
+  }
+
+  /// The columns and tags of one type that the stream writes.
+  func places(ofType type: DataType) -> [(index: Int, isTag: Bool)] {
+    let own = destination.found.altered.tags
+    let written = tags.indices.filter { if case .null = tags[$0] { false } else { own[$0].type == type } }
+    return writtenColumns.filter { columns[$0.column].type == type }.map { ($0.column, false) }
+      + written.map { ($0, true) }
+  }
+
+  /// The tags of a partition that its child has only in part, with their whole values.
+  func cutTags(of key: [Scalar], in child: SeriesTable) throws -> [(index: Int, whole: Scalar)] {
+    try child.tagColumns.enumerated().compactMap { index, column in
+      guard column.type.isPlainText, case let whole = try tag(index, of: key, as: column), let text = whole.letters,
+        let stored = child.tags[index].letters, stored.utf8.count < text.utf8.count, text.utf8.starts(with: stored.utf8)
+      else { return nil }
+      return (index, whole)
+    }
   }
 
   /// Times of the source as ticks of the target.
@@ -219,10 +303,15 @@ final class StreamTarget {
   }
 
   /// The child that a partition has written to, unless that was dropped.
-  private func lastChild(of partition: Int) -> SeriesTable? {
-    guard partition < children.count, let child = children[partition], let family = child.family else { return nil }
+  private func lastChild(of partition: Int?) -> SeriesTable? {
+    guard let partition, partition < children.count, let child = children[partition], let family = child.family else {
+      return nil
+    }
     return child.ordinal < family.members.count && family.members[child.ordinal] === child ? child : nil
   }
+
+  /// Notes that the numbers of the partitions may stand for other keys.
+  func forgetChildren() { children = [] }
 
   /// The name that a partition's child has or will get.
   func name(ofPartition key: [Scalar]) throws -> String {
@@ -231,8 +320,9 @@ final class StreamTarget {
 
   private func name(ofPartition key: [Scalar], numbered number: Int64) throws -> String {
     guard case .family(let family) = destination else { return self.name }
-    let name = try childName?(key).letters.map { String($0.prefix(SeriesDatabase.nameLengthMax)) }
-    guard let name else { return automaticName(number) }
+    guard let whole = try childName?(key).letters else { return automaticName(number) }
+    let name = String(whole.prefix(SeriesDatabase.nameLengthMax))
+    if name.utf8.count < whole.utf8.count { report("the name of the subtable `\(name)` was cut") }
     return owners?.name(name, for: number, in: family) ?? name
   }
 
@@ -261,36 +351,45 @@ final class StreamTarget {
     } else {
       guard !part.rows.isEmpty || part.createsChild else { return nil }
       guard family.database.superTable(name) == nil else { return lose(name) }
-      let values = try family.tags.enumerated().map { place, column -> Scalar in
-        // Tags that were added after the stream are null.
-        switch place < tags.count ? tags[place] : .null {
-        case .groupNumber: Scalar.integer(number).converted(to: column.type.form, clock)
-        case .key(let index): value(part.key[index], for: column)
-        case .computed(let index): value(try tagValues[index](part.key), for: column)
-        case .null: .null
-        }
-      }
+      let values = try family.tags.enumerated().map { fitted(try tag($0, of: part.key, as: $1), for: $1) }
       table = family.addChild(name, tags: values, created: now)
       family.database.add(table)
     }
     if !part.rows.isEmpty { owners?.claim(name, for: number) }
     // A partition that has written nothing has no claim on the table yet.
-    guard owners?.isOwner(number, of: name) != false else { return table }
-    while children.count <= part.partition { children.append(nil) }
-    children[part.partition] = table
+    guard owners?.isOwner(number, of: name) != false, let partition = part.partition else { return table }
+    while children.count <= partition { children.append(nil) }
+    children[partition] = table
     return table
   }
 
   /// Notes that a partition is not written.
   private func lose(_ name: String) -> SeriesTable? {
-    loss = loss ?? "another table has the name of the subtable `\(name)`: its rows are not written"
+    report("another table has the name of the subtable `\(name)`: its rows are not written")
     return nil
   }
 
-  private func value(_ value: Scalar, for column: SeriesColumn) -> Scalar {
-    let converted = column.type.fitted(value.converted(to: column.type.form, clock))
-    if case .text(let text) = converted { return .text(column.type.cut(text)) }
-    return converted
+  /// The value of a partition's tag, before it is fitted to its column.
+  private func tag(_ place: Int, of key: [Scalar], as column: SeriesColumn) throws -> Scalar {
+    // Tags that were added after the stream are null.
+    let value: Scalar =
+      switch place < tags.count ? tags[place] : .null {
+      case .groupNumber: .integer(key.isEmpty ? 0 : StreamTarget.groupNumber(key))
+      case .key(let index): key[index]
+      case .computed(let index): try tagValues[index](key)
+      case .null: .null
+      }
+    return value.converted(to: column.type.form, clock)
+  }
+
+  private func fitted(_ value: Scalar, for column: SeriesColumn) -> Scalar {
+    if case .text(let text) = value, !column.type.holds(text) {
+      reportCut(in: column)
+      return .text(column.type.cut(text))
+    }
+    let fitted = column.type.fitted(value)
+    if fitted.isNull, !value.isNull { reportRange(of: column) }
+    return fitted
   }
 
   /// A number below 2^63 that follows from the values of the partition.
@@ -357,6 +456,21 @@ extension StreamTarget.Destination {
     }
   }
 
+  var found: SeriesSite.Found {
+    switch self {
+    case .family(let family): .family(family)
+    case .table(let table): .table(table)
+    }
+  }
+
+  /// Nanoseconds since 1970.
+  var created: Int64 {
+    switch self {
+    case .family(let family): family.created
+    case .table(let table): table.created
+    }
+  }
+
   /// Whether its name still means it in its database.
   var isAttached: Bool {
     switch self {
@@ -378,6 +492,17 @@ extension StreamTarget.Destination {
     case .family(let family): family.database.remove(family)
     case .table(let table): table.database.remove(table)
     }
+  }
+}
+
+extension DataType {
+  /// Whether it is VARCHAR or NCHAR.
+  var isPlainText: Bool { kind == .varchar || kind == .nchar }
+
+  /// The length that a string needs; nil where the type has that.
+  fileprivate func neededLength(for value: Scalar) -> Int? {
+    guard let text = value.letters, !holds(text) else { return nil }
+    return kind == .nchar ? text.unicodeScalars.count : text.utf8.count
   }
 }
 

@@ -1,19 +1,24 @@
 import WeirTables
 
 // Closed windows leave memory when their rows are written to segments. A row that comes or goes in such a window only
-// marks it as changed, and the next output computes it from the table.
+// marks it as changed, and the next output computes it from the table. So does a row in a closed window that began
+// before the stream, whether that window is in memory or not.
 extension WindowStreamCore {
   /// Nil where a closed window depends on more than its present rows: on when they came, or on its neighbours.
-  private var evictable: IntervalBook? {
-    guard let intervals = book as? IntervalBook, countsRowsAgain, !intervals.hasMovedRows, query.fill == nil,
-      !query.looksBeyondWindows, options.trigger != .continuousWindowClose
-    else { return nil }
-    return intervals
+  var evictable: IntervalBook? {
+    guard countsRowsAgain, query.fill == nil, readRows == nil, !query.looksBeyondWindows else { return nil }
+    return book as? IntervalBook
+  }
+
+  /// The first tick after the windows that may have rows from before the stream.
+  var endOfEarlierWindows: Int64 {
+    guard let historyEnd, case .interval(let rule) = query.program.rule else { return .min }
+    return rule.end(of: rule.start(before: historyEnd))
   }
 
   func evictClosedWindows() {
-    if options.ignoresExpired || query.fill != nil || !query.program.rule.isInterval { return raiseHorizons() }
-    guard let old = evictable, let limit = threshold, limit > 0, changes.isEmpty,
+    guard let old = evictable else { return raiseHorizons() }
+    guard let limit = threshold, limit > 0, changes.isEmpty,
       let firstOpen = old.rule.starts(over: limit).last, firstOpen > evictedBefore ?? .min
     else { return }
     let kept = copy(of: old, from: { _ in firstOpen }, of: { _ in true })
@@ -21,6 +26,7 @@ extension WindowStreamCore {
     for partition in written.indices {
       _ = written[partition].replace(after: historyEnd ?? .min, before: firstOpen, with: [])
     }
+    recalled = recalled.filter { $0.start >= firstOpen }
     (book, evictedBefore) = (kept, firstOpen)
   }
 
@@ -51,51 +57,55 @@ extension WindowStreamCore {
     return book
   }
 
-  /// Marks the evicted windows of some rows as changed.
-  /// - Returns: the other rows.
-  func withoutEvicted(_ rows: SeriesSource.Rows, isRemoved: Bool, now: Int64) throws -> SeriesSource.Rows {
-    guard let evictedBefore, let intervals = book as? IntervalBook else { return rows }
-    let column = rows.columns[query.encoder.timeColumn]
-    let times = column.pointer(Int64.self)
-    let old = (0..<rows.count).filter { times[$0] < evictedBefore }
-    guard !old.isEmpty else { return rows }
-    var (evicted, others) = (rows, rows)
-    try others.keep((0..<rows.count).filter { times[$0] >= evictedBefore })
-    try evicted.keep(old)
-    evicted = try filtered(evicted, now)
-    let partitions = try intervals.finder.partitions(of: evicted, now: now)
+  /// Marks the windows of some rows as changed that are computed from the table.
+  /// - Returns: the rows that belong in the book.
+  func withoutEvicted(_ rows: SeriesSource.Rows, isRemoved: Bool, _ intake: Intake) throws -> SeriesSource.Rows {
+    guard evictedBefore != nil || historyEnd != nil || ledger.hasUntreatedRows, evictable != nil else { return rows }
+    if ledger.hasUntreatedRows, !isRemoved { ledger.mark(rows.ledgerKeys(query.encoder).filter(ledger.isUntreated)) }
+    let firstKept = evictedBefore ?? .min
+    let end = max(firstKept, min(endOfEarlierWindows, intake.limit ?? .min))
+    guard rows.earliestTick < end else { return rows }
+    try noteStoredWindows(of: try rows.selecting { time, _ in time < end }, isRemoved: isRemoved, intake)
+    return try rows.since(firstKept)
+  }
+
+  /// Marks the closed windows of some rows as changed that are evicted, or began before the stream.
+  func noteStoredWindows(of rows: SeriesSource.Rows, isRemoved: Bool, _ intake: Intake) throws {
+    guard let intervals = evictable, let limit = intake.limit else { return }
+    let rows = try filtered(rows, intake.now)
+    let (partitions, times) = (try intervals.finder.partitions(of: rows, now: intake.now), rows.ticks)
     intervals.addLines()
     collectChanges()
-    let evictedColumn = evicted.columns[query.encoder.timeColumn]
     var last: (partition: Int, slice: Int64)?
-    for (row, partition) in partitions.enumerated() {
-      let time = evictedColumn.pointer(Int64.self)[row]
+    for (partition, time) in zip(partitions, times) {
       let slice = intervals.sliceRule.start(before: time)
       if let last, last == (partition, slice) { continue }
       try Interruption.check()
       // The windows that also cover the previous slice are marked.
       let known = last.flatMap { $0.partition == partition && $0.slice < slice ? $0.slice : nil } ?? .min
       last = (partition, slice)
-      for start in intervals.rule.starts(over: time, after: known)
-      where !isRemoved || start > historyEnd ?? .min || written[partition].contains(start) {
+      for start in intervals.rule.starts(over: time, after: known) where intervals.rule.end(of: start) <= limit {
+        if start <= historyEnd ?? .min {
+          // Removing a row from before the stream gives no result to a window that has had none.
+          if isRemoved, !written[partition].contains(start), place(of: start, in: partition) == nil { continue }
+          recalled.insert(WindowID(partition: partition, start: start))
+        }
         changes.insert(start, in: partition)
       }
     }
-    return others
   }
 
   /// Windows of all their partitions' tables that are computed at once, which bounds the memory.
   private static let recomputedWindowsMax = 1024
 
-  /// Takes the evicted windows out of `changes`, and computes them from the table.
-  /// - Precondition: the stream has seen all rows of the table.
+  /// Takes the windows out of `changes` that are evicted or recalled, and computes them from the table.
   func evictedOutput(now: Int64) throws -> [StreamOutput] {
-    guard let evictedBefore, let intervals = book as? IntervalBook else { return [] }
-    // Expiry is no delete: a window that has lost rows to it stays as it was written.
-    let firstTick = source.firstTick(now: now)
+    guard evictedBefore != nil || !recalled.isEmpty, let intervals = evictable else { return [] }
     var changed: [Int64: [Int]] = [:]
-    for window in changes.take(before: evictedBefore) {
-      if window.start >= firstTick { changed[window.start, default: []].append(window.partition) }
+    let (firstKept, recalled) = (evictedBefore ?? .min, recalled)
+    for window in changes.take(where: { $0.start < firstKept || recalled.contains($0) })
+    where window.start >= ledger.firstStart {
+      changed[window.start, default: []].append(window.partition)
       if window.start <= historyEnd ?? .min { written[window.partition].insert(window.start) }
     }
     guard !isReplaying, !changed.isEmpty else { return [] }
@@ -114,19 +124,26 @@ extension WindowStreamCore {
         }
         (last, startCount, rest) = (start, startCount + 1, rest.dropFirst())
       }
-      let rows = try source.storedRows(
+      let batches = try source.rowsBeforePendingSteps(
         first...intervals.rule.end(of: last) - 1,
         of: tables.map { tables in partitions.flatMap { tables[$0] ?? [] }.sorted() })
-      outputs += try recomputed(windows, from: rows, like: intervals, now: now)
+      outputs += try recomputed(windows, from: batches, like: intervals, now: now)
     }
     return outputs
   }
 
   private func recomputed(
-    _ windows: [WindowID], from rows: SeriesSource.Rows, like intervals: IntervalBook, now: Int64
+    _ windows: [WindowID], from batches: [SeriesSource.Rows], like intervals: IntervalBook, now: Int64
   ) throws -> [StreamOutput] {
     let (ticks, book) = (clock.precision.ticks(ofNanoseconds: now), emptyBook(like: intervals))
-    _ = try book.add(try filtered(rows, ticks), Intake(now: ticks))
+    for var rows in batches {
+      if ledger.hasUntreatedRows {
+        // An untreated row counts once it has been written again.
+        let keys = rows.ledgerKeys(query.encoder)
+        try rows.keep(keys.indices.filter { !ledger.isUntreated(keys[$0]) || ledger.hasOwnMark(keys[$0]) })
+      }
+      _ = try book.add(try filtered(rows, ticks), Intake(now: ticks))
+    }
     var (shown, parts): ([WindowedQuery.Row], [StreamTarget.Part]) = ([], [])
     for (partition, own) in Dictionary(grouping: windows, by: \.partition).sorted(by: { $0.key < $1.key }) {
       var (first, removed): (Int, [StreamTarget.RemovedRow]) = (shown.count, [])
@@ -154,9 +171,28 @@ extension SeriesStream {
 
   /// Lets closed windows leave memory, where the table can give them again.
   func evictClosedWindows() {
-    guard !isPaused, !isHeld, !isDirty, backlog.isEmpty, untreated.count == 0, failure == nil, source.isAttached
-    else { return }
-    forgetDroppedTables()
+    guard !isHeld, !isDirty, backlog.isEmpty, source.isAttached else { return }
     core.evictClosedWindows()
+  }
+
+  /// Prepares the stream for a flush that removes the rows before a tick.
+  /// - Parameter retained: gets the earlier rows that the stream still needs.
+  func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {
+    guard suspension == nil, !isHeld else { return }
+    let precision = source.source.precision
+    // The steps that wait for the end of a pause may need any row.
+    guard !isPaused || worksWhilePaused else { return retained.add(.min...tick, of: nil, precision) }
+    expiredBefore = max(expiredBefore, tick)
+    var superseded = RetainedTimes()
+    do {
+      var batches = TimeBatches(source, from: 0, through: tick - 1, rowsMax: 1 << 20)
+      while let ticks = try batches.nextTicks(), ticks.upperBound < tick - 1 {
+        try core.expireRows(before: ticks.upperBound + 1, retaining: &superseded, now: now)
+      }
+      try core.expireRows(before: tick, retaining: &retained, now: now)
+    } catch { return handle(IncompleteState(cause: error), now: now) }
+    core.rereadSource?.ledger.removeMarks { [retained] key in
+      key.time < tick && precision.stored(key.time) < retained.ranges(of: Int(key.table)).first?.lowerBound ?? .max
+    }
   }
 }

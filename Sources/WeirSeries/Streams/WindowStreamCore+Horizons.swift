@@ -4,32 +4,41 @@ import WeirTables
 /// The border between the windows of a partition that are in memory and those that are not.
 ///
 /// A closed window, the anchor, stays in memory. It gives later windows their neighbour, and shields earlier ones from
-/// the rows after it. Invariant: the book has all counted rows of the partition from `firstTick` on.
+/// the rows after it. Events need no anchor: any time between two of them is a border.
+/// Invariant: the book has all counted rows of the partition from `firstTick` on.
 struct WindowHorizon {
   var firstTick: Int64
   /// Windows that start before it may lack rows or a neighbour, and are not written.
   var firstStart: Int64
   /// The first tick after the anchor. An earlier row needs an earlier anchor.
   var safeTick: Int64
+  /// No counted row of the partition is earlier.
+  var lowestTick = Int64.min
 }
 
 // Windows that depend on their neighbours cannot be computed one by one, as `WindowStreamCore+Eviction` does. A flush
 // drops the rows before a horizon. A late row first reads the rows from its window on back from the table.
 extension WindowStreamCore {
   /// Whether the windows after an anchor follow from the stored rows from that anchor on.
-  private var allowsHorizons: Bool {
-    guard !options.ignoresUpdates, !readsClock, !query.looksBeyondWindows, !keepsAllWindows,
-      options.trigger != .continuousWindowClose
-    else { return false }
+  var allowsHorizons: Bool {
+    guard !readsClock, !query.looksBeyondWindows, !keepsAllWindows, evictable == nil else { return false }
     return switch query.program.rule {
     case .interval, .session, .count: true
-    case .state(let rule): rule.side == .none && rule.keyCount == 1
+    case .state(let rule): rule.keyCount == 1
     case .event(let rule): !rule.hasStreaks
     case .whole: false
     }
   }
 
+  /// Whether the start of a window follows from the window before it, as with `extend(2)`.
+  var startsAfterPrevious: Bool { if case .state(let rule) = query.program.rule { rule.side == .next } else { false } }
+
   func findSafeTick() { safeTick = horizons.values.lazy.map(\.safeTick).max() ?? .min }
+
+  /// The first tick whose rows can be read back.
+  func lowestTick(in partition: Int) -> Int64 {
+    max(horizons[partition]?.lowestTick ?? .min, floors[partition] ?? .min)
+  }
 
   /// The horizon with a window as its anchor; nil if the window cannot be one.
   private func horizon(at place: Int, in partition: Int, _ limit: Int64) -> WindowHorizon? {
@@ -48,7 +57,9 @@ extension WindowStreamCore {
     guard allowsHorizons, let limit = threshold, changes.isEmpty else { return }
     var firstTicks: [Int: Int64] = [:]
     for partition in book.keys.indices where partition < written.count {
-      guard let new = lastHorizon(in: partition, limit) else { continue }
+      guard horizons[partition]?.safeTick != .max, var new = lastHorizon(in: partition, limit) else { continue }
+      new.lowestTick = horizons[partition]?.lowestTick ?? book.firstTick(in: partition) ?? .min
+      keepMarkedEntries(in: partition, before: new.firstTick)
       horizons[partition] = new
       firstTicks[partition] = new.firstTick
       _ = written[partition].replace(after: .min, before: new.firstStart, with: [])
@@ -59,21 +70,35 @@ extension WindowStreamCore {
   }
 
   private func lastHorizon(in partition: Int, _ limit: Int64) -> WindowHorizon? {
-    // The table cannot tell such a row from those that came before the stream.
-    if let historyEnd, book.hasRow(in: partition, through: historyEnd) { return nil }
+    if case .event = query.program.rule { return lastEventHorizon(in: partition, limit) }
     let known = horizons[partition]?.firstTick ?? .min
     for place in (0..<book.windowCount(of: partition)).dropFirst().reversed() {
-      guard book.window(place, of: partition).start > known else { return nil }
-      guard let horizon = horizon(at: place, in: partition, limit),
-        (book as? SequenceBook)?.lines[partition].beginsTimestamp(window: place) != false
+      let start = book.window(place, of: partition).start
+      guard start > known, start >= horizons[partition]?.firstStart.clampedDifference(1) ?? .min else { return nil }
+      let first = startsAfterPrevious ? place - 1 : place
+      guard var horizon = horizon(at: place, in: partition, limit),
+        (book as? SequenceBook)?.lines[partition].beginsTimestamp(window: first) != false
       else { continue }
+      horizon.firstTick = max(known, book.window(first, of: partition).start)
       return horizon
     }
     return nil
   }
 
+  /// The horizon after the closed events, and after the rows that belong to no event.
+  private func lastEventHorizon(in partition: Int, _ limit: Int64) -> WindowHorizon? {
+    guard let line = (book as? SequenceBook)?.lines[partition], let first = line.rows.first, let last = line.rows.last
+    else { return nil }
+    let open = firstOpenPlace(in: partition, limit)
+    let closedEnd = open > 0 ? line.windows[open - 1].end + 1 : .min
+    let openStart = open < line.windows.count ? line.windows[open].start : .max
+    let tick = min(max(closedEnd, min(last.time + 1, limit)), openStart)
+    guard tick >= max(closedEnd, horizons[partition]?.firstStart ?? .min), tick > first.time else { return nil }
+    return WindowHorizon(firstTick: tick, firstStart: tick, safeTick: tick)
+  }
+
   /// Rebuilds the windows of some partitions from a part of their rows. That counts as no change.
-  private func keepRows(
+  func keepRows(
     in partitions: Set<Int>, from firstTick: (Int) -> Int64, of isKept: (_ table: Word) -> Bool = { _ in true }
   ) {
     if let intervals = book as? IntervalBook {
@@ -90,7 +115,14 @@ extension WindowStreamCore {
 
   // MARK: Dropped tables
 
+  func forget(_ tables: [TableState], now: Int64) {
+    let dropped = Set(tables.map { Word($0.ordinal) })
+    forgetRows(of: dropped.contains)
+    ledger.forget(dropped)
+  }
+
   func forgetRows(of isDropped: (_ table: Word) -> Bool) {
+    for partition in Array(keptEntries.keys) { removeKeptEntries(in: partition) { isDropped($0[1]) } }
     let partitions = book.keys.indices.filter { book.hasRow(in: $0, of: isDropped) }
     guard !partitions.isEmpty else { return }
     collectChanges()
@@ -109,19 +141,20 @@ extension WindowStreamCore {
     }
   }
 
-  /// Forgets that windows without rows were written where a later step would remove their output: by filling the gaps
-  /// beside the remaining windows, or by closing them.
+  /// Forgets that windows without rows were written, so that no later step removes their output.
   private func protectOutput(besides windows: [SeriesWindow], in partition: Int, open: Set<WindowID>) {
     let starts = Set(windows.map(\.start))
     let (first, last) = (windows.first?.start ?? .max, windows.last?.start ?? .min)
+    // An interval that is computed from the table loses its output only by a change of its own rows.
+    let keepsClosed = evictable != nil
     written[partition] = SortedTimes(
       written[partition].times.filter { start in
         guard query.fill == nil else { return start >= first && start <= last }
-        return starts.contains(start) || !open.contains(WindowID(partition: partition, start: start))
+        return starts.contains(start) || keepsClosed && !open.contains(WindowID(partition: partition, start: start))
       })
   }
 
-  /// Makes the next row of a partition look for an anchor, because the present one may have lost its rows.
+  /// Makes the next input look for an anchor, because the present one may have lost its rows.
   func doubtAnchor(in partition: Int) {
     guard horizons[partition] != nil else { return }
     horizons[partition]?.safeTick = .max
@@ -130,30 +163,54 @@ extension WindowStreamCore {
 
   // MARK: Reading windows back
 
-  /// Whether removing some rows moves the borders of all later windows. Rows that came too late were never counted.
-  func movesBorders(removing rows: SeriesSource.Rows) -> Bool {
-    guard !horizons.isEmpty, case .count(_, let step) = query.program.rule, step > 1 else { return false }
-    let (late, column) = (Set(lateRows.newest.lazy.map(\.time)), rows.columns[query.encoder.timeColumn])
-    return (0..<rows.count).contains { !late.contains(column.pointer(Int64.self)[$0]) }
-  }
-
   /// Brings the windows into memory that an input changes.
-  func lowerHorizons(for input: StreamInput, now: Int64) throws {
-    guard !horizons.isEmpty else { return }
-    // Where late rows are ignored, only a delete changes a closed window.
-    let batches = options.ignoresExpired ? [input.deleted].compactMap { $0 } : input.allRows
+  /// - Parameter deletesSilently: whether deleted rows cause no output. Evicted ones then need no window.
+  /// - Returns: whether a horizon has moved.
+  func lowerHorizons(for input: StreamInput, deletesSilently: Bool, now: Int64) throws -> Bool {
+    guard !horizons.isEmpty, let limit = threshold else { return false }
     let tick = clock.precision.ticks(ofNanoseconds: now)
     var earliest: [Int: Int64] = [:]
-    for batch in batches where batch.earliestTick < safeTick {
-      let rows = try filtered(batch, tick)
-      let column = rows.columns[query.encoder.timeColumn]
-      for (row, partition) in try makeFinder().partitions(of: rows, now: tick).enumerated() {
-        let time = column.pointer(Int64.self)[row]
-        if time < horizons[partition]?.safeTick ?? .min { earliest[partition] = min(earliest[partition] ?? .max, time) }
+    if safeTick == .max { earliest = horizons.filter { $0.value.safeTick == .max }.mapValues { _ in limit } }
+    // A row that was counted under other values may be in any partition.
+    var earliestOfAll = Int64.max
+    var doubted: Set<Int> = []
+    for (kind, batch) in [input.deleted, input.replaced, input.inserted].enumerated() {
+      guard let batch, batch.earliestTick < safeTick else { continue }
+      let (isDeleted, isRemoved) = (kind == 0, kind < 2)
+      let isRegular = !isRemoved || batch.earliestTick > max(ledger.lastMarkedTick, ledger.lastRetaggedTick)
+      let rows = isRegular ? try filtered(batch, tick) : batch
+      for (key, partition) in zip(rows.ledgerKeys(query.encoder), try knownPartitions(of: rows, now: now)) {
+        let (time, horizon) = (key.time, horizons[partition])
+        let isIgnored = options.ignoresExpired && !isDeleted && time < limit
+        if isIgnored, !mayCountLateRows || time < horizon?.firstTick ?? .max { continue }
+        if isRemoved, ledger.formerTags[key.table] != nil || hasSpreadKeys { earliestOfAll = min(earliestOfAll, time) }
+        guard let horizon, time < horizon.safeTick else { continue }
+        if isDeleted, deletesSilently, time < horizon.firstTick, !movesLaterBorders, !ledger.isMarked(key) {
+          doubted.insert(partition)
+        } else {
+          earliest[partition] = min(earliest[partition] ?? .max, time)
+        }
       }
     }
+    for (partition, horizon) in earliestOfAll < .max ? horizons : [:] where earliestOfAll < horizon.safeTick {
+      earliest[partition] = min(earliest[partition] ?? .max, earliestOfAll)
+    }
     try lowerHorizons(before: earliest, now: tick)
+    for partition in doubted { doubtAnchor(in: partition) }
+    return !earliest.isEmpty
   }
+
+  /// Whether a row in the anchor may still count where late rows are ignored: it may also lie in an open window.
+  private var mayCountLateRows: Bool {
+    switch query.program.rule {
+    case .interval, .state: true
+    case .count(let size, let step): step < size
+    default: false
+    }
+  }
+
+  /// A count window begins at a multiple of its step from the first row of the partition.
+  private var movesLaterBorders: Bool { if case .count(_, let step) = query.program.rule { step > 1 } else { false } }
 
   /// - Parameters:
   ///   - ticks: by partition, the time that has to be after the anchor.
@@ -162,9 +219,7 @@ extension WindowStreamCore {
     guard !ticks.isEmpty, let limit = threshold else { return }
     collectChanges()
     let oldStarts = ticks.keys.map { (partition: $0, start: horizons[$0]?.firstStart ?? .min) }
-    var (open, span) = (ticks, clock.precision.ticksPerSecond)
-    // A count window begins at a multiple of its step from the first row of the partition.
-    if case .count(_, let step) = query.program.rule, step > 1 { span = .max }
+    var (open, span) = (ticks, movesLaterBorders ? .max : clock.precision.ticksPerSecond)
     while true {
       open = open.filter { !anchor(before: $1, in: $0, limit) }
       guard let earliest = open.map({ min($1, horizons[$0]?.firstTick ?? .max) }).min() else { break }
@@ -173,22 +228,28 @@ extension WindowStreamCore {
       }
       span = span > .max / 16 ? .max : span * 16
     }
-    for (partition, start) in oldStarts { try markWritten(before: start, in: partition, limit) }
+    for (partition, start) in oldStarts { try markWritten(before: start, in: partition) }
     findSafeTick()
   }
 
   /// Sets the horizon of a partition before a tick, if the book has a window for that.
   private func anchor(before tick: Int64, in partition: Int, _ limit: Int64) -> Bool {
-    guard let firstTick = horizons[partition]?.firstTick, firstTick != .min else {
+    guard var own = horizons[partition], own.firstTick > lowestTick(in: partition) else {
       horizons[partition] = nil
       return true
     }
-    // The first session, state or event may have begun before the rows of the book.
-    var place = query.program.rule.isInterval ? book.place(of: firstTick, in: partition) : 1
+    if case .event(let rule) = query.program.rule {
+      guard let border = firstBorder(through: tick, in: partition, rule) else { return false }
+      (own.firstStart, own.safeTick) = (border, border)
+      horizons[partition] = own
+      return true
+    }
+    // The first session or state may have begun before the rows of the book.
+    var place = query.program.rule.isInterval ? book.place(of: own.firstTick, in: partition) : 1
     while place < book.windowCount(of: partition), book.window(place, of: partition).start < tick {
-      if var horizon = horizon(at: place, in: partition, limit), horizon.safeTick <= tick {
-        horizon.firstTick = firstTick
-        horizons[partition] = horizon
+      if let new = horizon(at: place, in: partition, limit), new.safeTick <= tick {
+        (own.firstStart, own.safeTick) = (new.firstStart, new.safeTick)
+        horizons[partition] = own
         return true
       }
       place += 1
@@ -196,55 +257,56 @@ extension WindowStreamCore {
     return false
   }
 
-  /// Adds the stored rows of some partitions from a tick up to their horizons, except those from before the stream.
-  /// That counts as no change.
-  private func readBack(_ partitions: Set<Int>, from first: Int64, now: Int64) throws {
-    let finder = makeFinder()
-    let ends = horizons.filter { partitions.contains($0.key) }.mapValues(\.firstTick)
-    let (last, uncounted) = ((ends.values.max() ?? .max) - 1, historyEnd ?? .min)
-    let ticks = max(first, min(uncounted, last))...last
-    let tables = try finder.tablesOfPartitions().map { tables in partitions.flatMap { tables[$0] ?? [] }.sorted() }
-    let batches = try (readRows?(ticks) ?? source.rowsBeforePendingSteps(ticks, of: tables)).map { batch in
-      var rows = try filtered(batch, now)
-      let (column, numbers) = (rows.columns[query.encoder.timeColumn], try finder.partitions(of: rows, now: now))
-      try rows.keep(
-        numbers.indices.filter { row in
-          let time = column.pointer(Int64.self)[row]
-          return time > uncounted && time < ends[numbers[row]] ?? .min
-        })
-      return rows
+  /// The first tick of the book at which no event is open, whatever the earlier rows are: one after an end row.
+  private func firstBorder(through tick: Int64, in partition: Int, _ rule: EventRule) -> Int64? {
+    var border: Int64?
+    book.forEachEntry(in: partition, before: tick) { row in
+      guard row[0] < border ?? .max else { return }
+      border = row[RowStamp.wordCount + rule.end] == 1 ? row[0] + 1 : nil
     }
-    try BufferPool.checkRoom(bytes: batches.reduce(0) { $0 + $1.count } * Self.readRowBytes)
-    try book.prepend(batches, now: now)
-    for partition in partitions { horizons[partition]?.firstTick = first > uncounted ? first : .min }
+    return border
   }
 
-  /// An estimate of the memory that a row takes while it is added to a book.
-  private static let readRowBytes = 128
-
-  /// A finder with the partition numbers of the book, which leaves the book unchanged.
-  private func makeFinder() -> PartitionFinder {
-    let finder = PartitionFinder(query.encoder, source.source)
-    finder.restore(book.partitionNumbers)
-    return finder
+  /// Adds the counted rows of some partitions from a tick up to their horizons. That counts as no change.
+  private func readBack(_ partitions: Set<Int>, from first: Int64, now: Int64) throws {
+    var ticks: [Int: Range<Int64>] = [:]
+    for partition in partitions {
+      guard let end = horizons[partition]?.firstTick else { continue }
+      ticks[partition] = min(max(first, lowestTick(in: partition)), end)..<end
+    }
+    for (partition, entries) in try countedEntries(ticks, now: now).sorted(by: { $0.key < $1.key }) {
+      try book.prepend(entries, to: partition)
+    }
+    for (partition, range) in ticks {
+      removeKeptEntries(in: partition) { range.contains($0[0]) }
+      horizons[partition]?.firstTick = range.lowerBound
+    }
   }
 
   /// Notes that the windows which were read back are in the target, with the gaps between them.
-  private func markWritten(before end: Int64, in partition: Int, _ limit: Int64) throws {
-    var starts: [Int64] = []
+  private func markWritten(before end: Int64, in partition: Int) throws {
+    var (starts, end): ([Int64], Int64) = ([], end)
     for place in 0..<book.windowCount(of: partition) {
       try Interruption.check(atRow: place)
       let window = book.window(place, of: partition)
-      guard window.start < end else { break }
-      if readRows != nil { recalledStarts.append(window.start) }
+      guard window.start < end || query.fill != nil else { break }
       guard query.program.shows(window), starts.last != window.start else { continue }
+      // The anchor may have lost its rows, so the last gap reaches up to the next window that was written.
+      guard window.start < end || written[partition].contains(window.start) else { break }
       if query.fill != nil, case .interval(let rule) = query.program.rule, let last = starts.last,
         rule.stepCount(from: last, to: window.start) <= gapMax
       {
         starts += sequence(first: rule.next(after: last), next: rule.next(after:)).prefix { $0 < window.start }
       }
+      guard window.start < end else {
+        end = window.start
+        break
+      }
       starts.append(window.start)
     }
     _ = written[partition].replace(after: .min, before: end, with: starts)
+    // An earlier session, state or event may have its start only because the book lacks rows.
+    let firstStart = query.program.rule.isInterval ? .min : horizons[partition]?.firstStart ?? .min
+    if readRows != nil { recalledStarts += starts.filter { $0 >= firstStart } }
   }
 }

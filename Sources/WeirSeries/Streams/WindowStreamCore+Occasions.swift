@@ -9,6 +9,16 @@ extension WindowStreamCore {
 
   var lastWindow: SeriesWindow? { windowCount > 0 ? book.window(windowCount - 1, of: 0) : nil }
 
+  /// No row of an open window is earlier.
+  var firstOpenTick: Int64 {
+    guard let limit = threshold else { return .min }
+    if case .interval(let rule) = query.program.rule {
+      return rule.firstStart(reaching: limit + (query.program.closesWithLastRow ? 1 : 0))
+    }
+    let place = windowCount > 0 ? firstOpenPlace(in: 0, limit) : 0
+    return place < windowCount ? min(limit, book.window(place, of: 0).start) : limit
+  }
+
   /// The rule of the intervals, if those without rows are events too.
   private var gaplessRule: IntervalRule? {
     if fillsTail, case .interval(let rule) = query.program.rule { rule } else { nil }
@@ -18,10 +28,8 @@ extension WindowStreamCore {
   /// - Parameter opened: the starts of the windows whose opening was an event.
   func takeOccasions(_ plan: EventPlan, opened: inout SortedTimes, now: Int64) throws -> [StreamOccasion] {
     collectChanges()
-    defer { recalledStarts = [] }
-    if plan.follows(.open), !recalledStarts.isEmpty {
-      opened = SortedTimes(Set(opened.times + recalledStarts).sorted())
-    }
+    defer { finalWindows = nil }
+    if plan.follows(.open) { update(&opened) } else { recalledStarts = [] }
     if plan.readsPrevious {
       // An interval keeps its bounds when it gets more rows.
       let moved = changedStarts.filter { !(query.program.rule.isInterval && opened.contains($0) && hasWindow($0)) }
@@ -33,7 +41,42 @@ extension WindowStreamCore {
     let openings = plan.follows(.open) ? takeOpenings(plan, &opened) : []
     if isTrigger { noteClosedGap() }
     let closings = try takeClosings(now: now)
+    if plan.follows(.open), allowsHorizons { noteClosed(closings.map(\.start), in: &opened) }
     return withPrevious(openings + (plan.follows(.close) ? closings : []), plan)
+  }
+
+  /// Drops the events of the input since the last call.
+  func discardOccasions(_ plan: EventPlan, opened: inout SortedTimes, now: Int64) throws {
+    collectChanges()
+    guard plan.follows(.open), allowsHorizons else { return try discardOutput(now: now) }
+    update(&opened)
+    let changed = changedStarts
+    try discardOutput(now: now)
+    noteClosed(changed, in: &opened)
+  }
+
+  // Of the closed windows, exactly those that exist count as opened. So that is known when they are read back.
+
+  private func update(_ opened: inout SortedTimes) {
+    opened.formUnion(recalledStarts)
+    recalledStarts = []
+    guard allowsHorizons, isTrigger, !changes.isEmpty else { return }
+    guard gaplessRule != nil else {
+      for start in changedStarts {
+        let window = place(of: start, in: 0).map { book.window($0, of: 0) }
+        if window.map(query.program.qualifies) != true { _ = opened.remove(start) }
+      }
+      return
+    }
+    let first = windowCount > 0 ? book.window(0, of: 0).start : .max
+    if horizons[0] == nil { _ = opened.replace(after: .min, before: first, with: []) }
+  }
+
+  private func noteClosed(_ starts: [Int64], in opened: inout SortedTimes) {
+    guard let limit = threshold else { return }
+    for start in starts where written[0].contains(start) {
+      if place(of: start, in: 0).map({ isClosed($0, 0, limit) }) != false { opened.insert(start) }
+    }
   }
 
   private func hasWindow(_ start: Int64) -> Bool {
@@ -52,7 +95,7 @@ extension WindowStreamCore {
 
   private func takeOpenings(_ plan: EventPlan, _ opened: inout SortedTimes) -> [StreamOccasion] {
     var found: [StreamOccasion] = []
-    let firstStart = horizons[0]?.firstStart ?? .min
+    let firstStart = max(horizons[0]?.firstStart ?? .min, firstWritableStart(in: 0))
     for start in changedStarts where start >= firstStart && !opened.contains(start) {
       guard hasWindow(start) else { continue }
       let place = book.place(of: start, in: 0)
@@ -63,7 +106,8 @@ extension WindowStreamCore {
         found.append(StreamOccasion(event: .open, start: start, end: window.end))
         continue
       }
-      for window in emptyIntervals(around: place) + [window] where !opened.contains(window.start) {
+      for window in emptyIntervals(around: place) + [window]
+      where !opened.contains(window.start) && window.start >= firstWritableStart(in: 0) {
         opened.insert(window.start)
         // Later rows of the same statement must not show in the event.
         let end = query.program.rule.isInterval ? window.end : window.start
@@ -116,8 +160,7 @@ extension WindowStreamCore {
   /// The closings that the open windows would have now. The windows stay open.
   func earlyClosings(_ plan: EventPlan, now: Int64) throws -> [StreamOccasion] {
     guard plan.options.events.contains(.close), let limit = threshold else { return [] }
-    var first = windowCount
-    while first > 0, !isClosed(first - 1, 0, limit) { first -= 1 }
+    let first = windowCount > 0 ? firstOpenPlace(in: 0, limit) : 0
     var rows: [WindowedQuery.Row] = []
     for place in first..<windowCount {
       let window = book.window(place, of: 0)

@@ -6,7 +6,7 @@ extension WindowStreamCore {
   /// A row of the output, or a neighbour that is only looked at.
   private struct Line {
     let row: WindowedQuery.Row
-    let isWritten: Bool
+    var isWritten: Bool
   }
 
   /// One step of output, partition by partition.
@@ -51,6 +51,12 @@ extension WindowStreamCore {
   func wake(now: Int64) { clockRule.wake(now: now) }
 
   func output(now: Int64) throws -> [StreamOutput] {
+    guard !earlyOutputs.isEmpty else { return try nextOutput(now: now) }
+    defer { earlyOutputs = [] }
+    return try earlyOutputs + nextOutput(now: now)
+  }
+
+  private func nextOutput(now: Int64) throws -> [StreamOutput] {
     let continues = hasMoreOutput
     hasMoreOutput = false
     collectChanges()
@@ -82,7 +88,7 @@ extension WindowStreamCore {
   // MARK: Windows
 
   /// The index of the window with a start; nil when there is none.
-  private func place(of start: Int64, in partition: Int) -> Int? {
+  func place(of start: Int64, in partition: Int) -> Int? {
     let place = book.place(of: start, in: partition)
     return place < book.windowCount(of: partition) && book.window(place, of: partition).start == start ? place : nil
   }
@@ -95,6 +101,11 @@ extension WindowStreamCore {
   private func row(_ place: Int, _ partition: Int) -> WindowedQuery.Row {
     let window = book.window(place, of: partition)
     return WindowedQuery.Row(partition: partition, start: window.start, end: window.end, place: place)
+  }
+
+  /// Earlier windows are final.
+  func firstWritableStart(in partition: Int) -> Int64 {
+    max(ledger.firstStart, finalWindows?.firstStart(in: partition) ?? .min)
   }
 
   // MARK: Windows that changed
@@ -112,7 +123,8 @@ extension WindowStreamCore {
       }
       starts = try all.sortedRows(by: <)
     }
-    if let firstStart = horizons[partition]?.firstStart { starts.removeAll { $0 < firstStart } }
+    let firstStart = max(horizons[partition]?.firstStart ?? .min, firstWritableStart(in: partition))
+    if firstStart > .min { starts.removeAll { $0 < firstStart } }
     if query.fill != nil { return try fill(&draft, starts, limit, due) }
     for start in starts {
       try Interruption.check()
@@ -201,8 +213,13 @@ extension WindowStreamCore {
         fillTail(behind: last, partition, limit, rule, &draft)
       }
       draft.runs.append(first..<draft.lines.count)
+      let firstWritable = firstWritableStart(in: partition)
+      for index in first..<draft.lines.count where draft.lines[index].row.start < firstWritable {
+        draft.lines[index].isWritten = false
+      }
       let new = draft.lines[first...].filter(\.isWritten).map(\.row.start)
-      draft.removed += written[partition].replace(after: low, before: high, with: new)
+      draft.removed += written[partition].replace(
+        after: low < firstWritable ? firstWritable - 1 : low, before: high, with: new)
       done = high == .max ? .max : high - 1
     }
   }

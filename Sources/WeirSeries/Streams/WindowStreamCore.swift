@@ -14,11 +14,23 @@ final class WindowStreamCore: StreamCore {
   var horizons: [Int: WindowHorizon] = [:]
   /// The latest `safeTick` of all horizons.
   var safeTick = Int64.min
+  /// By partition: the entries before its horizon whose keys are marked in the `RowLedger`.
+  var keptEntries: [Int: [Word]] = [:]
+  /// By partition: the table has lost the rows before this tick. See `WindowStreamCore+Expiry`.
+  var floors: [Int: Int64] = [:]
+  /// The time of the last row of each partition whose rows had all expired when they came.
+  var loadedTicks: [Int: Int64] = [:]
+  /// During a step that comes near final windows: which ones these are.
+  var finalWindows: FinalWindows?
+  /// The earliest row that the last input has deleted.
+  var firstDeletedTick = Int64.max
+  /// Output that was computed around such a step.
+  var earlyOutputs: [StreamOutput] = []
   /// For the windows of a trigger: reads the stored rows of their partition in a range of ticks.
   var readRows: ((ClosedRange<Int64>) throws -> [SeriesSource.Rows])?
   /// For the windows of a trigger: the starts of those that were read back.
   var recalledStarts: [Int64] = []
-  private(set) var isReplaying = false
+  var isReplaying = false
   var hasMoreOutput = false
   /// Open windows whose `max_delay` has passed, until all steps of the output are taken.
   var dueWindows: Set<WindowID> = []
@@ -36,7 +48,7 @@ final class WindowStreamCore: StreamCore {
   var lateRows = LateRows()
   /// The time of the last row that was stored before the stream was made, and is not counted.
   var historyEnd: Int64?
-  /// Windows that have got the rows of the history.
+  /// Closed windows that also count the rows from before the stream.
   var recalled: Set<WindowID> = []
   /// With `continuous_window_close` all windows of the history are written.
   var lastHistoryStart: Int64?
@@ -73,7 +85,8 @@ final class WindowStreamCore: StreamCore {
   var countsRowsAgain: Bool {
     !options.ignoresExpired && !options.ignoresUpdates && !readsClock && !clockRule.isForced
   }
-  var firstMovedTick: Int64? { historyEnd.map { $0 + 1 } }
+  /// Whether the versions of one row may be in several partitions.
+  var hasSpreadKeys: Bool { options.ignoresUpdates && query.keyColumns.contains { $0 < query.source.valueCount } }
 
   /// Whether it takes in new rows without reading the table or using the session.
   var runsOnAnyThread: Bool { query.runsOnAnyThread && horizons.isEmpty && historyEnd == nil }
@@ -81,13 +94,19 @@ final class WindowStreamCore: StreamCore {
   var followsTable: Bool { !clockRule.isForced }
   var windowCores: [WindowStreamCore] { [self] }
   var rereadSource: StreamSource? { source }
-  var byteCount: Int { written.reduce(book.byteCount) { $0 + $1.byteCount } }
+  var byteCount: Int {
+    written.reduce(book.byteCount) { $0 + $1.byteCount } + keptEntries.values.reduce(0) { $0 + 8 * $1.count }
+  }
+
+  var ledger: RowLedger { source.ledger }
+  var reach: Int64 { query.program.rule.reach }
 
   func emptied(now: Int64) -> any StreamCore {
     var options = options
     options.fillsHistory = true
     let core = WindowStreamCore(query, source, options, clock, readsClock: readsClock, now: now)
     core.lateRows = lateRows
+    ledger.removeAll()
     return core
   }
 
@@ -130,16 +149,32 @@ final class WindowStreamCore: StreamCore {
   }
 
   func take(_ input: StreamInput, now: Int64) throws {
-    try lowerHorizons(for: input, now: now)
-    try apply(input, now: now)
+    let knownCount = book.keys.count
+    let (admitted, final) = try admit(input, now: now)
+    if let final { try apply(admitted, sparing: final, now: now) } else { try apply(admitted, now: now) }
+    firstDeletedTick = admitted.deleted?.earliestTick ?? .max
+    try noteLoadedRows(admitted, knownCount: knownCount, now: now)
+  }
+
+  /// Prepares the state for an input: brings its windows into memory, and notes where the table will differ.
+  /// - Parameter deletesSilently: whether deleted rows cause no output.
+  /// - Returns: the input without the rows of final windows, and those windows if the rest comes near them.
+  func admit(
+    _ input: StreamInput, deletesSilently: Bool = false, now: Int64
+  ) throws -> (input: StreamInput, final: FinalWindows?) {
+    // The first pass keeps a row with a wrong clock from reading all windows back.
+    let first = try withoutFinalRows(input, now: now)
+    try markIrregularRows(of: first.input, now: now)
+    guard try lowerHorizons(for: first.input, deletesSilently: deletesSilently, now: now) else { return first }
+    let second = try withoutFinalRows(first.input, now: now)
+    return (second.input, second.final ?? first.final)
   }
 
   /// Changes the windows that are in memory.
   func apply(_ input: StreamInput, now: Int64) throws {
     // Rows of one statement do not make each other late.
     var intake = Intake(limit: threshold, now: clock.precision.ticks(ofNanoseconds: now))
-    intake.hasSpreadKeys =
-      options.ignoresUpdates && query.keyColumns.contains { $0 < query.source.valueCount }
+    intake.hasSpreadKeys = hasSpreadKeys
     if let deleted = input.deleted { try remove(deleted, intake) }
     if clockRule.isForced { noteChanged([input.deleted, input.replaced], now) }
     intake.ignoresExpired = options.ignoresExpired
@@ -154,9 +189,8 @@ final class WindowStreamCore: StreamCore {
   /// `take` for the new rows of one partition of a trigger.
   /// - Returns: false, and nothing has changed, where a row may be ignored or needs windows that are not in memory.
   func take(_ rows: TriggerRows, _ part: TriggerRows.Part, now: Int64) throws -> Bool {
-    guard part.ticks.lowerBound >= max(safeTick, options.ignoresExpired ? threshold ?? .min : .min) else {
-      return false
-    }
+    let checksLateRows = options.ignoresExpired || ledger.expiry > .min
+    guard part.ticks.lowerBound >= max(safeTick, checksLateRows ? threshold ?? .min : .min) else { return false }
     try book.add(encoded: rows.words(of: part))
     latest = max(latest ?? .min, part.ticks.upperBound)
     try settle(now: now)
@@ -179,9 +213,21 @@ final class WindowStreamCore: StreamCore {
 
   /// Whether a row was counted may depend on the time at which it came, or on tags of then: the book knows.
   private func remove(_ rows: SeriesSource.Rows, _ intake: Intake) throws {
-    let rows = try withoutEvicted(rows, isRemoved: true, now: intake.now)
-    let knowsAllRows = (book as? IntervalBook)?.knowsAllRows ?? false
-    try book.remove(knowsAllRows ? filtered(rows, intake.now) : rows, intake)
+    let rows = try withoutEvicted(rows, isRemoved: true, intake)
+    guard let intervals = book as? IntervalBook, intervals.knowsAllRows else { return try book.remove(rows, intake) }
+    guard rows.earliestTick <= max(ledger.lastMarkedTick, ledger.lastRetaggedTick) else {
+      return try book.remove(filtered(rows, intake.now), intake)
+    }
+    let isIrregular = rows.ledgerKeys(query.encoder).map {
+      ledger.isMarked($0) || ledger.tags(at: $0.time, of: $0.table) != nil
+    }
+    var (regular, irregular) = (rows, rows)
+    try regular.keep(isIrregular.indices.filter { !isIrregular[$0] })
+    try irregular.keep(isIrregular.indices.filter { isIrregular[$0] })
+    try book.remove(filtered(regular, intake.now), intake)
+    intervals.knowsAllRows = false
+    defer { intervals.knowsAllRows = true }
+    try book.remove(irregular, intake)
   }
 
   /// The rows that the conditions of the query leave.
@@ -196,7 +242,7 @@ final class WindowStreamCore: StreamCore {
   }
 
   private func add(_ rows: SeriesSource.Rows, _ intake: Intake, _ now: Int64) throws {
-    let rows = try filtered(try withoutEvicted(rows, isRemoved: false, now: intake.now), intake.now)
+    let rows = try filtered(try withoutEvicted(rows, isRemoved: false, intake), intake.now)
     guard rows.count > 0 else { return }
     var intake = intake
     if options.ignoresUpdates {
@@ -205,7 +251,11 @@ final class WindowStreamCore: StreamCore {
     }
     let late = try book.add(rows, intake)
     if let limit = intake.limit { for time in late { lateRows.add(time, by: limit - time, now: now) } }
-    if !options.ignoresExpired { try recallHistory(for: rows, intake) }
+    if !late.isEmpty, allowsHorizons {
+      let times = Set(late)
+      ledger.mark(try rows.selecting { time, _ in times.contains(time) }.ledgerKeys(query.encoder))
+    }
+    if !options.ignoresExpired, evictable == nil { try recallHistory(for: rows, intake) }
   }
 
   func recalculate(_ times: ClosedRange<Int64>, now: Int64) throws {
@@ -215,27 +265,37 @@ final class WindowStreamCore: StreamCore {
       first = rule.starts(over: first).last ?? first
       last = max(last, rule.end(of: rule.start(before: times.lowerBound)) - 1)
     }
-    if let evictedBefore, first < evictedBefore {
-      let rows = try source.storedRows(first...min(last, evictedBefore))
-      _ = try withoutEvicted(rows, isRemoved: false, now: clock.precision.ticks(ofNanoseconds: now))
+    let tick = clock.precision.ticks(ofNanoseconds: now)
+    // Open windows are in memory, and closed ones from before this tick are final.
+    let live = max(first, ledger.expiry)
+    let storedEnd = min(last, max(evictedBefore ?? .min, endOfEarlierWindows))
+    if evictable != nil, live <= storedEnd {
+      let rows = try source.storedRows(live...storedEnd)
+      try noteStoredWindows(of: rows, isRemoved: false, Intake(limit: threshold, now: tick))
     }
-    try lowerHorizons(
-      before: horizons.filter { $0.value.safeTick > times.lowerBound }.mapValues { _ in times.lowerBound },
-      now: clock.precision.ticks(ofNanoseconds: now))
+    let lowest = max(times.lowerBound, ledger.expiry)
+    try lowerHorizons(before: horizons.filter { $0.value.safeTick > lowest }.mapValues { _ in lowest }, now: tick)
     collectChanges()
+    var final = FinalWindows()
     for partition in book.keys.indices {
+      let firstStart = finalBounds(in: partition, expiry: ledger.expiry).start
+      final.firstStarts[partition] = firstStart
       var place = book.place(of: first, in: partition)
       while !query.program.rule.isInterval, place > 0, book.window(place - 1, of: partition).end >= first { place -= 1 }
+      place = max(place, book.place(of: firstStart, in: partition))
       while place < book.windowCount(of: partition), book.window(place, of: partition).start <= times.upperBound {
         changes.insert(book.window(place, of: partition).start, in: partition)
         place += 1
       }
       guard fillsTail else { continue }
       // The query of a trigger has also run for intervals without rows.
-      for start in written[partition].times where start >= first && start <= times.upperBound {
+      for start in written[partition].times where start >= max(first, firstStart) && start <= times.upperBound {
         changes.insert(start, in: partition)
       }
     }
+    guard ledger.expiry > .min else { return }
+    finalWindows = final
+    if readRows == nil { try computeSparingFinalWindows(now: now) }
   }
 
   /// Marks as changed the last window of each partition, and the others that reach a tick.
@@ -261,24 +321,24 @@ final class WindowStreamCore: StreamCore {
     let late = (0..<rows.count).filter { intervals.isExpired(times[$0], limit) }
     guard !late.isEmpty else { return }
     let partitions = try intervals.finder.partitions(of: rows, now: intake.now)
+    var wanted: [Int64: Set<Int>] = [:]
     for row in late {
       try Interruption.check()
-      for start in intervals.rule.starts(over: times[row]) where start <= historyEnd {
-        let window = WindowID(partition: partitions[row], start: start)
-        if recalled.insert(window).inserted { try recall(window, intervals, intake) }
+      for start in intervals.rule.starts(over: times[row]) where start <= historyEnd && start >= ledger.expiry {
+        guard recalled.insert(WindowID(partition: partitions[row], start: start)).inserted else { continue }
+        wanted[start, default: []].insert(partitions[row])
       }
+    }
+    for (start, partitions) in wanted.sorted(by: { $0.key < $1.key }) {
+      try recall(start, in: partitions, intervals, intake)
     }
   }
 
-  private func recall(_ window: WindowID, _ intervals: IntervalBook, _ intake: Intake) throws {
-    var rows = try filtered(
-      try source.storedRows(window.start...intervals.rule.end(of: window.start) - 1), intake.now)
-    let partitions = try intervals.finder.partitions(of: rows, now: intake.now)
-    let column = rows.columns[query.encoder.timeColumn]
-    let times = column.pointer(Int64.self)
-    let missing = (0..<rows.count).filter { row in
-      partitions[row] == window.partition
-        && !intervals.hasRow(at: times[row], of: rows.tables[row], in: window.partition)
+  private func recall(_ start: Int64, in wanted: Set<Int>, _ intervals: IntervalBook, _ intake: Intake) throws {
+    var rows = try filtered(try source.storedRows(start...intervals.rule.end(of: start) - 1), intake.now)
+    let (partitions, times) = (try intervals.finder.knownPartitions(of: rows, now: intake.now), rows.ticks)
+    let missing = times.indices.filter { row in
+      wanted.contains(partitions[row]) && !intervals.hasRow(at: times[row], of: rows.tables[row], in: partitions[row])
     }
     try rows.keep(missing)
     _ = try book.add(rows, intake)

@@ -73,12 +73,15 @@ final class VirtualReaders {
         return nil
       }
       var links = Links(stream: stream)
+      var databases: [String: SeriesDatabase] = [:]
+      defer { stream.source.originDatabases = Array(databases.values) }
       for table in stream.source.tables {
         let origins = table.originTables
         if origins.count < table.options.columnSources.count { lacksSources = true }
         for origin in origins {
           let stored = StoredTable(store: ObjectIdentifier(origin.store), ordinal: origin.ordinal)
           links.readers[stored, default: []].insert(table.ordinal)
+          databases[origin.database.name] = origin.database
         }
       }
       return links
@@ -221,8 +224,6 @@ final class VirtualReaders {
 }
 
 extension StreamSource {
-  fileprivate var tables: [SeriesTable] { table.map { [$0] } ?? family?.children ?? [] }
-
   /// Whether rows of a store come to the stream, perhaps through virtual tables.
   func takesRows(of other: RowStore) -> Bool {
     store === other || store.isVirtual && tables.contains { $0.originTables.contains { $0.store === other } }

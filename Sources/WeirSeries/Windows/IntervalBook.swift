@@ -106,10 +106,20 @@ final class IntervalBook: WindowBook {
     partition < lines.count && lines[partition].slices.contains { entries(of: $0).contains { isWanted(rows[$0][1]) } }
   }
 
-  func hasRow(in partition: Int, through tick: Int64) -> Bool {
-    guard partition < lines.count else { return false }
-    let slices = lines[partition].slices[..<slicePlace(of: tick + 1, in: partition)]
-    return slices.contains { entries(of: $0).contains { rows[$0][0] <= tick } }
+  func firstTick(in partition: Int) -> Int64? { partition < lines.count ? sliceStart(0, in: partition) : nil }
+
+  var entryWidth: Int { width }
+
+  func append(encoded row: UnsafePointer<Word>, to entries: inout [Word]) {
+    entries += UnsafeBufferPointer(start: row, count: linkIndex)
+    entries.append(0)
+    entries.append(.min)
+  }
+
+  func forEachEntry(in partition: Int, before tick: Int64, _ body: (UnsafePointer<Word>) -> Void) {
+    for slice in lines[partition].slices[..<slicePlace(of: tick, in: partition)] {
+      for number in entries(of: slice) { body(rows[number]) }
+    }
   }
 
   // MARK: Rows
@@ -183,9 +193,17 @@ final class IntervalBook: WindowBook {
     mergeLateSlices()
   }
 
-  func prepend(_ batches: [SeriesSource.Rows], now: Int64) throws {
-    for batch in batches { _ = try add(batch, Intake(now: now)) }
-    ignoreChanges()
+  func prepend(_ entries: [Word], to partition: Int) throws {
+    defer {
+      mergeLateSlices()
+      ignoreChanges()
+    }
+    try entries.forEachEntry(width: width) { entry in
+      try Interruption.check()
+      // The entry of a removed row looks its slice up in the partition.
+      if entry[linkIndex] & 1 == 1 { mergeLateSlices() }
+      restoreEntry(entry, in: partition)
+    }
   }
 
   /// Gives new partitions their lines.

@@ -8,6 +8,12 @@ extension IntervalRule {
     return last.clampedDifference(first) / longest
   }
 
+  /// The start of the first window that ends after a moment.
+  func firstStart(reaching tick: Int64) -> Int64 {
+    guard isRegular else { return starts(over: tick).last ?? next(after: start(before: tick)) }
+    return next(after: start(before: tick.clampedDifference(length.ticks)))
+  }
+
   /// The starts of all windows that a moment is in, the latest first.
   /// - Parameter known: windows that start at it or earlier are left out.
   func starts(over tick: Int64, after known: Int64 = .min) -> [Int64] {

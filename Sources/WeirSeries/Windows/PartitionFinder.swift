@@ -51,6 +51,20 @@ final class PartitionFinder {
     return rows.tables.map { ofChild[Int($0)] }
   }
 
+  /// The partition of each row; -1 where it has no number. Unlike `partitions`, it gives none.
+  func knownPartitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int] {
+    if encoder.keys.isEmpty { return [Int](repeating: numbers.keys.isEmpty ? -1 : 0, count: rows.count) }
+    var found: [Int] = []
+    guard let family else {
+      try forEachKey(rows.batch(now: now)) { _, key in found.append(numbers.knownNumber(of: key) ?? -1) }
+      return found
+    }
+    let children = Set(rows.tables).sorted()
+    let batch = RowBatch(try columns(of: children.map { Int($0) }, family), count: children.count, now: 0)
+    try forEachKey(batch) { _, key in found.append(numbers.knownNumber(of: key) ?? -1) }
+    return rows.tables.map { table in found[children.partitionPoint(where: { $0 < table })] }
+  }
+
   /// The ordinals of the children by the number of their partition, as far as it has one.
   /// - Returns: nil where a child can have rows in several partitions, or all are in one.
   func tablesOfPartitions() throws -> [Int: [Int]]? {
@@ -66,12 +80,17 @@ final class PartitionFinder {
 
   /// Computes the keys of some children from their names and tags.
   private func find(_ children: [Int], _ family: SuperTable) throws {
+    let numbers = try number(try columns(of: children, family), count: children.count, now: 0)
+    for (child, number) in zip(children, numbers) { ofChild[child] = number }
+  }
+
+  /// One row for each of some children, with its name and tags. The other columns are empty.
+  private func columns(of children: [Int], _ family: SuperTable) throws -> [Vector] {
     let tags = try family.childColumns().map { try $0.gather(children) }
-    let columns = try source.columns.map { column in
+    return try source.columns.map { column in
       if column.name == SeriesSource.tableName { return tags[0] }
       return try family.tags.index(of: column.name).map { tags[$0 + 1] } ?? Vector.empty(.long)
     }
-    for (child, number) in zip(children, try number(columns, count: children.count, now: 0)) { ofChild[child] = number }
   }
 
   private func number(_ columns: [Vector], count: Int, now: Int64) throws -> [Int32] {

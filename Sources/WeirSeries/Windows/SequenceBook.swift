@@ -24,8 +24,20 @@ final class SequenceBook: WindowBook {
     lines[partition].rows.hasRow(of: isWanted)
   }
 
-  func hasRow(in partition: Int, through tick: Int64) -> Bool {
-    lines[partition].rows.first.map { $0.time <= tick } ?? false
+  func firstTick(in partition: Int) -> Int64? { lines[partition].rows.first?.time }
+
+  var entryWidth: Int { RowStamp.wordCount + program.inputs.count }
+
+  func append(encoded row: UnsafePointer<Word>, to entries: inout [Word]) {
+    entries += UnsafeBufferPointer(start: row, count: entryWidth)
+  }
+
+  func forEachEntry(in partition: Int, before tick: Int64, _ body: (UnsafePointer<Word>) -> Void) {
+    let rows = lines[partition].rows
+    rows.forEach(from: rows.start) { row in
+      if row[0] < tick { body(row) }
+      return row[0] < tick
+    }
   }
 
   func windowCount(of partition: Int) -> Int { lines[partition].windows.count }
@@ -70,29 +82,30 @@ final class SequenceBook: WindowBook {
     return late
   }
 
-  func prepend(_ batches: [SeriesSource.Rows], now: Int64) throws {
-    var earlier: [Int: TimeOrderedRows] = [:]
-    let none = TimeOrderedRows(inputCount: program.inputs.count)
-    for rows in batches where rows.count > 0 {
-      try encoder.encode(RowBatch(rows.columns, count: rows.count, now: now), tables: rows.tables).forEach { row, key in
-        try Interruption.check()
-        if let partition = numbers.knownNumber(of: key) { earlier[partition, default: none].insert(row) }
-      }
+  func prepend(_ entries: [Word], to partition: Int) throws {
+    var rows = try ordered(entries)
+    var surplus = 0
+    // A stream of an earlier format does not know which rows it ignored. They must not move later count windows.
+    if case .count(_, let step) = program.rule { surplus = rows.count % step }
+    let later = lines[partition].rows
+    later.forEach(from: later.start) { row in
+      rows.insert(row)
+      return true
     }
-    while let (partition, added) = earlier.popFirst() {
-      var (rows, surplus) = (added, 0)
-      // Rows that the stream ignored must not move the borders of later count windows.
-      if case .count(_, let step) = program.rule { surplus = rows.count % step }
-      let later = lines[partition].rows
-      later.forEach(from: later.start) { row in
-        rows.insert(row)
-        return true
-      }
-      lines[partition] = PartitionLine(rows, program) { _ in
-        surplus -= 1
-        return surplus < 0
-      }
+    lines[partition] = PartitionLine(rows, program) { _ in
+      surplus -= 1
+      return surplus < 0
     }
+  }
+
+  /// The rows of some entries.
+  func ordered(_ entries: [Word]) throws -> TimeOrderedRows {
+    var rows = TimeOrderedRows(inputCount: program.inputs.count)
+    try RowEncoder.Rows(words: entries, width: entryWidth, keys: [], keyCount: 0).forEach { row, _ in
+      try Interruption.check(atRow: rows.count)
+      rows.insert(row)
+    }
+    return rows
   }
 
   func remove(_ rows: SeriesSource.Rows, _ intake: Intake) throws {

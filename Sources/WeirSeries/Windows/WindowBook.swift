@@ -40,8 +40,15 @@ protocol WindowBook: AnyObject {
   var byteCount: Int { get }
 
   func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool
-  /// Whether a partition has a row at a tick or before it.
-  func hasRow(in partition: Int, through tick: Int64) -> Bool
+  /// No row of a partition is earlier; nil without rows.
+  func firstTick(in partition: Int) -> Int64?
+
+  /// The words of an entry: those of an encoded row, and what the book adds to them.
+  var entryWidth: Int { get }
+  /// Adds the entry of an encoded row that counts in all its windows.
+  func append(encoded row: UnsafePointer<Word>, to entries: inout [Word])
+  /// Visits the entries of a partition before a tick. For intervals that tick is the start of a window.
+  func forEachEntry(in partition: Int, before tick: Int64, _ body: (UnsafePointer<Word>) -> Void)
 
   func windowCount(of partition: Int) -> Int
   /// - Precondition: `place` is below the number of windows.
@@ -60,9 +67,9 @@ protocol WindowBook: AnyObject {
   /// Adds rows that the book's `RowEncoder` has encoded, and that count in all their windows.
   /// - Precondition: the query has no keys.
   func add(encoded words: [Word]) throws
-  /// Adds rows that are earlier than all rows of their partitions. `takeChanges` does not give their windows.
-  /// - Precondition: the partitions are known, and the changes have been taken.
-  func prepend(_ batches: [SeriesSource.Rows], now: Int64) throws
+  /// Adds entries that are earlier than all rows of their partition. `takeChanges` does not give their windows.
+  /// - Precondition: the partition is known, and the changes have been taken.
+  func prepend(_ entries: [Word], to partition: Int) throws
   /// Removes rows, as far as they are known.
   func remove(_ rows: SeriesSource.Rows, _ intake: Intake) throws
   /// Rows that are removed from now on may be in another partition than the one that their values say.
@@ -111,5 +118,22 @@ extension PartitionProgram {
     case .session(let tolerance): window.end + tolerance
     default: window.end
     }
+  }
+}
+
+extension [Word] {
+  /// Visits consecutive entries of one width.
+  func forEachEntry(width: Int, _ body: (UnsafePointer<Word>) throws -> Void) rethrows {
+    try withUnsafeBufferPointer { words in
+      guard let start = words.baseAddress else { return }
+      for first in Swift.stride(from: 0, to: words.count - words.count % width, by: width) { try body(start + first) }
+    }
+  }
+
+  /// The entries of one width for which a condition holds.
+  func entries(width: Int, where isKept: (UnsafePointer<Word>) -> Bool) -> [Word] {
+    var kept: [Word] = []
+    forEachEntry(width: width) { if isKept($0) { kept += UnsafeBufferPointer(start: $0, count: width) } }
+    return kept
   }
 }

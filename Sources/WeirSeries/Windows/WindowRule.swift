@@ -14,6 +14,17 @@ enum WindowRule {
   /// How many of the last windows a new row can belong to.
   var overlap: Int { if case .count(let size, let step) = self { size / step + 2 } else { 2 } }
 
+  /// The ticks by which an interval or a session reaches beyond one of its rows at most; 0 for other windows.
+  var reach: Int64 {
+    switch self {
+    case .interval(let rule):
+      // A local day may have 25 hours.
+      rule.length.ticks + (rule.length.months * 31 + (rule.isRegular ? 0 : 1)) * rule.clock.precision.ticksPerDay
+    case .session(let tolerance): tolerance
+    default: 0
+    }
+  }
+
   var isWhole: Bool { if case .whole = self { true } else { false } }
   var isInterval: Bool { if case .interval = self { true } else { false } }
   var isCount: Bool { if case .count = self { true } else { false } }

@@ -21,7 +21,8 @@ extension Parser {
       case .partition:
         advance()
         try expect(.by)
-        event.partition = try parseIdentifiers("a tag or `tbname`")
+        event.partition = [try parseEventKey()]
+        while take(.comma) { event.partition.append(try parseEventKey()) }
       case .streamOptions: event.options = try parseEventOptions()
       case .notify: event.notice = try parseNotice()
       default:
@@ -29,6 +30,18 @@ extension Parser {
         throw SyntaxError("Weir does not have TDengine's `rollup by`", at: span(current))
       }
     }
+  }
+
+  /// `tbname`, `street + 10`. A word that another word follows is a name, even if it is a keyword or a function.
+  private mutating func parseEventKey() throws(SyntaxError) -> Expression {
+    if current.kind == .identifier, !isAt(.case), [.identifier, .comma].contains(peek(1).kind), !isOperatorWord(1) {
+      let name = try parseIdentifier("a tag or `tbname`")
+      return Expression(.name(Name(name.text)), span: name.span)
+    }
+    let saved = mode
+    enterQuery()
+    defer { mode = saved }
+    return try parseExpression()
   }
 
   /// `window (state_window(lot) extend(1) as outer, count_window(2, 1))`

@@ -35,7 +35,7 @@ extension TreePrinter {
     var parts = [layers.isEmpty ? triggerText(event.kind) : "window (\(layers.joined(separator: ", ")))"]
     if let table = event.table { parts.append("from \(text(table))") }
     if !event.partition.isEmpty {
-      parts.append("partition by \(event.partition.map(\.text).joined(separator: ", "))")
+      parts.append("partition by \(list(event.partition, separator: ", "))")
     }
     if !event.options.isEmpty { parts.append("stream_options(\(text(event.options)))") }
     if let notice = event.notice {

@@ -53,7 +53,7 @@ package struct StreamEvent: Sendable {
   /// All nested windows, the outermost first. Empty for a trigger that is not nested.
   package var layers: [Layer] = []
   package var table: QualifiedName?
-  package var partition: [Identifier] = []
+  package var partition: [Expression] = []
   package var options: [Option] = []
   package var notice: StreamNotice?
 

@@ -1,0 +1,200 @@
+import WeirLog
+import WeirTables
+
+// The state of streams that format 6 has added: what they cannot read back from their tables, and their pauses.
+extension SeriesStream {
+  func saveHistory(_ encoder: inout ByteEncoder) {
+    encoder.add(expiredBefore)
+    encoder.add(isTrue: target.isOwned)
+    encoder.add(target.loss ?? "")
+    encoder.add(UInt64(withheld.steps.count))
+    for step in withheld.steps { encoder.add(step) }
+    encoder.add(pause.map { [$0] } ?? [])
+    saveCoreHistory(&encoder)
+  }
+
+  func restoreHistory(_ decoder: inout ByteDecoder) throws {
+    expiredBefore = try decoder.number()
+    target.isOwned = try decoder.truth()
+    let loss = try decoder.text()
+    target.loss = loss.isEmpty ? nil : loss
+    for _ in 0..<(try decoder.count()) { withheld.append(try decoder.states()) }
+    pause = try decoder.states(StreamPause.self).first
+    pause?.rows.entriesMax = untreated.entriesMax
+    if !isPaused, !withheld.isEmpty { isDirty = true }
+    try restoreCoreHistory(&decoder)
+  }
+
+  func saveCoreHistory(_ encoder: inout ByteEncoder) {
+    core.rereadSource?.ledger.save(&encoder)
+    core.saveHistory(&encoder)
+  }
+
+  func restoreCoreHistory(_ decoder: inout ByteDecoder) throws {
+    // The core of a stream whose state did not fit into memory is empty.
+    guard suspension == nil else { return }
+    try core.rereadSource?.ledger.restore(&decoder)
+    try core.restoreHistory(&decoder)
+  }
+
+  /// Derives that state for a core of an earlier format.
+  func assumeHistory() {
+    core.assumeHistory()
+    guard deviations.contains(.droppedTables), let members = source.family?.members else { return }
+    let dropped = members.indices.filter { members[$0] == nil }.map {
+      TableState(ordinal: $0, name: "", tags: [], lastTick: .min, memberCount: members.count)
+    }
+    backlog.insert(StreamStep(.drop(dropped), now: 0), at: backlog.firstIndex(where: \.isPause) ?? backlog.count)
+  }
+
+  /// `assumeHistory` for a stream of an image.
+  /// - Parameter queued: the input of its pause.
+  func assumeHistory(queued: [(input: StreamInput, now: Int64)]) throws {
+    if isPaused {
+      backlog.append(StreamStep(.pause, now: 0))
+      isDirty = true
+    }
+    for (input, now) in queued {
+      pause?.note(input, now: now)
+      backlog.append(StreamStep(.input(input), now: now))
+    }
+    // The rows of earlier formats may lack the tags that they are partitioned by.
+    backlog = try backlog.map { step in
+      func completed(_ rows: SeriesSource.Rows) throws -> SeriesSource.Rows { try source.adding(source.used, to: rows) }
+      return switch step.work {
+      case .input(let input): StreamStep(.input(try input.selecting(completed)), now: step.now)
+      case .history(let rows): StreamStep(.history(try completed(rows)), now: step.now)
+      default: step
+      }
+    }
+    assumeHistory()
+    // The queued rows may also be those of dropped tables.
+    if !queued.isEmpty, let drop = backlog.last(where: { if case .drop = $0.work { true } else { false } }) {
+      backlog.append(drop)
+    }
+  }
+}
+
+extension WindowStreamCore {
+  func saveHistory(_ encoder: inout ByteEncoder) {
+    for ticks in [floors, loadedTicks, horizons.mapValues(\.lowestTick)] {
+      encoder.add(words: ticks.sorted { $0.key < $1.key }.flatMap { [Int64($0.key), $0.value] })
+    }
+    encoder.add(UInt64(keptEntries.count))
+    for (partition, entries) in keptEntries.sorted(by: { $0.key < $1.key }) {
+      encoder.add(UInt64(partition))
+      encoder.add(words: entries)
+    }
+  }
+
+  func restoreHistory(_ decoder: inout ByteDecoder) throws {
+    for words in try decoder.records(width: 2) { floors[Int(words[0])] = words[1] }
+    for words in try decoder.records(width: 2) { loadedTicks[Int(words[0])] = words[1] }
+    for words in try decoder.records(width: 2) { horizons[Int(words[0])]?.lowestTick = words[1] }
+    for _ in 0..<(try decoder.count()) {
+      let partition = try decoder.count()
+      keptEntries[partition] = try decoder.words()
+    }
+  }
+
+  func assumeHistory() {
+    // Such a stream had all its rows in memory, and the table has only the last version of each.
+    if options.ignoresUpdates { source.markStoredRows() }
+    guard let historyEnd else { return }
+    for table in source.tables { ledger.markEarlier(through: historyEnd, of: table.ordinal) }
+  }
+}
+
+extension RowStreamCore {
+  func saveHistory(_ encoder: inout ByteEncoder) { encoder.add(evictedBefore) }
+  func restoreHistory(_ decoder: inout ByteDecoder) throws { evictedBefore = try decoder.number() }
+}
+
+extension EventStreamCore {
+  func saveHistory(_ encoder: inout ByteEncoder) {
+    encoder.add(lastRemovedTick)
+    for group in groups {
+      encoder.add(UInt64(group.formerKeys.count))
+      for key in group.formerKeys { encoder.add(scalars: key) }
+      windows(of: group)?.saveHistory(&encoder)
+    }
+  }
+
+  func restoreHistory(_ decoder: inout ByteDecoder) throws {
+    lastRemovedTick = try decoder.number()
+    for group in groups {
+      group.formerKeys = try (0..<decoder.count()).map { _ in try decoder.scalars() }
+      try windows(of: group)?.restoreHistory(&decoder)
+    }
+  }
+}
+
+extension TableState: SavedState {
+  func save(_ encoder: inout ByteEncoder) {
+    encoder.add(UInt64(ordinal))
+    encoder.add(name)
+    encoder.add(scalars: tags)
+    encoder.add(lastTick)
+    encoder.add(UInt64(memberCount))
+  }
+
+  init(saved decoder: inout ByteDecoder) throws {
+    self.init(
+      ordinal: try decoder.count(), name: try decoder.text(), tags: try decoder.scalars(),
+      lastTick: try decoder.number(), memberCount: try decoder.count())
+  }
+}
+
+extension StreamPause: SavedState {
+  func save(_ encoder: inout ByteEncoder) {
+    encoder.add(counted: state ?? [])
+    encoder.add(words: lastTicks)
+    rows.save(&encoder)
+    encoder.add(tableSteps)
+    encoder.add(Int64(inputBytes))
+  }
+
+  init(saved decoder: inout ByteDecoder) throws {
+    let state = try decoder.countedBytes()
+    self.init(
+      state: state.isEmpty ? nil : state, lastTicks: try decoder.words(), rows: try LateRows(saved: &decoder),
+      tableSteps: try decoder.states(), inputBytes: Int(try decoder.number(Int64.self)))
+  }
+}
+
+extension StreamOutput: SavedState {
+  func save(_ encoder: inout ByteEncoder) {
+    SeriesSource.Rows(columns: columns, tables: []).save(&encoder)
+    encoder.add(UInt64(parts.count))
+    for part in parts {
+      encoder.add(scalars: part.key)
+      encoder.add(UInt64(part.rows.lowerBound))
+      encoder.add(UInt64(part.rows.count))
+      for flag in [part.replacesTimes, part.createsChild] { encoder.add(isTrue: flag) }
+      encoder.add(UInt64(part.removed.count))
+      for row in part.removed {
+        encoder.add(row.time)
+        encoder.add(scalars: row.values ?? [])
+      }
+    }
+  }
+
+  init(saved decoder: inout ByteDecoder) throws {
+    self.init(columns: try SeriesSource.Rows(saved: &decoder).columns)
+    for _ in 0..<(try decoder.count()) {
+      let (key, place) = (try decoder.scalars(), decoder.next)
+      let (first, count) = (try decoder.count(), try decoder.count())
+      guard columns.allSatisfy({ count <= $0.count && first <= $0.count - count }) else {
+        throw place.damaged("the output of a stream lacks rows")
+      }
+      var part = StreamTarget.Part(partition: nil, key: key, rows: first..<first + count)
+      part.replacesTimes = try decoder.truth()
+      part.createsChild = try decoder.truth()
+      for _ in 0..<(try decoder.count()) {
+        let (time, values) = (try decoder.number(Int64.self), try decoder.scalars())
+        part.removed.append(StreamTarget.RemovedRow(time: time, values: values.isEmpty ? nil : values))
+      }
+      parts.append(part)
+    }
+  }
+}

@@ -1,0 +1,120 @@
+import WeirHost
+import WeirLog
+import WeirTables
+
+/// What `resume stream ignore untreated` needs to undo the time of a pause.
+struct StreamPause {
+  /// The saved core as it was at the start; nil until the core has taken the steps before that.
+  var state: [UInt8]?
+  /// By table: the time of its last row at the start.
+  var lastTicks: [Int64]
+  /// The rows that came since.
+  var rows = LateRows()
+  /// The drops of tables and the changes of tags since.
+  var tableSteps: [StreamStep] = []
+  /// An estimate of the memory of the input since.
+  var inputBytes = 0
+
+  mutating func note(_ input: StreamInput, now: Int64) {
+    for time in input.inserted.ticks { rows.add(time, by: 0, now: now, .untreated) }
+    inputBytes += input.allRows.reduce(WithheldOutput.partBytes) { $0 + 8 * $1.count + $1.columns.estimatedBytes }
+  }
+}
+
+/// The steps of output that a stream has computed during a pause, the oldest first.
+struct WithheldOutput {
+  private(set) var steps: ArraySlice<[StreamOutput]> = []
+  /// An estimate of their memory.
+  private(set) var byteCount = 0
+
+  fileprivate static let partBytes = 160
+
+  var isEmpty: Bool { steps.isEmpty }
+  var first: [StreamOutput]? { steps.first }
+
+  mutating func append(_ step: [StreamOutput]) {
+    // The partitions may have other numbers when the step is written.
+    steps.append(
+      step.map { output in
+        var output = output
+        for index in output.parts.indices { output.parts[index].partition = nil }
+        return output
+      })
+    byteCount += step.reduce(0) { $0 + $1.parts.count * Self.partBytes + $1.columns.estimatedBytes }
+  }
+
+  mutating func discardFirst() {
+    _ = steps.popFirst()
+    if steps.isEmpty { self = WithheldOutput() }
+  }
+
+  mutating func removePartitions(_ keys: [[Scalar]]) {
+    for step in keys.isEmpty ? 0..<0 : steps.indices {
+      for index in steps[step].indices { steps[step][index].parts.removeAll { keys.contains($0.key) } }
+    }
+  }
+}
+
+extension [Vector] {
+  fileprivate var estimatedBytes: Int { reduce(0) { $0 + 64 + $1.count * ($1.storage == .string ? 40 : 8) } }
+}
+
+// A pause changes no result. The stream takes each statement in at its time, and withholds its output. A stream whose
+// work can be seen outside, because it calls script code or notifies, keeps its input in the backlog instead. Either
+// store has a limit, beyond which the stream is suspended.
+extension SeriesStream {
+  var worksWhilePaused: Bool { !bindings.callsScripts && (core as? EventStreamCore)?.plan.notice == nil }
+
+  /// The most memory that the output or input of a pause may take.
+  private static var backlogBytesMax: Int { min(64 << 20, MemoryLimit.bytes / 32) }
+
+  func pause(now: Int64) {
+    guard !isPaused else { return }
+    catchUp()
+    beginPause()
+    perform(StreamStep(.pause, now: now))
+  }
+
+  func beginPause() {
+    var lastTicks = [Int64](repeating: .min, count: source.store.lines.count)
+    for table in source.tables { lastTicks[table.ordinal] = table.lastTick ?? .min }
+    pause = StreamPause(lastTicks: lastTicks)
+    pause?.rows.entriesMax = untreated.entriesMax
+  }
+
+  /// Suspends a paused stream that has kept too much.
+  func limitBacklog(now: Int64) {
+    let bytes = worksWhilePaused ? withheld.byteCount : pause?.inputBytes ?? 0
+    guard isPaused, bytes > Self.backlogBytesMax, suspension == nil, !isReplaying else { return }
+    suspend(because: "the backlog of its pause has exceeded \(Self.backlogBytesMax >> 20) MB", now: now)
+  }
+
+  /// - Parameter ignoresUntreated: forgets what happened during the pause.
+  func resume(ignoresUntreated: Bool, now: Int64) {
+    guard let ended = pause.take() else { return }
+    isDirty = true
+    var steps: [StreamStep] = []
+    let start = backlog.lastIndex(where: \.isPause)
+    if let start {
+      steps = Array(backlog[(start + 1)...])
+      backlog.removeSubrange(start...)
+    }
+    guard ignoresUntreated else { return perform(steps) }
+    withheld = WithheldOutput()
+    untreated.add(ended.rows)
+    guard suspension == nil else { return }
+    if start == nil, let state = ended.state {
+      do { try restore(state: state, format: SeriesJournal.format, into: core.emptied(now: now)) } catch {
+        return handle(IncompleteState(cause: error), now: now)
+      }
+      backlog = []
+      (core as? WindowStreamCore)?.lateRows.entriesMax = untreated.entriesMax
+    }
+    for table in source.tables {
+      let known = table.ordinal < ended.lastTicks.count ? ended.lastTicks[table.ordinal] : .min
+      guard let last = table.lastTick, last > known else { continue }
+      core.rereadSource?.ledger.markUntreated(known + 1...last, of: table.ordinal)
+    }
+    perform((ended.inputBytes > 0 ? [StreamStep(.missingRows, now: now)] : []) + ended.tableSteps)
+  }
+}

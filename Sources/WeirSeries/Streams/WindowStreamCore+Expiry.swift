@@ -1,0 +1,269 @@
+import WeirHost
+import WeirTables
+
+/// The windows that one step of a stream must not write.
+struct FinalWindows {
+  /// By partition: earlier windows are final.
+  var firstStarts: [Int: Int64] = [:]
+  /// That tick for the other partitions whose number is below `knownCount`, and for new ones.
+  var others = Int64.min
+  var new = Int64.min
+  var knownCount = 0
+
+  func firstStart(in partition: Int) -> Int64 { firstStarts[partition] ?? (partition < knownCount ? others : new) }
+}
+
+// A window is final when it is closed and starts before the first tick that has not expired. Rows that lie only in
+// final windows are ignored, and no step writes a final window again. The clock decides that, and no flush does: a
+// flush retains the expired rows that any other window needs.
+//
+// A partition whose rows had all expired when they came is loading history. Its own last row closes its windows, so
+// that history may come table by table.
+extension WindowStreamCore {
+  /// Windows of a partition whose last tick is before it may be final.
+  private func finalLimit(in partition: Int, _ limit: Int64) -> Int64 {
+    min(limit, loadedTicks[partition]?.clampedDifference(options.watermark) ?? limit)
+  }
+
+  /// The index of the first window after the closed ones.
+  func firstOpenPlace(in partition: Int, _ limit: Int64) -> Int {
+    var place = book.windowCount(of: partition)
+    while place > 0, !isClosed(place - 1, partition, limit) { place -= 1 }
+    return place
+  }
+
+  /// The start of the first window that is not final, and the first tick at which rows count.
+  /// - Parameter partition: -1 for one without rows.
+  func finalBounds(in partition: Int, expiry: Int64) -> (start: Int64, tick: Int64) {
+    guard expiry > .min, let threshold else { return (.min, .min) }
+    let (limit, program) = (finalLimit(in: partition, threshold), query.program)
+    if case .interval(let rule) = program.rule {
+      let firstOpen = rule.firstStart(reaching: limit + (program.closesWithLastRow ? 1 : 0))
+      let start = min(firstOpen, rule.next(after: rule.start(before: expiry - 1)))
+      return (start, start)
+    }
+    var start = min(expiry, limit)
+    guard partition >= 0 else { return (start, start) }
+    let open = firstOpenPlace(in: partition, limit)
+    if open < book.windowCount(of: partition) { start = min(start, book.window(open, of: partition).start - reach) }
+    // The rows of a count window may also belong to later ones.
+    let last = min(open, book.place(of: expiry, in: partition)) - 1
+    guard last >= 0, !program.rule.isCount else { return (start, start) }
+    return (start, max(start, program.lastTick(of: book.window(last, of: partition)) + 1))
+  }
+
+  // MARK: Input
+
+  /// Takes the rows out of an input that lie only in final windows, as far as these are in memory.
+  /// - Returns: the other rows, and the final windows if the input comes near one.
+  func withoutFinalRows(_ input: StreamInput, now: Int64) throws -> (input: StreamInput, final: FinalWindows?) {
+    let (expiry, isPlain) = (input.expiry, query.program.rule.isInterval && query.fill == nil)
+    guard expiry > .min, !clockRule.isForced, let limit = threshold, case let earliest = input.earliestTick,
+      earliest < (isPlain ? min(limit, expiry + reach) : limit)
+    else { return (input, nil) }
+    collectChanges()
+    var known: [Int: (start: Int64, tick: Int64)] = [:]
+    func bounds(_ partition: Int) -> (start: Int64, tick: Int64) {
+      if let found = known[partition] { return found }
+      var found = finalBounds(in: partition, expiry: expiry)
+      if partition < 0, mayLoad(input) { found = (.min, .min) }
+      if input.isMove, firstDeletedTick < found.tick {
+        // Rows that have left an open window of their old partition must count in the new one.
+        found = (min(found.start, firstStart(ofWindowAt: firstDeletedTick)), firstDeletedTick)
+      }
+      known[partition] = found
+      return found
+    }
+    func part(isFinal: Bool) throws -> StreamInput {
+      try input.selecting { rows in
+        let (partitions, times) = (try knownPartitions(of: rows, now: now), rows.ticks)
+        var rows = rows
+        let kept = times.indices.filter { (times[$0] < bounds(partitions[$0]).tick) == isFinal }
+        if kept.count < rows.count { try rows.keep(kept) }
+        return rows
+      }
+    }
+    let ignored = try part(isFinal: true)
+    let isIgnoring = ignored.earliestTick < .max
+    let hasFinal = known.keys.contains { $0 >= 0 && book.firstTick(in: $0) ?? .max < expiry + reach }
+    guard isIgnoring || hasFinal || earliest < expiry + reach else { return (input, nil) }
+    var final = FinalWindows(new: bounds(-1).start, knownCount: book.keys.count)
+    if isPlain { final.others = finalBounds(in: -1, expiry: expiry).start }
+    for (partition, found) in known where partition >= 0 {
+      final.firstStarts[partition] = found.start
+      guard query.fill != nil else { continue }
+      // Gaps after the last closed window have no result yet, unless a trigger has filled them.
+      let last = max(lastClosedStart(in: partition, limit), written[partition].times.last ?? .min)
+      final.firstStarts[partition] = min(found.start, last + 1)
+    }
+    guard isIgnoring else { return (input, final) }
+    try markIgnored(ignored, now: now)
+    for time in try filtered(ignored.inserted, clock.precision.ticks(ofNanoseconds: now)).ticks where !input.isMove {
+      lateRows.add(time, by: limit - time, now: now, .final)
+    }
+    return (try part(isFinal: false), final)
+  }
+
+  private func firstStart(ofWindowAt tick: Int64) -> Int64 {
+    if case .interval(let rule) = query.program.rule { rule.start(before: tick) } else { tick }
+  }
+
+  private func lastClosedStart(in partition: Int, _ limit: Int64) -> Int64 {
+    let place = firstOpenPlace(in: partition, limit)
+    return place > 0 ? book.window(place - 1, of: partition).start : .min
+  }
+
+  /// Whether the new partitions of an input may be loading history.
+  private func mayLoad(_ input: StreamInput) -> Bool { !query.keys.isEmpty && !options.ignoresExpired && !input.isMove }
+
+  /// Notes how far the partitions have come that are loading history.
+  /// - Parameter knownCount: the number of partitions before the input.
+  func noteLoadedRows(_ input: StreamInput, knownCount: Int, now: Int64) throws {
+    let begins = book.keys.count > knownCount && mayLoad(input) && input.inserted.earliestTick < input.expiry
+    guard begins || !loadedTicks.isEmpty else { return }
+    var lastTicks: [Int: Int64] = [:]
+    for (partition, time) in zip(try knownPartitions(of: input.inserted, now: now), input.inserted.ticks)
+    where loadedTicks[partition] != nil || (begins && partition >= knownCount) {
+      lastTicks[partition] = max(lastTicks[partition] ?? loadedTicks[partition] ?? .min, time)
+    }
+    for (partition, tick) in lastTicks { loadedTicks[partition] = tick < input.expiry ? tick : nil }
+  }
+
+  /// Applies an input whose changes of final windows are dropped. Earlier changes of such windows are still written.
+  func apply(_ input: StreamInput, sparing final: FinalWindows, now: Int64) throws {
+    try computeEarly(now: now)
+    try apply(input, now: now)
+    finalWindows = final
+    try computeSparingFinalWindows(now: now)
+  }
+
+  /// Drops the changes of `finalWindows`, and resets that.
+  func computeSparingFinalWindows(now: Int64) throws {
+    guard let final = finalWindows else { return }
+    defer { finalWindows = nil }
+    // Other windows have neighbours, which their output may write too.
+    guard evictable != nil else { return try computeEarly(now: now) }
+    collectChanges()
+    _ = changes.take { $0.start < final.firstStart(in: $0.partition) }
+  }
+
+  private func computeEarly(now: Int64) throws {
+    // The journal may end before this output.
+    let wasReplaying = isReplaying
+    isReplaying = false
+    defer { isReplaying = wasReplaying }
+    var outputs = earlyOutputs
+    earlyOutputs = []
+    outputs += try wholeOutput(now: now)
+    earlyOutputs = outputs
+  }
+
+  // MARK: Rows that leave the table
+
+  func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) throws {
+    let needed = try raiseFloors(before: tick, now: now)
+    guard !needed.isEmpty else { return }
+    let tables = try tablesOfPartitions()
+    for (partition, ticks) in needed {
+      retained.add(ticks, of: tables.map { $0[partition] ?? [] } ?? source.table.map { [$0.ordinal] }, clock.precision)
+    }
+  }
+
+  /// Raises the floor of each partition to the first row that a window needs which is not final.
+  /// - Returns: the times before `expiry` that have such rows.
+  func raiseFloors(before expiry: Int64, now: Int64) throws -> [(partition: Int, ticks: ClosedRange<Int64>)] {
+    guard let threshold, let latest else { return [] }
+    collectChanges()
+    var wanted: [Int: Range<Int64>] = [:]
+    for (partition, horizon) in horizons where !query.program.rule.isInterval || query.fill != nil {
+      let (first, end) = (lowestTick(in: partition), min(expiry, horizon.firstTick))
+      if first < end, horizon.firstStart >= expiry || query.fill != nil { wanted[partition] = first..<end }
+    }
+    let evicted = try countedEntries(wanted, now: clock.precision.ticks(ofNanoseconds: now))
+    var needed: [(partition: Int, ticks: ClosedRange<Int64>)] = []
+    for partition in book.keys.indices {
+      let (limit, entries) = (finalLimit(in: partition, threshold), evicted[partition] ?? [])
+      var (floor, ranges): (Int64, [ClosedRange<Int64>]) = (expiry, [])
+      if let intervals = book as? IntervalBook {
+        let rule = intervals.rule
+        floor = min(rule.firstStart(reaching: limit), rule.next(after: rule.start(before: expiry - 1)))
+        let end = min(expiry, rule.end(of: rule.start(before: loadedTicks[partition] ?? latest)))
+        if floor < end { ranges.append(floor...end - 1) }
+        // The gap after the last final window is filled from it.
+        if query.fill != nil, let time = lastTime(before: floor, in: partition, intervals, entries) {
+          floor = rule.start(before: time)
+          ranges.append(floor...intervals.sliceRule.end(of: intervals.sliceRule.start(before: time)) - 1)
+        }
+      } else if let sequences = book as? SequenceBook {
+        (floor, ranges) = try neededTimes(before: expiry, in: partition, limit, sequences, entries)
+      }
+      needed += ranges.map { (partition, $0) }
+      if allowsHorizons, floor > floors[partition] ?? .min {
+        floors[partition] = floor
+        removeKeptEntries(in: partition) { $0[0] < floor }
+      }
+    }
+    if !allowsHorizons, evictable == nil { dropFinalWindows(expiry: expiry) }
+    return needed
+  }
+
+  /// A time in the last slice with rows before a tick.
+  private func lastTime(before end: Int64, in partition: Int, _ book: IntervalBook, _ evicted: [Word]) -> Int64? {
+    let place = book.slicePlace(of: end, in: partition)
+    if place > 0 { return book.sliceStart(place - 1, in: partition) }
+    var last: Int64?
+    evicted.forEachEntry(width: book.entryWidth) { if $0[0] < end { last = max(last ?? .min, $0[0]) } }
+    return last
+  }
+
+  /// The rows from the last window on that starts before `expiry`: where the later windows begin follows from them.
+  private func neededTimes(
+    before expiry: Int64, in partition: Int, _ limit: Int64, _ book: SequenceBook, _ evicted: [Word]
+  ) throws -> (floor: Int64, ranges: [ClosedRange<Int64>]) {
+    let (program, open) = (query.program, firstOpenPlace(in: partition, limit))
+    var (line, firstStart) = (book.lines[partition], horizons[partition]?.firstStart ?? .min)
+    var floor = open < line.windows.count ? min(expiry, line.windows[open].start) : expiry
+    var place = line.index(of: expiry) - 1
+    if firstStart >= expiry {
+      var entries = evicted
+      let first = lowestTick(in: partition)
+      book.forEachEntry(in: partition, before: expiry) { if $0[0] >= first { book.append(encoded: $0, to: &entries) } }
+      line = PartitionLine(try book.ordered(entries), program) { _ in true }
+      (place, firstStart) = (line.windows.count - 1, .min)
+    } else if program.rule.isState, place == open, place > 0 {
+      // A run is open again when the rows after it are deleted.
+      place -= 1
+    }
+    if startsAfterPrevious, place > 0 { (place, firstStart) = (place - 1, .min) }
+    while place > 0, !line.beginsTimestamp(window: place) { place -= 1 }
+    if case .event = program.rule {
+      // A row that is not late may begin an event around the later ones.
+      floor = min(floor, limit)
+      if place >= 0, !line.windows[place].isOpen, line.windows[place].end < floor { place = -1 }
+    }
+    if place >= 0, line.windows[place].start >= firstStart { floor = min(floor, line.windows[place].start) }
+    var last: Int64?
+    line.rows.forEach(from: line.rows.position(of: RowStamp(time: floor))) { row in
+      if row[0] < expiry { last = row[0] }
+      return row[0] < expiry
+    }
+    return (floor, last.map { [floor...$0] } ?? [])
+  }
+
+  /// Where closed windows cannot leave memory, final ones can. The last two stay as neighbours of the others.
+  private func dropFinalWindows(expiry: Int64) {
+    guard changes.isEmpty else { return }
+    var firstTicks: [Int: Int64] = [:]
+    for partition in book.keys.indices {
+      var place = book.place(of: finalBounds(in: partition, expiry: expiry).start, in: partition) - 1
+      while place > 0, !query.program.qualifies(book.window(place, of: partition)) { place -= 1 }
+      guard place > 1, (book as? SequenceBook)?.lines[partition].beginsTimestamp(window: place - 1) != false else {
+        continue
+      }
+      let first = book.window(place - 1, of: partition).start
+      firstTicks[partition] = first
+      _ = written[partition].replace(after: .min, before: first, with: [])
+    }
+    if !firstTicks.isEmpty { keepRows(in: Set(firstTicks.keys), from: { firstTicks[$0] ?? .min }) }
+  }
+}

@@ -1,0 +1,121 @@
+import WeirHost
+import WeirTables
+
+// The counted rows before a horizon are the unmarked rows of the table and the kept entries: see `RowLedger`.
+extension WindowStreamCore {
+  /// Marks the keys for which an input makes the table differ from the counted rows. Rows that turn out to be too late
+  /// are marked when the book reports them.
+  func markIrregularRows(of input: StreamInput, now: Int64) throws {
+    guard options.ignoresExpired || options.ignoresUpdates || !ledger.formerTags.isEmpty, allowsHorizons else { return }
+    // An earlier row lies in a closed window, which keeps the version that it has counted.
+    var (lateEnd, countsPartly) = (options.ignoresExpired ? threshold ?? .min : .min, false)
+    if lateEnd > .min, case .interval(let rule) = query.program.rule {
+      lateEnd = min(lateEnd, rule.end(of: rule.previous(before: rule.firstStart(reaching: lateEnd))))
+      countsPartly = !rule.isTumbling
+    }
+    func part(_ rows: SeriesSource.Rows, before end: Int64) throws -> SeriesSource.Rows? {
+      guard rows.earliestTick < end || rows.earliestTick <= ledger.lastRetaggedTick else { return nil }
+      return try rows.selecting { $0 < end || ledger.tags(at: $0, of: $1) != nil }
+    }
+    let hasCopies = options.ignoresUpdates && input.stored.count < input.inserted.count
+    try mark(
+      old: [try input.replaced.flatMap { try part($0, before: options.ignoresUpdates ? .max : lateEnd) }],
+      new: try part(input.inserted, before: hasCopies ? .max : countsPartly ? lateEnd : .min), now: now)
+  }
+
+  /// Marks the keys of an input that the windows do not get.
+  func markIgnored(_ input: StreamInput, now: Int64) throws {
+    if evictable == nil { try mark(old: [input.deleted, input.replaced], new: input.inserted, now: now) }
+  }
+
+  /// - Parameter old: rows that have left the table. Those before a horizon are kept, since they still count.
+  private func mark(old: [SeriesSource.Rows?], new: SeriesSource.Rows?, now: Int64) throws {
+    for case let rows? in old {
+      if rows.earliestTick < safeTick {
+        try forEachCounted(rows, now: clock.precision.ticks(ofNanoseconds: now)) { row, partition in
+          guard let horizon = horizons[partition], row[0] < horizon.firstTick else { return }
+          book.append(encoded: row, to: &keptEntries[partition, default: []])
+        }
+      }
+      ledger.mark(rows.ledgerKeys(query.encoder))
+    }
+    if let new { ledger.mark(new.ledgerKeys(query.encoder)) }
+  }
+
+  /// Visits the unmarked ones among some stored rows, as they were counted.
+  /// - Parameter now: in ticks.
+  private func forEachCounted(
+    _ stored: SeriesSource.Rows, now: Int64, _ body: (_ row: UnsafePointer<Word>, _ partition: Int) -> Void
+  ) throws {
+    let rows = try filtered(try source.withFormerTags(try source.adding(query.keyColumns, to: stored)), now)
+    let numbers = book.partitionNumbers
+    try query.encoder.encode(rows.batch(now: now), tables: rows.tables).forEach { row, key in
+      if !ledger.isMarked(row), let partition = numbers.knownNumber(of: key) { body(row, partition) }
+    }
+  }
+
+  /// Keeps the marked entries of a partition before a tick, which are about to leave the book.
+  func keepMarkedEntries(in partition: Int, before tick: Int64) {
+    guard let first = book.firstTick(in: partition), first <= ledger.lastMarkedTick else { return }
+    let (width, floor) = (book.entryWidth, floors[partition] ?? .min)
+    book.forEachEntry(in: partition, before: tick) { entry in
+      guard entry[0] >= floor, ledger.isMarked(entry) else { return }
+      keptEntries[partition, default: []] += UnsafeBufferPointer(start: entry, count: width)
+    }
+  }
+
+  func removeKeptEntries(in partition: Int, where isRemoved: (UnsafePointer<Word>) -> Bool) {
+    guard let entries = keptEntries[partition] else { return }
+    let rest = entries.entries(width: book.entryWidth) { !isRemoved($0) }
+    keptEntries[partition] = rest.isEmpty ? nil : rest
+  }
+
+  /// The entries that the book had for some evicted times.
+  /// - Parameters:
+  ///   - ticks: by partition, times before its horizon.
+  ///   - now: in ticks.
+  func countedEntries(_ ticks: [Int: Range<Int64>], now: Int64) throws -> [Int: [Word]] {
+    let ticks = ticks.filter { !$0.value.isEmpty }
+    guard let first = ticks.values.map(\.lowerBound).min(), let end = ticks.values.map(\.upperBound).max() else {
+      return [:]
+    }
+    let tables = try tablesOfPartitions().map { tables in ticks.keys.flatMap { tables[$0] ?? [] }.sorted() }
+    let batches = try readRows?(first...end - 1) ?? source.rowsBeforePendingSteps(first...end - 1, of: tables)
+    try BufferPool.checkRoom(bytes: batches.reduce(0) { $0 + $1.count } * Self.readRowBytes)
+    var entries: [Int: [Word]] = [:]
+    for rows in batches {
+      try Interruption.check()
+      try forEachCounted(rows, now: now) { row, partition in
+        if ticks[partition]?.contains(row[0]) == true {
+          book.append(encoded: row, to: &entries[partition, default: []])
+        }
+      }
+    }
+    for (partition, range) in ticks {
+      guard let kept = keptEntries[partition] else { continue }
+      entries[partition, default: []] += kept.entries(width: book.entryWidth) { range.contains($0[0]) }
+    }
+    return entries
+  }
+
+  /// An estimate of the memory that a row takes while it is added to a book.
+  private static let readRowBytes = 128
+
+  /// The ordinals of the children by partition; nil where the rows of a child may be in several partitions.
+  func tablesOfPartitions() throws -> [Int: [Int]]? {
+    guard ledger.formerTags.isEmpty, source.source.areTags(query.keyColumns) else { return nil }
+    var encoder = query.encoder
+    encoder.keysFollowFromChild = true
+    let finder = PartitionFinder(encoder, source.source)
+    finder.restore(book.partitionNumbers)
+    return try finder.tablesOfPartitions()
+  }
+
+  /// The partition of each row by its present values; -1 where the book has none.
+  /// - Parameter now: nanoseconds since 1970.
+  func knownPartitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int] {
+    let finder = PartitionFinder(query.encoder, source.source)
+    finder.restore(book.partitionNumbers)
+    return try finder.knownPartitions(of: rows, now: clock.precision.ticks(ofNanoseconds: now))
+  }
+}
