@@ -62,7 +62,8 @@ extension EventStreamCore {
       forgetRows(of: [Word(table.ordinal)], in: group)
       try removeGroupIfEmpty(key, after: table)
     }
-    first = max(first, ledger.earlierTick(of: Word(table.ordinal)) + 1)
+    // A flush retains no expired rows for the sake of a filter that they did not pass.
+    first = max(first, ledger.earlierTick(of: Word(table.ordinal)) + 1, plan.filter == nil ? .min : ledger.expiry)
     ledger.forget([Word(table.ordinal)])
     ledger.markEarlier(through: min(table.lastTick, first - 1), of: table.ordinal)
     let batches =

@@ -325,8 +325,10 @@ final class EventStreamCore: StreamCore {
       // The windows are told of removed rows, which are no event.
       var none = input.inserted
       try none.keep([])
+      let openStart = windows.firstOpenStart(in: 0)
       try windows.apply(StreamInput(deleted: deleted, replaced: nil, inserted: none, stored: none), now: now)
       try windows.discardOccasions(plan, opened: &group.opened, now: now)
+      if let openStart { windows.markClosedWindows(from: openStart, in: 0) }
     }
     windows.finalWindows = final
     try windows.apply(input, now: now)

@@ -46,9 +46,8 @@ extension WindowStreamCore {
     guard partition >= 0 else { return (start, start) }
     let open = firstOpenPlace(in: partition, limit)
     if open < book.windowCount(of: partition) { start = min(start, book.window(open, of: partition).start - reach) }
-    // The rows of a count window may also belong to later ones.
     let last = min(open, book.place(of: expiry, in: partition)) - 1
-    guard last >= 0, !program.rule.isCount else { return (start, start) }
+    guard last >= 0 else { return (start, start) }
     return (start, max(start, program.lastTick(of: book.window(last, of: partition)) + 1))
   }
 
@@ -58,9 +57,12 @@ extension WindowStreamCore {
   /// - Returns: the other rows, and the final windows if the input comes near one.
   func withoutFinalRows(_ input: StreamInput, now: Int64) throws -> (input: StreamInput, final: FinalWindows?) {
     let (expiry, isPlain) = (input.expiry, query.program.rule.isInterval && query.fill == nil)
-    guard expiry > .min, !clockRule.isForced, let limit = threshold, case let earliest = input.earliestTick,
-      earliest < (isPlain ? min(limit, expiry + reach) : limit)
-    else { return (input, nil) }
+    guard expiry > .min, !clockRule.isForced, let limit = threshold else { return (input, nil) }
+    // The row at the limit may have closed a window, so removing it is late too.
+    let (earliest, removes) = (input.earliestTick, input.deleted != nil || input.replaced != nil)
+    guard earliest < limit || removes && earliest == limit, !isPlain || earliest < expiry + reach else {
+      return (input, nil)
+    }
     collectChanges()
     var known: [Int: (start: Int64, tick: Int64)] = [:]
     func bounds(_ partition: Int) -> (start: Int64, tick: Int64) {
@@ -114,7 +116,9 @@ extension WindowStreamCore {
   }
 
   /// Whether the new partitions of an input may be loading history.
-  private func mayLoad(_ input: StreamInput) -> Bool { !query.keys.isEmpty && !options.ignoresExpired && !input.isMove }
+  private func mayLoad(_ input: StreamInput) -> Bool {
+    !query.keys.isEmpty && !options.ignoresExpired && !input.isMove && input.deleted == nil
+  }
 
   /// Notes how far the partitions have come that are loading history.
   /// - Parameter knownCount: the number of partitions before the input.
@@ -173,6 +177,11 @@ extension WindowStreamCore {
   /// - Returns: the times before `expiry` that have such rows.
   func raiseFloors(before expiry: Int64, now: Int64) throws -> [(partition: Int, ticks: ClosedRange<Int64>)] {
     guard let threshold, let latest else { return [] }
+    // Rows that do not pass the filter of a trigger may do so under other tags.
+    if readRows != nil, let intervals = book as? IntervalBook {
+      intervals.finder.addWhole()
+      intervals.addLines()
+    }
     collectChanges()
     var wanted: [Int: Range<Int64>] = [:]
     for (partition, horizon) in horizons where !query.program.rule.isInterval || query.fill != nil {

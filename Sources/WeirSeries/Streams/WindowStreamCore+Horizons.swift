@@ -126,7 +126,11 @@ extension WindowStreamCore {
     let partitions = book.keys.indices.filter { book.hasRow(in: $0, of: isDropped) }
     guard !partitions.isEmpty else { return }
     collectChanges()
+    let openStarts = partitions.map(firstOpenStart)
     keepRows(in: Set(partitions), from: { _ in .min }, of: { !isDropped($0) })
+    for case (let partition, let start?) in zip(partitions, openStarts) where options.trigger != .atOnce {
+      markClosedWindows(from: start, in: partition)
+    }
     let open = Set(closing.elements.map { WindowID(partition: $0.partition, start: $0.start) })
     for partition in partitions {
       let windows = (0..<book.windowCount(of: partition)).map { book.window($0, of: partition) }

@@ -66,7 +66,9 @@ extension WindowStreamCore {
       dueWindows = clockRule.takeDue()
       changes.insert(dueWindows)
     }
-    while let entry = closing.pop(before: limit) { changes.insert(entry.start, in: entry.partition) }
+    while let entry = closing.pop(before: limit) {
+      if isCurrent(entry) { changes.insert(entry.start, in: entry.partition) }
+    }
     let evicted = try evictedOutput(now: now)
     let changed = changes.sorted()
     var (draft, starts, done) = (Draft(), [Int64](), 0)
@@ -91,6 +93,32 @@ extension WindowStreamCore {
   func place(of start: Int64, in partition: Int) -> Int? {
     let place = book.place(of: start, in: partition)
     return place < book.windowCount(of: partition) && book.window(place, of: partition).start == start ? place : nil
+  }
+
+  /// Whether an entry of `closing` still has the end of its window. One that has moved has got another entry, or has
+  /// been written.
+  private func isCurrent(_ entry: DueWindow) -> Bool {
+    guard !query.program.rule.isInterval else { return true }
+    let places = book.place(of: entry.start, in: entry.partition)..<book.place(of: entry.start + 1, in: entry.partition)
+    return places.contains { query.program.closingTick(of: book.window($0, of: entry.partition)) == entry.time }
+  }
+
+  /// The start of the first open window of a partition; nil without one, and for intervals.
+  func firstOpenStart(in partition: Int) -> Int64? {
+    guard !query.program.rule.isInterval, partition < book.keys.count, let limit = threshold else { return nil }
+    let place = firstOpenPlace(in: partition, limit)
+    return place < book.windowCount(of: partition) ? book.window(place, of: partition).start : nil
+  }
+
+  /// Marks the windows as changed that a silent removal of rows has closed.
+  /// - Parameter first: the start of the first window that was open before.
+  func markClosedWindows(from first: Int64, in partition: Int) {
+    guard let limit = threshold else { return }
+    var place = book.place(of: first, in: partition)
+    while place < book.windowCount(of: partition), isClosed(place, partition, limit) {
+      changes.insert(book.window(place, of: partition).start, in: partition)
+      place += 1
+    }
   }
 
   func isClosed(_ place: Int, _ partition: Int, _ limit: Int64) -> Bool {

@@ -152,7 +152,10 @@ final class WindowStreamCore: StreamCore {
     let knownCount = book.keys.count
     let (admitted, final) = try admit(input, now: now)
     if let final { try apply(admitted, sparing: final, now: now) } else { try apply(admitted, now: now) }
-    firstDeletedTick = admitted.deleted?.earliestTick ?? .max
+    firstDeletedTick = .max
+    if let deleted = admitted.deleted, input.expiry > .min {
+      firstDeletedTick = try filtered(deleted, clock.precision.ticks(ofNanoseconds: now)).earliestTick
+    }
     try noteLoadedRows(admitted, knownCount: knownCount, now: now)
   }
 
