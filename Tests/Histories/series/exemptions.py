@@ -1,0 +1,26 @@
+"""All that the test does not demand, each with the rule behind it."""
+
+from .definitions import Definition
+from .tables import Change, Database
+
+
+def forbids_pause(stream: Definition, reader: Definition) -> bool:
+    """A stream is not paused if a reader of its target would tell one batch from many.
+
+    TDengine defines late rows, updates and the closing of windows by the order of the writes ("Stream Processing").
+    """
+    is_convergent = reader.trigger == "at_once" and not (reader.has_ignore_late or reader.has_ignore_update)
+    return reader.is_newer or not is_convergent or stream.has_delete_output
+
+
+def needs_flush_before_stream(database: Database) -> bool:
+    """Rows older than `keep` are visible until a flush, so the history of a new stream would depend on flushes.
+
+    TDengine rejects such rows ("Data Ingestion"); `docs/tdengine.md` has Weir's rule.
+    """
+    return bool(database.too_old)
+
+
+def replaces(stream: Definition, key: tuple, change: Change) -> bool:
+    """A stream without windows has nothing to close: an inserted row always gives the result at its time."""
+    return stream.kind == "rows" and any(row.time == key[1] for row in change.inserted)

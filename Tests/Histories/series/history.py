@@ -1,0 +1,389 @@
+"""Runs a plan twice, and checks both runs.
+
+The *plain* run has only the logical steps, and reads the targets after each one. The model checks what it reads.
+The *disturbed* run also has the physical steps, and reads only at a `look`. It must show the same tables.
+"""
+
+import random
+from collections import Counter
+from functools import lru_cache
+
+from running import SWITCHED_OFF, Mismatch
+
+from . import exemptions
+from .definitions import Definition
+from .drivers import Poll, Refusal, ScriptDriver, ServerDriver
+from .newer import NewerModel
+from .older import OlderModel
+from .operations import Plan, Step
+from .streams import UNCHANGED
+from .tables import NEVER, Change, Row, belongs
+
+STATUS = "select stream_name, status, message from information_schema.ins_streams"
+CHECKED = Counter()
+"""How many results the model has predicted, and of how many it had doubts."""
+
+
+@lru_cache(maxsize=1)
+def anchors_of(seed: int) -> dict:
+    return {}
+
+
+class Transcript:
+    """The script of the run that failed, in the place of a `Process`."""
+
+    def __init__(self):
+        self.script: list[str] = []
+
+    def close(self) -> None:
+        """Each run closes its own driver."""
+
+
+class SeriesHistory:
+    """Operations only extend the plan. `finish` runs it with few round trips."""
+
+    def __init__(self, seed: int):
+        self.plan, self.process = Plan(seed, anchors_of(seed)), Transcript()
+        self.weights = self.plan.weights
+
+    def apply(self, operation: str, chance: random.Random) -> bool:
+        return self.plan.apply(operation, chance)
+
+    def finish(self) -> None:
+        self.plan.finish()
+        plain = Run(self.plan, self.process, is_disturbed=False)
+        plain.check()
+        Run(self.plan, self.process, is_disturbed=True).check(plain)
+
+
+class Run:
+    def __init__(self, plan: Plan, transcript: Transcript, is_disturbed: bool):
+        self.plan, self.transcript, self.is_disturbed = plan, transcript, is_disturbed
+        self.answers: dict[int, dict] = {}
+        """The answer to each request, by the index of its step."""
+        self.index, self.notices = len(plan.steps), ""
+
+    def check(self, plain: "Run | None" = None) -> None:
+        try:
+            self._execute()
+            tables, topics, streams = SourceCheck(self), TopicCheck(), StreamCheck()
+            expected = {}
+            for index, answers in self.answers.items():
+                self.index, step = index, self.plan.steps[index]
+                tables.check(step, answers)
+                topics.check(step, answers)
+                check_status(step, answers)
+                if plain:
+                    # A paused stream shows what it showed before the pause.
+                    latest = plain.answers.get(self.index) or {}
+                    for stream in step.streams:
+                        if stream.reading() in latest and stream.name not in step.paused:
+                            expected[stream.reading()] = latest[stream.reading()]
+                    compare_runs(step, expected, answers)
+                else:
+                    streams.check(step, answers)
+            check_notices(self.plan, self.notices)
+        except AssertionError:
+            self.transcript.script = self._script()
+            raise
+
+    def _execute(self) -> None:
+        plan, pending = self.plan, []
+        settings = plan.settings if self.is_disturbed else {}
+        environment, ticks = (
+            {"WEIR_THREADS": plan.threads if self.is_disturbed else "1"},
+            plan.scale.ticks_per_millisecond,
+        )
+        if plan.is_served:
+            driver = ServerDriver(settings, environment)
+        else:
+            driver = ScriptDriver(settings, environment, plan.start // ticks)
+
+        def send():
+            for (index, request), answer in zip(pending, driver.run([each for _, each in pending]), strict=True):
+                self.answers[index][request] = answer
+            pending.clear()
+
+        try:
+            for index, step in enumerate(plan.steps):
+                if step.is_physical and not self.is_disturbed:
+                    continue
+                self.answers[index] = {}
+                pending += [(index, request) for request in self._requests(index, step)]
+                if step.operation in ("restart", "kill"):
+                    send()
+                    driver.restart(step.operation == "kill", step.now // ticks)
+                    pending += [(index, Poll(topic)) for topic in step.topics if not plan.is_served]
+                    self.answers[index] = {("before", key): value for key, value in self.answers[index].items()}
+            send()
+            self.notices = driver.notices()
+        finally:
+            driver.close()
+
+    def _requests(self, index: int, step: Step) -> list:
+        requests = [step.request] * (step.request is not None) + [*step.readings.values()]
+        is_look = step.operation == "look" or step.request is None and not step.is_physical
+        if is_look or not self.is_disturbed:
+            requests += [stream.reading() for stream in step.streams]
+        if is_look and step.streams:
+            requests.append(STATUS)
+        if index == len(self.plan.steps) - 1:
+            requests += [verification(stream) for stream in step.streams]
+        # A subscription in a script ends with its process, so its rows are read before.
+        ends_process = step.operation in ("restart", "kill") and not self.plan.is_served
+        if is_look or ends_process or step.operation == "create_topic":
+            requests += map(Poll, step.topics)
+        return requests
+
+    def _script(self) -> list[str]:
+        plan, ticks = self.plan, self.plan.scale.ticks_per_millisecond
+        command = "weir serve" if plan.is_served else f"weir --simulate-at {plan.start // ticks}"
+        settings = "".join(f", {name}={value}" for name, value in plan.settings.items() if self.is_disturbed)
+        lines = [f"// {command} --home DIR{settings}"]
+        if not self.is_disturbed:
+            lines.append("// The targets are read after each statement.")
+        for index, step in enumerate(plan.steps[: self.index + 1]):
+            if step.operation in ("restart", "kill") and self.is_disturbed:
+                clock = "" if plan.is_served else f" at {step.now // ticks}"
+                lines.append(f"// {'SIGKILL' if step.operation == 'kill' else 'exit'}, and start again{clock}")
+            elif step.request is not None and (self.is_disturbed or not step.is_physical):
+                lines.append(f"{step.request};" + " // must fail" * step.must_fail)
+            elif step.request is None and self.is_disturbed and index < self.index:
+                lines.append("// all tables are read")
+        return lines
+
+
+def verification(stream: Definition) -> str:
+    return f'select reason from verifyStream("{stream.name}")'
+
+
+def rows_of(answers: dict, request, kind: str) -> list:
+    if isinstance(answers[request], Refusal):
+        raise Mismatch(f"{kind} cannot be read", f"{request}\n{answers[request]}")
+    return answers[request]
+
+
+def difference(request, expected, found) -> str:
+    expected, found = Counter(expected), Counter(found)
+    missing, surplus = (sorted(rows.elements(), key=repr)[:8] for rows in (expected - found, found - expected))
+    return f"\n{request}\nexpected {missing}\nfound    {surplus}"
+
+
+class SourceCheck:
+    """Checks that statements succeed or fail as they must, and the rows of the source tables."""
+
+    def __init__(self, run: Run):
+        self.is_disturbed = run.is_disturbed
+        self.flushed: set[Row] = set()
+
+    def check(self, step: Step, answers: dict) -> None:
+        answer = answers.get(step.request)
+        if step.operation != "verify" and isinstance(answer, Refusal) != step.must_fail:
+            raise Mismatch(f"{step.operation} {'succeeds' if step.must_fail else 'fails'}", str(answer))
+        # Rows that were too old when they came are visible until a flush, which may also be automatic.
+        if str(step.request).endswith("database d"):
+            self.flushed |= {step.rows[key] for key in step.too_old}
+        self.flushed -= set(step.change.inserted)
+        for table, request in step.readings.items():
+            cells = 8 if ", x from" in request else 7
+            found = rows_of(answers, request, "a source")
+            expected, optional = [], []
+            for row in step.rows.values():
+                is_new = row in step.change.inserted and not self.is_disturbed
+                if belongs(row, table):
+                    shown = (*row[:4], *row[5:])[:cells]
+                    if row.time >= step.first_kept or is_new:
+                        expected.append(shown)
+                    elif row.key in step.too_old and row not in self.flushed:
+                        optional.append(shown)
+            expected += [row for row in optional if row in found]
+            if Counter(found) != Counter(expected):
+                is_expired = any(row[0] < step.first_kept for row in set(found) - set(expected))
+                kind = "expired rows are visible" if is_expired else "a source differs from the model"
+                if is_expired and "expired_rows" in SWITCHED_OFF:
+                    continue
+                raise Mismatch(kind, difference(request, expected, found))
+
+
+class TopicCheck:
+    """A topic delivers each written row once. A consumer of a server also gets the rows that were there before."""
+
+    def __init__(self):
+        self.owed: dict[str, Counter] = {}
+        self.optional: dict[str, Counter] = {}
+        self.rows: dict[tuple, Row] = {}
+
+    def check(self, step: Step, answers: dict) -> None:
+        for topic, source in step.topics.items():
+            is_new = topic not in self.owed
+            owed, optional = self.owed.setdefault(topic, Counter()), self.optional.setdefault(topic, Counter())
+            for row in step.rows.values() if is_new else step.change.inserted:
+                if belongs(row, source) and row.v is not None and row.v >= 3:
+                    # A row that comes again with the same values is no change for `subscribeTable`.
+                    is_optional = is_new or self.rows.get(row.key) == row
+                    (optional if is_optional else owed)[row.time, row.v] += 1
+            polls = [key for key in (("before", Poll(topic)), Poll(topic)) if key in answers]
+            if polls:
+                found = Counter(row for key in polls for row in rows_of(answers, key, "a topic"))
+                if owed - found or found - owed - optional:
+                    details = difference(Poll(topic), (owed + (optional & (found - owed))).elements(), found.elements())
+                    raise Mismatch("a topic differs from the model", details)
+                owed.clear()
+                optional.clear()
+        self.owed = {topic: owed for topic, owed in self.owed.items() if topic in step.topics}
+        self.rows = step.rows
+
+
+def check_status(step: Step, answers: dict) -> None:
+    statuses = {row[0]: row[1:] for row in rows_of(answers, STATUS, "ins_streams")} if STATUS in answers else {}
+    for stream in step.streams if statuses else ():
+        status, message = statuses[stream.name]
+        if stream.name in step.orphans:
+            is_reported = message and status.lower() == "failed" and answers.get(verification(stream), True)
+            if not is_reported and "orphans" not in SWITCHED_OFF:
+                raise Mismatch("a dropped source is not reported", f"{STATUS}\n{stream.name} is {status}: {message}")
+            continue
+        words = ("Running", "Stopped") if stream.is_newer else ("ready", "paused")
+        if status != words[stream.name in step.paused] and "status" not in SWITCHED_OFF:
+            raise Mismatch("a status is wrong", f"{STATUS}\n{stream.name} is {status}: {message}")
+        reasons = answers.get(verification(stream), [])
+        if not isinstance(reasons, Refusal) and any("fault of Weir" in reason for (reason,) in reasons):
+            if "verification" not in SWITCHED_OFF:
+                raise Mismatch(f"verifyStream reports a fault, {stream.label}", f"{verification(stream)}\n{reasons}")
+
+
+def check_notices(plan: Plan, notices: str) -> None:
+    is_too_old = any(row.time < step.first_kept for step in plan.steps for row in step.change.inserted)
+    if is_too_old and "keep" not in notices:
+        raise Mismatch("rows older than keep get no notice", notices)
+    for name in frozenset().union(*(step.orphans for step in plan.steps)):
+        if name not in notices and "orphans" not in SWITCHED_OFF:
+            raise Mismatch("a dropped source gets no notice", f"{name} is not among: {notices}")
+
+
+def visible(stream: Definition, step: Step, answers: dict) -> list[tuple]:
+    """The rows of a target, without those that its own database hides or may hide."""
+    rows, start = rows_of(answers, stream.reading(), "a target"), 1 + len(stream.keys)
+    return [row for row in rows if row[start] >= step.first_kept] if stream.database == "d" else rows
+
+
+def compare_runs(step: Step, plain: dict, disturbed: dict) -> None:
+    behind = set()
+    for stream in step.streams:
+        if stream.name in step.paused or stream.source in behind:
+            behind.add(stream.target)
+        if stream.source in behind or (stream.name in step.paused and stream.has_delete_output):
+            continue
+        if stream.reading() in disturbed:
+            expected, found = visible(stream, step, plain), visible(stream, step, disturbed)
+            if Counter(expected) != Counter(found):
+                details = difference(stream.reading(), expected, found)
+                raise Mismatch(f"physical operations change a target, {stream.label}", details)
+
+
+def kind_of(stream: Definition, wrong: dict, found: dict) -> str:
+    def is_cut(short, whole) -> bool:
+        return (
+            isinstance(short, str) and isinstance(whole, str) and short not in ("", whole) and whole.startswith(short)
+        )
+
+    for key, results in wrong.items():
+        if any(other[1] == key[1] and any(map(is_cut, other[0], key[0])) for other in wrong if other in found):
+            return "a tag is truncated"
+        if found.get(key) and any(
+            each and each[:3] == found[key][:3] and is_cut(found[key][3], each[3]) for each in results
+        ):
+            return "a string is truncated"
+    return f"a target differs from the model, {stream.label}"
+
+
+class StreamCheck:
+    """Feeds the models of the streams, and checks how each statement has changed their targets."""
+
+    def __init__(self):
+        self.models: dict[str, OlderModel | NewerModel] = {}
+        self.unseen: dict[str, set] = {}
+        """The keys of the rows that had expired before each stream was created."""
+        self.target_rows: dict[str, dict[tuple, Row]] = {}
+        self.cuts: set[str] = set()
+        self.rows: dict[tuple, Row] = {}
+
+    def check(self, step: Step, answers: dict) -> None:
+        changes: dict[str, Change] = {}
+        for stream in step.streams:
+            rows = visible(stream, step, answers)
+            change, stored = self._input(stream, step, changes)
+            self._check(stream, step, change, stored, rows)
+            changes[stream.target] = self._change_of_target(stream, step, rows)
+            if STATUS in answers and stream.name in self.cuts and "cuts" not in SWITCHED_OFF:
+                if not any(name == stream.name and message for name, _, message in answers[STATUS]):
+                    raise Mismatch("a string is cut in silence", f"{STATUS}\n{stream.name} has no message")
+        self.rows = step.rows
+
+    def _input(self, stream: Definition, step: Step, changes: dict) -> tuple[Change, list[Row]]:
+        if stream.is_chained:
+            return changes[stream.source], [*self.target_rows[stream.source].values()]
+        if stream.name in step.orphans:
+            return Change(dropped=step.change.dropped), []
+        change, source = step.change, stream.source
+        deleted = [row for row in change.deleted if belongs(row, source)]
+        inserted = [row for row in change.inserted if belongs(row, source)]
+        if not stream.has_ignore_update:
+            # A row that comes again with the same values is no change.
+            inserted = [row for row in inserted if self.rows.get(row.key) != row or row.time < step.first_kept]
+        own = Change(inserted, deleted, change.retagged, change.dropped, change.has_waited, change.recalculated)
+        return own, [row for row in step.rows.values() if belongs(row, source)]
+
+    def _change_of_target(self, stream: Definition, step: Step, rows: list[tuple]) -> Change:
+        before, first = self.target_rows.get(stream.target, {}), 1 + len(stream.keys)
+        after = {(row[first], row[0]): Row(row[first], *row[first + 2 : first + 5], row[0], row[0]) for row in rows}
+        self.target_rows[stream.target] = after
+        change = Change(has_waited=step.change.has_waited, recalculated=step.change.recalculated)
+        change.inserted = sorted((row for key, row in after.items() if before.get(key) != row), key=lambda row: row.key)
+        gone = [row for key, row in before.items() if key not in after]
+        if step.change.dropped:
+            change.dropped = {row.table: row.tbname for row in gone}
+        else:
+            change.deleted = gone
+        return change
+
+    def _check(self, stream: Definition, step: Step, change: Change, stored: list[Row], rows: list[tuple]) -> None:
+        model, first = self.models.get(stream.name), 1 + len(stream.keys)
+        first_kept = NEVER if stream.is_chained else step.first_kept
+        if model is None or model.stream is not stream:
+            model = self.models[stream.name] = (NewerModel if stream.is_newer else OlderModel)(stream)
+            model.first_kept, before, final = first_kept, {}, []
+            self.cuts.discard(stream.name)
+            self.unseen[stream.name] = {row.key for row in stored if row.time < first_kept}
+            allowed = model.start([row for row in stored if row.time >= first_kept])
+        else:
+            model.first_kept, before, unseen = first_kept, model.shown, self.unseen[stream.name]
+            unseen -= {row.key for row in change.inserted}
+            final = model.final_keys()
+            allowed = model.take(change, [row for row in stored if row.key not in unseen])
+        found = {(tuple("" if k is None else k for k in row[1:first]), row[first]): row[first + 1 : -1] for row in rows}
+        model.shown = found
+        if stream.has_delete_output:
+            dropped = {key: (None,) for key in before if key[0][0] in change.dropped.values()}
+            allowed, final = allowed | dropped, [key for key in final if key not in dropped]
+        first_shown = step.first_kept if stream.database == "d" else NEVER
+        for key in final:
+            if found.get(key) != before[key] and key[1] >= first_shown and not exemptions.replaces(stream, key, change):
+                details = f"\n{stream.reading()}\n{key} was {before[key]}, and is {found.get(key)}"
+                raise Mismatch(f"a final result has changed, {stream.label}", details)
+        wrong = {}
+        for key in allowed.keys() | {key for key in before.keys() | found.keys() if before.get(key) != found.get(key)}:
+            if key[1] < first_shown or key in final:
+                continue
+            CHECKED["doubtful" if model.has_doubts(key) else "predicted"] += 1
+            results = [before.get(key) if each is UNCHANGED else each for each in allowed.get(key, (UNCHANGED,))]
+            if found.get(key) not in results and not model.has_doubts(key):
+                wrong[key] = results
+        if wrong:
+            lines = [f"{key}: expected {' or '.join(map(str, wrong[key]))}, found {found.get(key)}" for key in wrong]
+            raise Mismatch(kind_of(stream, wrong, found), "\n".join(["", stream.reading(), *sorted(lines)[:8]]))
+        if change.recalculated and change.recalculated[0] == stream.name:
+            self.cuts.discard(stream.name)
+        # Only a cut gives this string, which no row of a source table has.
+        if not stream.is_chained and any(row[3] == "cd" and row != before.get(key) for key, row in found.items()):
+            self.cuts.add(stream.name)

@@ -1,0 +1,239 @@
+"""The model of `create stream` in the syntax of TDengine 3.4: a query runs when a window of the trigger closes."""
+
+from collections import defaultdict
+from dataclasses import dataclass, field
+
+from trigger_model import END_OF_TIME, Window
+
+from .streams import UNCHANGED, StreamModel
+from .tables import NEVER, Change, Row
+
+EMPTY_WINDOWS_MAX = 1000
+
+
+@dataclass
+class Group:
+    """One partition of the trigger."""
+
+    counted: dict[tuple, Row] = field(default_factory=dict)
+    tables: dict[object, Row] = field(default_factory=dict)
+    """A row of each table, for its tags."""
+    latest: int = NEVER
+    first_time: int = END_OF_TIME
+    windows: dict[int, Window] = field(default_factory=dict)
+    unsettled: set[int] = field(default_factory=set)
+    """The starts of open windows that a removal of rows has closed without an event. They may still get one."""
+
+
+class NewerModel(StreamModel):
+    def __init__(self, stream):
+        super().__init__(stream)
+        self.groups: dict[tuple, Group] = defaultdict(Group)
+        self.is_interval = stream.kind in ("interval", "sliding")
+        # A sliding trigger, and a count window with a step above 1, ignore late rows ("Operations and Limits").
+        always_ignores = stream.kind == "sliding" or (stream.kind == "count" and stream.step > 1)
+        self.ignores_late = stream.has_ignore_late or always_ignores
+        if stream.kind in ("period", "nested") or stream.has_open_events or stream.has_previous or stream.variant:
+            self.doubt()
+
+    def threshold(self, partition: tuple) -> int:
+        return self.groups[partition].latest - self.stream.watermark * self.unit
+
+    def start(self, stored: list[Row]) -> dict[tuple, tuple]:
+        if not self.stream.has_history:
+            return {}
+        allowed = self.take(Change(inserted=stored), stored)
+        # The last intervals of the history are computed although they are open.
+        return allowed | (self._open_windows(stored, needs_rows=False) if self.is_interval else {})
+
+    def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:
+        stream, allowed = self.stream, {}
+        if change.retagged and stream.reads_tag(change.retagged[1]):
+            allowed = self._retag(*change.retagged, stored)
+        for partition in [*self.groups] if change.dropped else ():
+            self._forget(partition, change.dropped, stored)
+        if stream.has_delay and change.has_waited and stream.kind != "sliding":
+            allowed = {key: (UNCHANGED, *results) for key, results in self._open_windows(stored, True).items()}
+            if stream.true_for:
+                self.doubt()
+        if change.recalculated and change.recalculated[0] == stream.name:
+            allowed = self._recalculate(*change.recalculated[1:], stored)
+        for partition in {stream.partition(row) for row in change.inserted + change.deleted}:
+            own = [
+                [row for row in rows if stream.partition(row) == partition]
+                for rows in (change.inserted, change.deleted)
+            ]
+            allowed |= self._take(partition, *own, stored)
+        return allowed
+
+    def _retag(self, table: int, tag: str, value: str, stored: list[Row]) -> dict:
+        """Open windows go on under the new tags, and closed ones stay."""
+        stream, allowed = self.stream, {}
+        for partition in [partition for partition, group in self.groups.items() if table in group.tables]:
+            group = self.groups[partition]
+            retagged = {key: row._replace(**{tag: value}) for key, row in group.counted.items() if row.table == table}
+            new = stream.partition(group.tables[table]._replace(**{tag: value}))
+            if "tbname" in stream.keys:
+                self.groups[new] = self.groups.pop(partition)
+                group.counted, group.tables = retagged, {table: group.tables[table]._replace(**{tag: value})}
+                group.windows = self._windows(new)
+                if partition in self.doubts:
+                    self.doubt(new, self.doubts[partition])
+                continue
+            moved = {row.key for window in group.windows.values() if not window.is_closed for row in window.rows}
+            self._forget(partition, {table: ""}, stored)
+            if rows := [row for key, row in retagged.items() if key in moved]:
+                allowed |= self._take(new, rows, [], stored)
+        return allowed
+
+    def _forget(self, partition: tuple, tables: dict, stored: list[Row]) -> None:
+        """A partition ends with its last table."""
+        group = self.groups[partition]
+        if not group.tables.keys() & tables.keys():
+            return
+        group.tables = {table: row for table, row in group.tables.items() if table not in tables}
+        group.counted = {key: row for key, row in group.counted.items() if row.table not in tables}
+        group.windows = self._without_event(partition)
+        if self.stream.keys and not group.tables:
+            del self.groups[partition]
+            if "tbname" not in self.stream.keys:
+                # A table without rows may still have these tags.
+                self.doubt(partition)
+
+    def _take(self, partition: tuple, inserted: list[Row], deleted: list[Row], stored: list[Row]) -> dict:
+        stream, group, limit = self.stream, self.groups[partition], self.threshold(partition)
+        before, latest = group.windows, group.latest
+        oldest = max(stream.history_start, latest - stream.expired_time * self.unit if stream.expired_time else NEVER)
+        final_end = NEVER if self.is_interval else self.final_end(before.values())
+        if any(row.time <= final_end for row in inserted + deleted) and stream.length > stream.step:
+            self.doubt(partition)
+        for row in deleted:
+            if row.time > final_end:
+                group.counted.pop(row.key, None)
+        if deleted and not stream.has_delete_recalc:
+            before = self._without_event(partition)
+        for row in inserted:
+            group.tables[row.table] = row
+            if row.time < oldest or row.time <= final_end or self._is_ignored(row, partition, limit):
+                continue
+            if self.is_interval and self._is_final(self._starts(row.time)[-1], limit):
+                continue
+            if stream.kind == "state" and row.s is None:
+                self.doubt(partition)
+            group.latest = max(group.latest, row.time)
+            group.counted.pop(row.key, None)
+            if stream.passes(row):
+                group.counted[row.key] = row
+                group.first_time = min(group.first_time, row.time)
+        if self.doubts.get(None) == END_OF_TIME:
+            return {}
+        previous, group.windows = group.windows, self._windows(partition)
+        changed = [window for start, window in group.windows.items() if before.get(start) != window]
+        times, allowed = [row.time for row in inserted + deleted], {}
+        for start in () if self.is_interval else previous.keys() | group.windows.keys():
+            old, new = previous.get(start), group.windows.get(start)
+            if start < self.first_kept and old != new and (old.is_closed if old else new.end < limit):
+                self.doubt(partition)
+        first_time = min((row.time for row in group.counted.values()), default=END_OF_TIME)
+        for window in group.windows.values():
+            is_reached = any(window.times[0] <= time <= window.times[1] for time in times)
+            if self._is_final(window.start, limit) if self.is_interval else window.end <= final_end:
+                continue
+            if window.start < self.first_kept and not window.rows and (partition, window.start) in self.shown:
+                # The result may be the final one of a dropped table.
+                allowed[partition, window.start] = (UNCHANGED,) + (self._compute(partition, window, stored),) * (
+                    stream.has_history or stream.has_delay
+                )
+                continue
+            if window.is_closed and window in changed:
+                # It is open whether intervals before the first remaining row are events.
+                is_optional = self.is_interval and not window.rows and window.start < first_time
+                results = (self._compute(partition, window, stored),) + (UNCHANGED,) * is_optional
+                allowed[partition, window.start] = results
+            elif window.is_closed and window.start in group.unsettled:
+                allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
+            elif window.is_closed and is_reached and (stream.has_delete_recalc if deleted else not self.ignores_late):
+                allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
+        if self.is_interval and stream.has_ignore_empty:
+            # A window that has lost its last row may be computed once more.
+            for start in [start for start in before.keys() - group.windows.keys() if not self._is_final(start, limit)]:
+                allowed[partition, start] = (UNCHANGED, self._compute(partition, before[start], stored))
+        return allowed
+
+    def _without_event(self, partition: tuple) -> dict[int, Window]:
+        """Returns the windows after a removal of rows that triggers nothing."""
+        group, windows = self.groups[partition], self._windows(partition)
+        first_open = min(
+            (start for start, window in group.windows.items() if not window.is_closed), default=END_OF_TIME
+        )
+        group.unsettled |= {start for start, window in windows.items() if window.is_closed and window.end >= first_open}
+        return windows
+
+    def _is_final(self, start: int, limit: int) -> bool:
+        return start < self.first_kept and start + self.stream.length * self.unit - 1 + self._shift <= limit
+
+    def _is_ignored(self, row: Row, partition: tuple, limit: int) -> bool:
+        """Whether a row belongs to closed windows only, and the trigger ignores such rows."""
+        if not self.ignores_late or row.time >= limit:
+            return False
+        if self.is_interval:
+            ends = [start + self.stream.length * self.unit - 1 + self._shift for start in self._starts(row.time)]
+            if min(ends) < limit <= max(ends):
+                self.doubt(partition, row.time)
+            return max(ends) < limit
+        windows = self.groups[partition].windows.values()
+        closed_end = max((window.end for window in windows if window.is_closed), default=NEVER)
+        open_start = min((window.start for window in windows if not window.is_closed), default=END_OF_TIME)
+        if closed_end < row.time < open_start or open_start <= row.time <= closed_end or self.stream.true_for:
+            self.doubt(partition)
+        return row.time < open_start
+
+    @property
+    def _shift(self) -> int:
+        """The spans of a sliding trigger include their end, and not their start."""
+        return int(self.stream.kind == "sliding")
+
+    def _starts(self, time: int) -> range:
+        return self.starts_over(time - self._shift)
+
+    def _windows(self, partition: tuple) -> dict[int, Window]:
+        stream, group, limit = self.stream, self.groups[partition], self.threshold(partition)
+        if stream.kind in ("period", "nested"):
+            return {}
+        rows = sorted(group.counted.values(), key=lambda row: row.key)
+        if not self.is_interval:
+            return {window.start: window for window in self.runs(rows, limit)}
+        members, length, step = defaultdict(list), stream.length * self.unit, stream.step * self.unit
+        for row in rows:
+            for start in self._starts(row.time):
+                members[start].append(row)
+        if not stream.has_ignore_empty and group.first_time != END_OF_TIME:
+            starts = range(self._starts(group.first_time)[0], max([limit - length + 2, *members]), step)
+            if len(starts) > EMPTY_WINDOWS_MAX:
+                self.doubt(partition)
+            members |= {start: [] for start in starts[:EMPTY_WINDOWS_MAX] if start not in members}
+        spans = {start: (start + self._shift, start + self._shift + length - 1) for start in members}
+        return {s: Window(s, s + length, tuple(members[s]), span, span[1] <= limit) for s, span in spans.items()}
+
+    def _compute(self, partition: tuple, window: Window, stored: list[Row]) -> tuple:
+        stream, (first, last) = self.stream, window.times
+        rows = [row for row in stored if first <= row.time <= last and stream.partition(row) == partition]
+        return self.result(window.end, sorted(filter(stream.passes, rows), key=lambda row: row.key))
+
+    def _open_windows(self, stored: list[Row], needs_rows: bool) -> dict:
+        return {
+            (partition, start): (self._compute(partition, window, stored),)
+            for partition, group in self.groups.items()
+            for start, window in group.windows.items()
+            if not window.is_closed and (window.rows or not needs_rows)
+        }
+
+    def _recalculate(self, first: int, last: int, stored: list[Row]) -> dict:
+        allowed = {}
+        for partition, group in self.groups.items():
+            for start, window in group.windows.items():
+                if window.is_closed and self.first_kept <= start <= last and window.end >= first:
+                    results = (self._compute(partition, window, stored),)
+                    is_sure = window.times[0] <= last and window.times[1] >= first
+                    allowed[partition, start] = results if is_sure else (UNCHANGED, *results)
+        return allowed

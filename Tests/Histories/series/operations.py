@@ -1,0 +1,475 @@
+"""The operations of a history. Each changes the model of the tables and adds steps to a plan, which runs later."""
+
+import random
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from running import swarm
+
+from . import definitions, exemptions
+from .definitions import Definition
+from .drivers import Keep, Lines
+from .tables import NEVER, Change, Database, Family, Row, Scale
+
+LOGICAL = {
+    **dict(create_stream=30, insert=22, look=3, write_lines=10, late=5, replace=3, too_old=3, reset_clock=1),
+    **dict(ahead=0.5, far_future=0.5, refused=0.7, update=1, delete=5, wait=4, shorten_keep=0.7, set_tag=2.5),
+    **dict(add_column=1, drop_column=1, widen=2, drop_child=2, drop_source=0.3, drop_stream=0.4, recalculate=1.5),
+    **dict(create_topic=1.5),
+}
+PHYSICAL = dict(flush=7, compact=1.5, restart=1.5, kill=1.5, pause=3, resume=4, verify=0.5)
+FEATURES = dict.fromkeys("keep loading normal_table partial null_state off_grid served automatic_flush".split(), 1)
+FIRST_UNIT = 30
+STREAMS = ["o1", "o2", "o3"]
+CHILDREN = ["c1", "c1", "c2", "c2", "c3"]
+HOSTS = ["web1", "web2", "web1", "web10", "web10", "web1" + "0" * 14]
+WORDS = ["a", "b", "ab", "abc", "cde", "cdefghijklmnopqrst"]
+
+
+@dataclass
+class Step:
+    """One request, and the state of the model after it. `request` is None for a step without a statement."""
+
+    operation: str
+    request: object
+    must_fail: bool
+    change: Change
+    rows: dict[tuple, Row]
+    too_old: frozenset
+    now: int
+    first_kept: int
+    streams: list[Definition]
+    paused: frozenset
+    orphans: frozenset
+    """The streams whose source table has been dropped."""
+    topics: dict[str, str]
+    readings: dict[str, str] = field(default_factory=dict)
+    """The queries that read the source tables, if this step checks them."""
+
+    @property
+    def is_physical(self) -> bool:
+        return self.operation in PHYSICAL
+
+
+class Anchor(NamedTuple):
+    """The state from which an operation draws its times and strings."""
+
+    cursor: int
+    now: int
+    first_kept: int
+    rows: list[Row]
+    widths: dict[str, dict[str, int]]
+
+
+class Plan:
+    """`anchors` has the anchor of each step that ran before. So a step keeps its rows when others are shrunk away."""
+
+    def __init__(self, seed: int, anchors: dict[float, Anchor]):
+        chance = random.Random(f"series {seed}")
+        self.weights = swarm(chance, LOGICAL | PHYSICAL, always=("create_stream", "insert", "look", "flush"))
+        self.features = swarm(chance, definitions.FEATURES) | swarm(chance, FEATURES, ["keep"] * (seed % 3 == 0))
+        self.is_served = chance.random() < 0.5 and "served" in self.features
+        precision, ticks = chance.choice([("ms", 1)] * 6 + [("us", 1000), ("ns", 1_000_000)])
+        self.scale = Scale(1_000_000, ticks, "_ts") if self.is_served else Scale(1000, ticks, "ts")
+        self.precision, unit = precision, self.scale.unit
+        self.keep = chance.choice([6, 10, 16]) * unit if "keep" in self.features else None
+        is_loading = chance.random() < 0.5 and "loading" in self.features and self.keep
+        self.cursor = FIRST_UNIT * unit
+        self.start = self.cursor + unit // 2 + (self.keep + 8 * unit if is_loading else 0)
+        self.database = Database(self.start, self.start - self.keep if self.keep else NEVER)
+        size = chance.choice([200, 1000, 4000])
+        self.settings = {"timeSeriesJournalSize": size} if "automatic_flush" in self.features else {}
+        self.threads = chance.choice(["1", "2", "4"])
+        self.steps: list[Step] = []
+        self.streams: dict[str, Definition] = {}
+        self.paused, self.orphans, self.topics = set(), set(), {}
+        self._anchors, self._operation = anchors, "start"
+        options = f" keep {self._keep_text()}" if self.keep and not self.is_served else ""
+        self._add(f"create database d precision '{precision}' duration {self.scale.length(chance.choice([2, 8, 999]))}")
+        self.steps[-1].request += options
+        self._add(f"create database a precision '{precision}'")
+        self._add("use d")
+        if self.keep and self.is_served:
+            self._add(Keep(self.database.first_kept // ticks))
+
+    def apply(self, operation: str, chance: random.Random) -> bool:
+        """Adds the steps of an operation. Returns False if the state gives it nothing to do."""
+        database, key = self.database, chance.random()
+        if key not in self._anchors:
+            widths = {name: dict(family.widths) for name, family in database.families.items()}
+            self._anchors[key] = Anchor(
+                self.cursor, database.now, database.first_kept, [*database.rows.values()], widths
+            )
+        self._anchor, self._chance, self._operation = self._anchors[key], chance, operation
+        count = len(self.steps)
+        getattr(self, f"_{operation}")()
+        return len(self.steps) > count
+
+    def finish(self) -> None:
+        self._operation = "resume"
+        for name in sorted(self.paused):
+            self._resume_stream(name)
+        self._operation = "look"
+        self._look()
+
+    def _add(self, request, change: Change | None = None, must_fail: bool = False, reads: bool = False) -> None:
+        database = self.database
+        state = dict(database.rows), frozenset(database.too_old), database.now, database.first_kept
+        readers = [*self.streams.values()], frozenset(self.paused), frozenset(self.orphans), dict(self.topics)
+        self.steps.append(Step(self._operation, request, must_fail, change or Change(), *state, *readers))
+        for name, family in database.families.items() if reads else ():
+            names = ("tbname, host, g" if name == "m" else "tbname, '', ''") + (", x" if "x" in family.spares else "")
+            self.steps[-1].readings[name] = (
+                f"select cast({self.scale.time_column} as bigint), s, v, w, {names} from {name}"
+            )
+
+    # Writes
+
+    def _insert(self) -> None:
+        self._write(self._in_order())
+
+    def _write_lines(self) -> None:
+        if self.is_served:
+            self._write(self._in_order() if self._chance.random() < 0.8 else self._earlier(), as_lines=True)
+
+    def _late(self) -> None:
+        self._write(self._earlier() + (self._in_order() if self._chance.random() < 0.2 else []))
+
+    def _replace(self) -> None:
+        if rows := [row for row in self._anchor.rows if row.time >= self._anchor.first_kept]:
+            row = self._chance.choice(rows[-self._chance.choice([3, 100]) :])
+            values = {"s": row.s, "v": row.v, "w": row.w} if self._chance.random() < 0.15 else None
+            self._write([(row.tbname, row.time)], values=values)
+
+    def _too_old(self) -> None:
+        if self.keep:
+            unit = self.scale.unit
+            time = self._anchor.first_kept // unit * unit - self._chance.randint(0, 8) * unit
+            self._write([(self._table(), time)] + (self._in_order() if self._chance.random() < 0.2 else []))
+
+    def _reset_clock(self) -> None:
+        self._write([(self._table(), self._chance.randint(5, 6) * self.scale.unit)])
+
+    def _ahead(self) -> None:
+        self._write([(self._table(), self._anchor.cursor + self._chance.randint(20, 30) * self.scale.unit)])
+
+    def _far_future(self) -> None:
+        self._write([(self._table(), self.scale.far + self._chance.randint(0, 5) * self.scale.unit)])
+
+    def _in_order(self) -> list[tuple[str, int]]:
+        chance, unit, time = self._chance, self.scale.unit, self._anchor.cursor
+        if "loading" not in self.features:
+            time = max(time, self._anchor.first_kept // unit * unit + unit)
+        places, table = [], self._table()
+        for _ in range(chance.choice([1, 1, 1, 2, 2, 3, 5])):
+            time += chance.choice([0, 1, 1, 1, 1, 2, 2, 4]) * unit
+            table = self._table() if chance.random() < 0.3 else table
+            places.append((table, time + (chance.choice([0, 0, -1, 1]) if "off_grid" in self.features else 0)))
+        self.cursor = max(self.cursor, time)
+        return places
+
+    def _earlier(self) -> list[tuple[str, int]]:
+        unit, time = (
+            self.scale.unit,
+            self._anchor.cursor - self._chance.choice([1, 1, 2, 3, 5, 8, 13]) * self.scale.unit,
+        )
+        return [(self._table(), max(time, self._anchor.first_kept // unit * unit + unit))]
+
+    def _table(self) -> str:
+        return self._chance.choice(CHILDREN + ["t", "t"] * ("normal_table" in self.features))
+
+    def _string(self, table: str, column: str, may_widen: bool = False) -> str:
+        width = self._anchor.widths.get("t" if table == "t" else "m", {}).get(column, 2 if column == "w" else 4)
+        strings = [text for text in (WORDS if column == "w" else HOSTS) if len(text) <= width or may_widen]
+        return self._chance.choice(strings)
+
+    def _write(self, places: list[tuple[str, int]], as_lines: bool = False, values: dict | None = None) -> None:
+        chance, database = self._chance, self.database
+        parts, inserted, usings = [], [], {}
+        for table, _ in () if as_lines else places:
+            self._family(table)
+        for table, time in dict.fromkeys(places):
+            may_widen = as_lines and chance.random() < 0.3 and "m" in self._anchor.widths
+            host, g = self._string(table, "host", may_widen), chance.choice("pq")
+            state = chance.choice([time // self.scale.unit // 3 % 3] * 2 + [chance.randint(0, 2)])
+            given = values or {"s": state, "v": chance.randint(0, 9), "w": self._string(table, "w", may_widen)}
+            omitted = chance.choice(["v", "w"] + ["s"] * ("null_state" in self.features) + [""] * 10)
+            if as_lines and table == "t":
+                continue
+            is_first_line = as_lines and "m" not in database.families
+            if is_first_line:
+                database.families["m"] = Family({"w": 0, "host": 0})
+            family, child = self._family(table), database.child(table)
+            if (
+                "partial" in self.features
+                and not is_first_line
+                and not (child and (time, child.identity) in database.too_old)
+            ):
+                given = {name: value for name, value in given.items() if name != omitted}
+            if "x" in family.spares:
+                given = {**given, "x": time % 7}
+            lengths = {"w": len(given.get("w", "")), "host": 0 if child else len(host)}
+            if any(length > family.widths[column] for column, length in lengths.items()):
+                if not as_lines:
+                    continue
+                family.widths = {column: max(length, family.widths[column]) for column, length in lengths.items()}
+                family.has_exact_widths = False
+            if not child:
+                usings[table] = f" using m (host, g) tags ('{host}', '{g}')"
+                database.add_child(table, host, g)
+            row = database.store(table, time, given)
+            inserted.append(row)
+            parts.append(self._line(row, given) if as_lines else self._values(row, given, usings.get(table, "")))
+        if as_lines and parts:
+            request = Lines({"us": "u"}.get(self.precision, self.precision), "\n".join(text for _, text in parts))
+        elif parts:
+            heads = [head for head, _ in parts]
+            texts = [text if heads[i - 1 : i] == [head] else f"{head} {text}" for i, (head, text) in enumerate(parts)]
+            request = f"insert into {' '.join(texts)}"
+        if parts:
+            reads = any(row.time < database.first_kept for row in inserted)
+            self._add(request, Change(inserted=inserted), reads=reads)
+
+    def _values(self, row: Row, given: dict, using: str) -> tuple[str, str]:
+        cells = ", ".join("null" if value in (None, "") else repr(value) for value in given.values())
+        return f"{row.tbname}{using} ({self.scale.time_column}, {', '.join(given)}) values", f"({row.time}, {cells})"
+
+    def _line(self, row: Row, given: dict) -> tuple[str, str]:
+        fields = ",".join(f'w="{value}"' if name == "w" else f"{name}={value}i" for name, value in given.items())
+        return "", f"m,dev={row.tbname},host={row.host}{f',g={row.g}' * bool(row.g)} {fields} {row.time}"
+
+    def _family(self, table: str) -> Family:
+        """Returns the schema of a table, after a statement that creates it if it is missing."""
+        database, name = self.database, "t" if table == "t" else "m"
+        if name not in database.families:
+            has_spares = "drop_column" in self.weights
+            columns = (
+                f"({self.scale.time_column} timestamp, {'x bigint, ' * has_spares}s bigint, v bigint, w varchar(2))"
+            )
+            database.families[name] = Family({"w": 2, "host": 4}, spares={"x", "y"} if has_spares else set())
+            if name == "t":
+                database.add_child("t")
+                self._add(f"create table t {columns}")
+            else:
+                self._add(f"create stable m {columns} tags ({'y int, ' * has_spares}host nchar(4), g nchar(1))")
+        return database.families[name]
+
+    def _refused(self) -> None:
+        """Statements that must fail and change nothing."""
+        table, time = self._table(), self._anchor.cursor + 3 * self.scale.unit
+        if not self.database.child(table):
+            return
+        head = f"insert into {table} ({self.scale.time_column}, s, v, w) values ({time}, 1, 9, 'a')"
+        requests = [f"{head} ({time + 1}, 1, 9, '{'z' * 500}')", f"{head} (-1, 1, 9, 'a')"]
+        requests += [f"{head} c9 using m (host) tags ('{'z' * 500}') ({self.scale.time_column}) values ({time})"]
+        name = "t" if table == "t" else "m"
+        if any(stream.source == name and stream.name not in self.orphans for stream in self.streams.values()):
+            requests.append(f"alter table {name} drop column v")
+        if self.is_served and table != "t":
+            requests += [Lines("ms", f'm,dev=c9,host={"z" * 40} w="{"z" * 40}" 1\nm,dev={table} v="no number" 2')]
+        self._add(self._chance.choice(requests), must_fail=True, reads=True)
+
+    def _update(self) -> None:
+        table, first, last = self._range()
+        first = max(first, self.database.first_kept)
+        if rows := [row for row in self.database.rows_of(table) if first <= row.time <= last and row.v is not None]:
+            new = [self.database.store(row.tbname, row.time, {"v": 9 - row.v}) for row in rows]
+            condition = f"{self._between(first, last)} and v is not null"
+            self._add(f"update {table} set v = 9 - v where {condition}", Change(inserted=new))
+
+    def _delete(self) -> None:
+        table, first, last = self._range()
+        if rows := [row for row in self.database.rows_of(table) if first <= row.time <= last]:
+            self.database.remove(rows)
+            self._add(f"delete from {table} where {self._between(first, last)}", Change(deleted=rows))
+
+    def _range(self) -> tuple[str, int, int]:
+        chance, rows = self._chance, self._anchor.rows
+        if not rows:
+            return "m", 0, -1
+        row = chance.choice(rows[-chance.choice([4, 100]) :])
+        table = "m" if chance.random() < 0.25 and row.tbname != "t" else row.tbname
+        before, after = chance.choice([(0, 0)] * 5 + [(0, 1), (2, 0), (3, 3), (20, 0), (0, 99)])
+        return table, max(0, row.time - before * self.scale.unit), row.time + after * self.scale.unit
+
+    def _between(self, first: int, last: int) -> str:
+        column = self.scale.time_column
+        return f"{column} = {first}" if first == last else f"{column} >= {first} and {column} <= {last}"
+
+    # The clock
+
+    def _wait(self) -> None:
+        database, unit, keep = self.database, self.scale.unit, self.keep or 6 * self.scale.unit
+        lead = self._chance.choice([0, unit, keep - 4 * unit, keep - 2 * unit, keep - unit, keep + unit])
+        now = max(self._anchor.now + unit, self._anchor.cursor + lead + unit // 2)
+        if now <= database.now or (self.is_served and not self.keep):
+            return
+        milliseconds, database.now = (now - database.now) // self.scale.ticks_per_millisecond, now
+        database.first_kept = now - self.keep if self.keep else NEVER
+        if self.is_served:
+            self._add(Keep(database.first_kept // self.scale.ticks_per_millisecond))
+        else:
+            self._add(f"sleep({milliseconds})", Change(has_waited=True))
+
+    def _shorten_keep(self) -> None:
+        if self.keep and self.keep > 4 * self.scale.unit and not self.is_served:
+            self.keep = self.keep // self.scale.unit // 2 * self.scale.unit
+            self.database.first_kept = self.database.now - self.keep
+            self._add(f"alter database d keep {self._keep_text()}")
+
+    def _keep_text(self) -> str:
+        return self.scale.length(self.keep // self.scale.unit)
+
+    # Schemas
+
+    def _set_tag(self) -> None:
+        table, tag = self._chance.choice(CHILDREN), self._chance.choice(["host", "host", "g"])
+        value = self._string(table, "host") if tag == "host" else self._chance.choice(["p", "q", "p", "q", ""])
+        child = self.database.child(table)
+        if child and getattr(child, tag) != value and len(value) <= self.database.families["m"].widths["host"]:
+            setattr(child, tag, value)
+            self.database.rewrite(table, **{tag: value})
+            text = f"alter table {table} set tag {tag} = {repr(value) if value else 'null'}"
+            self._add(text, Change(retagged=(child.identity, tag, value)))
+
+    def _add_column(self) -> None:
+        name, column = self._chance.choice([("m", "x"), ("m", "y"), ("t", "x")])
+        if (family := self.database.families.get(name)) and column not in family.spares:
+            family.spares.add(column)
+            self._add(f"alter table {name} add {'column x bigint' if column == 'x' else 'tag y int'}")
+
+    def _drop_column(self) -> None:
+        name, column = self._chance.choice([("m", "x"), ("m", "y"), ("t", "x")])
+        if (family := self.database.families.get(name)) and column in family.spares:
+            family.spares.remove(column)
+            if column == "x":
+                self.database.rewrite(name, x=None)
+            self._add(f"alter table {name} drop {'column x' if column == 'x' else 'tag y'}")
+
+    def _widen(self) -> None:
+        name, column = self._chance.choice([("m", "w"), ("m", "host"), ("m", "host"), ("t", "w")])
+        width = self._chance.choice([5, 20])
+        if (family := self.database.families.get(name)) and family.widths[column] < width:
+            # The line protocol may have rounded the widths up.
+            family.widths[column] = width = width if family.has_exact_widths else 100
+            change = f"column w varchar({width})" if column == "w" else f"tag host nchar({width})"
+            self._add(f"alter table {name} modify {change}")
+
+    def _drop_child(self) -> None:
+        self._drop(self._chance.choice(CHILDREN))
+
+    def _drop_source(self) -> None:
+        self._drop(self._chance.choice("mt"))
+
+    def _drop(self, table: str) -> None:
+        database, family = self.database, self.database.family_of(table)
+        if not family or (table != "m" and table not in family.children):
+            return
+        for topic in [topic for topic, source in self.topics.items() if source == table]:
+            self._look()
+            del self.topics[topic]
+            self._add(f"drop topic {topic}")
+        names = [*family.children] if table == "m" else [table]
+        dropped = {family.children.pop(name).identity: name for name in names}
+        database.remove(database.rows_of(table))
+        database.families.pop(table, None)
+        self.orphans |= {name for name, stream in self.streams.items() if stream.source in (table, *names)}
+        self._add(f"drop {'stable' if table == 'm' else 'table'} {table}", Change(dropped=dropped))
+
+    # Streams and topics
+
+    def _create_stream(self) -> None:
+        chance, features = self._chance, self.features
+        name, upstream = chance.choice(STREAMS), self.streams.get(chance.choice(STREAMS))
+        sources = ["m"] * 4 + ["t"] * 2 * ("normal_table" in features) + ["c1"] * ("child_source" in features)
+        source = chance.choice(sources + ["chain"] * 4 * ("chain" in features))
+        is_super_table = source == "m"
+        if source == "chain":
+            # The model learns the rows of a target by reading them, which it cannot do for expired ones.
+            if not upstream or (upstream.database == "d" and self.keep):
+                return
+            source, is_super_table = upstream.target, upstream.is_super_table
+        if self.is_served:
+            features = features.keys() - {"delay", "forced", "period"}
+        stream = definitions.draw(chance, features, name, self.scale, source, is_super_table)
+        if name in self.streams or (source == "c1" and not self.database.child("c1")):
+            return
+        if source == "m" and "m" not in self.database.families and self.is_served and "write_lines" in self.weights:
+            return
+        if not stream.is_chained:
+            self._family(source)
+        for other in self._upstreams(stream):
+            self._resume_stream(other.name)
+        *preparations, create = stream.statements()
+        if exemptions.needs_flush_before_stream(self.database):
+            preparations.insert(0, "flush database d")
+        for text in preparations:
+            self._add(text)
+        self.streams[name] = stream
+        self._add(create)
+
+    def _upstreams(self, stream: Definition) -> list[Definition]:
+        direct = [other for other in self.streams.values() if other.target == stream.source]
+        return direct + [further for other in direct for further in self._upstreams(other)]
+
+    def _drop_stream(self) -> None:
+        stream = self.streams.get(self._chance.choice(STREAMS))
+        if stream and not any(other.source == stream.target for other in self.streams.values()):
+            self._look()
+            del self.streams[stream.name]
+            self.paused.discard(stream.name)
+            self.orphans.discard(stream.name)
+            self._add(f"drop stream {stream.name}")
+            self._add(f"drop {'stable' if stream.is_super_table else 'table'} {stream.target}")
+
+    def _recalculate(self) -> None:
+        stream, (_, first, last) = self.streams.get(self._chance.choice(STREAMS)), self._range()
+        if stream and stream.is_newer and stream.kind != "period" and stream.name not in self.orphans and last >= 0:
+            change = Change(recalculated=(stream.name, first, last + 1))
+            self._add(f"recalculate stream {stream.name} from {first} to {last + 1}", change)
+
+    def _create_topic(self) -> None:
+        source = self._chance.choice("mmt")
+        name = f"topic_{source}{self.database.table_count}"
+        if source in self.database.families and source not in self.topics.values():
+            self.topics[name] = source
+            time = f"cast({self.scale.time_column} as bigint)"
+            self._add(f"create topic {name} as select {time} moment, v from {source} where v >= 3")
+
+    def _look(self) -> None:
+        self._add(None, reads=True)
+
+    # Physical operations
+
+    def _flush(self) -> None:
+        self._add(self._chance.choice(["flush database d"] * 4 + ["trim database d", "flush database a"]))
+
+    def _compact(self) -> None:
+        self._add(f"compact database {self._chance.choice('dda')}")
+
+    def _restart(self) -> None:
+        self._add(None)
+
+    def _kill(self) -> None:
+        self._add(None)
+
+    def _verify(self) -> None:
+        if (name := self._chance.choice(STREAMS)) in self.streams:
+            self._add(f'verifyStream("{name}")')
+
+    def _pause(self) -> None:
+        stream = self.streams.get(self._chance.choice(STREAMS))
+        if stream and stream.name not in self.paused:
+            readers = [other for other in self.streams.values() if stream in self._upstreams(other)]
+            if not any(exemptions.forbids_pause(stream, reader) for reader in readers):
+                self.paused.add(stream.name)
+                self._add(f"{'stop' if stream.is_newer else 'pause'} stream {stream.name}")
+
+    def _resume(self) -> None:
+        self._resume_stream(self._chance.choice(STREAMS))
+
+    def _resume_stream(self, name: str) -> None:
+        if name in self.paused:
+            self.paused.remove(name)
+            self._add(f"{'start' if self.streams[name].is_newer else 'resume'} stream {name}")
+            self.steps[-1].operation = "resume"
