@@ -57,11 +57,21 @@ package struct RowValues {
       {
         widest = part
       }
-      if part.type.isDecimal, widest.type.isDecimal, part.type.rawValue > widest.type.rawValue { widest = part }
     }
-    let result = try widest.emptyLike(capacity: parts.reduce(0) { $0 + $1.count })
+    let count = parts.reduce(0) { $0 + $1.count }
+    let result = try emptyForDecimals(parts, capacity: count) ?? widest.emptyLike(capacity: count)
     for part in parts { try result.append(contentsOf: part) }
     return result
+  }
+
+  /// Returns an empty vector that keeps the fractions of all parts; nil unless they are numbers with a decimal.
+  private static func emptyForDecimals(_ parts: [Vector], capacity: Int) throws -> Vector? {
+    let decimals = parts.filter(\.type.isDecimal)
+    guard let type = decimals.map(\.type).max(by: { $0.rawValue < $1.rawValue }),
+      parts.allSatisfy({ $0.storage != .array && ($0.type.isDecimal || $0.type.isNumeric || $0.type == .void) })
+    else { return nil }
+    if parts.contains(where: \.type.isFloating) { return try Vector.empty(.double, capacity: capacity) }
+    return try Vector.empty(type, capacity: capacity, scale: decimals.map(\.scale).max() ?? 0)
   }
 
   /// The number of values in a row.
