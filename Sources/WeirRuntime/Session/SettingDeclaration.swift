@@ -17,34 +17,54 @@ package struct SettingDeclaration: Sendable {
   ]
 
   private static let process = [
-    Self("maxMemSize", "", "The most memory that the process may hold, in GB."),
-    Self("spillDir", "", "The folder of spill files; else `$TMPDIR` or `/var/tmp`."),
-    Self("maxSpillSize", "", "The most that it may hold, in GB."),
-    Self("spillThreshold", "", "For tests: the GB above which a step spills."),
-    Self("localSite", "localhost:8848:local8848", "`host:port:alias` of this process in topics. No port is opened."),
-    Self("marketHolidayDir", "marketHoliday", "The folder of trading calendars (`NAME.csv`), relative to the home."),
+    Self("maxMemSize", "", "The memory limit of the process, in GB."),
+    Self("spillDir", "", "The directory for spill files. By default it is `$TMPDIR`, or else `/var/tmp`."),
+    Self("maxSpillSize", "", "The maximum total size of the spill files, in GB."),
+    Self("spillThreshold", "", "For testing: forces a step of a query to spill above this size, in GB."),
+    Self(
+      "localSite", "localhost:8848:local8848",
+      "The `host:port:alias` that names this process in topics. It does not open a port."),
+    Self(
+      "marketHolidayDir", "marketHoliday",
+      "The directory of trading calendars (`NAME.csv`), relative to the data directory."),
     Self("strictTradingCalendars", "false", "Whether a day after the last year of a trading calendar is an error."),
-    Self("closeWaitSeconds", "10", "How long the end of a workspace in Python, C or Swift waits for a job or handler."),
-    Self("outboundHosts", "", "`host:port,host,…` that [`notify` and clients may reach](connections.md)."),
+    Self("closeWaitSeconds", "10", "How long closing a workspace in Python, C or Swift waits for jobs and handlers."),
+    Self(
+      "outboundHosts", "",
+      "The [hosts that Weir may connect to](connections.md#who-may-connect): `host:port,host,…`."),
     Self("logFile", "", "The file that `writeLog` appends to. Without it the lines are dropped."),
     Self("logLevel", "INFO", "The lowest level that is logged: `DEBUG`, `INFO`, `WARNING` or `ERROR`."),
-    Self("decimalRoundingMode", "round", "With `trunc`, numbers that become DECIMAL are cut, in the whole process."),
-    Self("nullAsMinValueForComparison", "true", "With `false`, `<`, `>`, `between` and `max` of a null give null."),
+    Self(
+      "decimalRoundingMode", "round",
+      "With `trunc`, conversions to DECIMAL truncate instead of rounding, in the whole process."),
+    Self(
+      "nullAsMinValueForComparison", "true",
+      "With `false`, `<`, `>`, `between` and `max` return null if an operand is null."),
     Self("enableNullSafeJoin", "false", "Whether null keys match each other in joins."),
-    Self("portable", "false", "Whether to [refuse what the vendors' servers refuse](portable.md)."),
+    Self("portable", "false", "Whether to [reject what the vendors' servers reject](portable.md)."),
     Self("enableQueryPlanner", "true", "With `false`, joins and subqueries run as they are written."),
-    Self("newValuePartitionPolicy", "add", "For a row whose value has no VALUE partition: `add`, `skip` or `fail`."),
+    Self(
+      "newValuePartitionPolicy", "add",
+      "What to do with a row whose value has no VALUE partition: `add` one, `skip` the row, or `fail`."),
   ]
 
   private static let streams = [
-    Self("subExecutors", "1", "Threads that call handlers, at most 64."),
+    Self("subExecutors", "1", "The number of threads that call handlers, at most 64."),
     Self("subExecutorPooling", "false", "Whether any of these threads may call any handler."),
-    Self("subThrottle", "1000", "The shortest `throttle` of a subscription, in milliseconds."),
-    Self("maxSubQueueDepth", "10000000", "A writer waits while more rows than this wait for one handler."),
-    Self("persistenceDir", "persistence", "The folder of persisted stream tables, in the home. Empty: no persistence."),
-    Self("persistenceOffsetDir", "", "The folder of stored offsets; else `persistenceDir` if set, else `streamlog`."),
-    Self("persistenceWorkerNum", "1", "Threads that write tables with `asynWrite=true`, at most 64."),
-    Self("maxPersistenceQueueDepth", "10000000", "A writer waits while more rows than this wait for the disk."),
+    Self("subThrottle", "1000", "The minimum `throttle` of a subscription, in milliseconds."),
+    Self(
+      "maxSubQueueDepth", "10000000",
+      "Writers are blocked while more than this many rows are queued for a handler."),
+    Self(
+      "persistenceDir", "persistence",
+      "The directory of persisted stream tables, in the data directory. An empty value disables persistence."),
+    Self(
+      "persistenceOffsetDir", "",
+      "The directory of stored offsets. By default it is `persistenceDir` if you set that, or else `streamlog`."),
+    Self("persistenceWorkerNum", "1", "The number of threads that write tables with `asynWrite=true`, at most 64."),
+    Self(
+      "maxPersistenceQueueDepth", "10000000",
+      "Writers are blocked while more than this many rows are queued for the disk."),
     Self("streamLogFileSize", "1073741824", "The size in bytes at which a persisted stream table starts a new file."),
   ]
 
@@ -53,25 +73,30 @@ package struct SettingDeclaration: Sendable {
     Self("lateRowsMax", "100000", "How many ignored rows of a stream `lateRows` keeps."),
     Self(
       "timeSeriesJournalSize", "67108864",
-      "Bytes of new time-series rows after which they are written to segments; at most a 16th of `maxMemSize` by default."
-    ),
+      "The growth of the write-ahead log, in bytes, that causes a flush. The default is at most `maxMemSize` / 16."),
   ]
 
   private static let clusters = [
     Self("clusterName", "cluster", "The name of the cluster in the topics of replicated tables."),
     Self("streamingHAMode", "", "`raft` enables replicated stream tables."),
-    Self("streamingRaftGroups", "", "Groups for stream tables: `2:NODE1:NODE2:NODE3,3:…`. Their numbers start at 2."),
+    Self(
+      "streamingRaftGroups", "",
+      "The Raft groups for stream tables, as in `2:NODE1:NODE2:NODE3,3:…`. Group numbers start at 2."),
     Self("streamingRaftGroup", "", "Another name for `streamingRaftGroups`."),
-    Self("streamingRaftGroupAliases", "", "Names for groups: `alias:2,…`."),
-    Self("streamingRaftLearners", "", "Members without a vote: `2:NODE4,…`."),
-    Self("streamingHALogDir", "", "With `mode=\"threads\"`, a real folder for the Raft logs of stream tables."),
-    Self("mvccTableRaftGroups", "", "Groups for MVCC tables, written like `streamingRaftGroups`."),
-    Self("mvccTableHADir", "", "With `mode=\"threads\"`, a real folder for the Raft logs of MVCC tables."),
+    Self("streamingRaftGroupAliases", "", "Names for the Raft groups, as in `alias:2,…`."),
+    Self("streamingRaftLearners", "", "The non-voting members of the groups, as in `2:NODE4,…`."),
+    Self("streamingHALogDir", "", "With `mode=\"threads\"`, a directory on disk for the Raft logs of stream tables."),
+    Self("mvccTableRaftGroups", "", "The Raft groups for MVCC tables, written like `streamingRaftGroups`."),
+    Self("mvccTableHADir", "", "With `mode=\"threads\"`, a directory on disk for the Raft logs of MVCC tables."),
     Self("mvccTableCheckpointInterval", "60", "Seconds between the snapshots of a group for MVCC tables."),
     Self("haReadConsistency", "local", "`linearizable` makes queries wait for all committed rows."),
     Self("raftElectionTick", "100", "The election timeout, in ticks of 10 ms."),
-    Self("raftHeartbeatTick", "10", "Ticks between heartbeats; less than a third of `raftElectionTick`."),
-    Self("raftLeaseReads", "false", "Allows `raftReadBarrier(group, \"lease\")`, which trusts clocks to 1 %."),
-    Self("raftMessageBytes", "1048576", "The most bytes of log entries in one message."),
+    Self(
+      "raftHeartbeatTick", "10",
+      "The ticks between heartbeats. It must be less than a third of `raftElectionTick`."),
+    Self(
+      "raftLeaseReads", "false",
+      "Allows `raftReadBarrier(group, \"lease\")`, which assumes that clock speeds differ by at most 1%."),
+    Self("raftMessageBytes", "1048576", "The maximum size of the log entries in one message, in bytes."),
   ]
 }
