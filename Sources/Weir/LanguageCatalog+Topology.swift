@@ -6,16 +6,7 @@ import WeirTables
 
 // The one function that needs both the subscriptions and the time-series databases.
 extension LanguageCatalog {
-  static let streamTopology = Builtin(
-    "getStreamTopology()",
-    summary:
-      "The graph of stream tables, subscriptions, engines, time-series streams, and the sources and sinks of MQTT and "
-      + "`notify`: a row for each, with its source, its targets (one on each line), and its counts of rows.",
-    example: Example(
-      "share streamTable(1:0, [`a], [INT]) as graphedExample\ninsert into graphedExample values(7)\n"
-        + "exec rowCount from getStreamTopology() where name = `graphedExample",
-      gives: "[1]")
-  ) { call in
+  static let streamTopology = Builtin("getStreamTopology()") { call in
     var nodes = try StreamNode.all(in: call.session)
     for stream in try SeriesSite.of(call.session).streamProgress() {
       let sinks = stream.receivers.map { StreamNode($0, of: stream) }

@@ -64,7 +64,7 @@ package enum HostFunction {
     guard HostSignature(signature) != nil else {
       throw WeirError(kind: "syntax", message: "`\(signature)` is no signature, as in `name(x, [y])`")
     }
-    let declaration = Builtin(signature, summary: "A function of the host.") { call in
+    let declaration = Builtin(signature) { call in
       try call.session.checkUserFunction()
       let arguments = (0..<call.count).map { call.has($0) ? Value(call[$0].deepCopy()) : nil }
       do {

@@ -55,20 +55,13 @@ struct ConnectionConfig {
 
 extension Builtin {
   /// A function that takes passwords. Its errors have its name, and do not show an argument of a wrong type.
-  static func connecting(_ signature: String, summary: String, example: String, body: @escaping Body) -> Builtin {
-    Builtin(signature, summary: summary, example: .defining(example)) { call in
+  static func connecting(_ signature: String, body: @escaping Body) -> Builtin {
+    Builtin(signature) { call in
       do { return try naming(call.name) { try body(call) } } catch let error as KernelError where error.kind == .type {
         let text = error.text.utf8
         let end = text.indices.first { text[$0...].starts(with: ", got ".utf8) } ?? text.endIndex
         throw KernelError.type(String(error.text[..<end]))
       }
     }
-  }
-}
-
-extension Example {
-  /// An example that needs a server. It only defines a function, so that running it connects to nothing.
-  static func defining(_ statements: String) -> Example {
-    Example("def withServer() {\n  \(statements)\n}\ntypestr(withServer)", gives: "FUNCTIONDEF")
   }
 }

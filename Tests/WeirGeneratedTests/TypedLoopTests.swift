@@ -90,7 +90,7 @@ private final class LoopRun: OutputSink {
   private static let catalog = FunctionCatalog(
     StandardCatalog.declarations + [
       Builtin(
-        "interrupt(X)", summary: "",
+        "interrupt(X)",
         scalar: { argument in
           if argument.bits == 0 { SessionContext.ofTask.value?.cancellation.request() }
           return argument

@@ -7,13 +7,7 @@ import WeirTables
 /// - Source: DolphinDB documentation, the plug-in Feather.
 package enum FeatherCatalog {
   package static let declarations: [Builtin] = [
-    Builtin(
-      "feather::load(filePath, [columns], [schema])",
-      summary: "Reads an Arrow IPC (Feather) file or stream into a table. `columns` has the names to read; `schema` "
-        + "has the `name` and `type` of columns to convert.",
-      example: Example(
-        "try { feather::load(\"/tmp/weirExampleOfNone.arrow\") } catch (ex) { x = 0 }\nx", gives: "0")
-    ) { call in
+    Builtin("feather::load(filePath, [columns], [schema])") { call in
       let names = call.has(1) && !call[1].isVoid ? try call.strings(1) : nil
       guard let table = try load(try call.string(0), columns: names, in: call.session).table?.snapshot else {
         throw KernelError.invalidArrow("it has no table")

@@ -6,15 +6,8 @@ import WeirTables
 ///
 /// - Source: DolphinDB documentation, the plug-in Parquet.
 package enum ParquetCatalog {
-  private static let saved = "parquet::saveParquet(table(1 2 3 as a), \"/tmp/weirExample.parquet\")\n"
-
   package static let declarations: [Builtin] = [
-    Builtin(
-      "parquet::loadParquet(fileName, [schema], [columnsToLoad])",
-      summary: "Reads a Parquet file into a table. `schema` is a table of the columns' `name` and `type`; "
-        + "`columnsToLoad` has indices from 0, or names.",
-      example: Example(saved + "sum(parquet::loadParquet(\"/tmp/weirExample.parquet\").a)", gives: "6")
-    ) { call in
+    Builtin("parquet::loadParquet(fileName, [schema], [columnsToLoad])") { call in
       try naming(call) {
         let file = try ParquetArguments(call)
         var (names, columns) = try file.columns(call)
@@ -24,11 +17,7 @@ package enum ParquetCatalog {
         return .table(try Table(names: names, columns: vectors))
       }
     },
-    Builtin(
-      "parquet::extractParquetSchema(fileName)",
-      summary: "The `name` and `type` of each column of a Parquet file; the type is empty where Weir has none.",
-      example: Example(saved + "parquet::extractParquetSchema(\"/tmp/weirExample.parquet\").type[0]", gives: "INT")
-    ) { call in
+    Builtin("parquet::extractParquetSchema(fileName)") { call in
       try naming(call) {
         let file = try ParquetArguments(call)
         let columns = file.shown
@@ -36,11 +25,7 @@ package enum ParquetCatalog {
         return .table(try Table(names: ["name", "type"], columns: [try StringVector(columns.map(\.name)), types]))
       }
     },
-    Builtin(
-      "parquet::saveParquet(table, fileName, [compressMethod])",
-      summary: "Writes a table to a Parquet file, uncompressed or with \"snappy\", \"gzip\", \"zstd\" or \"lz4\".",
-      example: Example(saved + "exists(\"/tmp/weirExample.parquet\")", gives: "true")
-    ) { call in
+    Builtin("parquet::saveParquet(table, fileName, [compressMethod])") { call in
       let method = try call.string(2, default: "").lowercased()
       guard
         let compression = ParquetWriter.compressions.first(where: { $0 == method || ["", "none"].contains(method) })
@@ -65,13 +50,7 @@ package enum ParquetCatalog {
   private static let plugIns = "\"parquet\", \"Backtest\", \"mqtt\" and \"httpClient\""
 
   private static func plugInFunction(_ signature: String) -> Builtin {
-    Builtin(
-      signature,
-      summary: "Does nothing for \(plugIns), which are built in, and for "
-        + "\"MatchingEngineSimulator\", which backtests load but whose functions are not built. "
-        + "There are no other plug-ins.",
-      example: Example("\(signature.prefix { $0 != "(" })(\"parquet\")\n1", gives: "1")
-    ) { call in
+    Builtin(signature) { call in
       let name = try call.string(0)
       let file = String(name.lowercased().split(separator: "/").last ?? "")
       let builtIn = ["parquet", "feather", "backtest", "matchingenginesimulator", "mqtt", "mqttclient", "httpclient"]

@@ -5,19 +5,8 @@ import WeirTables
 
 // Functions that make and find orders.
 extension BacktestCatalog {
-  private static let waitingOrder = """
-    Backtest::dropBacktestEngine(engine); config["matchingMode"] = 1
-    engine = Backtest::createBacktester(`sample, config, dict(STRING, ANY))
-    Backtest::submitOrder(engine, ("A", bars.tradeTime[0], 5, 10.0, 100, 1), "low")
-    """
-
   static let orders: [Builtin] = [
-    function(
-      "submitOrder(engine, msg, [label=''], [orderType=0])",
-      summary: "Makes an order and returns its id. Stocks: (symbol, time, type, price, quantity, direction). Futures: "
-        + "(symbol, exchange, time, type, price, stop price, quantity, direction, validity). Or a table of them.",
-      example: example("Backtest::getPosition(engine, `A).longPosition", gives: "200")
-    ) { backtest, call in
+    function("submitOrder(engine, msg, [label=''], [orderType=0])") { backtest, call in
       guard try call.int(3, default: 0) == 0 else {
         throw KernelError.unsupported("\(call.name): an `orderType` other than 0 is not built")
       }
@@ -29,23 +18,12 @@ extension BacktestCatalog {
       for id in ids { try vector.append(.long(id)) }
       return .vector(vector)
     },
-    function(
-      "cancelOrder(engine, [symbol], [orders], [label])",
-      summary: "Cancels the open orders of a symbol, or else of these ids, or else of a label, or else all.",
-      example: example(
-        "Backtest::getTradeDetails(engine).orderStatus", after: waitingOrder + "; Backtest::cancelOrder(engine)",
-        gives: "[4,2]")
-    ) { backtest, call in
+    function("cancelOrder(engine, [symbol], [orders], [label])") { backtest, call in
       let orders = try selectedOrders(call, of: backtest.exchange)
       try backtest.changeOrders(in: call.session) { orders.forEach(backtest.exchange.cancel) }
       return .missing
     },
-    function(
-      "getOpenOrders(engine, [symbol], [orders], [label], [outputQueuePosition=false])",
-      summary: "The open orders that `Backtest::cancelOrder` would select, as a tuple of dictionaries.",
-      example: example(
-        "waiting[0].openQty", after: waitingOrder + "; waiting = Backtest::getOpenOrders(engine)", gives: "100")
-    ) { backtest, call in
+    function("getOpenOrders(engine, [symbol], [orders], [label], [outputQueuePosition=false])") { backtest, call in
       guard try !call.bool(4, default: false) else {
         throw KernelError.unsupported("\(call.name): `outputQueuePosition` is not built: bars have no order book")
       }
@@ -53,12 +31,7 @@ extension BacktestCatalog {
       return backtest.isOldForm
         ? try backtest.layouts.openOrder.table(orders) : backtest.layouts.openOrder.tuple(orders)
     },
-    function(
-      "setPosition(engine, symbol, qty, orderPrice, [lastPrice])",
-      summary: "Opens a position before the first bar, which the cash pays for. A negative `qty` is short.",
-      example: example(
-        "Backtest::getAvailableCash(engine)", after: "Backtest::setPosition(engine, `A, 100, 9.0)", gives: "7100")
-    ) { backtest, call in
+    function("setPosition(engine, symbol, qty, orderPrice, [lastPrice])") { backtest, call in
       try setPosition(call, of: backtest)
       return .missing
     },

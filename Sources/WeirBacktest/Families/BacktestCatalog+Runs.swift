@@ -5,14 +5,8 @@ import WeirTables
 
 // Functions that make, feed and drop backtests.
 extension BacktestCatalog {
-  private static let cash = "Backtest::getAvailableCash(engine)"
-
   static let runs: [Builtin] = [
-    Builtin(
-      "Backtest::createBacktester(name, config, eventCallbacks, [jit=false], [securityReference])",
-      summary: "Makes a backtest of stocks or futures on bars, and returns its handle. `jit` changes nothing.",
-      example: example(cash, gives: "8000")
-    ) { call in
+    Builtin("Backtest::createBacktester(name, config, eventCallbacks, [jit=false], [securityReference])") { call in
       let given = try call.dictionary(2)
       let (names, values) = (try given.keys, try given.values)
       var callbacks: [Strategy.Callback: Function] = [:]
@@ -21,10 +15,7 @@ extension BacktestCatalog {
     },
     Builtin(
       "Backtest::createBacktestEngine(name, config, [securityReference], [initialize], [beforeTrading], [onBar], "
-        + "[onSnapshot], [onOrder], [onTrade], [afterTrading], [finalize])",
-      summary: "The old form of `Backtest::createBacktester`. Without `securityReference`, the callbacks may begin "
-        + "in its place.",
-      example: example(cash, making: "createBacktestEngine(`sample, config, , , , buy)", gives: "8000")
+        + "[onSnapshot], [onOrder], [onTrade], [afterTrading], [finalize])"
     ) { call in
       let first = call[2].function != nil ? 2 : 3
       guard first == 3 || call.count <= 10 else { throw call.expected(2, "a table") }
@@ -35,17 +26,11 @@ extension BacktestCatalog {
       return try create(
         call, callbacks, contracts: first == 3 && call.isGiven("securityReference") ? 2 : nil, isOldForm: true)
     },
-    Builtin(
-      "Backtest::dropBacktestEngine(engine)", summary: "Drops a backtest and its results.",
-      example: example(cash, gives: "8000")
-    ) { call in
+    Builtin("Backtest::dropBacktestEngine(engine)") { call in
       BacktestBoard.of(call.session).remove(try call.backtest())
       return .missing
     },
-    Builtin(
-      "Backtest::getBacktestEngineList()", summary: "The handles of the user's backtests by their names.",
-      example: example("Backtest::getBacktestEngineList().keys()", gives: "[\"sample\"]")
-    ) { call in
+    Builtin("Backtest::getBacktestEngineList()") { call in
       let list = try DictionaryObject(keyType: .string, valueType: .long, isOrdered: true)
       for backtest in BacktestBoard.of(call.session).all
       where backtest.user == call.session.user || call.session.isAdministrator {
@@ -53,28 +38,15 @@ extension BacktestCatalog {
       }
       return .dictionary(list)
     },
-    function(
-      "appendQuotationMsg(engine, msg)",
-      summary: "Runs the strategy over a table of bars in the order of time. A row with the symbol END ends the run.",
-      example: example(cash, gives: "8000")
-    ) { backtest, call in
+    function("appendQuotationMsg(engine, msg)") { backtest, call in
       try backtest.append(try BarTable(try call.table(1).snapshot), in: call.session)
       return .missing
     },
-    function(
-      "appendEndMarker(engine)", summary: "Ends a run: closes the last day and calls `finalize`.",
-      example: example("Backtest::getBacktestEngineStat(engine).status", gives: "[\"END\"]")
-    ) { backtest, call in
+    function("appendEndMarker(engine)") { backtest, call in
       try backtest.end(in: call.session)
       return .missing
     },
-    function(
-      "subscribeIndicator(engine, marketDataType, metrics)",
-      summary: "Adds indicators of \"kline\": a dictionary from names to the metacode of a reactive state engine.",
-      example: example(
-        "Backtest::getContextDict(engine).seen.A.mean",
-        after: "Backtest::subscribeIndicator(engine, `kline, {mean: <mavg(close, 2)>})", gives: "11")
-    ) { backtest, call in
+    function("subscribeIndicator(engine, marketDataType, metrics)") { backtest, call in
       let kind = try call.string(1)
       guard kind == "kline" || kind == "ohlc" else {
         throw KernelError.unsupported("\(call.name): indicators of '\(kind)' are not built: use \"kline\" or \"ohlc\"")
@@ -82,21 +54,14 @@ extension BacktestCatalog {
       try backtest.indicators.subscribe(try call.dictionary(2))
       return .missing
     },
-    function(
-      "setUniverse(engine, symbolList)", summary: "Drops the bars of all other symbols from now on.",
-      example: example(cash, after: "Backtest::setUniverse(engine, [`B])", gives: "10000")
-    ) { backtest, call in
+    function("setUniverse(engine, symbolList)") { backtest, call in
       let symbols = try call.strings(1)
       for instrument in backtest.exchange.instruments { instrument.isInUniverse = false }
       for symbol in symbols { backtest.exchange.instrument(symbol).isInUniverse = true }
       backtest.hasUniverse = true
       return .missing
     },
-    function(
-      "setSecurityReference(engine, securityReferenceData)",
-      summary: "Sets the terms of futures contracts before the first bar. Stocks need none.",
-      example: example(cash, after: "Backtest::setSecurityReference(engine, table(`A as symbol))", gives: "8000")
-    ) { backtest, call in
+    function("setSecurityReference(engine, securityReferenceData)") { backtest, call in
       guard !backtest.hasStarted, backtest.exchange.account.instruments.isEmpty, backtest.exchange.orders.isEmpty else {
         throw KernelError.value("\(call.name) must be called before the first bar, order and position")
       }

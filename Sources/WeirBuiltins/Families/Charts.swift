@@ -6,36 +6,16 @@ import WeirTables
 extension StandardCatalog {
   static let charts: [Builtin] = [
     Builtin(
-      "plot(data, [labels], [title], [chartType=LINE], [stacking=false], [extras])",
-      summary:
-        "A chart of the series in `data`, as AREA, BAR, COLUMN, HISTOGRAM, LINE, PIE, SCATTER, KLINE or SURFACE, with "
-        + "a label for each point. `title` may have texts for the x and y axis behind that of the "
-        + "chart. The terminal shows it; `saveChart(plot(…), \"a.svg\")` writes it to a file.",
-      example: Example(
-        "plot(3 1 2 as sales, `IBM`C`MS, , BAR)",
-        gives:
-          "IBM │█████████████████████████████████████████████████████████████████████████████████████████████ 3\nC   "
-          + "│███████████████████████████████ 1\nMS  │██████████████████████████████████████████████████████████████ "
-          + "2"
-      ),
-      wantsArgumentNames: true
+      "plot(data, [labels], [title], [chartType=LINE], [stacking=false], [extras])", wantsArgumentNames: true
     ) { call in try ChartArguments.plot(call) },
-    Builtin(
-      "plotHist(data, [binNum], [range], [title])",
-      summary: "A chart of how many values lie in each of `binNum` parts of a range.",
-      example: Example("typestr(plotHist(1 2 2 3, 3))", gives: "CHART"), wantsArgumentNames: true
-    ) { call in
+    Builtin("plotHist(data, [binNum], [range], [title])", wantsArgumentNames: true) { call in
       var chart = try ChartArguments.chart(
         call, .histogram, labels: nil, titles: call.has(3) && !call[3].isVoid ? try call.strings(3) : [])
       if call.has(1), !call[1].isVoid { chart.binCount = try call.positiveInt(1, default: 1) }
       if call.has(2), !call[2].isVoid { chart.binRange = try ChartArguments.range(call, 2) }
       return .chart(try ChartObject(chart))
     },
-    Builtin(
-      "saveChart(chart, filename)",
-      summary: "Writes a chart that `plot` or `plotHist` made to an SVG file, which browsers and office programs show.",
-      example: Example("saveChart(plot(3 1 2), \"/tmp/weirExample.svg\")", gives: "true")
-    ) { call in
+    Builtin("saveChart(chart, filename)") { call in
       guard let object = call[0].chart else { throw call.expected(0, "a chart, such as `plot` makes") }
       let path = try call.string(1)
       guard path.lowercased().hasSuffix(".svg") else {

@@ -4,18 +4,11 @@ import WeirTables
 
 // Classes and their instances.
 extension StandardCatalog {
-  private static let point =
-    "class Point {\n x :: INT\n y :: INT\n def Point(a, b) { x = a; y = b }\n def sum2(k) { return (x + y) * k }\n}\np = Point(3, 4)\n"
-
   static let classes: [Builtin] = [
-    Builtin(
-      "attributeNames(obj)", summary: "The names of the attributes of an instance or a class, the base's first.",
-      example: Example(point + "attributeNames(p)", gives: "[\"x\",\"y\"]")
-    ) { call in .vector(try StringVector(try attributedClass(call).attributes.map(\.name))) },
-    Builtin(
-      "attributeValues(obj)", summary: "The attributes of an instance as a dictionary from names to values.",
-      example: Example(point + "attributeValues(p)", gives: "x->3\ny->4")
-    ) { call in
+    Builtin("attributeNames(obj)") { call in
+      .vector(try StringVector(try attributedClass(call).attributes.map(\.name)))
+    },
+    Builtin("attributeValues(obj)") { call in
       let instance = try requireInstance(call, 0)
       let result = try DictionaryObject(keyType: .string, valueType: .any, isOrdered: true)
       for (index, name) in instance.fieldNames.enumerated() {
@@ -23,52 +16,33 @@ extension StandardCatalog {
       }
       return .dictionary(result)
     },
-    Builtin(
-      "attributeTypes(obj)", summary: "The attributes of an instance or a class and their types, as a table.",
-      example: Example(point + "attributeTypes(Point)", gives: "attr type\n---- ----\nx    INT \ny    INT ")
-    ) { call in
+    Builtin("attributeTypes(obj)") { call in
       let attributes = try attributedClass(call).attributes
       return .table(
         try Table(
           names: ["attr", "type"],
           columns: [try StringVector(attributes.map(\.name)), try StringVector(attributes.map(\.type.text))]))
     },
-    Builtin(
-      "setAttr(obj, attrName, value)", summary: "Sets an attribute of an instance from outside of its class.",
-      example: Example(point + "setAttr(p, `x, 10)\np.x", gives: "10")
-    ) { call in
+    Builtin("setAttr(obj, attrName, value)") { call in
       try requireInstance(call, 0).assign(try call.string(1), call[2])
       return .missing
     },
-    Builtin(
-      "isInstanceOf(obj, cls)", summary: "Whether `obj` is an instance of the class `cls` or of one derived from it.",
-      example: Example(point + "isInstanceOf(p, Point)", gives: "true")
-    ) { call in
+    Builtin("isInstanceOf(obj, cls)") { call in
       guard let wanted = call[1].function as? ClassObject else { throw call.expected(1, "a class") }
       return .bool(call[0].instance?.classObject.isOrDerives(from: wanted) ?? false)
     },
-    Builtin(
-      "objCall(obj, methodName, args...)", summary: "Calls a method of an instance by its name.",
-      example: Example(point + "objCall(p, `sum2, 10)", gives: "70")
-    ) { call in
+    Builtin("objCall(obj, methodName, args...)") { call in
       let method = try boundMethod(call)
       return try call.session.call(method, call.arguments + 2, count: max(call.count - 2, 0))
     },
-    Builtin(
-      "unifiedObjCall(obj, methodName, args)",
-      summary: "Calls a method of an instance by its name with the elements of the tuple `args`.",
-      example: Example(point + "unifiedObjCall(p, `sum2, [10])", gives: "70")
-    ) { call in
+    Builtin("unifiedObjCall(obj, methodName, args)") { call in
       let method = try boundMethod(call)
       let values = try call.vectorOrScalar(2)
       let arguments = ArgumentList(capacity: values.count)
       for index in 0..<values.count { arguments.push(values.cell(at: index)) }
       return try call.session.call(method, arguments.base, count: arguments.count)
     },
-    Builtin(
-      "makeObjCall(obj, methodName, args...)", summary: "Metacode that calls a method of an instance.",
-      example: Example(point + "makeObjCall(p, `sum2, 2).eval()", gives: "14")
-    ) { call in
+    Builtin("makeObjCall(obj, methodName, args...)") { call in
       var assembly = CodeAssembly(call.session)
       var arguments: [Argument] = []
       for index in 2..<max(call.count, 2) {
@@ -76,11 +50,7 @@ extension StandardCatalog {
       }
       return try methodCode(call, assembly, arguments)
     },
-    Builtin(
-      "makeUnifiedObjCall(obj, methodName, args)",
-      summary: "Metacode that calls a method of an instance with the elements of the tuple `args`.",
-      example: Example(point + "makeUnifiedObjCall(p, `sum2, [2]).eval()", gives: "14")
-    ) { call in
+    Builtin("makeUnifiedObjCall(obj, methodName, args)") { call in
       var assembly = CodeAssembly(call.session)
       let values = try call.vectorOrScalar(2)
       var arguments: [Argument] = []

@@ -4,32 +4,16 @@ import WeirTables
 // Matrices, and what changes their shape.
 extension StandardCatalog {
   static let constructionOfMatrices: [Builtin] = [
-    Builtin(
-      "matrix(args...)",
-      summary:
-        "A matrix of the columns of all arguments, or with a type, rows and columns one of zeros or of a default value.",
-      example: Example("matrix(1 2, 3 4)", gives: "#0 #1\n-- --\n1  3 \n2  4 "), body: matrix),
-    Builtin(
-      "reshape(obj, [dim])",
-      summary:
-        "The elements of `obj` as a matrix of the shape `dim`, a pair `rows:columns`; as a vector without `dim`.",
-      example: Example("reshape(matrix(1 2, 3 4))", gives: "[1,2,3,4]")
-    ) { call in
+    Builtin("matrix(args...)", body: matrix),
+    Builtin("reshape(obj, [dim])") { call in
       if call.has(1), !call[1].isVoid {
         guard let shape = call[1].pair else { throw call.expected(1, "a pair of rows and columns") }
         return .matrix(try reshaped(call, 0, shape))
       }
       return .vector(try call[0].matrix?.values.sharingHeader() ?? call.vector(0))
     },
-    Builtin(
-      "transpose(X)", aliases: ["flip"],
-      summary:
-        "`X` with rows and columns exchanged; a table as a dictionary of its columns, and such a dictionary as a table.",
-      example: Example("transpose((`A`B, 1 2))", gives: "((\"A\",1),(\"B\",2))"), body: transpose),
-    Builtin(
-      "concatMatrix(X, [horizontal=true])", summary: "The matrices of a tuple side by side, or one below the other.",
-      example: Example("concatMatrix([matrix(1 2), matrix(3 4)])", gives: "#0 #1\n-- --\n1  3 \n2  4 ")
-    ) { call in
+    Builtin("transpose(X)", aliases: ["flip"], body: transpose),
+    Builtin("concatMatrix(X, [horizontal=true])") { call in
       guard let tuple = call[0].tuple else { throw call.expected(0, "a tuple of matrices") }
       let matrices = try (0..<tuple.count).map { index -> MatrixObject in
         guard let matrix = tuple.cell(at: index).matrix else { throw call.expected(0, "a tuple of matrices") }
@@ -38,18 +22,12 @@ extension StandardCatalog {
       return .matrix(
         try call.bool(1, default: true) ? MatrixAssembly.sideBySide(matrices) : MatrixAssembly.stacked(matrices))
     },
-    Builtin(
-      "diag(X)", summary: "A matrix with `X` on its diagonal, or the diagonal of a square matrix.",
-      example: Example("diag(matrix(1 2, 3 4))", gives: "[1,4]")
-    ) { call in
+    Builtin("diag(X)") { call in
       guard let matrix = call[0].matrix else { return .matrix(try MatrixAssembly.diagonal(try call.vectorOrScalar(0))) }
       guard matrix.rows == matrix.columns else { throw call.invalid(0, "must be a vector or a square matrix") }
       return .vector(try matrix.values.gather((0..<matrix.rows).map { $0 * matrix.rows + $0 }))
     },
-    Builtin(
-      "indexedSeries(index, value)", summary: "`value` with a strictly ascending `index`, on which operations align.",
-      example: Example("rows(indexedSeries(2012.01.01..2012.01.04, 10 20 30 40))", gives: "4")
-    ) { call in
+    Builtin("indexedSeries(index, value)") { call in
       let index = try call.vector(0)
       let values = try call.vector(1)
       guard index.count == values.count else {
@@ -61,35 +39,21 @@ extension StandardCatalog {
       series.isIndexed = true
       return .matrix(series)
     },
-    setIndexed(
-      "setIndexedMatrix!", "an indexed matrix",
-      Example("isIndexedMatrix(setIndexedMatrix!(matrix(1 2, 3 4).rename!(1 2, `a`b)))", gives: "true")),
-    setIndexed(
-      "setIndexedSeries!", "an indexed series",
-      Example("isIndexedSeries(setIndexedSeries!(matrix(1 2).rename!(1 2, )))", gives: "true")),
-    Builtin(
-      "columnNames(X)", aliases: ["colNames"], summary: "The names of the columns of a table or matrix.",
-      example: Example("columnNames(table(1 2 as id))", gives: "[\"id\"]")
-    ) {
-      call in
+    setIndexed("setIndexedMatrix!"),
+    setIndexed("setIndexedSeries!"),
+    Builtin("columnNames(X)", aliases: ["colNames"]) { call in
       if let target = call[0].rowTarget { return .vector(try StringVector(try target.columnShape().names)) }
       guard let matrix = call[0].matrix else { throw call.expected(0, "a table or matrix") }
       return matrix.columnLabels.map { .vector($0.sharingHeader()) } ?? .void
     },
-    Builtin(
-      "rowNames(X)", summary: "The labels of the rows of a matrix.",
-      example: Example("rowNames(matrix(1 2).rename!(7 8, [`a]))", gives: "[7,8]")
-    ) { call in
+    Builtin("rowNames(X)") { call in
       guard let matrix = call[0].matrix else { throw call.expected(0, "a matrix") }
       return matrix.rowLabels.map { .vector($0.sharingHeader()) } ?? .void
     },
   ]
 
-  private static func setIndexed(_ name: String, _ what: String, _ example: Example) -> Builtin {
-    Builtin(
-      "\(name)(mutable X, [on=true])",
-      summary: "Makes a matrix with ascending labels \(what), or an ordinary one again.", example: example
-    ) { call in
+  private static func setIndexed(_ name: String) -> Builtin {
+    Builtin("\(name)(mutable X, [on=true])") { call in
       guard let matrix = call[0].matrix else { throw call.expected(0, "a matrix") }
       let isOn = try call.bool(1, default: true)
       if isOn {

@@ -6,26 +6,14 @@ extension StandardCatalog {
   static let construction: [Builtin] = constructionOfVectors + constructionOfArrayVectors + constructionOfMatrices
 
   private static let constructionOfVectors: [Builtin] = [
-    Builtin(
-      "array(dataType, [initialSize], [capacity], [defaultValue])",
-      summary:
-        "A vector of a type, or of the type of a vector, whose elements are zero (strings: null) or `defaultValue`.",
-      example: Example("array(INT, 3, 10, 1)", gives: "[1,1,1]"), body: array),
-    Builtin(
-      "bigarray(dataType, [initialSize], [capacity], [defaultValue])",
-      summary: "As array, meant for very many elements.",
-      example: Example("bigarray(INT, 3)", gives: "[0,0,0]"), body: array),
-    Builtin("set(X)", summary: "The set of the elements of `X`.", example: Example("size(set(4 5 5 2))", gives: "3")) {
-      call in
+    Builtin("array(dataType, [initialSize], [capacity], [defaultValue])", body: array),
+    Builtin("bigarray(dataType, [initialSize], [capacity], [defaultValue])", body: array),
+    Builtin("set(X)") { call in
       if let set = call[0].set { return set.copiedForAssignment() }
       let elements = try call.vectorOrScalar(0)
       return .set(try SetObject(try (elements as? AnyVector)?.collapsed() ?? elements))
     },
-    Builtin(
-      "enlist(X)",
-      summary: "`X` as the one element of a vector or tuple; a dictionary with string keys as a table of one row.",
-      example: Example("enlist(1 2)", gives: "([1,2])")
-    ) { call in
+    Builtin("enlist(X)") { call in
       if call[0].isScalar, call[0].elementType.category != .other {
         return .vector(try Vector.repeating(call[0], count: 1))
       }
@@ -34,14 +22,8 @@ extension StandardCatalog {
       one.push(call[0].copy())
       return .vector(one)
     },
-    Builtin(
-      "subtuple(X, range)", summary: "The elements in `range` (end excluded) of every vector of the tuple `X`.",
-      example: Example("subtuple((1..10, 11..20), 2:4)", gives: "([3,4],[13,14])"), body: subtuple),
-    Builtin(
-      "setColumnarTuple!(mutable X, [on=true])",
-      summary: "Makes the tuple `X` a columnar one, or an ordinary one again.",
-      example: Example("isColumnarTuple(setColumnarTuple!((1 2, 3 4)))", gives: "true")
-    ) { call in
+    Builtin("subtuple(X, range)", body: subtuple),
+    Builtin("setColumnarTuple!(mutable X, [on=true])") { call in
       guard let tuple = call[0].tuple, let header = tuple.sharingHeader() as? AnyVector else {
         throw call.expected(0, "a tuple")
       }
@@ -109,12 +91,7 @@ extension StandardCatalog {
   }
 
   private static let constructionOfArrayVectors: [Builtin] = [
-    Builtin(
-      "arrayVector(index, value)",
-      summary:
-        "An array vector of the elements of `value`, cut behind each of the positions in `index`, which count from 1.",
-      example: Example("arrayVector(2 3 4, [1,2,3,4])", gives: "[[1,2],[3],[4]]")
-    ) { call in
+    Builtin("arrayVector(index, value)") { call in
       let ends = try call.vector(0)
       let values = try call.vector(1)
       guard ends.rowType.category == .integral else { throw call.expected(0, "a vector of integers") }
@@ -123,12 +100,7 @@ extension StandardCatalog {
       }
       return .vector(try ArrayVector.cut(values, behind: (0..<ends.count).map { Int(try ends.cell(at: $0).asInt64()) }))
     },
-    Builtin(
-      "fixedLengthArrayVector(args...)",
-      summary:
-        "An array vector whose rows are the rows of all arguments, which are vectors, tuples, matrices or tables.",
-      example: Example("fixedLengthArrayVector(1 5 3, 3 4 5)", gives: "[[1,3],[5,4],[3,5]]")
-    ) { call in
+    Builtin("fixedLengthArrayVector(args...)") { call in
       var columns: [Vector] = []
       for index in 0..<call.count {
         columns += try columnsOf(call[index]) ?? { throw call.expected(index, "vectors, a matrix or a table") }()

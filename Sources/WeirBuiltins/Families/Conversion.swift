@@ -9,69 +9,43 @@ extension StandardCatalog {
 
   /// The function called `name`, which converts to `type`.
   @inline(never)
-  private static func caster(_ name: String, _ type: ElementType, _ summary: String, _ example: Example) -> Builtin {
-    Builtin(
-      "\(name)([X])", summary: summary, example: example, scalar: { Cell.plainNumber($0, as: type) }, rowwiseFrom: 1
-    ) { call in
+  private static func caster(_ name: String, _ type: ElementType) -> Builtin {
+    Builtin("\(name)([X])", scalar: { Cell.plainNumber($0, as: type) }, rowwiseFrom: 1) { call in
       guard call.has(0) else { return .null(type) }
       return try castInPieces(call, to: type)
     }
   }
 
   private static let conversionToNumbers: [Builtin] = [
-    caster(
-      "bool", .bool, "`X` as BOOL: false for 0, true for every other number.", Example("bool(100.2)", gives: "true")),
-    caster("char", .char, "`X` as CHAR: the character of a code.", Example("char(99)", gives: "'c'")),
-    caster("short", .short, "`X` as SHORT; what is too large wraps around.", Example("short(12.6)", gives: "13")),
-    caster(
-      "int", .int, "`X` as INT: floats are rounded, texts read up to the first character that is no digit.",
-      Example("int(`10.9)", gives: "10")),
-    caster(
-      "long", .long, "`X` as LONG: floats are rounded, texts read up to the first character that is no digit.",
-      Example("long(3.5)", gives: "4")),
-    caster("float", .float, "`X` as FLOAT.", Example("typestr(float(1))", gives: "FLOAT")),
-    caster("double", .double, "`X` as DOUBLE.", Example("double(`10.9)", gives: "10.9")),
+    caster("bool", .bool),
+    caster("char", .char),
+    caster("short", .short),
+    caster("int", .int),
+    caster("long", .long),
+    caster("float", .float),
+    caster("double", .double),
     decimal("decimal32", .decimal32),
     decimal("decimal64", .decimal64),
     decimal("decimal128", .decimal128),
     decimalType(.decimal32),
     decimalType(.decimal64),
     decimalType(.decimal128),
-    Builtin(
-      "decimalMultiply(X, Y, scale)",
-      summary: "`X * Y` with `scale` digits behind the point, where that many are within the scales of the factors.",
-      example: Example("decimalMultiply(decimal32(`1.235, 3), decimal32(`7.5689, 4), 5)", gives: "9.34759"),
-      rowwiseFrom: 1, body: decimalMultiply),
-    Builtin(
-      "cast(X, Y)",
-      summary:
-        "`X` as the type `Y`, or with a pair `rows:columns` for `Y` the elements of `X` as a matrix of that shape.",
-      example: Example("cast(8.9, INT)", gives: "9"), rowwiseFrom: 1
-    ) { call in
+    Builtin("decimalMultiply(X, Y, scale)", rowwiseFrom: 1, body: decimalMultiply),
+    Builtin("cast(X, Y)", rowwiseFrom: 1) { call in
       if let shape = call[1].pair { return .matrix(try reshaped(call, 0, shape)) }
       let (type, scale) = try call.elementType(1)
       guard TypeDesignator.isArray(call[1]) else { return try castInPieces(call, to: type, scale: scale) }
       return .vector(try arrayVector(call, 0, type, scale))
     },
-    Builtin(
-      "asis(obj)", summary: "`obj` itself: after `b = asis(a)` both names stand for one value.",
-      example: Example("asis(1 2 3)", gives: "[1,2,3]")
-    ) { call in
+    Builtin("asis(obj)") { call in
       call[0].copy()
     }.takingRowByRow(0),
-    Builtin(
-      "parseInteger(X, type, [radix=10])", aliases: ["parseInt"],
-      summary: "The integer that the texts `X` begin with, in a base from 2 to 16.",
-      example: Example("parseInteger(\"12a\", INT, 11)", gives: "153"),
-      body: parseInteger),
+    Builtin("parseInteger(X, type, [radix=10])", aliases: ["parseInt"], body: parseInteger),
   ]
 
   private static func decimal(_ name: String, _ type: ElementType) -> Builtin {
     let most = DecimalScale.max(type)
-    return Builtin(
-      "\(name)([X], [scale=0])", summary: "`X` as \(type.name) with `scale` digits behind the point.",
-      example: Example("\(name)(142, 2)", gives: "142.00"), rowwiseFrom: 1
-    ) { call in
+    return Builtin("\(name)([X], [scale=0])", rowwiseFrom: 1) { call in
       let scale = try call.int(1, default: 0)
       guard scale >= 0, scale <= most else {
         throw KernelError.range("Scale out of bound (valid range: [0, \(most)], but get: \(scale))")
@@ -84,10 +58,7 @@ extension StandardCatalog {
   /// `DECIMAL32(2)`: the constant of a type with a scale.
   private static func decimalType(_ type: ElementType) -> Builtin {
     let most = DecimalScale.max(type)
-    return Builtin(
-      "\(type.name)(scale)", summary: "The type \(type.name) with `scale` digits behind the point.",
-      example: Example("1.5$\(type.name)(2)", gives: "1.50")
-    ) { call in
+    return Builtin("\(type.name)(scale)") { call in
       let scale = try call.int(0)
       guard scale >= 0, scale <= most else {
         throw KernelError.range("Scale out of bound (valid range: [0, \(most)], but get: \(scale))")
@@ -97,26 +68,19 @@ extension StandardCatalog {
   }
 
   private static let conversionToTexts: [Builtin] = [
-    Builtin(
-      "string([X])", summary: "`X` as STRING; functions and metacode as they print.",
-      example: Example("string(10 20)", gives: "[\"10\",\"20\"]"), rowwiseFrom: 1
-    ) { call in
+    Builtin("string([X])", rowwiseFrom: 1) { call in
       guard call.has(0) else { return .string("") }
       switch call[0].heapKind {
       case .function, .code, .instance, .resource: return .string(ConsoleDisplay.text(call[0]))
       default: return try castInPieces(call, to: .string)
       }
     },
-    caster("symbol", .symbol, "`X` as SYMBOL.", Example("typestr(symbol(`a`b))", gives: "FAST SYMBOL VECTOR")),
-    caster("blob", .blob, "`X` as BLOB.", Example("typestr(blob(\"hello\"))", gives: "BLOB")),
-    caster(
-      "uuid", .uuid, "`X` as UUID.", Example("typestr(uuid(\"9d457e79-1bed-d6c2-3612-b0d31c1881f6\"))", gives: "UUID")),
-    caster("ipaddr", .ipAddress, "`X` as IPADDR.", Example("ipaddr(\"192.168.1.13\")", gives: "192.168.1.13")),
-    caster(
-      "int128", .int128, "`X` as INT128, from 32 hexadecimal digits.",
-      Example("int128(\"e1671797c52e15f763380b45e841ec32\")", gives: "e1671797c52e15f763380b45e841ec32")),
-    caster(
-      "duration", .duration, "`X` as DURATION: a number and its unit.", Example("duration(\"20H\")", gives: "20H")),
+    caster("symbol", .symbol),
+    caster("blob", .blob),
+    caster("uuid", .uuid),
+    caster("ipaddr", .ipAddress),
+    caster("int128", .int128),
+    caster("duration", .duration),
   ]
 }
 

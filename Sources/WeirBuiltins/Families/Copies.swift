@@ -4,19 +4,9 @@ import WeirTables
 // Values that share nothing, or as little as is wanted.
 extension StandardCatalog {
   static let copies: [Builtin] = [
-    Builtin(
-      "copy(obj)",
-      summary: "A copy of `obj` whose own elements can change; what a tuple or dictionary holds is shared.",
-      example: Example("x = 1 2 3; y = copy(x); y[0] = 9; x", gives: "[1,2,3]")
-    ) { call in call[0].copiedForAssignment() },
-    Builtin(
-      "deepCopy(obj)", summary: "A copy of `obj` that shares nothing with it.",
-      example: Example("x = (1 2, 3); y = deepCopy(x); y[0][0] = 9; x", gives: "([1,2],3)")
-    ) { call in call[0].deepCopy() },
-    Builtin(
-      "tupleSum(X)", summary: "The sums of vectors, or of each tuple of vectors if there are several.",
-      example: Example("tupleSum([(1 2, 3 4, 5 6), (0.5, 0.6, 0.7)])", gives: "([9,12],1.8)")
-    ) { call in
+    Builtin("copy(obj)") { call in call[0].copiedForAssignment() },
+    Builtin("deepCopy(obj)") { call in call[0].deepCopy() },
+    Builtin("tupleSum(X)") { call in
       guard let tuple = call[0].tuple else { throw call.expected(0, "a tuple") }
       return try naming(call.name) { try TupleSum.of(tuple) }
     },

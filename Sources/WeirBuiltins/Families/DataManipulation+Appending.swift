@@ -5,16 +5,8 @@ import WeirTables
 // Concatenation, and changes of variables in place.
 extension StandardCatalog {
   static let appending: [Builtin] = [
-    Builtin(
-      "append!(mutable obj, newData)", aliases: ["push!"],
-      summary: "Adds values to a vector, tuple or set, entries to a dictionary, rows to a table, columns to a matrix.",
-      example: Example("x = 1 2; x.append!(3); x", gives: "[1,2,3]")
-    ) { call in try Mutation.append(call) }.takingParts(1),
-    Builtin(
-      "appendTuple!(mutable X, Y, [wholistic=false])",
-      summary: "Adds the elements of the tuple `Y` to the tuple `X`, or `Y` as one element.",
-      example: Example("x = (1, `a); x.appendTuple!((2, `b), true); x", gives: "(1,\"a\",(2,\"b\"))")
-    ) { call in
+    Builtin("append!(mutable obj, newData)", aliases: ["push!"]) { call in try Mutation.append(call) }.takingParts(1),
+    Builtin("appendTuple!(mutable X, Y, [wholistic=false])") { call in
       let isWhole = try call.bool(2, default: false)
       if let lists = call[0].vector as? ArrayVector {
         try Joining.append(call[1], to: lists)
@@ -29,14 +21,8 @@ extension StandardCatalog {
       }
       return call[0].copy()
     },
-    Builtin(
-      "join(X, Y)", summary: "`X` followed by `Y`: elements of vectors, columns of matrices and tables.",
-      example: Example("1 2 join 3", gives: "[1,2,3]")
-    ) { call in try Joining.joined(call[0], call[1]) },
-    Builtin(
-      "join!(mutable X, Y)", summary: "Adds `Y` to `X`: elements to a vector, columns to a matrix or table.",
-      example: Example("x = 1 2; x.join!(3); x", gives: "[1,2,3]")
-    ) { call in
+    Builtin("join(X, Y)") { call in try Joining.joined(call[0], call[1]) },
+    Builtin("join!(mutable X, Y)") { call in
       if let vector = call[0].vector {
         try Joining.append(call[1], to: vector)
       } else if let table = call[0].table {
@@ -47,36 +33,24 @@ extension StandardCatalog {
       }
       return call[0].copy()
     },
-    Builtin(
-      "pop!(mutable X)", summary: "Removes the last element and gives it.",
-      example: Example("x = 1 2 3; pop!(x)", gives: "3")
-    ) { call in
+    Builtin("pop!(mutable X)") { call in
       let vector = try call.vector(0)
       guard vector.count > 0 else { throw call.invalid(0, "has no elements") }
       let last = vector.cell(at: vector.count - 1)
       try Mutation.keep(call, Array(0..<(vector.count - 1)))
       return last
     },
-    Builtin(
-      "removeHead!(mutable obj, n)", summary: "Removes the first `n` elements.",
-      example: Example("x = 1..5; x.removeHead!(2); x", gives: "[3,4,5]")
-    ) { call in
+    Builtin("removeHead!(mutable obj, n)") { call in
       let count = try call.vector(0).count
       let removed = try Mutation.removedCount(call, of: count)
       return try Mutation.keep(call, Array(removed..<count))
     },
-    Builtin(
-      "removeTail!(mutable obj, n)", summary: "Removes the last `n` elements.",
-      example: Example("x = 1..5; x.removeTail!(2); x", gives: "[1,2,3]")
-    ) { call in
+    Builtin("removeTail!(mutable obj, n)") { call in
       let count = try call.vector(0).count
       let removed = try Mutation.removedCount(call, of: count)
       return try Mutation.keep(call, Array(0..<(count - removed)))
     },
-    Builtin(
-      "remove!(mutable obj, index)", summary: "Removes the elements at the given places, which ascend.",
-      example: Example("x = 1..5; x.remove!(1 3); x", gives: "[1,3,5]")
-    ) { call in
+    Builtin("remove!(mutable obj, index)") { call in
       let count = try call.vector(0).count
       let places = try call.vectorOrScalar(1).longs()
       var removed: Set<Int> = []
@@ -90,14 +64,8 @@ extension StandardCatalog {
       }
       return try Mutation.keep(call, (0..<count).filterRows { !removed.contains($0) })
     },
-    Builtin(
-      "replace(X, oldValue, newValue)", summary: "`X` with every `oldValue` replaced by `newValue`.",
-      example: Example("replace(1 1 3, 1, 2)", gives: "[2,2,3]"), axis: .elementwise
-    ) { call in .vector(try Mutation.replaced(call)) },
-    Builtin(
-      "replace!(mutable X, oldValue, newValue)", summary: "Replaces every `oldValue` in `X` by `newValue`.",
-      example: Example("x = 1 1 3; x.replace!(1, 2); x", gives: "[2,2,3]")
-    ) { call in
+    Builtin("replace(X, oldValue, newValue)", axis: .elementwise) { call in .vector(try Mutation.replaced(call)) },
+    Builtin("replace!(mutable X, oldValue, newValue)") { call in
       if let matrix = call[0].matrix {
         let values = try call.withFirst(.vector(matrix.values)) { try Mutation.replaced($0) }
         call.arguments[0] = .matrix(try matrix.withValues(values))

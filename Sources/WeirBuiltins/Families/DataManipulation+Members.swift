@@ -4,12 +4,7 @@ import WeirTables
 // Changes to the members of tuples and dictionaries.
 extension StandardCatalog {
   static let members: [Builtin] = [
-    Builtin(
-      "member(obj|X, keys|Y)",
-      summary:
-        "What `obj.key` gives: a column of a table, the value of a key of a dictionary, an attribute of an instance.",
-      example: Example("member(table(1 2 as a, 3 4 as b), `b)", gives: "[3,4]")
-    ) { call in
+    Builtin("member(obj|X, keys|Y)") { call in
       let name = try call.string(1)
       if let instance = call[0].instance { return try instance.member(name) }
       guard let member = try Indexing.member(call[0], name) else {
@@ -17,12 +12,7 @@ extension StandardCatalog {
       }
       return member
     },
-    Builtin(
-      "memberModify!(mutable obj, function, indices, [parameters])",
-      summary:
-        "Calls a function that changes its first argument on members of a tuple or dictionary, or on attributes of an instance; a tuple of indices goes into the depth.",
-      example: Example("a = (1 2, 3 4); memberModify!(a, append!, 0, 7); a", gives: "([1,2,7],[3,4])")
-    ) { call in
+    Builtin("memberModify!(mutable obj, function, indices, [parameters])") { call in
       try Members.modifyAll(call)
       return call[0].copy()
     },

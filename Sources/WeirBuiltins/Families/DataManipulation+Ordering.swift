@@ -6,29 +6,16 @@ import WeirTables
 // Sorting and ranking.
 extension StandardCatalog {
   static let ordering: [Builtin] = [
-    Builtin(
-      "sort(X, [ascending=true])", summary: "The elements in order, nulls lowest.",
-      example: Example("sort(9 1 5)", gives: "[1,5,9]")
-    ) { call in
+    Builtin("sort(X, [ascending=true])") { call in
       try Ordering.sorted(call)
     },
-    Builtin(
-      "sort!(mutable X, [ascending=true])", summary: "Puts the elements of `X` in order.",
-      example: Example("x = 9 1 5; sort!(x); x", gives: "[1,5,9]")
-    ) { call in
+    Builtin("sort!(mutable X, [ascending=true])") { call in
       try NullFilling.inPlace(call) { try Ordering.sorted($0) }
     },
-    Builtin(
-      "isort(X, [ascending=true])",
-      summary: "The places of the elements in sorted order; a tuple of vectors is sorted by all of them.",
-      example: Example("isort(4 1 3)", gives: "[1,2,0]")
-    ) { call in
+    Builtin("isort(X, [ascending=true])") { call in
       .vector(try SortKernel.orderVector(keys: try Ordering.keys(call, 0, 1), threads: call.session.host.threads))
     },
-    Builtin(
-      "isort!(X, [ascending=true], mutable indices)", summary: "Brings `indices` into the order of `X`.",
-      example: Example("y = 5 7 8; isort!(3 1 2, true, y)", gives: "[7,8,5]")
-    ) { call in
+    Builtin("isort!(X, [ascending=true], mutable indices)") { call in
       let order = try Ordering.order(call, 0, 1)
       let indices = try call.vector(2)
       guard indices.count == order.count else {
@@ -37,10 +24,7 @@ extension StandardCatalog {
       try indices.keep(order)
       return call[2].copy()
     },
-    Builtin(
-      "isortTop(X, top, [ascending=true])", summary: "The places of the first `top` elements in sorted order.",
-      example: Example("isortTop(2 1 4 3, 2)", gives: "[1,0]")
-    ) { call in
+    Builtin("isortTop(X, top, [ascending=true])") { call in
       let order = try Ordering.order(call, 0, 2)
       let top = try call.int(1)
       guard top > 0, top <= order.count else {
@@ -50,7 +34,6 @@ extension StandardCatalog {
     },
     Builtin(
       "rank(X, [ascending=true], [groupNum], [ignoreNA=true], [tiesMethod='min'], [percent=false], [precision])",
-      summary: "The rank of each element, from 0.", example: Example("rank(45 16 32 21)", gives: "[3,0,2,1]"),
       isConcurrent: true
     ) { call in
       var ranking = Ranking()
@@ -69,23 +52,14 @@ extension StandardCatalog {
       }
       return try Ordering.ranked(call) { try ranking.ranks($0, threads: $1) }
     },
-    Builtin(
-      "denseRank(X, [ascending=true], [ignoreNA=true], [percent=false])",
-      summary: "The rank of each element among the different ones, from 0.",
-      example: Example("denseRank(5 1 5 6)", gives: "[1,0,1,2]"), isConcurrent: true
-    ) { call in
+    Builtin("denseRank(X, [ascending=true], [ignoreNA=true], [percent=false])", isConcurrent: true) { call in
       var ranking = Ranking()
       ranking.isAscending = try call.bool(1, default: true)
       ranking.ignoresNull = try call.bool(2, default: true)
       ranking.isPercent = try call.bool(3, default: false)
       return try Ordering.ranked(call) { try ranking.denseRanks($0, threads: $1) }
     },
-    Builtin(
-      "sortBy!(mutable table, sortColumns, [sortDirections=true])",
-      summary:
-        "Sorts the rows of a table, or of each partition of one in memory, by columns or by metacode, each up (true) or down.",
-      example: Example("t = table(2 1 as a); t.sortBy!(`a)", gives: "a\n-\n1\n2")
-    ) { call in
+    Builtin("sortBy!(mutable table, sortColumns, [sortDirections=true])") { call in
       if let table = call[0].partitionedTable {
         try table.updateTogether(Array(table.parts.indices), .sort) { snapshot, _ in try Ordering.sort(&snapshot, call)
         }
@@ -95,12 +69,7 @@ extension StandardCatalog {
       }
       return call[0].copy()
     },
-    Builtin(
-      "distinct(X)",
-      summary:
-        "The different elements in the order of their first places; with `group by`, an array vector with a row per group.",
-      example: Example("distinct(4 5 5 2)", gives: "[4,5,2]")
-    ) { call in
+    Builtin("distinct(X)") { call in
       let values = try call[0].matrix?.values ?? (call[0].vector as? ArrayVector)?.values ?? call.vectorOrScalar(0)
       guard values.storage != .any else { throw call.expected(0, "a vector of one type") }
       let threads = call.session.host.threads

@@ -7,9 +7,6 @@ extension StandardCatalog {
   static let listRows: [Builtin] = [
     Builtin(
       "movingWindowData(X, window, [fixed=false])",
-      summary:
-        "The last `window` elements up to each one as a list, at the beginning fewer, or with `fixed` filled up with nulls.",
-      example: Example("movingWindowData(1 2 3, 2)", gives: "[[1],[1,2],[2,3]]"),
       running: RunningForm(columns: 0..<1) { call in
         let (window, isFixed) = try listedWindow(call)
         return .replaying(lastRows: window - 1) { try listedWindows($0[0], window, isFixed: isFixed) }
@@ -18,42 +15,12 @@ extension StandardCatalog {
       let (window, isFixed) = try listedWindow(call)
       return .vector(try listedWindows(try call.vector(0), window, isFixed: isFixed))
     },
-    Builtin(
-      "sessionWindow(X, sessionGap)",
-      summary:
-        "The first element of the session of each one: a session ends where an element is `sessionGap` or more behind the one before.",
-      example: Example("sessionWindow(1 5 6 12 13, 5)", gives: "[1,1,1,12,12]"), body: sessionWindow),
-    Builtin(
-      "rowMergeAndSort(sortVec, asc, args...)",
-      summary:
-        "All rows of one or two array vectors or columnar tuples as one list, sorted; `args` are put in the same order.",
-      example: Example("rowMergeAndSort(array(INT[], 0).append!([3 1, 2]), true)", gives: "[1,2,3]"), body: mergedRows
-    ).takingPivot,
-    Builtin(
-      "rowFilterAndSort(sortVec, filterVec, orderedFilters, args...)",
-      summary:
-        "In each row the places whose `filterVec` is among `orderedFilters`; places that are equal in the sorted `sortVec` come in the order of the filters.",
-      example: Example(
-        "rowFilterAndSort([1 1 2].setColumnarTuple!(), [`a`b`c].setColumnarTuple!(), `b`a)",
-        gives: "(([1,1]),([\"b\",\"a\"]))"), body: filteredRows
-    ).takingPivot,
-    Builtin(
-      "oneHot(obj, encodingColumns)",
-      summary:
-        "The table with a column of 0 and 1 for each value of the given columns, named `column_value`, and then its other columns.",
-      example: Example("oneHot(table(`x`y as a, 1 2 as b), `a)", gives: "a_x a_y b\n--- --- -\n1   0   1\n0   1   2"),
-      body: oneHot),
-    Builtin(
-      "coevent(event, eventTime, window, [orderSensitive=false])",
-      summary:
-        "How often two events come within `window` of each other, as a table; with `orderSensitive` the first one and the second one are told apart.",
-      example: Example(
-        "coevent(`A`B`A, 1 2 3, 1)", gives: "event1 event2 hits\n------ ------ ----\nA      B      2   "), body: coevent
-    ),
-    Builtin(
-      "loc(obj, [rowFilter], [colFilter], [view=false])",
-      summary: "The rows and columns of a matrix that masks, labels or (of an indexed matrix) pairs of labels choose.",
-      example: Example("loc(matrix(1 2, 3 4), true false)", gives: "#0 #1\n-- --\n1  3 "), body: chosenByLabels),
+    Builtin("sessionWindow(X, sessionGap)", body: sessionWindow),
+    Builtin("rowMergeAndSort(sortVec, asc, args...)", body: mergedRows).takingPivot,
+    Builtin("rowFilterAndSort(sortVec, filterVec, orderedFilters, args...)", body: filteredRows).takingPivot,
+    Builtin("oneHot(obj, encodingColumns)", body: oneHot),
+    Builtin("coevent(event, eventTime, window, [orderSensitive=false])", body: coevent),
+    Builtin("loc(obj, [rowFilter], [colFilter], [view=false])", body: chosenByLabels),
   ]
 
   // MARK: Windows

@@ -5,64 +5,32 @@ import WeirTables
 // Finding values and places.
 extension StandardCatalog {
   static let searching: [Builtin] = [
-    Builtin(
-      "find(X, Y)",
-      summary:
-        "The first place in `X` of each element of `Y`, -1 where there is none; of a dictionary the values of the keys `Y`.",
-      example: Example("find(7 3 3 5, 3 4)", gives: "[1,-1]")
-    ) { call in
+    Builtin("find(X, Y)") { call in
       if call[0].dictionary != nil { return try Indexing.read(call[0], call[1]) }
       if let table = call[0].table, table.kind.overwrites, table.key != nil { return try Searching.keys(call, table) }
       let values = try Searching.column(call)
       return try Searching.mapped(call, 1) { try VectorSearch.firstPlaces(of: $0, in: values) }
     }.takingRowByRow(1),
-    Builtin(
-      "binsrch(X, Y)", summary: "The place in the ascending `X` of each element of `Y`, -1 where there is none.",
-      example: Example("binsrch(1..10, 3 20)", gives: "[2,-1]")
-    ) { call in
+    Builtin("binsrch(X, Y)") { call in
       let values = try call.vector(0)
       return try Searching.mapped(call, 1) { try VectorSearch.sortedPlaces(of: $0, in: values) }
     }.takingRowByRow(1),
-    Builtin(
-      "asof(X, Y)",
-      summary: "The last place in the ascending `X` whose value is not above each element of `Y`; -1 where all are.",
-      example: Example("asof(1 3 5, 4 0)", gives: "[1,-1]")
-    ) { call in
+    Builtin("asof(X, Y)") { call in
       let values = try call[0].matrix?.rowLabels ?? call.vector(0)
       return try Searching.mapped(call, 1) { try VectorSearch.lastPlaces(notAbove: $0, in: values) }
     }.takingRowByRow(1),
-    Builtin(
-      "searchK(X, k)", summary: "The `k`-th least element, nulls left out.",
-      example: Example("searchK(7 1 5 NULL, 2)", gives: "5"), isAggregate: true
-    ) { call in try Searching.kthLeast(call) },
-    Builtin(
-      "firstHit(func, X, target)",
-      summary: "The first element that stands in the relation to `target`; nulls are skipped.",
-      example: Example("firstHit(>, 1 5 7, 3)", gives: "5")
-    ) { call in try Searching.hit(call, asPlace: false) },
-    Builtin(
-      "ifirstHit(func, X, target)",
-      summary: "The place of the first element that stands in the relation to `target`, or -1; nulls are skipped.",
-      example: Example("ifirstHit(>, 1 5 7, 3)", gives: "1")
-    ) { call in try Searching.hit(call, asPlace: true) },
-    Builtin(
-      "isSorted(X, [ascending=true])", summary: "Whether the elements ascend, or descend.",
-      example: Example("isSorted(1 2 2)", gives: "true")
-    ) { call in
+    Builtin("searchK(X, k)", isAggregate: true) { call in try Searching.kthLeast(call) },
+    Builtin("firstHit(func, X, target)") { call in try Searching.hit(call, asPlace: false) },
+    Builtin("ifirstHit(func, X, target)") { call in try Searching.hit(call, asPlace: true) },
+    Builtin("isSorted(X, [ascending=true])") { call in
       let values = try call.vector(0)
       let order = try SortKernel.order(keys: [SortKey(values, descending: !(try call.bool(1, default: true)))])
       return .bool(order.enumerated().allSatisfy { $0.offset == $0.element })
     },
-    Builtin(
-      "conditionalFilter(X, condition, filterMap)",
-      summary: "Whether each element is among, or between, what the dictionary has for its condition.",
-      example: Example("conditionalFilter(1 2 3, `a`b`c, dict(`a`b, 1 2))", gives: "[true,true,false]")
-    ) { call in try Searching.conditionalFilter(call) }.takingRowByRow(0...1),
-    Builtin(
-      "groups(X, [mode='dict'])",
-      summary: "For each different value the rows where it stands: as dictionary, table, array vector or tuple.",
-      example: Example("groups(5 6 5, 'vector')", gives: "[[0,2],[1]]")
-    ) { call in try Searching.groups(call) },
+    Builtin("conditionalFilter(X, condition, filterMap)") { call in
+      try Searching.conditionalFilter(call)
+    }.takingRowByRow(0...1),
+    Builtin("groups(X, [mode='dict'])") { call in try Searching.groups(call) },
   ]
 }
 

@@ -5,46 +5,21 @@ import WeirTables
 // Pieces, groups and intervals.
 extension StandardCatalog {
   static let splitting: [Builtin] = [
-    Builtin(
-      "cut(X, positions|size)",
-      summary:
-        "Pieces of a vector, of the columns of a matrix or the rows of a table: of one size, or beginning at given places.",
-      example: Example("cut(1..5, 2)", gives: "([1,2],[3,4],[5])")
-    ) { call in try Pieces.cut(call) },
-    Builtin(
-      "flatten(X)",
-      summary:
-        "The elements of a matrix or of the vectors of a tuple as one vector; tuples inside of a tuple are flattened first.",
-      example: Example("flatten([1 2, 3 4])", gives: "[1,2,3,4]")
-    ) { call in try Flattening.flattened(call[0]) },
-    Builtin(
-      "ungroup(X)", summary: "A table in which each element of a list column has a row of its own.",
-      example: Example(
-        "t = table(1 2 as id, [1 2, [3]].setColumnarTuple!() as v); ungroup(t)", gives: "id v\n-- -\n1  1\n1  2\n2  3")
-    ) { call in .table(Table(try Flattening.ungrouped(try call.table(0).snapshot))) },
-    Builtin(
-      "segment(X, [segmentOffset=true])",
-      summary: "For each row the place where its run of equal values begins, or the number of the run.",
-      example: Example("segment(1 1 2 2 1)", gives: "[0,0,2,2,4]"), axis: .vector
-    ) { call in .vector(try Splitting.runs(try call.vectorOrScalar(0), asOffsets: try call.bool(1, default: true))) },
-    Builtin(
-      "digitize(x, bins, [right=false])", summary: "For each value the place of the first boundary above it.",
-      example: Example("digitize(0 2 6, 1 3 5)", gives: "[0,1,3]")
-    ) { call in
+    Builtin("cut(X, positions|size)") { call in try Pieces.cut(call) },
+    Builtin("flatten(X)") { call in try Flattening.flattened(call[0]) },
+    Builtin("ungroup(X)") { call in .table(Table(try Flattening.ungrouped(try call.table(0).snapshot))) },
+    Builtin("segment(X, [segmentOffset=true])", axis: .vector) { call in
+      .vector(try Splitting.runs(try call.vectorOrScalar(0), asOffsets: try call.bool(1, default: true)))
+    },
+    Builtin("digitize(x, bins, [right=false])") { call in
       // Not element by element: the boundaries belong to every value, also where they are a column.
       let (bins, isRight) = (try call.vectorOrScalar(1), try call.bool(2, default: false))
       return try SeriesForms.each(call, 0) { .vector(try Binning.digits($0, bins, right: isRight)) }
     }.takingRowByRow(0),
-    Builtin(
-      "bucket(vector, dataRange, bucketNum, [includeOutbound=false])",
-      summary: "Which of `bucketNum` equal parts of the range holds each value.",
-      example: Example("bucket(9 23 46 12, 12:54, 2)", gives: "[,0,1,0]"), axis: .elementwise
-    ) { call in try Pieces.bucket(call) },
-    Builtin(
-      "volumeBar(X, interval, [label='seq'])",
-      summary: "Groups neighbours whose sum reaches `interval`, or that share of the whole sum.",
-      example: Example("volumeBar(1 3 4 2 2, 4)", gives: "[0,0,1,2,2]"), axis: .vector
-    ) { call in try Pieces.volumeBar(call) },
+    Builtin("bucket(vector, dataRange, bucketNum, [includeOutbound=false])", axis: .elementwise) { call in
+      try Pieces.bucket(call)
+    },
+    Builtin("volumeBar(X, interval, [label='seq'])", axis: .vector) { call in try Pieces.volumeBar(call) },
   ]
 }
 

@@ -5,10 +5,7 @@ import WeirTables
 // Matrices and tables laid out anew.
 extension StandardCatalog {
   static let layout: [Builtin] = [
-    Builtin(
-      "eye(n)", summary: "The identity matrix of `n` rows.",
-      example: Example("eye(2)", gives: "#0 #1\n-- --\n1  0 \n0  1 ")
-    ) { call in
+    Builtin("eye(n)") { call in
       let count = try call.int(0)
       guard count > 0, count <= 1 << 20 else { throw call.invalid(0, "must be greater than 0") }
       let values = try FixedVector(.double, count: count * count)
@@ -16,41 +13,13 @@ extension StandardCatalog {
       for place in 0..<count { values.pointer(Double.self)[place * count + place] = 1 }
       return .matrix(try MatrixObject(values: values, rows: count, columns: count))
     },
-    Builtin(
-      "dropna(X, [byRow=true], [thresh])",
-      summary: "Leaves out nulls, or the rows or columns of a matrix that have a null or fewer than `thresh` values.",
-      example: Example("dropna(1 NULL 3)", gives: "[1,3]")
-    ) { call in try Layout.dropNulls(call) },
-    Builtin(
-      "ifirstNot(X)",
-      summary: "The first place that is not null, in a tuple in none of its vectors; -1 where there is none.",
-      example: Example("ifirstNot(NULL NULL 2)", gives: "2"), isAggregate: true
-    ) { call in try Layout.placeNotNull(call, last: false) },
-    Builtin(
-      "ilastNot(X)",
-      summary: "The last place that is not null, in a tuple in none of its vectors; -1 where there is none.",
-      example: Example("ilastNot(1 2 NULL)", gives: "1"), isAggregate: true
-    ) { call in try Layout.placeNotNull(call, last: true) },
-    Builtin(
-      "cutPoints(X, binNum, [freq])",
-      summary: "The boundaries of `binNum` intervals that hold equally many elements; the last lies above all.",
-      example: Example("cutPoints(2 3 1 4, 2)", gives: "[1,3,5]")
-    ) { call in .vector(try Layout.cutPoints(call)) },
-    Builtin(
-      "unionAll(tableA|tables, [tableB|partition], [byColName=false])",
-      summary: "The rows of two tables, or of a tuple of tables, one behind the other.",
-      example: Example("unionAll(table(1 as a), table(2 as a))", gives: "a\n-\n1\n2")
-    ) { call in try Layout.unionAll(call) },
-    Builtin(
-      "panel(row, col, metrics, [rowLabel], [colLabel], [parallel=false])",
-      summary: "A matrix of each metric with the values of `row` down and of `col` across.",
-      example: Example("panel(1 1 2, `a`b`a, 5 6 7).cell(1, 0)", gives: "7")
-    ) { call in try Layout.panel(call) },
-    Builtin(
-      "merge(left, right, [how='inner'])",
-      summary: "The columns of two indexed series or matrices, their rows joined on the labels.",
-      example: Example("a = indexedSeries(1 2, 5 6); b = indexedSeries(2 3, 7 8); rows(merge(a, b))", gives: "1")
-    ) { call in
+    Builtin("dropna(X, [byRow=true], [thresh])") { call in try Layout.dropNulls(call) },
+    Builtin("ifirstNot(X)", isAggregate: true) { call in try Layout.placeNotNull(call, last: false) },
+    Builtin("ilastNot(X)", isAggregate: true) { call in try Layout.placeNotNull(call, last: true) },
+    Builtin("cutPoints(X, binNum, [freq])") { call in .vector(try Layout.cutPoints(call)) },
+    Builtin("unionAll(tableA|tables, [tableB|partition], [byColName=false])") { call in try Layout.unionAll(call) },
+    Builtin("panel(row, col, metrics, [rowLabel], [colLabel], [parallel=false])") { call in try Layout.panel(call) },
+    Builtin("merge(left, right, [how='inner'])") { call in
       guard let left = call[0].matrix, let leftLabels = left.rowLabels else {
         throw call.expected(0, "an indexed series or matrix")
       }
@@ -65,18 +34,8 @@ extension StandardCatalog {
       result.isIndexed = left.isIndexed
       return .matrix(result)
     },
-    Builtin(
-      "align(left, right, [how='outer'], [byRow], [view=true])",
-      summary: "Two labelled matrices brought to the same row and column labels.",
-      example: Example("m = matrix(1 2).rename!(1 2, [`a]); size(align(m, m))", gives: "2")
-    ) { call in try Layout.align(call) },
-    Builtin(
-      "rollingPanel(X, window, [groupingCol])",
-      summary: "Every `window` rows that follow each other in a table, numbered, one such panel behind the other.",
-      example: Example(
-        "rollingPanel(table(1 2 3 as a), 2)",
-        gives: "a panelNumber\n- -----------\n1 0          \n2 0          \n2 1          \n3 1          ")
-    ) { call in try Layout.rollingPanel(call) },
+    Builtin("align(left, right, [how='outer'], [byRow], [view=true])") { call in try Layout.align(call) },
+    Builtin("rollingPanel(X, window, [groupingCol])") { call in try Layout.rollingPanel(call) },
   ]
 }
 

@@ -5,45 +5,16 @@ import WeirTables
 // Choosing rows: take, head, tail, drop, stretch, subarray.
 extension StandardCatalog {
   static let taking: [Builtin] = [
-    Builtin(
-      "take(X, n)",
-      summary:
-        "`n` rows of `X`, round and round; from the end when `n` is negative; each as often as a vector `n` says.",
-      example: Example("take(1 2 3, 5)", gives: "[1,2,3,1,2]")
-    ) { call in try Selecting.take(call) },
-    Builtin(
-      "stretch(X, n)", summary: "`n` rows in which the rows of `X` are repeated equally often.",
-      example: Example("stretch(1 2 3, 5)", gives: "[1,1,2,2,3]")
-    ) { call in
+    Builtin("take(X, n)") { call in try Selecting.take(call) },
+    Builtin("stretch(X, n)") { call in
       try Selecting.requireRows(call, 0)
       return try RowSelection.rows(call[0], try Taking.stretched(try call.int(1), of: RowSelection.count(call[0])))
     },
-    Builtin(
-      "head(obj|X, [n=1])",
-      summary:
-        "The first `n` elements of a vector, columns of a matrix or rows of a table; without `n` the first one itself.",
-      example: Example("head(1..10, 2)", gives: "[1,2]")
-    ) { call in try Selecting.end(call, atTail: false) },
-    Builtin(
-      "tail(obj, [n=1])",
-      summary:
-        "The last `n` elements of a vector, columns of a matrix or rows of a table; without `n` the last one itself.",
-      example: Example("tail(1..10, 2)", gives: "[9,10]")
-    ) { call in try Selecting.end(call, atTail: true) },
-    Builtin(
-      "drop(obj, count)",
-      summary: "All but the first `count` elements, columns or rows; all but the last ones when `count` is negative.",
-      example: Example("drop(1..5, 2)", gives: "[3,4,5]")
-    ) { call in try Selecting.drop(call) },
-    Builtin(
-      "subarray(X, range)", summary: "The elements of `X` from the first to before the second number of `range`.",
-      example: Example("subarray(1..10, 2:4)", gives: "[3,4]")
-    ) { call in .vector(try Selecting.range(call, try Selecting.sequence(call))) },
-    Builtin(
-      "reverse(X)",
-      summary: "The elements of a vector or matrix, or the rows of a table, in the opposite order.",
-      example: Example("reverse(1 2 3)", gives: "[3,2,1]")
-    ) { call in
+    Builtin("head(obj|X, [n=1])") { call in try Selecting.end(call, atTail: false) },
+    Builtin("tail(obj, [n=1])") { call in try Selecting.end(call, atTail: true) },
+    Builtin("drop(obj, count)") { call in try Selecting.drop(call) },
+    Builtin("subarray(X, range)") { call in .vector(try Selecting.range(call, try Selecting.sequence(call))) },
+    Builtin("reverse(X)") { call in
       if let tuple = call[0].dictionary { return .dictionary(try Selecting.reversed(tuple)) }
       if let pair = call[0].pair { return .pair(PairObject(try pair.elements.gather([1, 0]))) }
       if call[0].isScalar, let text = call[0].stringValue { return .string(try TextEdit.reversed(text)) }
@@ -52,10 +23,7 @@ extension StandardCatalog {
       try Selecting.requireRows(call, 0)
       return try RowSelection.rows(call[0], Array((0..<RowSelection.count(call[0])).reversed()))
     },
-    Builtin(
-      "til(n)", summary: "The integers from 0 to before `n`, of the type of `n`.",
-      example: Example("til(4)", gives: "[0,1,2,3]")
-    ) { call in
+    Builtin("til(n)") { call in
       let count = try call.int(0)
       guard call[0].elementType.category == .integral else { throw call.expected(0, "an integer") }
       guard count >= 0 else { throw call.invalid(0, "must not be negative") }
@@ -64,13 +32,8 @@ extension StandardCatalog {
       try Interruption.inChunks(count) { start, end in for row in start..<end { output[row] = Int64(row) } }
       return .vector(try longs.cast(to: call[0].elementType))
     },
-    Builtin(
-      "shuffle(X)", summary: "The elements in a random order.", example: Example("sum(shuffle(1..10))", gives: "55")
-    ) { call in try Selecting.shuffled(call) },
-    Builtin(
-      "shuffle!(mutable X)", summary: "Puts the elements of `X` into a random order.",
-      example: Example("x = 1..10; shuffle!(x); sum(x)", gives: "55")
-    ) { call in
+    Builtin("shuffle(X)") { call in try Selecting.shuffled(call) },
+    Builtin("shuffle!(mutable X)") { call in
       let shuffled = try Selecting.shuffled(call)
       if let vector = call[0].vector, let source = shuffled.vector {
         try Mutation.overwrite(vector, with: source)

@@ -5,20 +5,8 @@ import WeirTables
 // Columns to rows, and the numbers of rows.
 extension StandardCatalog {
   static let unpivoting: [Builtin] = [
-    Builtin(
-      "unpivot(obj, [keyColNames], valueColNames, [func])",
-      summary:
-        "Several columns of a table one below the other, beside the key columns: `valueType` holds the name of the column, or `func` of it, and `value` its values.",
-      example: Example(
-        "unpivot(table(1 2 as id, 3 4 as a, 5 6 as b), `id, `a`b)",
-        gives:
-          "id valueType value\n-- --------- -----\n1  a         3    \n2  a         4    \n1  b         5    \n2  b         6    "
-      ),
-      body: unpivot),
-    Builtin(
-      "rowNo(X)", summary: "The number of each row, from 0.",
-      example: Example("select id, rowNo(id) as n from table(7 8 as id)", gives: "id n\n-- -\n7  0\n8  1")
-    ) { call in
+    Builtin("unpivot(obj, [keyColNames], valueColNames, [func])", body: unpivot),
+    Builtin("rowNo(X)") { call in
       let count = try call.vectorOrScalar(0).count
       let numbers = try FixedVector(.int, count: count)
       let target = numbers.pointer(Int32.self)
@@ -28,22 +16,14 @@ extension StandardCatalog {
       return .vector(numbers)
     }.takingPivot,
     Builtin(
-      alongRows: "sumbars(X, Y)",
-      summary: "How many elements, from each one backwards, add up to at least `Y`; 0 where all up to it do not.",
-      example: Example("sumbars(100 150 80 120, 300)", gives: "[0,0,3,3]"), axis: .vector,
+      alongRows: "sumbars(X, Y)", axis: .vector,
       running: RunningForm(columns: 0..<1) { call in
         let limit = try call.double(1)
         guard limit.hasValue, limit.isFinite else { throw call.invalid(1, "must be a number") }
         return try .backwardSums(limit: limit, like: try call.vectorOrScalar(0))
       }),
-    Builtin(
-      "snippet(X)", summary: "What the console shows of a value, as a string.",
-      example: Example("snippet(1 2 3) + \"!\"", gives: "[1,2,3]!")
-    ) { call in .string(ConsoleDisplay.text(call[0])) },
-    Builtin(
-      "geoWithin(X, polygonVertices, [containBoundary=true])", summary: "Whether each point lies in the polygon.",
-      example: Example("geoWithin(point(1 3, 1 1), point(0 0 2 2, 0 2 2 0))", gives: "[true,false]")
-    ) { call in
+    Builtin("snippet(X)") { call in .string(ConsoleDisplay.text(call[0])) },
+    Builtin("geoWithin(X, polygonVertices, [containBoundary=true])") { call in
       let corners = try call.vector(1)
       guard call[0].elementType == .point else { throw call.expected(0, "a POINT or a vector of them") }
       guard corners.type == .point, corners.count >= 3, !corners.hasNull else {

@@ -7,31 +7,14 @@ import WeirTables
 extension StandardCatalog {
   static let dataSources: [Builtin] = dataSourceConstructors + dataSourceFunctions + dataSourceCaches
 
-  private static let rows = "t = table(1 2 3 4 as v)\n"
-
   private static let dataSourceConstructors: [Builtin] = [
-    Builtin(
-      "sqlDS(sqlObj, [forcePartition=false])",
-      summary:
-        "Data sources for the result of a query: one for each partition that the query reads, for `mr` and other "
-        + "functions that take `ds`.",
-      example: Example(
-        "pt = createPartitionedTable(database(\"\", VALUE, 1 2), table(1:0, `id`v, [INT, INT]), `pt, "
-          + "`id)\npt.append!(table(1 2 2 as id, 4 5 6 as v))\nmr(sqlDS(<select v from pt>), t -> sum(t.v))",
-        gives: "(4,11)")
-    ) { call in
+    Builtin("sqlDS(sqlObj, [forcePartition=false])") { call in
       let query = try DataSourceArguments.query(call, call[0])
       return .vector(
         DataSourceArguments.tuple(
           try naming(call.name) { try query.byPartition(forced: try call.bool(1, default: false)) }))
     },
-    Builtin(
-      "repartitionDS(query, [column], [partitionType], [partitionScheme], [local=true])",
-      summary:
-        "Data sources for the result of a query: one for each partition that a scheme makes of `column`, or that the "
-        + "table has by this column. Of a tuple of queries one source each.",
-      example: Example("\(rows)size(repartitionDS(<select * from t>, `v, RANGE, 1 3 5))", gives: "2")
-    ) { call in
+    Builtin("repartitionDS(query, [column], [partitionType], [partitionScheme], [local=true])") { call in
       if let queries = call[0].tuple {
         return .vector(
           DataSourceArguments.tuple(
@@ -41,13 +24,7 @@ extension StandardCatalog {
         DataSourceArguments.tuple(
           try DataSourceArguments.repartitioned(call, try DataSourceArguments.query(call, call[0]))))
     },
-    Builtin(
-      "multiTableRepartitionDS(query, [column], [partitionType], [partitionScheme], [local=true])",
-      summary:
-        "The data sources that `repartitionDS` makes of each query of a tuple; without `column` those of `sqlDS`.",
-      example: Example(
-        "\(rows)size(multiTableRepartitionDS([<select * from t>, <select v from t>], `v, RANGE, 1 3 5))", gives: "4")
-    ) { call in
+    Builtin("multiTableRepartitionDS(query, [column], [partitionType], [partitionScheme], [local=true])") { call in
       guard let queries = call[0].tuple else { throw call.expected(0, "a tuple of queries") }
       let isSplit = call.has(1) && !call[1].isVoid
       return .vector(
@@ -59,17 +36,7 @@ extension StandardCatalog {
               : try naming(call.name) { try query.byPartition(forced: false) }
           }))
     },
-    Builtin(
-      "replayDS(sqlObj, [dateColumn], [timeColumn], [timeRepartitionSchema])",
-      summary:
-        "Data sources for `replay`: one for each partition by time that a query reads, or several with the times of the day "
-        + "at which they are cut, with the rows in the order of their times.",
-      example: Example(
-        "pt = createPartitionedTable(database(\"\", VALUE, 2024.01.01..2024.01.02), table(1:0, `date`time`v, [DATE, SECOND, INT]), "
-          + "`pt, `date)\npt.append!(table(take(2024.01.01..2024.01.02, 4) as date, 09:30:00 + 4 3 2 1 as time, 1..4 as v))\n"
-          + "ds = replayDS(<select v from pt>, `date, `time); mr(ds, t -> t.v, join)",
-        gives: "[3,1,4,2]")
-    ) { call in
+    Builtin("replayDS(sqlObj, [dateColumn], [timeColumn], [timeRepartitionSchema])") { call in
       let query = try DataSourceArguments.query(call, call[0])
       guard let date = try call.has(1) && !call[1].isVoid ? call.string(1) : query.levels().first?.column else {
         throw KernelError.value("replayDS: the table of the query is not partitioned")
@@ -83,14 +50,7 @@ extension StandardCatalog {
     },
     Builtin(
       "textChunkDS(filename, chunkSize, [delimiter], [schema], [skipRows=0], [arrayDelimiter], [containHeader], "
-        + "[arrayMarker])",
-      summary:
-        "Data sources for the records of a text file in pieces of `chunkSize` MB, for files that are larger than the "
-        + "memory.",
-      example: Example(
-        "saveText(table(1..3 as a), \"/tmp/weirExample.csv\")\nmr(textChunkDS(\"/tmp/weirExample.csv\", 1), t -> "
-          + "sum(t.a), +)",
-        gives: "6")
+        + "[arrayMarker])"
     ) { call in
       let size = try call.int(1)
       guard (1...2048).contains(size) else { throw call.invalid(1, "must be 1 to 2048 MB, got \(size)") }
@@ -111,13 +71,7 @@ extension StandardCatalog {
   ]
 
   private static let dataSourceFunctions: [Builtin] = [
-    Builtin(
-      "mr(ds, mapFunc, [reduceFunc], [finalFunc], [parallel=true])",
-      summary:
-        "Calls `mapFunc` with the data of each source, joins the results two by two with `reduceFunc`, and calls "
-        + "`finalFunc` with what comes out, or with the tuple of the results.",
-      example: Example("\(rows)mr(sqlDS(<select v from t>), t -> sum(t.v), +, sqrt) < 3.2", gives: "true")
-    ) { call in
+    Builtin("mr(ds, mapFunc, [reduceFunc], [finalFunc], [parallel=true])") { call in
       let sources = try DataSourceArguments.sources(call, 0)
       let function = ComposedFunction(DataSource.loader, try call.function(1))
       let results = try MapReduce.map(
@@ -127,21 +81,10 @@ extension StandardCatalog {
       guard let final = try MapReduce.function(call, 3) else { return reduced }
       return try FunctionCall.apply(final, call.session, reduced)
     },
-    Builtin(
-      "imr(ds, initValue, mapFunc, [reduceFunc], [finalFunc], terminateFunc, [carryover=false])",
-      summary:
-        "Repeats `mr`: `mapFunc(data, previous)`, then `finalFunc(previous, reduced)`, until `terminateFunc(previous, "
-        + "current)` is true or as often as the number `terminateFunc` says.",
-      example: Example(
-        "\(rows)imr(sqlDS(<select v from t>), 0.0, def(t, x): avg(t.v) + x, , def(x, results): results[0], 3)",
-        gives: "7.5")
-    ) { call in try IteratedMapReduce(call).run() },
-    Builtin(
-      "transDS!(ds, transFunc)", summary: "Lets the data of each source pass through `transFunc` whenever it is read.",
-      example: Example(
-        "\(rows)ds = sqlDS(<select v from t>)\nds.transDS!(def(t): select v * 2 as v from t)\nmr(ds, t -> sum(t.v), +)",
-        gives: "20")
-    ) { call in
+    Builtin("imr(ds, initValue, mapFunc, [reduceFunc], [finalFunc], terminateFunc, [carryover=false])") { call in
+      try IteratedMapReduce(call).run()
+    },
+    Builtin("transDS!(ds, transFunc)") { call in
       let function = try call.function(1)
       for source in try DataSourceArguments.sources(call, 0) { source.addStep(function) }
       return call[0].copy()
@@ -149,17 +92,11 @@ extension StandardCatalog {
   ]
 
   private static let dataSourceCaches: [Builtin] = [
-    Builtin(
-      "cacheDS!(ds)", summary: "Keeps the data of each source in memory from the next time on that it is read.",
-      example: Example("\(rows)cacheDS!(sqlDS(<select v from t>))", gives: "true")
-    ) { call in
+    Builtin("cacheDS!(ds)") { call in
       for source in try DataSourceArguments.sources(call, 0) { source.setCaching(true) }
       return .bool(true)
     },
-    Builtin(
-      "cacheDSNow(ds)", summary: "Reads each source and keeps its data in memory; answers how many rows there are.",
-      example: Example("\(rows)cacheDSNow(sqlDS(<select v from t>))", gives: "4")
-    ) { call in
+    Builtin("cacheDSNow(ds)") { call in
       var count = 0
       for source in try DataSourceArguments.sources(call, 0) {
         source.setCaching(true)
@@ -168,13 +105,7 @@ extension StandardCatalog {
       }
       return .int(count)
     },
-    Builtin(
-      "clearDSCache!(ds)", aliases: ["clearDSCacheNow"],
-      summary: "Forgets the data that `cacheDS!` and `cacheDSNow` keep.",
-      example: Example(
-        "\(rows)ds = sqlDS(<select v from t>)\nds.cacheDSNow()\nds.clearDSCache!()\nmr(ds, t -> sum(t.v), +)",
-        gives: "10")
-    ) { call in
+    Builtin("clearDSCache!(ds)", aliases: ["clearDSCacheNow"]) { call in
       for source in try DataSourceArguments.sources(call, 0) { source.setCaching(false) }
       return .missing
     },
@@ -282,7 +213,7 @@ enum DataSourceArguments {
 private enum TextPartSource {
   static func make(_ parts: [TextPart], _ columns: [TextColumn]) -> [DataSource] {
     let loader = BuiltinFunction(
-      Builtin("loadTextPart(filename, part)", summary: "The records of one part of a text file.") { call in
+      Builtin("loadTextPart(filename, part)") { call in
         try naming("textChunkDS") {
           let host = call.session.host
           let part = parts[try call.int(1)]

@@ -7,84 +7,52 @@ import WeirTables
 extension StandardCatalog {
   static let databaseChunks: [Builtin] =
     [
-      Builtin(
-        "getTabletsMeta([chunkPath], [tableName], [diskUsage=false], [top=1024])",
-        summary:
-          "The partitions of tables that have rows: where they are, their version and number of rows; `*`, `%` and `?` stand for any characters in `chunkPath`.",
-        example: DatabaseExample.example(
-          "select dfsPath, rowNum from getTabletsMeta(\"/weirExample/%\", `pt)",
-          gives: "dfsPath        rowNum\n-------------- ------\n/weirExample/1 1\n/weirExample/2 1\n/weirExample/3 1")
-      ) { call in
+      Builtin("getTabletsMeta([chunkPath], [tableName], [diskUsage=false], [top=1024])") { call in
         let name = call.has(1) && !call[1].isVoid ? try call.string(1) : nil
         let showsBytes = try call.bool(2, default: false)
         return .table(try ChunkListing(call, top: 3, table: name, withBytes: showsBytes).tablets(withBytes: showsBytes))
       },
-      Builtin(
-        "getChunksMeta([chunkPath], [top=1024])",
-        summary: "The partitions that have rows, with their state; `*`, `%` and `?` stand for any characters.",
-        example: DatabaseExample.example(
-          "select dfsPath, type, state from getChunksMeta(\"/weirExample/%\") where version = 1",
-          gives: "dfsPath        type state\n-------------- ---- -----\n/weirExample/1 1    0    \n/weirExample/2 1    0    \n/weirExample/3 1    0    ")
-      ) { call in .table(try ChunkListing(call, top: 1).chunks(on: call.session.site.alias)) },
+      Builtin("getChunksMeta([chunkPath], [top=1024])") { call in
+        .table(try ChunkListing(call, top: 1).chunks(on: call.session.site.alias))
+      },
     ] + databaseUpkeep
 
   private static let databaseUpkeep: [Builtin] = [
-    Builtin(
-      "flushTSDBCache()", aliases: ["flushOLAPCache", "purgeCacheEngine"],
-      summary: "Does nothing: what was written to a table on disk is there when the statement ends.",
-      example: Example("flushTSDBCache()\n1", gives: "1")
-    ) { _ in .missing },
-    Builtin(
-      "setRetentionPolicy(dbHandle, retentionHours, [retentionDimension], [hoursToColdVolume])",
-      summary: "Does nothing: rows stay until a script removes them, such as with `dropPartition`.",
-      example: DatabaseExample.example(
-        "setRetentionPolicy(database(\"dfs://weirExample\"), 240)\nexec count(*) from example", gives: "3")
-    ) { call in
+    Builtin("flushTSDBCache()", aliases: ["flushOLAPCache", "purgeCacheEngine"]) { _ in .missing },
+    Builtin("setRetentionPolicy(dbHandle, retentionHours, [retentionDimension], [hoursToColdVolume])") { call in
       try DatabasePaths.database(call, 0).requireManagement()
       call.warn(["no partition expires; remove old ones with `dropPartition`"])
       return .missing
     },
-    Builtin(
-      "getTSDBCacheEngineSize()", summary: "The bytes that written rows may take before they are on disk: none do.",
-      example: Example("getTSDBCacheEngineSize()", gives: "0")
-    ) { _ in .long(0) },
-    Builtin(
-      "getOLAPCacheEngineSize()", aliases: ["getCacheEngineMemSize"],
-      summary: "The bytes that written rows take before they are on disk, and may take: none do.",
-      example: Example("getOLAPCacheEngineSize()", gives: "(0,0,0,0)")
-    ) { _ in
+    Builtin("getTSDBCacheEngineSize()") { _ in .long(0) },
+    Builtin("getOLAPCacheEngineSize()", aliases: ["getCacheEngineMemSize"]) { _ in
       let sizes = AnyVector(capacity: 4)
       for _ in 0..<4 { sizes.push(.long(0)) }
       return .vector(sizes)
     },
     emptyReport(
-      "getTSDBCompactionTaskStatus([count])", "a write itself takes in the short pieces before it",
+      "getTSDBCompactionTaskStatus([count])",
       [
         ("volume", .string), ("level", .int), ("chunkId", .uuid), ("tableName", .string), ("files", .string),
         ("force", .bool), ("receivedTime", .timestamp), ("startTime", .timestamp), ("endTime", .timestamp),
         ("errorMessage", .string),
       ]),
     emptyReport(
-      "getTransactionStatus()", "a write is over when its statement ends",
+      "getTransactionStatus()",
       [
         ("tid", .long), ("startTime", .timestamp), ("type", .string), ("status", .string), ("partitionCount", .int),
         ("endTime", .timestamp), ("elapsedTime", .long),
       ]),
     emptyReport(
-      "getRedoLogGCStat()", "there is no redo log",
+      "getRedoLogGCStat()",
       [
         ("physicalName", .string), ("txnCount", .int), ("numOfTxnPendingGC", .int), ("minTidPendingGC", .long),
         ("numOfTxnPendingFlush", .int), ("minTidPendingFlush", .long),
       ]),
   ]
 
-  static func emptyReport(
-    _ signature: String, _ reason: String, _ columns: [(name: String, type: ElementType)]
-  ) -> Builtin {
-    Builtin(
-      signature, summary: "A table without rows: \(reason).",
-      example: Example("size(\(signature.prefix { $0 != "(" })())", gives: "0")
-    ) { _ in
+  static func emptyReport(_ signature: String, _ columns: [(name: String, type: ElementType)]) -> Builtin {
+    Builtin(signature) { _ in
       .table(try Table(names: columns.map(\.name), columns: try columns.map { try Vector.empty($0.type) }))
     }
   }

@@ -8,12 +8,7 @@ import WeirTables
 extension StandardCatalog {
   static let databaseFiles: [Builtin] = [
     Builtin(
-      "saveTable(dbHandle, table, [tableName], [append=false], [compression=false])",
-      summary:
-        "Writes a table into a database as one without partitions, in place of the one that has its name or behind its rows; without `tableName` under the variable's name.",
-      example: Example(
-        "if (existsDatabase(\"dfs://weirExample\")) dropDatabase(\"dfs://weirExample\")\ndb = database(\"dfs://weirExample\", VALUE, 1..3)\nt = table(1 2 as id)\nsaveTable(db, t)\nsaveTable(db, t, `t, true)\nexec id from loadTable(db, `t)",
-        gives: "[1,2,1,2]"), wantsArgumentNames: true
+      "saveTable(dbHandle, table, [tableName], [append=false], [compression=false])", wantsArgumentNames: true
     ) { call in
       let database = try DatabasePaths.database(call, 0)
       let rows = try call.table(1).snapshot
@@ -23,35 +18,20 @@ extension StandardCatalog {
       try call.session.databases.save(rows, as: name, in: database, appends: try call.bool(3, default: false))
       return .missing
     },
-    Builtin(
-      "savePartition(dbHandle, table, tableName, [compression=true])",
-      summary: "Adds the rows of a table to a partitioned table of a database.",
-      example: DatabaseExample.example(
-        "savePartition(database(\"dfs://weirExample\"), table(1 3 as id, 7 8 as v), `pt)\nexec v from loadTable(\"dfs://weirExample\", `pt) where id = 3",
-        gives: "[6,8]")
-    ) { call in
+    Builtin("savePartition(dbHandle, table, tableName, [compression=true])") { call in
       let database = try DatabasePaths.database(call, 0)
       let rows = try call.table(1).snapshot
       _ = try call.bool(3, default: true)
       try call.session.databases.table(try call.string(2), in: database).append(rows.columns)
       return .missing
     },
-    Builtin(
-      "saveDatabase(dbHandle)", summary: "Makes a database last, which those on disk do by themselves.",
-      example: DatabaseExample.example(
-        "saveDatabase(database(\"dfs://weirExample\"))\nexistsDatabase(\"dfs://weirExample\")", gives: "true")
-    ) { call in
+    Builtin("saveDatabase(dbHandle)") { call in
       _ = try DatabasePaths.database(call, 0)
       return .missing
     },
     Builtin(
       "loadTextEx(dbHandle, [tableName], [partitionColumns], [filename], [delimiter], [schema], [skipRows=0], [transform], [sortColumns], [atomic=false], [arrayDelimiter], "
-        + "[containHeader], [arrayMarker])",
-      summary:
-        "Reads a text file of records into a table of a database, which is made when it is not there; `transform` is a function of the records that were read.",
-      example: DatabaseExample.example(
-        "saveTextFile(\"id,v\\n1,7\\n3,8\\n\", \"/tmp/weirExample.csv\")\nt = loadTextEx(database(\"dfs://weirExample\"), `pt, `id, \"/tmp/weirExample.csv\")\nselect * from t where id = 3",
-        gives: "id v\n-- -\n3  6\n3  8")
+        + "[containHeader], [arrayMarker])"
     ) { call in
       try DatabaseLoading.text(call)
     },

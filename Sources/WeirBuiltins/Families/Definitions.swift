@@ -4,43 +4,18 @@ import WeirTables
 // What is defined: functions, variables, their sizes.
 extension StandardCatalog {
   static let definitions: [Builtin] = [
-    Builtin(
-      "defs([X])",
-      summary:
-        "The functions that can be called, as a table; of those only whose names match the pattern `X`, where `%` stands for any text and `?` for one character.",
-      example: Example(
-        "defs(\"%sin\")",
-        gives: """
-          name isCommand userDefined minParamCount maxParamCount syntax
-          ---- --------- ----------- ------------- ------------- ------
-          asin false     false       1             1             (X)   
-          sin  false     false       1             1             (X)   
-          """)
-    ) { call in
+    Builtin("defs([X])") { call in
       let pattern = call.has(0) ? Array(try call.string(0).utf8) : nil
       let names = Set(call.session.definedFunctionNames).sorted().filter { name in
         pattern.map { Wildcards.match($0, Array(name.utf8)) } ?? true
       }
       return .table(try functionTable(names, call.session))
     },
-    Builtin(
-      "syntax(X)", summary: "How a function is called: its name and parameters.",
-      example: Example("syntax(wavg)", gives: "wavg(X, Y)")
-    ) { call in
+    Builtin("syntax(X)") { call in
       let function = try call[0].stringValue.flatMap { call.session.function(named: $0) } ?? call.function(0)
       return .string(function.name + parameterText(function))
     },
-    Builtin(
-      "objs([shared=false])",
-      summary: "The variables of the session and, when `shared` is true, the shared objects, as a table.",
-      example: Example(
-        "undef all\nx = 1 2 3\ngo\nselect name, type, form, rows, columns, shared from objs()",
-        gives: """
-          name type form   rows columns shared
-          ---- ---- ------ ---- ------- ------
-          x    INT  VECTOR 3    1       false 
-          """)
-    ) { call in
+    Builtin("objs([shared=false])") { call in
       var listing = ObjectListing()
       let session = call.session
       for name in session.globals.definedNames {
@@ -53,15 +28,8 @@ extension StandardCatalog {
       }
       return .table(try listing.table(withOwner: try call.bool(0, default: false)))
     },
-    Builtin(
-      "memSize(obj)", summary: "Roughly how many bytes a value takes.",
-      example: Example("memSize(1..1000) >= 4000", gives: "true")
-    ) { call in .long(try MemorySize.bytes(call[0])) },
-    Builtin(
-      "evalTimer(funcs, [count=1])",
-      summary: "How many milliseconds functions without parameters take, one after the other, `count` times.",
-      example: Example("evalTimer(sum{1..10}, 3) >= 0", gives: "true")
-    ) { call in
+    Builtin("memSize(obj)") { call in .long(try MemorySize.bytes(call[0])) },
+    Builtin("evalTimer(funcs, [count=1])") { call in
       var functions: [Function] = []
       if let function = call[0].function {
         functions = [function]

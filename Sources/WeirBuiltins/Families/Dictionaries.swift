@@ -4,50 +4,29 @@ import WeirTables
 // Dictionaries, and what they have in common with sets and tables: keys, members, removal.
 extension StandardCatalog {
   static let dictionaries: [Builtin] = [
+    Builtin("dict(keyObj|keyType, valueObj|valueType, [ordered=false])") { call in
+      .dictionary(try makeDictionary(call, isOrdered: try call.bool(2, default: false)))
+    },
     Builtin(
-      "dict(keyObj|keyType, valueObj|valueType, [ordered=false])",
-      summary: "A dictionary of keys and values, or an empty one for a type of keys and a type of values.",
-      example: Example("dict(`a`b, 1 2, true)", gives: "a->1\nb->2")
-    ) { call in .dictionary(try makeDictionary(call, isOrdered: try call.bool(2, default: false))) },
-    Builtin(
-      "syncDict(keyObj|keyType, valueObj|valueType, [sharedName], [ordered=false])",
-      summary:
-        "As dict, for several jobs at once: a job that gets it writes to the same one. Shared with all sessions under a name when one is given.",
-      example: Example("syncDict(`a`b, 1 2, , true)", gives: "a->1\nb->2"), sharesUnder: "sharedName"
+      "syncDict(keyObj|keyType, valueObj|valueType, [sharedName], [ordered=false])", sharesUnder: "sharedName"
     ) { call in
       let dictionary = try makeDictionary(call, isOrdered: try call.bool(3, default: false), isSynchronized: true)
       if call.has(2), !call[2].isVoid { try call.session.share(.dictionary(dictionary), as: try call.string(2)) }
       return .dictionary(dictionary)
     },
-    Builtin(
-      "keys(X)", summary: "The keys of a dictionary, the column names of a table, the members of a set.",
-      example: Example("keys(dict(1 2, 3 4))", gives: "[1,2]")
-    ) {
-      call in
+    Builtin("keys(X)") { call in
       if let table = call[0].table { return .vector(try StringVector(table.snapshot.names)) }
       if let set = call[0].set { return .vector(set.elements.sharingHeader()) }
       return .vector(try call.dictionary(0).keys)
     },
-    Builtin(
-      "values(X)", summary: "The values of a dictionary, the columns of a table.",
-      example: Example("values(dict(1 2, 3 4))", gives: "[3,4]")
-    ) { call in
+    Builtin("values(X)") { call in
       if let table = call[0].table {
         return .vector(AnyVector(vectors: table.snapshot.columns.map { $0.sharingHeader() }))
       }
       return .vector(try call.dictionary(0).values)
     },
-    Builtin(
-      "dictUpdate!(mutable dictionary, function, keys, parameters, [initFunc])",
-      summary:
-        "For each key the value becomes `function(value, parameter)`; a key that is not there gets the parameter, or `initFunc` of it.",
-      example: Example("dictUpdate!(dict(`a`b, 1 1), add, `b`c, 4 5)", gives: "a->1\nb->5\nc->5"), body: dictUpdate),
-    Builtin(
-      "erase!(mutable obj, [key], [filter])",
-      summary:
-        "Removes members of a set, keys of a dictionary, or the rows of a table that fulfil a condition given as metacode; without one all rows.",
-      example: Example("erase!(set(8 9 4), 8 9)", gives: "set(4)")
-    ) { call in
+    Builtin("dictUpdate!(mutable dictionary, function, keys, parameters, [initFunc])", body: dictUpdate),
+    Builtin("erase!(mutable obj, [key], [filter])") { call in
       if call[0].isAnyTable {
         if let table = call[0].table { try TableRules.check(.erase, table) }
         let place = call.has(2) ? 2 : 1
@@ -69,9 +48,7 @@ extension StandardCatalog {
       }
       return call[0].copy()
     },
-    Builtin(
-      "clear!(mutable X)", summary: "Removes all elements of `X`, which keeps its type.",
-      example: Example("clear!(1 2 3)", gives: "[]"), body: clear),
+    Builtin("clear!(mutable X)", body: clear),
   ]
 
   /// Two types make an empty dictionary; else arguments 0 and 1 are keys and values.

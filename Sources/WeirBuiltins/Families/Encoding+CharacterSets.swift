@@ -6,23 +6,14 @@ import WeirTables
 // Texts of files that are not UTF-8.
 extension StandardCatalog {
   static let characterSets: [Builtin] = [
-    Builtin(
-      "convertEncode(str, srcEncode, destEncode)",
-      summary: "Texts whose bytes are in one character set, such as a column of a file in \"gbk\", in another one.",
-      example: Example("convertEncode(base64Decode(\"xr2wsg==\"), \"gbk\", \"utf-8\")", gives: "平安"), rowwiseFrom: 1
-    ) { call in
+    Builtin("convertEncode(str, srcEncode, destEncode)", rowwiseFrom: 1) { call in
       let source = try CharacterSet(call, 1)
       return try source.convert(call, to: try CharacterSet(call, 2))
     },
-    Builtin(
-      "toUTF8(str, encode)", summary: "Texts whose bytes are in another character set, such as \"gbk\", as UTF-8.",
-      example: Example("toUTF8(base64Decode(\"xr2wsg==\"), \"gbk\")", gives: "平安"), rowwiseFrom: 1
-    ) { call in try CharacterSet(call, 1).convert(call, to: .utf8) },
-    Builtin(
-      "fromUTF8(str, encode)",
-      summary: "The bytes of texts in another character set, such as \"gbk\", for files and programs that want it.",
-      example: Example("base64Encode(fromUTF8(\"平安\", \"gbk\"))", gives: "xr2wsg=="), rowwiseFrom: 1
-    ) { call in try CharacterSet.utf8.convert(call, to: try CharacterSet(call, 1)) },
+    Builtin("toUTF8(str, encode)", rowwiseFrom: 1) { call in try CharacterSet(call, 1).convert(call, to: .utf8) },
+    Builtin("fromUTF8(str, encode)", rowwiseFrom: 1) { call in
+      try CharacterSet.utf8.convert(call, to: try CharacterSet(call, 1))
+    },
   ]
 }
 

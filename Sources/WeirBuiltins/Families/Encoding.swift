@@ -7,10 +7,7 @@ extension StandardCatalog {
   static let encoding: [Builtin] = digests + base64 + hexadecimal + characterSets + genomes + layouts + points
 
   private static let digests: [Builtin] = [
-    Builtin(
-      "md5(X)", summary: "The MD5 digest of each text, as INT128.",
-      example: Example("md5(`e)", gives: "e1671797c52e15f763380b45e841ec32"), rowwiseFrom: 1
-    ) { call in
+    Builtin("md5(X)", rowwiseFrom: 1) { call in
       try mappingTextsInPieces(call) { column in
         try TextRows.mapped(column) { texts in
           let result = try Vector.empty(.int128, capacity: texts.count)
@@ -23,18 +20,12 @@ extension StandardCatalog {
         }
       }
     },
-    Builtin(
-      "gmd5(X)", summary: "The MD5 digest of all elements of `X` together, as INT128.",
-      example: Example("gmd5([1, 2, 3])", gives: "2a1dd1e1e59d0a384c26951e316cd7e6")
-    ) { call in
+    Builtin("gmd5(X)") { call in
       var digest = MD5()
       try naming(call.name) { try ElementBytes.add(call[0], to: &digest) }
       return .wide(digest.finish(), .int128)
     },
-    Builtin(
-      "rowGmd5(args...)", summary: "What `gmd5` gives of each row; several arguments are the parts of a row.",
-      example: Example("rowGmd5(array(INT[], 0).append!([1 2 3]))[0]", gives: "2a1dd1e1e59d0a384c26951e316cd7e6")
-    ) { call in
+    Builtin("rowGmd5(args...)") { call in
       let parts = try (0..<call.count).map { try call.vector($0) }
       guard let rows = parts.first?.count, parts.allSatisfy({ $0.count == rows }) else {
         throw KernelError.shape("rowGmd5: the arguments must have equally many rows")
@@ -48,12 +39,7 @@ extension StandardCatalog {
       }
       return .vector(result)
     },
-    Builtin(
-      "hmac(key, message, [digest='sha256'])",
-      summary:
-        "The code that authenticates a message with a key, as hexadecimal digits; `digest` is \"sha1\", \"sha224\", \"sha256\", \"sha384\", \"sha512\" or \"md5\".",
-      example: Example("hmac(\"myKey\", \"myMessage\", \"sha1\")", gives: "5033197fa89dedf5088eed6100dfa5a0f67ef1ce")
-    ) { call in
+    Builtin("hmac(key, message, [digest='sha256'])") { call in
       let (key, message) = (ForeignBytes.bytes(of: try call.string(0)), ForeignBytes.bytes(of: try call.string(1)))
       let name = try call.string(2, default: "sha256").lowercased()
       let hash = SecureHash(rawValue: name)
@@ -65,18 +51,11 @@ extension StandardCatalog {
       }
       return .string(code.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined())
     },
-    Builtin(
-      "crc32(str, [cksum=0])", summary: "The CRC-32 checksum of each text, behind a checksum `cksum`.",
-      example: Example("crc32(`aa`cc, 1)", gives: "[512829590,-1029100744]"), rowwiseFrom: 1
-    ) { call in
+    Builtin("crc32(str, [cksum=0])", rowwiseFrom: 1) { call in
       let start = UInt32(truncatingIfNeeded: try call.int(1, default: 0))
       return try mappingTexts(call, toInts: { Int(Int32(bitPattern: CRC32.checksum($0, start: start))) })
     },
-    Builtin(
-      "objectChecksum(vector, [prev=0])",
-      summary: "One checksum of all elements, CRC-32 of their bytes; `prev` is that of the elements before them.",
-      example: Example("objectChecksum(6..10, objectChecksum(1..5)) == objectChecksum(1..10)", gives: "true")
-    ) { call in
+    Builtin("objectChecksum(vector, [prev=0])") { call in
       let start = UInt32(truncatingIfNeeded: try call.int(1, default: 0))
       return .int(Int(Int32(bitPattern: try checksum(try call.vector(0), start: start))))
     },
@@ -99,26 +78,16 @@ extension StandardCatalog {
   }
 
   private static let base64: [Builtin] = [
-    Builtin(
-      "base64Encode(X)", summary: "Each text in Base64.", example: Example("base64Encode(`hello)", gives: "aGVsbG8="),
-      rowwiseFrom: 1
-    ) { call in
+    Builtin("base64Encode(X)", rowwiseFrom: 1) { call in
       try editingTexts(call, Base64.encode)
     },
-    Builtin(
-      "base64Decode(X)", summary: "What each text in Base64 says, as BLOB.",
-      example: Example("base64Decode(\"aGVsbG8=\")", gives: "hello"), rowwiseFrom: 1
-    ) { call in
+    Builtin("base64Decode(X)", rowwiseFrom: 1) { call in
       try mappingTextsInPieces(call) { try TextRows.strings($0, Base64.decode).cast(to: .blob) }
     },
   ]
 
   private static let hexadecimal: [Builtin] = [
-    Builtin(
-      "hex(X, [reverse=false])",
-      summary: "The bytes of each number as hexadecimal digits, with `reverse` the lowest byte first.",
-      example: Example("hex(16 25)", gives: "[\"00000010\",\"00000019\"]"), axis: .elementwise
-    ) { call in
+    Builtin("hex(X, [reverse=false])", axis: .elementwise) { call in
       let isReversed = try call.bool(1, default: false)
       return try mapping(call) { numbers in
         guard numbers.storage.isFixedWidth else { throw call.expected(0, "numbers") }
@@ -145,22 +114,14 @@ extension StandardCatalog {
   }
 
   private static let genomes: [Builtin] = [
-    Builtin(
-      "encodeShortGenomeSeq(X)", aliases: ["encodeSGS"],
-      summary: "Up to 28 bases A, T, C and G as one LONG; null for everything else.",
-      example: Example("encodeShortGenomeSeq(\"TCGATCG\")", gives: "465691")
-    ) { call in
+    Builtin("encodeShortGenomeSeq(X)", aliases: ["encodeSGS"]) { call in
       if let bases = call[0].vector, bases.type == .char {
         return GenomeSequence.encoded(try (0..<bases.count).mapRows { UInt8(bitPattern: bases.pointer(Int8.self)[$0]) })
           .map { .long($0) } ?? .null(.long)
       }
       return try mappingTextsInPieces(call) { try TextRows.integers($0, .long) { GenomeSequence.encoded($0) } }
     }.takingRowByRow(0),
-    Builtin(
-      "decodeShortGenomeSeq(X)", aliases: ["decodeSGS"],
-      summary: "The bases that a number from `encodeShortGenomeSeq` stands for.",
-      example: Example("decodeShortGenomeSeq(465691)", gives: "TCGATCG"), axis: .elementwise
-    ) { call in
+    Builtin("decodeShortGenomeSeq(X)", aliases: ["decodeSGS"], axis: .elementwise) { call in
       try mapping(call) { codes in
         let integers =
           try codes.type.isIntegerLike && codes.storage.isFixedWidth
@@ -173,11 +134,7 @@ extension StandardCatalog {
         }
       }
     },
-    Builtin(
-      "genShortGenomeSeq(X, window)", aliases: ["genSGS"],
-      summary: "The codes of the `window` bases that begin at each base; null where they do not fit.",
-      example: Example("genShortGenomeSeq(\"TCGNTC\", 2)", gives: "[518,523,,,518,]")
-    ) { call in
+    Builtin("genShortGenomeSeq(X, window)", aliases: ["genSGS"]) { call in
       let window = try call.int(1)
       guard (2...GenomeSequence.basesMax).contains(window) else {
         throw call.invalid(1, "must be 2 to \(GenomeSequence.basesMax), got \(window)")
@@ -199,24 +156,15 @@ extension StandardCatalog {
   ]
 
   private static let layouts: [Builtin] = [
-    Builtin(
-      "pack(format, args...)", summary: "Values as bytes laid out as `format` says.",
-      example: Example("unpack(\"3si\", pack(\"3si\", `123, 3))", gives: "(\"123\",3)")
-    ) { call in .string(try naming(call.name) { try BytePacking.packed(call) }) },
-    Builtin(
-      "unpack(format, buf)", summary: "The values in bytes that `pack` laid out, as a tuple.",
-      example: Example("unpack(\"N\", pack(\"N\", 1))", gives: "(1)")
-    ) { call in
+    Builtin("pack(format, args...)") { call in .string(try naming(call.name) { try BytePacking.packed(call) }) },
+    Builtin("unpack(format, buf)") { call in
       .vector(
         try naming(call.name) { try BytePacking.unpacked(try BinaryLayout(try call.string(0)), try call.string(1)) })
     },
   ]
 
   private static let points: [Builtin] = [
-    Builtin(
-      "rdp(pointList, epsilon)", summary: "The points of a line without those that lie within `epsilon` of the rest.",
-      example: Example("size(rdp(point(1 2 3 4, 1 2 3 4), 0.1))", gives: "2")
-    ) { call in
+    Builtin("rdp(pointList, epsilon)") { call in
       let epsilon = try call.double(1)
       guard epsilon >= 0 else { throw call.invalid(1, "must not be negative") }
       return .vector(try naming(call.name) { try LineSimplification.simplified(try call.vector(0), epsilon: epsilon) })

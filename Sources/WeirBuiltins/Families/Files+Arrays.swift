@@ -5,13 +5,7 @@ import WeirTables
 // Files that NumPy reads and writes.
 extension StandardCatalog {
   static let arrayFiles: [Builtin] = [
-    Builtin(
-      "saveAsNpy(obj, fileName)",
-      summary:
-        "Writes a vector or matrix of numbers as a file that `numpy.load` reads. Null FLOAT and DOUBLE are -inf.",
-      example: Example(
-        "saveAsNpy(1..6$2:3, \"/tmp/weirExample.npy\")\nloadNpy(\"/tmp/weirExample.npy\").shape()", gives: "2 : 3")
-    ) { call in
+    Builtin("saveAsNpy(obj, fileName)") { call in
       let matrix = call[0].matrix
       let values = try matrix?.values ?? call.vector(0)
       let path = try call.string(1)
@@ -21,21 +15,13 @@ extension StandardCatalog {
       }
       return .missing
     },
-    Builtin(
-      "loadNpy(fileName)",
-      summary: "The array that `numpy.save` wrote: a vector, a matrix, or for three sides a tuple of matrices.",
-      example: Example(
-        "saveAsNpy(5 6 1, \"/tmp/weirExample.npy\")\nloadNpy(\"/tmp/weirExample.npy\")", gives: "[5,6,1]")
-    ) { call in
+    Builtin("loadNpy(fileName)") { call in
       let path = try call.string(0)
       return try naming(call.name) {
         try NumPyArray.decode(try bytes(of: path, call.session.host.disk)[...], name: path)
       }
     },
-    Builtin(
-      "loadNpz(fileName)", summary: "The arrays that `numpy.savez` wrote, by their names.",
-      example: Example("try { loadNpz(\"/no/such.npz\") } catch (ex) { print(ex[1].strlen() > 0) }", gives: "true")
-    ) { call in
+    Builtin("loadNpz(fileName)") { call in
       let path = try call.string(0)
       return try naming(call.name) {
         let archive = try ZipArchive(try bytes(of: path, call.session.host.disk), name: path)

@@ -5,12 +5,7 @@ import WeirTables
 // Files of numbers, rows and whole values.
 extension StandardCatalog {
   static let binaryFiles: [Builtin] = [
-    Builtin(
-      "write(handle, object, [offset=0], [length])",
-      summary:
-        "Writes elements to an open file as they lie in memory, texts with a zero byte behind each; answers how many.",
-      example: Example("write(file(\"/tmp/weirExample.bin\", \"w\"), 1..10)", gives: "10")
-    ) { call in
+    Builtin("write(handle, object, [offset=0], [length])") { call in
       let elements = try call.vectorOrScalar(1)
       let rows = try range(call, of: elements.count)
       guard elements.storage.isFixedWidth || elements.type.isLiteral else {
@@ -19,14 +14,7 @@ extension StandardCatalog {
       try naming(call.name) { try call.file(0).write(elements.slice(rows.lowerBound, rows.count)) }
       return .long(Int64(rows.count))
     }.givingWay,
-    Builtin(
-      "read!(handle, mutable holder, [offset=0], [length=1])",
-      summary:
-        "Reads elements that `write` wrote into a variable, from the place `offset` on; answers how many there were.",
-      example: Example(
-        "file(\"/tmp/weirExample.bin\", \"w\").write(1..10)\nx = array(INT, 4)\n"
-          + "file(\"/tmp/weirExample.bin\").read!(x, 0, 4)\nx", gives: "[1,2,3,4]")
-    ) { call in
+    Builtin("read!(handle, mutable holder, [offset=0], [length=1])") { call in
       guard !call[1].isScalar else {
         let read = try naming(call.name) { try call.file(0).readElements(like: try call.vectorOrScalar(1), 1) }
         if read.count == 1 { call.arguments[1] = read.cell(at: 0) }
@@ -40,28 +28,13 @@ extension StandardCatalog {
       return try fill(
         holder, from: offset, with: try naming(call.name) { try call.file(0).readElements(like: holder, length) })
     },
-    Builtin(
-      "writeRecord(handle, object, [offset=0], [length])",
-      summary:
-        "Writes the rows of a table, or of a tuple of vectors, to an open file, the columns of a row one behind the "
-        + "other; answers how many.",
-      example: Example(
-        "writeRecord(file(\"/tmp/weirExample.bin\", \"w\"), table(1..5 as id, 1.5 * 1..5 as value))", gives: "5")
-    ) { call in
+    Builtin("writeRecord(handle, object, [offset=0], [length])") { call in
       let columns = try recordColumns(call)
       let rows = try range(call, of: columns[0].count)
       try naming(call.name) { try call.file(0).writeRecords(columns, rows) }
       return .int(rows.count)
     },
-    Builtin(
-      "readRecord!(handle, mutable holder, [offset=0], [length])",
-      summary:
-        "Reads rows that `writeRecord` wrote: adds them to a table, or puts them into a tuple of vectors, from the "
-        + "place `offset` on; answers how many.",
-      example: Example(
-        "file(\"/tmp/weirExample.bin\", \"w\").writeRecord(table(1..5 as id))\nt = table(0:0, [`id], [INT])\n"
-          + "file(\"/tmp/weirExample.bin\").readRecord!(t)", gives: "5")
-    ) { call in
+    Builtin("readRecord!(handle, mutable holder, [offset=0], [length])") { call in
       let columns = try recordColumns(call)
       if let table = call[1].table {
         if call.has(2), try call.int(2) != 0 { throw call.invalid(2, "is for tuples: rows are added to a table") }
@@ -77,15 +50,7 @@ extension StandardCatalog {
       for (column, values) in zip(columns, rows) { _ = try fill(column, from: offset, with: values) }
       return .int(rows[0].count)
     },
-    Builtin(
-      "loadRecord(filename, schema, [skipBytes=0], [count])",
-      summary:
-        "The rows of a file whose columns have fixed widths. `schema` has a tuple for each column: its name, its type "
-        + "and for texts the number of bytes.",
-      example: Example(
-        "file(\"/tmp/weirExample.bin\", \"w\").writeRecord(table(1..3 as id))\n"
-          + "loadRecord(\"/tmp/weirExample.bin\", [(\"id\", INT)]).id", gives: "[1,2,3]")
-    ) { call in
+    Builtin("loadRecord(filename, schema, [skipBytes=0], [count])") { call in
       let fields = try RecordField.all(call, 1)
       let path = try call.string(0)
       let skipped = try StringArguments.count(call, 2, default: 0)
@@ -98,13 +63,7 @@ extension StandardCatalog {
           try Table(names: fields.map(\.name), columns: try zip(fields, columns).map { try $0.column($1, of: file) }))
       }
     },
-    Builtin(
-      "fflush(obj)",
-      summary: "Hands what was written to an open file to the operating system. Weir does so with each write.",
-      example: Example(
-        "f = file(\"/tmp/weirExample.txt\", \"w\")\nf.writeLine(\"a\")\nf.fflush()\n"
-          + "file(\"/tmp/weirExample.txt\").readLine()", gives: "a")
-    ) { call in
+    Builtin("fflush(obj)") { call in
       _ = try call.file(0)
       return .missing
     },

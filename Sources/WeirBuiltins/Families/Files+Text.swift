@@ -8,36 +8,19 @@ extension StandardCatalog {
   static let textFiles: [Builtin] = [
     Builtin(
       "loadText(filename, [delimiter], [schema], [skipRows=0], [arrayDelimiter], [containHeader], [arrayMarker], [encoding])",
-      aliases: ["ploadText"],
-      summary:
-        "Reads a CSV file, a JSON file or JSON Lines into a table, also from gzip; types come from `schema` or from a sample of the cells. `encoding`, such as \"big5\", replaces the guess for a file that is not UTF-8.",
-      example: Example(
-        "saveTextFile(\"code,price\\n000001,9.5\\n\", \"/tmp/weirExample.csv\")\nloadText(\"/tmp/weirExample.csv\")",
-        gives: "code   price\n------ -----\n000001 9.5")
+      aliases: ["ploadText"]
     ) { call in
       try naming(call.name) {
         .table(try TextArguments.table(call, .loadText))
       }
     },
-    Builtin(
-      "extractTextSchema(filename, [delimiter], [skipRows=0])",
-      summary: "The names and types that `loadText` finds in a text file, as a table of two columns.",
-      example: Example(
-        "saveTextFile(\"a,b\\n1,2.5\\n\", \"/tmp/weirExample.csv\")\nexec type from extractTextSchema(\"/tmp/weirExample.csv\")",
-        gives: "[\"INT\",\"DOUBLE\"]")
-    ) { call in
+    Builtin("extractTextSchema(filename, [delimiter], [skipRows=0])") { call in
       try naming(call.name) {
         let (names, types) = try TextArguments.schema(call, .extractTextSchema)
         return .table(try Table(names: ["name", "type"], columns: [try StringVector(names), try StringVector(types)]))
       }
     },
-    Builtin(
-      "saveText(obj, filename, [delimiter], [append=false], [header=true], [bom], [spreadsheet=false])",
-      summary:
-        "Writes a table, a matrix, a vector or what a query gives to a text file, one record per row; a name that ends in .gz gets gzip. Use `spreadsheet=true` for files that people open in Excel: it writes a byte order mark, and `'` before strings that begin with = + - @, which would run as formulas.",
-      example: Example(
-        "saveText(table(1..2 as a), \"/tmp/weirExample.csv\")\nsum(loadText(\"/tmp/weirExample.csv\").a)", gives: "3")
-    ) { call in
+    Builtin("saveText(obj, filename, [delimiter], [append=false], [header=true], [bom], [spreadsheet=false])") { call in
       try naming(call.name) {
         let spilled = call[0].spilledResult
         let (names, columns) = try spilled.map { ($0.names, []) } ?? TextArguments.columns(ofObject: call)

@@ -8,11 +8,7 @@ extension StandardCatalog {
   static let files: [Builtin] = textFiles + directories + textLines + fileHandles
 
   private static let directories: [Builtin] = [
-    Builtin(
-      "exists(path)",
-      summary: "Whether there is a file or directory under a path; under `dfs://`, a database or a used partition.",
-      example: Example("exists(\"/no/such/file\")", gives: "false")
-    ) { call in
+    Builtin("exists(path)") { call in
       guard let paths = call[0].vector else {
         return .bool(try naming(call.name) { try DatabasePaths.exists(try call.string(0), call) })
       }
@@ -24,31 +20,16 @@ extension StandardCatalog {
       }
       return .vector(result)
     },
-    Builtin(
-      "mkdir(directory)", summary: "Makes a directory, and the ones above it that are missing.",
-      example: Example("mkdir(\"/tmp/weirExample/mkdir\")\nexists(\"/tmp/weirExample/mkdir\")", gives: "true")
-    ) { call in
+    Builtin("mkdir(directory)") { call in
       let path = try call.string(0)
       try naming(call.name) { try call.session.host.disk.makeDirectories(path) }
       return .missing
     },
-    Builtin(
-      "rm(filename)", summary: "Removes files.",
-      example: Example(
-        "saveTextFile(\"a\", \"/tmp/weirExample.rm\")\nrm(\"/tmp/weirExample.rm\")\nexists(\"/tmp/weirExample.rm\")",
-        gives: "false")
-    ) { call in
+    Builtin("rm(filename)") { call in
       for path in try call.strings(0) { try naming(call.name) { try call.session.host.disk.remove(path) } }
       return .missing
     },
-    Builtin(
-      "rmdir(directory, [recursive=false], [keepRootDir=false])",
-      summary:
-        "Removes an empty directory, or with `recursive` all that is in it; `keepRootDir` keeps the directory itself. Symbolic links are removed, not followed.",
-      example: Example(
-        "mkdir(\"/tmp/weirExample/rmdir\")\nrmdir(\"/tmp/weirExample/rmdir\")\nexists(\"/tmp/weirExample/rmdir\")",
-        gives: "false")
-    ) { call in
+    Builtin("rmdir(directory, [recursive=false], [keepRootDir=false])") { call in
       let disk = call.session.host.disk
       let path = try call.string(0)
       guard try call.bool(1, default: false) else {
@@ -63,32 +44,17 @@ extension StandardCatalog {
       }
       return .missing
     },
-    Builtin(
-      "files(directory, [pattern])",
-      summary: "What is in a directory, as a table; `pattern` chooses names as `ilike` does.",
-      example: Example(
-        "saveTextFile(\"abc\", \"/tmp/weirExample.txt\")\nexec fileSize from files(\"/tmp\", \"weirExample.txt\")",
-        gives: "[3]")
-    ) { call in
+    Builtin("files(directory, [pattern])") { call in
       .table(
         try naming(call.name) {
           try FileListing.table(try call.string(0), call.has(1) ? try call.string(1) : "%", call.session.host.disk)
         })
     },
-    Builtin(
-      "scriptDirectory()",
-      summary: "The directory of the script that was started; without a script, the working directory.",
-      example: Example("scriptDirectory()", gives: ".")
-    ) { call in .string(FilePath.parent(of: call.session.scriptName ?? "")) },
+    Builtin("scriptDirectory()") { call in .string(FilePath.parent(of: call.session.scriptName ?? "")) },
   ]
 
   private static let textLines: [Builtin] = [
-    Builtin(
-      "saveTextFile(content, filename, [append=false], [lastModified])",
-      summary:
-        "Writes a text to a file, or behind its end; `lastModified`, in milliseconds since 1970, becomes the file's time.",
-      example: Example("saveTextFile(\"a\", \"/tmp/weirExample.txt\")", gives: "true")
-    ) { call in
+    Builtin("saveTextFile(content, filename, [append=false], [lastModified])") { call in
       let bytes = ForeignBytes.bytes(of: try call.string(0))
       let path = try call.string(1)
       let appends = try call.bool(2, default: false)

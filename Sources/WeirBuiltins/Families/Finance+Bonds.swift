@@ -5,19 +5,9 @@ import WeirTables
 // Payments, prices, yields and risks of bonds; insurance against their issuers.
 extension StandardCatalog {
   private static let terms = "start, maturity, issuePrice, coupon, frequency, dayCountConvention, bondType, settlement"
-  private static let exampleBond =
-    "2023.01.01, 2030.12.31, 100, 0.05, 1, \"ActualActualISMA\", \"FixedRate\", 2023.04.01"
 
   static let bonds: [Builtin] = [
-    Builtin(
-      "bondCashflow(start, maturity, coupon, frequency, dayCountConvention, bondType, [mode='Vector'])",
-      summary:
-        "The payments of a bond of 100: the amounts, or with `mode` \"Table\" also the dates. `bondType` is "
-        + "\"FixedRate\", \"Discount\" or \"ZeroCoupon\". Vectors give one answer per bond.",
-      example: Example(
-        "bondCashflow(2022.09.28, 2025.09.28, 0.078, \"Annual\", \"Thirty360US\", \"FixedRate\")",
-        gives: "[7.8,7.8,107.8]")
-    ) { call in
+    Builtin("bondCashflow(start, maturity, coupon, frequency, dayCountConvention, bondType, [mode='Vector'])") { call in
       let mode = try call.string(6, default: "Vector")
       guard ["Vector", "Table"].contains(mode) else { throw call.invalid(6, "must be \"Vector\" or \"Table\"") }
       let bonds = try BondArguments(call)
@@ -31,47 +21,23 @@ extension StandardCatalog {
       for row in 0..<bonds.count { answers.push(try answer(bonds[row])) }
       return .vector(answers)
     },
-    Builtin(
-      "bondAccrInt(\(terms), [benchmark='Excel'])", aliases: ["fiAccrInt"],
-      summary: "The interest that a bond of 100 has earned since its last payment.",
-      example: Example(
-        "bondAccrInt(2024.01.01, 2030.12.31, 100, 0.1, 2, \"Thirty360US\", \"FixedRate\", 2024.05.15)", gives: "3.75")
-    ) { call in
+    Builtin("bondAccrInt(\(terms), [benchmark='Excel'])", aliases: ["fiAccrInt"]) { call in
       let bonds = try BondArguments(call)
       return try bonds.numbers { try bonds.valuation($0, call, .excel).accruedInterest }
     },
-    Builtin(
-      "bondDirtyPrice(\(terms), price, priceType, [benchmark='Excel'])", aliases: ["fiDirtyPrice"],
-      summary:
-        "The price of a bond with accrued interest. `priceType` says what `price` is: \"YTM\" or \"CleanPrice\".",
-      example: Example("round(bondDirtyPrice(\(exampleBond), 100.2143, \"CleanPrice\"), 6)", gives: "101.447177")
-    ) { call in
+    Builtin("bondDirtyPrice(\(terms), price, priceType, [benchmark='Excel'])", aliases: ["fiDirtyPrice"]) { call in
       let bonds = try BondPrices(call, [.yield, .clean], .excel)
       return try bonds.terms.numbers { try bonds.priced($0, call).dirtyPrice }
     },
-    Builtin(
-      "bondDuration(\(terms), price, priceType, [benchmark='Excel'])", aliases: ["fiDuration"],
-      summary: "The Macaulay duration of a bond in years. `price` is its yield to maturity, `priceType` \"YTM\".",
-      example: Example("round(bondDuration(\(exampleBond), 0.03, \"YTM\"), 6)", gives: "6.628496")
-    ) { call in
+    Builtin("bondDuration(\(terms), price, priceType, [benchmark='Excel'])", aliases: ["fiDuration"]) { call in
       let bonds = try BondPrices(call, [.yield], .excel)
       return try bonds.terms.numbers { try bonds.priced($0, call).risk.macaulayDuration }
     },
-    Builtin(
-      "bondConvexity(\(terms), price, priceType, [benchmark='Excel'])", aliases: ["fiConvexity"],
-      summary: "The convexity of the price of a bond. `price` is its yield to maturity, `priceType` \"YTM\".",
-      example: Example("round(bondConvexity(\(exampleBond), 0.03, \"YTM\"), 6)", gives: "51.864348")
-    ) { call in
+    Builtin("bondConvexity(\(terms), price, priceType, [benchmark='Excel'])", aliases: ["fiConvexity"]) { call in
       let bonds = try BondPrices(call, [.yield], .excel)
       return try bonds.terms.numbers { try bonds.priced($0, call).risk.convexity }
     },
-    Builtin(
-      "bondYield(\(terms), price, priceType, [method='newton'], [maxIter=100], [benchmark='Excel'])",
-      summary:
-        "The yield to maturity at which a bond has a price: \"CleanPrice\" or \"DirtyPrice\", as `priceType` says. "
-        + "Every `method` (\"newton\", \"brent\", \"nm\", \"bfgs\", \"lbfgs\") gives the exact yield.",
-      example: Example("round(bondYield(\(exampleBond), 100.2143, \"CleanPrice\"), 4)", gives: "0.0496")
-    ) { call in
+    Builtin("bondYield(\(terms), price, priceType, [method='newton'], [maxIter=100], [benchmark='Excel'])") { call in
       let bonds = try BondPrices(call, [.clean, .dirty], .excel)
       let index = call.index(of: "method")
       if call.has(index), !call[index].isVoid {
@@ -88,14 +54,7 @@ extension StandardCatalog {
     },
     Builtin(
       "bondCalculator(start, maturity, issuePrice, coupon, frequency, dayCountConvention, bondType, calendar, "
-        + "businessDayConvention, settlement, price, priceType, [calcRisk=false], [benchmark='Qeubee'])",
-      summary:
-        "Prices and yield of a bond by the rules of the Chinese interbank market, out of one of them: `priceType` is "
-        + "\"YTM\", \"CleanPrice\" or \"DirtyPrice\". With `calcRisk` also durations, convexity and the value of a "
-        + "basis point. Vectors give a dictionary per bond.",
-      example: Example(
-        "d = bondCalculator(2025.02.13, 2025.05.15, 99.663, 0, 0, \"ActualActualISMA\", \"Discount\", \"CFET\", "
-          + "\"Unadjusted\", 2025.04.10, 0.02, \"YTM\")\nround(d.dirtyPrice, 4)", gives: "99.8086")
+        + "businessDayConvention, settlement, price, priceType, [calcRisk=false], [benchmark='Qeubee'])"
     ) { call in
       try call.require("calendar", "CFET")
       try call.require("businessDayConvention", "Unadjusted")
@@ -108,20 +67,10 @@ extension StandardCatalog {
       }
       return .vector(answers)
     },
-    Builtin(
-      "yearFrac(dayCountConvention, start, end, [referenceStart], [referenceEnd])",
-      summary:
-        "The time between two days in years. \"ActualActualISMA\" counts in coupon periods such as that from "
-        + "`referenceStart` to `referenceEnd`; without them in months.",
-      example: Example("yearFrac(\"Actual360\", 2025.01.01, 2025.04.01)", gives: "0.25")
-    ) { call in .double(try years(call)) },
-    Builtin(
-      "crmwCBond(settlement, maturity, fv, ys, yd)",
-      summary:
-        "The value of a credit risk mitigation warrant on a bond that pays `fv` at its end: the difference between "
-        + "what `ys` and `yd` make of it.",
-      example: Example("round(crmwCBond(2024.03.01, 2024.09.01, 105, 0.053, 0.058), 6)", gives: "0.249801")
-    ) { call in
+    Builtin("yearFrac(dayCountConvention, start, end, [referenceStart], [referenceEnd])") { call in
+      .double(try years(call))
+    },
+    Builtin("crmwCBond(settlement, maturity, fv, ys, yd)") { call in
       let columns = [
         try dates(call, 0), try dates(call, 1), try numbers(call, 2), try numbers(call, 3), try numbers(call, 4),
       ]

@@ -7,14 +7,7 @@ extension StandardCatalog {
   static let options: [Builtin] = [
     Builtin(
       "vanillaOption(settlement, maturity, evalDate, spot, strike, riskFree, divYield, volatility, isCall, style, "
-        + "basis, calendar, [method='BS'], [kwargs], [mode=0])",
-      summary:
-        "The value of an option, with `mode` 1 (a tuple) or 2 (a dictionary) also its greeks. `method` is \"BS\", "
-        + "\"heston\" or \"PTDHeston\" for the `style` \"european\", and \"FDBS\" also for \"american\".",
-      example: Example(
-        "v = vanillaOption(1998.05.17, 1999.05.17, 1998.05.15, 36, 40, 0.06, 0, 0.2, 0, \"european\", 3, \"CCFX\")\n"
-          + "round(v, 4)",
-        gives: "3.8443")
+        + "basis, calendar, [method='BS'], [kwargs], [mode=0])"
     ) { call in
       let options = try OptionArguments(call)
       let mode = try call.int(14, default: 0)

@@ -7,25 +7,14 @@ import WeirTables
 // Risk and return.
 extension StandardCatalog {
   static let finance: [Builtin] = [
-    Builtin(
-      "maxDrawdown(X, [ratio=true])", aliases: ["mdd"],
-      summary:
-        "The largest fall of `X` from a peak before it, as a share of that peak or with `ratio` false as a difference; nulls do not count.",
-      example: Example("maxDrawdown(36 96 42 100 25 72)", gives: "0.75"), axis: .aggregate
-    ) { call in
+    Builtin("maxDrawdown(X, [ratio=true])", aliases: ["mdd"], axis: .aggregate) { call in
       let column = try call.vector(0)
       let falls = try drawdowns(call).step([column], BatchGroups(rowCount: column.count))
       return column.isEmpty ? .double(.null) : falls.cell(at: column.count - 1)
     },
-    Builtin(
-      alongRows: "cummdd(X, [ratio=true])", summary: "What `maxDrawdown` gives of all values up to each row.",
-      example: Example("cummdd(4 8 2 6)", gives: "[0,0,0.75,0.75]"), axis: .vector,
-      running: RunningForm(columns: 0..<1, make: drawdowns)),
+    Builtin(alongRows: "cummdd(X, [ratio=true])", axis: .vector, running: RunningForm(columns: 0..<1, make: drawdowns)),
     Builtin(
       alongRows: "trueRange(high, low, close)",
-      summary:
-        "The largest of the day's range and the distances of its ends from yesterday's close; null where one of them is missing.",
-      example: Example("trueRange(5 7 6, 3 6 2, 4 6 5)", gives: "[,3,4]"),
       running: RunningForm(columns: 0..<3) { call in
         let earlier = try RunningFunction.shifting(by: 1, like: try call.vector(2)) { try Shifting.moved($0, by: $1) }
         return .composed(of: [earlier]) { columns, rows in
@@ -39,45 +28,21 @@ extension StandardCatalog {
             })
         }
       }),
-    Builtin(
-      "valueAtRisk(returns, method, [confidenceLevel=0.95])",
-      summary:
-        "The loss that is not exceeded at a level of confidence; `method` is \"normal\", \"logNormal\", \"historical\" or \"monteCarlo\".",
-      example: Example("valueAtRisk([0.1, -0.2, 0.05, -0.1, 0], \"historical\", 0.75)", gives: "0.1"), isAggregate: true
-    ) { call in .double(abs(try ReturnRisk(call).valueAtRisk)) },
-    Builtin(
-      "condValueAtRisk(returns, method, [confidenceLevel=0.95])",
-      summary: "The mean of the losses beyond `valueAtRisk`.",
-      example: Example("condValueAtRisk([0.1, -0.2, 0.05, -0.1, 0], \"historical\", 0.75)", gives: "0.2"),
-      isAggregate: true
-    ) { call in .double(abs(try ReturnRisk(call).conditional)) },
-    Builtin(
-      "ns(maturity, yield, [method='nm'], [maxIter], [bounds], [initialGuess], [seed])",
-      summary:
-        "The yield curve of Nelson and Siegel that fits bonds best: `params`, for `nssPredict`. `method` is \"nm\", "
-        + "\"bfgs\", \"lbfgs\", \"slsqp\" or \"de\".",
-      example: Example(
-        "m = ns(1 2 5 10 25, [0.0039, 0.0061, 0.0166, 0.0258, 0.0332], 'bfgs')\nround(nssPredict(m, 5), 2)",
-        gives: "0.02")
-    ) { call in try fitYields(call, start: [0.01, 0.01, 0.01, 1]) },
-    Builtin(
-      "nss(maturity, yield, [method='nm'], [maxIter], [bounds], [initialGuess], [seed])",
-      summary: "The yield curve of Nelson, Siegel and Svensson that fits bonds best: `params`, for `nssPredict`.",
-      example: Example(
-        "m = nss(1 2 5 10 25, [0.0039, 0.0061, 0.0166, 0.0258, 0.0332])\nround(nssPredict(m, 5), 3)", gives: "0.017")
-    ) { call in try fitYields(call, start: [0.01, 0.01, 0.01, 0.01, 1, 1]) },
-    Builtin(
-      "nssPredict(model, T)",
-      summary:
-        "The yields at maturities `T` (years) of a Nelson-Siegel (\"ns\") or Nelson-Siegel-Svensson (\"nss\") model: a dictionary of `modelName` and `params`.",
-      example: Example(
-        "m = dict(`modelName`params, (`ns, [0.04, -0.03, -0.05, 1.5]))\nround(nssPredict(m, 1 10), 6)",
-        gives: "[0.007281,0.028079]"), body: yields),
+    Builtin("valueAtRisk(returns, method, [confidenceLevel=0.95])", isAggregate: true) { call in
+      .double(abs(try ReturnRisk(call).valueAtRisk))
+    },
+    Builtin("condValueAtRisk(returns, method, [confidenceLevel=0.95])", isAggregate: true) { call in
+      .double(abs(try ReturnRisk(call).conditional))
+    },
+    Builtin("ns(maturity, yield, [method='nm'], [maxIter], [bounds], [initialGuess], [seed])") { call in
+      try fitYields(call, start: [0.01, 0.01, 0.01, 1])
+    },
+    Builtin("nss(maturity, yield, [method='nm'], [maxIter], [bounds], [initialGuess], [seed])") { call in
+      try fitYields(call, start: [0.01, 0.01, 0.01, 0.01, 1, 1])
+    },
+    Builtin("nssPredict(model, T)", body: yields),
     Builtin(
       "treasuryConversionFactor(contractCoupon, deliverableCoupon, monthsToNextCoupon, remainingPayments, frequency)",
-      summary:
-        "The conversion factor of a treasury bond that is delivered for a future, after the formula of the China Financial Futures Exchange.",
-      example: Example("round(treasuryConversionFactor(0.03, 0.032, 2, 1, 4), 6)", gives: "1.000325"),
       body: conversionFactor),
   ]
 

@@ -6,41 +6,25 @@ extension StandardCatalog {
   static let forms: [Builtin] = formsOfTypes + formsOfSizes + formsOfPredicates
 
   private static let formsOfTypes: [Builtin] = [
-    Builtin(
-      "typestr(X)", summary: "The type and form of `X` in words.",
-      example: Example("typestr(1 2 3)", gives: "FAST INT VECTOR")
-    ) { call in
+    Builtin("typestr(X)") { call in
       .string(TypeDescription.typestr(call[0]))
     },
-    Builtin("type(X)", summary: "The number of the type of `X`.", example: Example("type(1.2)", gives: "16")) { call in
+    Builtin("type(X)") { call in
       let isArray = call[0].vector?.storage == .array
       return .int(Int(call[0].elementType.rawValue) + (isArray ? TypeDesignator.arrayBit : 0))
     },
-    Builtin(
-      "form(X)",
-      summary: "The number of the form of `X`: 0 scalar, 1 vector, 2 pair, 3 matrix, 4 set, 5 dictionary, 6 table.",
-      example: Example("form(1 2 3)", gives: "1")
-    ) {
-      call in
+    Builtin("form(X)") { call in
       .int(
         call[0].described?.formNumber ?? (call[0].segmentedTable == nil ? call[0].form : Form.table).rawValue)
     },
-    Builtin(
-      "category(X)",
-      summary:
-        "The number of the category of the type of `X`: 0 nothing, 1 logical, 2 integral, 3 floating, 4 temporal, 5 literal.",
-      example: Example("category(1.2)", gives: "3")
-    ) { call in .int(TypeDescription.category(call[0].elementType)) },
+    Builtin("category(X)") { call in .int(TypeDescription.category(call[0].elementType)) },
   ]
 
   private static let formsOfSizes: [Builtin] = [
-    Builtin(
-      "size(X)", summary: "The number of elements of `X`, or of rows of a table.",
-      example: Example("size(3 NULL 5)", gives: "3"), merge: .size, scalar: { ScalarForms.size($0) }
-    ) { call in
+    Builtin("size(X)", merge: .size, scalar: { ScalarForms.size($0) }) { call in
       .int(try Shape.size(call[0]))
     },
-    Builtin("shape(X)", summary: "Rows and columns of `X` as a pair.", example: Example("shape(1 5 3)", gives: "3 : 1"))
+    Builtin("shape(X)")
     { call in
       let sizes = try FixedVector(.int, count: 2)
       let (rows, columns) = try Shape.of(call[0])
@@ -48,58 +32,42 @@ extension StandardCatalog {
       sizes.pointer(Int32.self)[1] = Int32(clamping: columns)
       return .pair(PairObject(sizes))
     },
-    Builtin("rows(X)", summary: "The number of rows of `X`.", example: Example("rows(1 2 3)", gives: "3")) { call in
+    Builtin("rows(X)") { call in
       .int(try Shape.of(call[0]).rows)
     },
-    Builtin(
-      "cols(X)", aliases: ["columns"], summary: "The number of columns of `X`.",
-      example: Example("cols(1 2 3)", gives: "1")
-    ) { call in
+    Builtin("cols(X)", aliases: ["columns"]) { call in
       .int(try Shape.of(call[0]).columns)
     },
   ]
 
   private static let formsOfPredicates: [Builtin] = [
-    predicate("isScalar", "Whether `X` is a scalar.", Example("isScalar(1)", gives: "true")) { $0.form == .scalar },
-    predicate("isVector", "Whether `X` is a vector or tuple.", Example("isVector(1 2)", gives: "true")) {
+    predicate("isScalar") { $0.form == .scalar },
+    predicate("isVector") {
       $0.form == .vector
     },
-    predicate("isPair", "Whether `X` is a pair.", Example("isPair(1:2)", gives: "true")) { $0.form == .pair },
-    predicate("isMatrix", "Whether `X` is a matrix.", Example("isMatrix(1 2)", gives: "false")) { $0.form == .matrix },
-    predicate("isSet", "Whether `X` is a set.", Example("isSet(set(1 2))", gives: "true")) { $0.form == .set },
-    predicate("isDict", "Whether `X` is a dictionary.", Example("isDict(dict(1 2, 3 4))", gives: "true")) {
+    predicate("isPair") { $0.form == .pair },
+    predicate("isMatrix") { $0.form == .matrix },
+    predicate("isSet") { $0.form == .set },
+    predicate("isDict") {
       $0.form == .dictionary
     },
-    predicate("isTable", "Whether `X` is a table.", Example("isTable(1 2)", gives: "false")) { $0.form == .table },
-    predicate("isTuple", "Whether `X` is a tuple.", Example("isTuple((1, `a))", gives: "true")) { $0.tuple != nil },
-    predicate(
-      "isColumnarTuple", "Whether `X` is a columnar tuple.", Example("isColumnarTuple((1 2, 3 4))", gives: "false")
-    ) { $0.tuple?.isColumnar == true },
-    predicate(
-      "isOrderedDict", "Whether `X` is an ordered dictionary.",
-      Example("isOrderedDict(dict(1 2, 3 4, true))", gives: "true")
-    ) {
+    predicate("isTable") { $0.form == .table },
+    predicate("isTuple") { $0.tuple != nil },
+    predicate("isColumnarTuple") { $0.tuple?.isColumnar == true },
+    predicate("isOrderedDict") {
       $0.dictionary?.isOrdered == true
     },
-    predicate(
-      "isIndexedMatrix", "Whether `X` is an indexed matrix.",
-      Example("isIndexedMatrix(matrix(1 2, 3 4))", gives: "false")
-    ) {
+    predicate("isIndexedMatrix") {
       $0.matrix?.isIndexed == true
     },
-    predicate(
-      "isIndexedSeries", "Whether `X` is an indexed series.",
-      Example("isIndexedSeries(indexedSeries(1 2, 3 4))", gives: "true")
-    ) {
+    predicate("isIndexedSeries") {
       $0.matrix?.isIndexed == true && $0.matrix?.columns == 1
     },
   ]
 
   @inline(never)
-  private static func predicate(
-    _ name: String, _ summary: String, _ example: Example, _ holds: @escaping @Sendable (borrowing Cell) -> Bool
-  ) -> Builtin {
-    Builtin("\(name)(X)", summary: summary, example: example) { call in .bool(holds(call[0])) }
+  private static func predicate(_ name: String, _ holds: @escaping @Sendable (borrowing Cell) -> Bool) -> Builtin {
+    Builtin("\(name)(X)") { call in .bool(holds(call[0])) }
   }
 }
 

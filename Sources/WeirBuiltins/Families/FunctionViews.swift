@@ -4,18 +4,8 @@ import WeirTables
 
 // Functions that are kept for all sessions, later ones included.
 extension StandardCatalog {
-  private static let definition = "def threefold(x) { return 3 * x }\n"
-
   static let functionViews: [Builtin] = [
-    Builtin(
-      "addFunctionView(udf|moduleName)",
-      summary:
-        "Keeps a function of the script for all sessions, also for those of later processes, until `dropFunctionView`; for the name of a module all of its functions.",
-      example: Example(
-        definition
-          + "addFunctionView(threefold)\nundef all\nprint(\"threefold\" in (exec name from getFunctionViews()))",
-        gives: "true")
-    ) { call in
+    Builtin("addFunctionView(udf|moduleName)") { call in
       if let module = call[0].stringValue {
         try call.session.addFunctionView(ofModule: module)
       } else {
@@ -23,24 +13,11 @@ extension StandardCatalog {
       }
       return .missing
     },
-    Builtin(
-      "dropFunctionView(name, [isNamespace=false])",
-      summary:
-        "Forgets a function that `addFunctionView` has kept, such as `f` or `a::f`, or with `isNamespace` a module.",
-      example: Example(
-        definition
-          + "addFunctionView(threefold)\ndropFunctionView(\"threefold\")\nprint(\"threefold\" in (exec name from getFunctionViews()))",
-        gives: "false")
-    ) { call in
+    Builtin("dropFunctionView(name, [isNamespace=false])") { call in
       try call.session.dropFunctionView(try call.string(0))
       return .missing
     },
-    Builtin(
-      "getFunctionViews()", summary: "The functions that `addFunctionView` has kept, as a table.",
-      example: Example(
-        definition + "addFunctionView(threefold)\nexec body from getFunctionViews() where name = \"threefold\"",
-        gives: "[\"def threefold(x) { return 3 * x }\"]")
-    ) { call in
+    Builtin("getFunctionViews()") { call in
       let session = call.session
       let views = try session.site.functionViews.all(on: session.site.host.disk)
       let rows = views.flatMap { view in session.functions(of: view).map { (view, $0.name, $0.text) } }

@@ -4,23 +4,13 @@ import WeirTables
 // The rows of each group as one value.
 extension StandardCatalog {
   static let groupLists: [Builtin] = [
-    list(
-      "toArray", "an array vector", "t = table(1 1 3 as id, 1 3 5 as v)\nselect toArray(v) as a from t group by id",
-      gives: "id a    \n-- -----\n1  [1,3]\n3  [5]  "
-    ) {
+    list("toArray") {
       ArrayVector(offsets: $1, values: $0)
     },
-    list(
-      "toTuple", "a tuple", "t = table(1 1 3 as id, 1 3 5 as v)\nselect toTuple(v) as a from t group by id",
-      gives: "id a    \n-- -----\n1  [1,3]\n3  [5]  "
-    ) {
+    list("toTuple") {
       tuple($0, $1)
     },
-    list(
-      "toColumnarTuple", "a columnar tuple",
-      "t = table(1 1 3 as id, 1 3 5 as v)\nselect toColumnarTuple(v) as a from t group by id",
-      gives: "id a    \n-- -----\n1  [1,3]\n3  [5]  "
-    ) {
+    list("toColumnarTuple") {
       let result = tuple($0, $1)
       result.isColumnar = true
       return result
@@ -28,14 +18,9 @@ extension StandardCatalog {
   ]
 
   /// - Parameter make: makes the column out of the values in group order and the groups' offsets among them.
-  private static func list(
-    _ name: String, _ what: String, _ script: String, gives result: String,
-    _ make: @escaping @Sendable (Vector, [Int]) -> Vector
-  ) -> Builtin {
+  private static func list(_ name: String, _ make: @escaping @Sendable (Vector, [Int]) -> Vector) -> Builtin {
     Builtin(
-      "\(name)(X)",
-      summary: "With `group by`, the values of each group as \(what) with a row per group; elsewhere `X` itself.",
-      example: Example(script, gives: result), isAggregate: true,
+      "\(name)(X)", isAggregate: true,
       grouped: { arguments, grouping in
         guard let values = arguments.first, values.storage != .array else { return nil }
         let (rows, offsets) = try grouping.sortedRows()

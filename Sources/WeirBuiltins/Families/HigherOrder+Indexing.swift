@@ -4,12 +4,7 @@ import WeirTables
 // Taking elements, rows and columns out of values, as `x[i]` does.
 extension StandardCatalog {
   static let indexing: [Builtin] = [
-    Builtin(
-      "at(X, [index])",
-      summary:
-        "What `X[index]` gives; of a mask alone the places of true (in a matrix column after column), of integers alone each place as often as they say.",
-      example: Example("at(5 7 0 4, 1 2)", gives: "[7,0]")
-    ) { call in
+    Builtin("at(X, [index])") { call in
       guard call.has(1) else {
         return .vector(try Places.repeated(try call[0].matrix?.values ?? call.vectorOrScalar(0)))
       }
@@ -18,10 +13,7 @@ extension StandardCatalog {
       }
       return try FunctionCall.subscripted(call[0], call.arguments + 1, count: 1, session: call.session)
     },
-    Builtin(
-      "eachAt(X, index)", summary: "What `X[index]` gives, for each member of a tuple of indexes by itself.",
-      example: Example("eachAt(5 7 0 4, (0 1, 3))", gives: "([5,7],4)")
-    ) { call in
+    Builtin("eachAt(X, index)") { call in
       guard let indexes = call[1].tuple, !indexes.isColumnar, call[0].heapKind != .function else {
         return try FunctionCall.subscripted(call[0], call.arguments + 1, count: 1, session: call.session)
       }
@@ -29,25 +21,13 @@ extension StandardCatalog {
       for index in 0..<indexes.count { result.push(try Indexing.read(call[0], indexes.cell(at: index))) }
       return .vector(result)
     },
-    Builtin(
-      "row(obj, index)", summary: "A row of a matrix, table or vector of lists, or several as the same form.",
-      example: Example("row(matrix(1 2 3, 4 5 6), 1)", gives: "[2,5]")
-    ) { call in try Subscript.row(call[0], call[1]) },
-    Builtin(
-      "col(obj, index)", aliases: ["column"], summary: "A column of a matrix or table, or several as the same form.",
-      example: Example("col(matrix(1 2 3, 4 5 6), 1)", gives: "[4,5,6]")
-    ) { call in try Subscript.column(call[0], call[1]) },
-    Builtin(
-      "cell(obj, row, col)", summary: "The element of a matrix or table at a row and a column.",
-      example: Example("cell(matrix(1 2 3, 4 5 6), 2, 1)", gives: "6")
-    ) { call in
+    Builtin("row(obj, index)") { call in try Subscript.row(call[0], call[1]) },
+    Builtin("col(obj, index)", aliases: ["column"]) { call in try Subscript.column(call[0], call[1]) },
+    Builtin("cell(obj, row, col)") { call in
       guard call[1].isScalar, call[2].isScalar else { throw call.expected(call[1].isScalar ? 2 : 1, "an integer") }
       return try Indexing.read(call[0], call[1], call[2])
     },
-    Builtin(
-      "cells(obj, row, col)", summary: "The elements of a matrix at pairs of a row and a column.",
-      example: Example("cells(matrix(1 2 3, 4 5 6), 0 2, 1 0)", gives: "[4,3]")
-    ) { call in
+    Builtin("cells(obj, row, col)") { call in
       let rows = try call.vectorOrScalar(1)
       let columns = try call.vectorOrScalar(2)
       guard rows.count == columns.count else {
@@ -59,10 +39,9 @@ extension StandardCatalog {
       }
       return .vector(try values.finish())
     },
-    Builtin(
-      "slice(obj, rowIndex|index, [colIndex])", summary: "What `obj[rowIndex]` or `obj[rowIndex, colIndex]` gives.",
-      example: Example("slice(matrix(1 2 3, 4 5 6), 1, 1)", gives: "5")
-    ) { call in call.has(2) ? try Indexing.read(call[0], call[1], call[2]) : try Indexing.read(call[0], call[1]) },
+    Builtin("slice(obj, rowIndex|index, [colIndex])") { call in
+      call.has(2) ? try Indexing.read(call[0], call[1], call[2]) : try Indexing.read(call[0], call[1])
+    },
   ]
 }
 

@@ -5,24 +5,13 @@ import WeirTables
 // Polynomials by their coefficients, the lowest power first.
 extension StandardCatalog {
   static let polynomials: [Builtin] = [
-    Builtin(
-      "polynomial(X, coeffs)", summary: "The polynomial with the coefficients `coeffs`, lowest power first, at `X`.",
-      example: Example("polynomial(1 2 3, 1 2 3)", gives: "[6,17,34]")
-    ) { call in try polynomialValues(call, at: 0, coefficients: 1) }.takingRowByRow(0),
-    Builtin(
-      "polyPredict(model, X)", aliases: ["poly1d"],
-      summary: "The polynomial with the coefficients `model`, lowest power first, or of a model of `polyFit`, at `X`.",
-      example: Example("polyPredict(5 4 3 2, 2.0 5.0)", gives: "[41,350]")
-    ) { call in
+    Builtin("polynomial(X, coeffs)") { call in try polynomialValues(call, at: 0, coefficients: 1) }.takingRowByRow(0),
+    Builtin("polyPredict(model, X)", aliases: ["poly1d"]) { call in
       guard call[0].dictionary != nil else { return try polynomialValues(call, at: 1, coefficients: 0) }
       let coefficients = try modelNumbers(call, "z")
       return try evaluated(call, 1) { horner(coefficients, $0) }
     }.takingRowByRow(1),
-    Builtin(
-      "polyFit(X, Y, n, [mode=0])",
-      summary:
-        "The coefficients, lowest power first, of the polynomial of degree `n` that comes closest to points; with `mode` 1 a model that predicts.",
-      example: Example("round(polyFit(0 1 2, 1 2 5, 2), 6)", gives: "[1,0,1]"), body: polynomialFit),
+    Builtin("polyFit(X, Y, n, [mode=0])", body: polynomialFit),
   ]
 
   private static let degreeMax = 1000

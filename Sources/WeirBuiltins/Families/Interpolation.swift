@@ -8,15 +8,10 @@ extension StandardCatalog {
 
   /// A function that lays a curve through a series and reads it at regular moments.
   private static func resampling(
-    _ name: String, _ summary: String, _ value: String, more: String = "",
+    _ name: String, more: String = "",
     _ curve: @escaping @Sendable (borrowing Call, [Double], [Double]) throws -> (Double) -> Double
   ) -> Builtin {
-    Builtin(
-      "\(name)(X, Y, resampleRule, [closed='left'], [origin='start_day'], [outputX=false]\(more))",
-      summary:
-        "\(summary) through the values `Y` at ascending moments `X`, at the moments of a rule such as \"60min\"; with `outputX` these too.",
-      example: Example("\(name)(2016.02.14 00:00:00 + 0 3600 7200, 1.0 2.0 4.0, \"30min\")[1]", gives: value)
-    ) { call in
+    Builtin("\(name)(X, Y, resampleRule, [closed='left'], [origin='start_day'], [outputX=false]\(more))") { call in
       let moments = try call.vector(0)
       let values = try numbers(call, 1)
       let places = try ascending(call, 0, moments)
@@ -46,22 +41,19 @@ extension StandardCatalog {
   private static let pointsMax = 10_000
 
   private static let interpolationOfSeries: [Builtin] = [
-    resampling("neville", "The polynomial", "1.375") { _, places, values in
+    resampling("neville") { _, places, values in
       let polynomial = NewtonPolynomial(places, values)
       return { polynomial.value(at: $0) }
     },
-    resampling("dividedDifference", "The polynomial", "1.375") { _, places, values in
+    resampling("dividedDifference") { _, places, values in
       let polynomial = NewtonPolynomial(places, values)
       return { polynomial.value(at: $0) }
     },
-    resampling("spline", "The natural cubic spline", "1.40625") { _, places, values in
+    resampling("spline") { _, places, values in
       let curve = CubicSpline.through(places, values, .natural, .natural)
       return { curve.value(at: $0) }
     },
-    resampling(
-      "loess", "The natural cubic spline through smoothed points", "1.40625",
-      more: ", [bandwidth=0.3], [robustnessIter=4], [accuracy=1e-12]"
-    ) { call, places, values in
+    resampling("loess", more: ", [bandwidth=0.3], [robustnessIter=4], [accuracy=1e-12]") { call, places, values in
       let (bandwidth, turns, accuracy) = (
         try call.double(6, default: 0.3), try call.int(7, default: 4), try call.double(8, default: 1e-12)
       )
@@ -160,14 +152,8 @@ extension StandardCatalog {
     return try value.cast(to: .bool).rawInteger != 0
   }
 
-  private static let fitExample = "0 1 2, 0.0 1.0 4.0"
-
   private static let interpolationByModels: [Builtin] = [
-    Builtin(
-      "predict(model, X)", aliases: ModelKind.functionNames,
-      summary: "What a model predicts at `X`: the function that its entry `predict` names, called with both.",
-      example: Example("predict(linearInterpolateFit(\(fitExample)), 0.5 1.5)", gives: "[0.5,2.5]")
-    ) { call in
+    Builtin("predict(model, X)", aliases: ModelKind.functionNames) { call in
       guard let entry = try call.dictionary(0).value(.string("predict")) else {
         throw call.invalid(0, "must have an entry `predict`")
       }
@@ -176,22 +162,9 @@ extension StandardCatalog {
       }
       return try call.session.call(function, call.arguments, count: 2)
     },
-    Builtin(
-      "linearInterpolateFit(X, Y, [fillValue='extrapolate'], [sorted=false])",
-      summary:
-        "A model that goes straight from point to point; `fillValue` is \"extrapolate\" or a pair of what holds below and above the points.",
-      example: Example("linearInterpolateFit(\(fitExample)).predict(3)", gives: "7"), body: linearFit),
-    Builtin(
-      "linearInterpolatePredict(model, X)", summary: "What a model of `linearInterpolateFit` predicts.",
-      example: Example("linearInterpolatePredict(linearInterpolateFit(\(fitExample)), 1.5)", gives: "2.5"),
-      body: linearPrediction
-    ).takingRowByRow(1),
-    Builtin(
-      "cubicSpline(x, y, [bc_type='not-a-knot'])",
-      summary:
-        "A model of the cubic spline through points; `bc_type` is \"not-a-knot\", \"clamped\" or \"natural\", for each end if it is a pair.",
-      example: Example("cubicSpline(\(fitExample)).predict(1.5)", gives: "2.25")
-    ) { call in
+    Builtin("linearInterpolateFit(X, Y, [fillValue='extrapolate'], [sorted=false])", body: linearFit),
+    Builtin("linearInterpolatePredict(model, X)", body: linearPrediction).takingRowByRow(1),
+    Builtin("cubicSpline(x, y, [bc_type='not-a-knot'])") { call in
       let (places, values) = try points(call, least: 3)
       let ends = try splineEnds(call)
       let spline = CubicSpline.through(places, values, ends.0, ends.1)
@@ -199,18 +172,11 @@ extension StandardCatalog {
       return .dictionary(
         try model(call, "cubicSpline", predict: "cubicSplinePredict", [("x", try call.vector(0)), ("c", coefficients)]))
     },
-    Builtin(
-      "cubicSplinePredict(model, x)", summary: "What a model of `cubicSpline` predicts.",
-      example: Example("cubicSplinePredict(cubicSpline(\(fitExample)), 3)", gives: "9")
-    ) { call in
+    Builtin("cubicSplinePredict(model, x)") { call in
       let curve = try cubic(call, places: "x", coefficients: "c", byRows: true)
       return try evaluated(call, 1) { curve.value(at: $0) }
     }.takingRowByRow(1),
-    Builtin(
-      "cubicHermiteSplineFit(X, Y, derivative, [extrapolate=true])",
-      summary: "A model of cubic pieces through points with given slopes.",
-      example: Example("cubicHermiteSplineFit(\(fitExample), 0 2 4).predict(1.5)", gives: "2.25")
-    ) { call in
+    Builtin("cubicHermiteSplineFit(X, Y, derivative, [extrapolate=true])") { call in
       let (places, values) = try points(call, least: 2)
       let slopes = try numbers(call, 2)
       guard slopes.count == places.count, !slopes.contains(where: \.isNull) else {
@@ -219,29 +185,16 @@ extension StandardCatalog {
       return try hermiteModel(
         call, "CubicHermiteSpline", PiecewiseCubic(places: places, values: values, slopes: slopes), extrapolateAt: 3)
     },
-    Builtin(
-      "pchipInterpolateFit(X, Y, [extrapolate=true])",
-      summary: "A model of cubic pieces through points that rise and fall only where the points do.",
-      example: Example("round(pchipInterpolateFit(\(fitExample)).predict(1.5), 4)", gives: "2.1875")
-    ) { call in
+    Builtin("pchipInterpolateFit(X, Y, [extrapolate=true])") { call in
       let (places, values) = try points(call, least: 2)
       return try hermiteModel(call, "PchipInterpolate", MonotoneCubic.through(places, values), extrapolateAt: 2)
     },
-    Builtin(
-      "cubicHermiteSplinePredict(model, X)",
-      summary: "What a model of `cubicHermiteSplineFit` or `pchipInterpolateFit` predicts.",
-      example: Example("cubicHermiteSplinePredict(cubicHermiteSplineFit(\(fitExample), 0 2 4), 1)", gives: "1")
-    ) { call in
+    Builtin("cubicHermiteSplinePredict(model, X)") { call in
       let curve = try cubic(call, places: "X", coefficients: "coeffs", byRows: false)
       let extrapolates = try flag(call, "extrapolate")
       return try evaluated(call, 1) { curve.value(at: $0, extrapolates: extrapolates) }
     }.takingRowByRow(1),
-    Builtin(
-      "splrep(x, y, [t])",
-      summary:
-        "The cubic spline over the knots `t` that comes closest to points: all knots, the coefficients of the B-splines, and 3. Nulls are 0.",
-      example: Example("splrep(0 1 2 3, 0 1 8 27)[0]", gives: "[0,0,0,0,3,3,3,3]")
-    ) { call in
+    Builtin("splrep(x, y, [t])") { call in
       let places = try numbers(call, 0).map { $0.isNull ? 0 : $0 }
       let values = try numbers(call, 1).map { $0.isNull ? 0 : $0 }
       guard zip(places, places.dropFirst()).allSatisfy({ $0 < $1 }) else {
@@ -260,26 +213,13 @@ extension StandardCatalog {
       result.push(.int(BasisSpline.degree))
       return .vector(result)
     },
-    Builtin(
-      "splev(x, tck)", summary: "The values at `x` of a spline from `splrep`.",
-      example: Example("splev([1.5], splrep(0 1 2 3, 0 1 8 27))", gives: "[3.375]"),
-      body: splineValues
-    ).takingRowByRow(0),
-    Builtin(
-      "kroghInterpolate(X, Y, newX, [der=0])",
-      summary:
-        "The polynomial through points, or its derivative of order `der`, at `newX`. A place that occurs twice in `X` gives the value and then the slope, and so on.",
-      example: Example("kroghInterpolate(0 0 1, 1 0 2, 2)", gives: "5")
-    ) { call in
+    Builtin("splev(x, tck)", body: splineValues).takingRowByRow(0),
+    Builtin("kroghInterpolate(X, Y, newX, [der=0])") { call in
       let polynomial = try newton(call)
       let order = try derivativeOrder(call, 3)
       return try evaluated(call, 2) { polynomial.value(at: $0, derivative: order) }
     }.takingRowByRow(2),
-    Builtin(
-      "kroghInterpolateFit(X, Y, [der=0])",
-      summary: "A model of the polynomial through points, or of its derivative of order `der`.",
-      example: Example("kroghInterpolateFit(0 1 2, 0 1 4).predict(3)", gives: "9")
-    ) { call in
+    Builtin("kroghInterpolateFit(X, Y, [der=0])") { call in
       let polynomial = try newton(call)
       let coefficients = try FixedVector.ofDoubles(polynomial.coefficients)
       let result = try model(
@@ -289,10 +229,7 @@ extension StandardCatalog {
       try result.set(.string("Y"), .vector(try call.vector(1)))
       return .dictionary(result)
     },
-    Builtin(
-      "kroghInterpolateFitPredict(model, X)", summary: "What a model of `kroghInterpolateFit` predicts.",
-      example: Example("kroghInterpolateFitPredict(kroghInterpolateFit(0 1 2, 0 1 4), 3)", gives: "9")
-    ) { call in
+    Builtin("kroghInterpolateFitPredict(model, X)") { call in
       let (places, values) = (try modelNumbers(call, "X"), try modelNumbers(call, "Y"))
       let order = Int(try call.dictionary(0).value(.string("der"))?.asInt64() ?? 0)
       guard places.count == values.count, (0...pointsMax).contains(order) else {

@@ -7,9 +7,6 @@ extension StandardCatalog {
   static let iteratedFunctions: [Builtin] = [
     Builtin(
       alongRows: "conditionalIterate(cond, trueValue, falseIterFunc)",
-      summary:
-        "`trueValue` where `cond` is true, elsewhere what a function such as `msum{, 3}` gives for the results so far.",
-      example: Example("conditionalIterate(false true false false, 10 10 10 10, msum{, 3})", gives: "[,10,,10]"),
       running: RunningForm(columns: 0..<2) { call in
         .iterating(try earlierResults(call, 2)) { condition, value, _, earlier in
           condition.hasValue && condition != 0 ? value : earlier
@@ -17,9 +14,6 @@ extension StandardCatalog {
       }),
     Builtin(
       alongRows: "stateIterate(X, initial, initialWindow, iterateFunc, combineCoeff)",
-      summary:
-        "`initial` for the first `initialWindow` rows, then the sum of `X` and of what `iterateFunc` gives for the results so far, weighted by the two coefficients.",
-      example: Example("stateIterate(1..5, take(10, 5), 3, msum{, 3}, [0.5, 0.5])", gives: "[10,10,10,17,21]"),
       running: RunningForm(columns: 0..<2) { call in
         let window = try call.int(2)
         let weights = try Numbers.array(try call.vector(4))
@@ -32,9 +26,6 @@ extension StandardCatalog {
       }),
     Builtin(
       alongRows: "genericStateIterate(X, initial, window, func)",
-      summary:
-        "`initial` for the first `window` rows, then `func` of the last `window` results and the row's values of `X`. With `window` 0 `func` gets the last result, and for the first row `initial`.",
-      example: Example("genericStateIterate(1 2 3 4, 1 1 1 1, 2, {r, x -> sum(r) + x})", gives: "[1,1,5,10]"),
       running: RunningForm(columns: 0..<2) { call in
         let window = try call.int(2)
         guard window >= 0 else { throw call.invalid(2, "must not be negative") }
@@ -48,10 +39,6 @@ extension StandardCatalog {
       }),
     Builtin(
       alongRows: "genericTStateIterate(T, X, initial, window, func, [leftClosed=false])",
-      summary:
-        "`initial` for the rows of the first `window` of time, then `func` of the results in the window that ends with the row before, and of the row's values of `X`.",
-      example: Example(
-        "genericTStateIterate(1 2 3 4, 1 2 3 4, 1 1 1 1, 2, {r, x -> sum(r) + x})", gives: "[1,1,5,10]"),
       running: RunningForm(columns: 0..<3, make: iteratedInTime)),
   ]
 

@@ -5,51 +5,23 @@ import WeirTables
 // JSON from and to values.
 extension StandardCatalog {
   static let json: [Builtin] = [
-    Builtin(
-      "toStdJson(obj)",
-      summary: "A value as standard JSON: a table as a list of objects, a dictionary as an object, a null as `null`.",
-      example: Example(
-        "toStdJson(table(1 2 as id, `x`y as sym))", gives: "[{\"id\": 1,\"sym\": \"x\"},{\"id\": 2,\"sym\": \"y\"}]")
-    ) { call in .string(try naming(call.name) { try StandardJSON.text(call[0]) }) },
-    Builtin(
-      "fromStdJson(X)",
-      summary:
-        "What standard JSON says: DOUBLEs, dates and times, vectors, dictionaries. A vector of texts gives a value for each.",
-      example: Example("fromStdJson(\"[1, 2.5, null]\")", gives: "[1,2.5,]")
-    ) { call in
+    Builtin("toStdJson(obj)") { call in .string(try naming(call.name) { try StandardJSON.text(call[0]) }) },
+    Builtin("fromStdJson(X)") { call in
       let texts = try call.strings(0)
       return try naming(call.name) {
         guard call[0].vector != nil else { return try JSONCells.value(texts[0]) }
         return .vector(try JSONCells.vector(texts))
       }
     },
-    Builtin(
-      "toJson(X)", summary: "A value as JSON that keeps its name, form and type; `fromJson` reads it back.",
-      example: Example(
-        "x = 1 2 3; toJson(x)",
-        gives: "{\"name\":\"x\",\"form\":\"vector\",\"type\":\"int\",\"size\":\"3\",\"value\":[1,2,3]}"),
-      wantsArgumentNames: true
-    ) { call in .string(try naming(call.name) { try TypedJSON().text(call[0], name: call.argumentName(0) ?? "") }) },
-    Builtin(
-      "fromJson(X)", summary: "The value that a text of `toJson` describes.",
-      example: Example("fromJson(toJson(1 2 3))", gives: "[1,2,3]")
-    ) { call in
+    Builtin("toJson(X)", wantsArgumentNames: true) { call in
+      .string(try naming(call.name) { try TypedJSON().text(call[0], name: call.argumentName(0) ?? "") })
+    },
+    Builtin("fromJson(X)") { call in
       let text = try call.string(0)
       return try naming(call.name) { try TypedJSON.value(try JSONParser.document(text)) }
     },
-    Builtin(
-      "jsonExtract(json, location, type)",
-      summary:
-        "What stands at a place of JSON texts, as \"int\", \"long\", \"double\" or \"string\". The place is a name, a position (from 1, or from -1 backwards), or several such going inwards.",
-      example: Example("jsonExtract('{\"a\": 1, \"b\": [7, 8]}', [\"b\", -1], \"int\")", gives: "8"), body: jsonExtract
-    ).takingRowByRow(0),
-    Builtin(
-      "parseJsonTable(json, [schema], [keyCaseSensitive=true])",
-      summary:
-        "A table with a row for each of the JSON objects in `json`, which follow each other, are elements of an array or of a vector; the columns are those of `schema` or of the first ten objects.",
-      example: Example(
-        "parseJsonTable('{\"ID\":1, \"NAME\":\"cc\"}{\"NAME\":\"dd\"}')", gives: "ID NAME\n-- ----\n1  cc  \n   dd  "),
-      body: jsonTable),
+    Builtin("jsonExtract(json, location, type)", body: jsonExtract).takingRowByRow(0),
+    Builtin("parseJsonTable(json, [schema], [keyCaseSensitive=true])", body: jsonTable),
   ]
 
   // MARK: jsonExtract

@@ -6,30 +6,13 @@ extension StandardCatalog {
   static let scheduledJobs: [Builtin] = [
     Builtin(
       "scheduleJob(jobId, [jobDesc], jobFunc, scheduleTime, startDate, endDate, frequency, [days], [onComplete], [priority=4], [parallelism=2])",
-      summary:
-        "Submits the job `jobFunc()` at times of day, daily ('D'), on days of the week ('W', 0 is Sunday) or of the month ('M'), for as long as the process lives. "
-        + "`onComplete(jobId, jobDesc, success, result)` is called after each run.",
-      example: Example(
-        "scheduleJob(`example, \"a daily sum\", sum{1..10}, 17:23m, 2030.01.01, 2030.12.31, 'D')\nexec scheduleTime from getScheduledJobs(\"example\")",
-        gives: "[17:23m]"),
       body: scheduleJob),
-    Builtin(
-      "getScheduledJobs([jobIdPattern])",
-      summary: "The jobs that start by the clock, a row for each time of day; a pattern may hold `%` and `?`.",
-      example: Example(
-        "scheduleJob(`example, \"\", sum{1..10}, 08:00m, 2030.01.01, 2030.12.31, 'W', 1 5)\nexec days from getScheduledJobs(\"exam%\")",
-        gives: "[\"1,5\"]")
-    ) { call in
+    Builtin("getScheduledJobs([jobIdPattern])") { call in
       let pattern = Array(try call.string(0, default: "%").utf8)
       let visible = call.session.site.schedules.all.filter(\.request.isOfCaller)
       return .table(try scheduleTable(visible.filter { Wildcards.match(pattern, Array($0.id.utf8)) }))
     },
-    Builtin(
-      "deleteScheduledJob(jobId)", summary: "Ends a schedule; what it has started goes on.",
-      example: Example(
-        "deleteScheduledJob(scheduleJob(`example, \"\", sum{1..10}, 08:00m, 2030.01.01, 2030.12.31, 'D'))\ngetScheduledJobs(\"example\").size()",
-        gives: "0")
-    ) { call in
+    Builtin("deleteScheduledJob(jobId)") { call in
       try call.session.site.schedules.remove(try call.string(0))
       return .missing
     },

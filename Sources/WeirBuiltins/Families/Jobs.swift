@@ -4,17 +4,8 @@ import WeirTables
 // Calls that run beside the session.
 extension StandardCatalog {
   static let jobs: [Builtin] = [
-    Builtin(
-      "submitJob(jobId, [jobDesc], jobDef, args...)",
-      summary:
-        "Runs `jobDef(args…)` in a session of its own, on a thread of its own, and answers the id of the job at once. Tables go as they are, other values as copies.",
-      example: Example("getJobReturn(submitJob(\"example\", \"\", sum, 1..100), true)", gives: "5050")
-    ) { call in try submit(call, functionAt: 2) { _ in } },
-    Builtin(
-      "submitJobEx(jobId, [jobDesc], priority, parallelism, jobDef, args...)",
-      summary: "As submitJob, with a priority from 0 to 9: where jobs wait for a thread, the higher come first.",
-      example: Example("getJobReturn(submitJobEx(\"example\", \"\", 8, 1, sum, 1..100), true)", gives: "5050")
-    ) { call in
+    Builtin("submitJob(jobId, [jobDesc], jobDef, args...)") { call in try submit(call, functionAt: 2) { _ in } },
+    Builtin("submitJobEx(jobId, [jobDesc], priority, parallelism, jobDef, args...)") { call in
       let (priority, parallelism) = (try call.int(2), try call.int(3))
       guard (0...9).contains(priority) else { throw call.invalid(2, "must be 0 to 9") }
       guard (1...64).contains(parallelism) else { throw call.invalid(3, "must be 1 to 64") }
@@ -22,18 +13,10 @@ extension StandardCatalog {
         (request.priority, request.parallelism) = (priority, parallelism)
       }
     },
-    Builtin(
-      "getJobReturn(jobId, [blocking=false])", summary: "The value of a job; with `blocking` its end is waited for.",
-      example: Example("getJobReturn(submitJob(\"example\", \"\", max, 3 9 4), true)", gives: "9")
-    ) { call in
+    Builtin("getJobReturn(jobId, [blocking=false])") { call in
       try board(call).result(of: try call.string(0), waits: try call.bool(1, default: false), in: call.session)
     },
-    Builtin(
-      "getJobStatus(jobId)", summary: "When a job came, began and ended, and the error it ended with.",
-      example: Example(
-        "id = submitJob(\"example\", \"three\", add, 1, 2)\ngetJobReturn(id, true)\nexec jobDesc from getJobStatus(id)",
-        gives: "[\"three\"]")
-    ) { call in
+    Builtin("getJobStatus(jobId)") { call in
       let session = call.session
       return .table(
         try board(call).withJob(try call.string(0)) { job in
@@ -42,12 +25,7 @@ extension StandardCatalog {
           return try statusTable([job], session)
         })
     },
-    Builtin(
-      "getRecentJobs([top|n])",
-      summary: "The jobs of the process in the order in which they came, or the last `top` of them.",
-      example: Example(
-        "getJobReturn(submitJob(\"example\", \"\", add, 1, 2), true)\ngetRecentJobs(1).size()", gives: "1")
-    ) { call in
+    Builtin("getRecentJobs([top|n])") { call in
       let count = try call.int(0, default: .max)
       guard count >= 0 else { throw call.invalid(0, "must not be negative") }
       let session = call.session
@@ -56,27 +34,12 @@ extension StandardCatalog {
       }
       return .table(table)
     },
-    Builtin(
-      "getConsoleJobs()",
-      summary:
-        "The requests that clients of `weir serve` are running. Only `admin` and `root` see those of other users.",
-      example: Example("size(getConsoleJobs())", gives: "0")
-    ) { call in .table(try ServerReport(call.session).consoleJobs()) },
-    Builtin(
-      "getRunningQueries()",
-      summary: "The requests of `getConsoleJobs` with their whole text. `cancelConsoleJob` stops one by its `rootID`.",
-      example: Example("size(getRunningQueries())", gives: "0")
-    ) { call in .table(try ServerReport(call.session).runningQueries()) }.givingWay,
-    Builtin(
-      "getJobMessage(jobId)", summary: "What a job has printed, and when it began and ended, each line with its time.",
-      example: Example(
-        "def f() { print(\"hello\") }\nid = submitJob(\"example\", \"\", f)\ngo\ngetJobReturn(id, true)\ngetJobMessage(id) like \"%hello%\"",
-        gives: "true")
-    ) { call in .string(try board(call).withJob(try call.string(0)) { $0.messages.joined(separator: "\n") }) },
-    Builtin(
-      "cancelJob(jobId)", summary: "Stops jobs. An id that no job has goes into the log.",
-      example: Example("cancelJob(submitJob(\"example\", \"\", sleep, 60000))\ngetRecentJobs(1).size()", gives: "1")
-    ) { call in
+    Builtin("getConsoleJobs()") { call in .table(try ServerReport(call.session).consoleJobs()) },
+    Builtin("getRunningQueries()") { call in .table(try ServerReport(call.session).runningQueries()) }.givingWay,
+    Builtin("getJobMessage(jobId)") { call in
+      .string(try board(call).withJob(try call.string(0)) { $0.messages.joined(separator: "\n") })
+    },
+    Builtin("cancelJob(jobId)") { call in
       let session = call.session
       for id in try call.strings(0) {
         do { try board(call).cancel(id) } catch let error as KernelError where error.kind == .name {
@@ -85,13 +48,9 @@ extension StandardCatalog {
       }
       return .missing
     },
-    Builtin(
-      "xdb(siteAlias|host, [port], [userId], [password], [enableSSL=false])",
-      summary:
-        "A connection to a server, to this process or to one of its nodes, to be called like a function: "
-        + "`conn(f, x)` runs `f(x)` in a session there, and `conn(text)` a script.",
-      example: Example("conn = xdb(\"localhost\", 8848)\nconn(add, 1, 2)", gives: "3")
-    ) { call in .function(try naming(call.name) { try connect(call) }) },
+    Builtin("xdb(siteAlias|host, [port], [userId], [password], [enableSSL=false])") { call in
+      .function(try naming(call.name) { try connect(call) })
+    },
   ]
 
   private static func connect(_ call: borrowing Call) throws -> Function {

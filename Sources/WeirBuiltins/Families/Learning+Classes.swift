@@ -4,18 +4,8 @@ import WeirTables
 
 // Classes by the neighbours of a sample, or by probabilities.
 extension StandardCatalog {
-  private static let labelledSamples =
-    "x = table(1.0 1.2 0.9 5.0 5.5 4.8 as a, 1.0 1.0 1.1 7.0 7.1 6.9 as b)\ny = 0 0 0 1 1 1\n"
-
   static let classifiers: [Builtin] = [
-    Builtin(
-      "knn(Y, X, type, nNeighbor, [power=2])",
-      summary:
-        "Tells the label in `Y`, or with `type` \"regressor\" the mean of the numbers, by the `nNeighbor` nearest "
-        + "rows of `X`. For `predict`.",
-      example: Example(
-        "\(labelledSamples)predict(knn(y, x, \"classifier\", 3), table(1 5 as a, 2 6 as b))", gives: "[0,1]")
-    ) { call in
+    Builtin("knn(Y, X, type, nNeighbor, [power=2])") { call in
       let (labels, rows) = (try call.vector(0), try SampleArguments.withoutNulls(call, 1))
       guard labels.count == rows.rows else {
         throw call.invalid(0, "must have \(rows.rows) elements, one per row of `X`")
@@ -39,24 +29,13 @@ extension StandardCatalog {
       try model.set("type", .string(type))
       return try model.finish(.nearestNeighbours)
     },
-    Builtin(
-      "gaussianNB(Y, X, [varSmoothing=1e-9])",
-      summary:
-        "Tells the label in `Y` by the columns of `X`, each taken as normally distributed for a label. For `predict`.",
-      example: Example("\(labelledSamples)predict(gaussianNB(y, x), table(1 5 as a, 2 6 as b))", gives: "[0,1]")
-    ) { call in
+    Builtin("gaussianNB(Y, X, [varSmoothing=1e-9])") { call in
       let (classes, rows) = try BayesArguments.samples(call)
       let smoothing = try call.double(2, default: 1e-9, atLeast: 0)
       let bayes = NaiveBayes(gaussian: rows, classes.numbers, classCount: classes.values.count, smoothing: smoothing)
       return try BayesArguments.model(classes, bayes, smoothing).finish(.gaussianBayes)
     },
-    Builtin(
-      "multinomialNB(Y, X, [varSmoothing=1.0])",
-      summary: "Tells the label in `Y` by the columns of `X`, which say how often something occurs. For `predict`.",
-      example: Example(
-        "predict(multinomialNB(`a`a`b`b, table(9 8 1 2 as x, 1 2 9 9 as y)), table(7 1 as x, 1 7 as y))",
-        gives: "[\"a\",\"b\"]")
-    ) { call in
+    Builtin("multinomialNB(Y, X, [varSmoothing=1.0])") { call in
       let (classes, rows) = try BayesArguments.samples(call)
       guard rows.values.allSatisfy({ $0 >= 0 }) else { throw call.invalid(1, "must not have negative numbers") }
       let smoothing = try call.double(2, default: 1, atLeast: 0)
@@ -65,14 +44,7 @@ extension StandardCatalog {
     },
     Builtin(
       "logisticRegression(ds, yColName, xColNames, [intercept=true], [initTheta], [tolerance=1e-3], [maxIter=500], "
-        + "[regularizationCoeff=1.0], [numClasses=2])",
-      summary:
-        "Tells the class `yColName`, from 0 to `numClasses - 1`, by a linear function of the columns `xColNames`; its "
-        + "last coefficient is the intercept. For `predict`.",
-      example: Example(
-        "t = table(0 0 0 1 1 1 as c, 1.0 1.2 0.9 5.0 5.5 4.8 as x)\npredict(logisticRegression(sqlDS(<select * from "
-          + "t>), `c, `x), table(1.1 5.2 as x))",
-        gives: "[0,1]")
+        + "[regularizationCoeff=1.0], [numClasses=2])"
     ) { call in try LogisticArguments.model(call) },
   ]
 }

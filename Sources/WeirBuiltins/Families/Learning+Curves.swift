@@ -9,18 +9,9 @@ extension StandardCatalog {
   static let curves: [Builtin] = [
     Builtin(
       "piecewiseLinFit(X, Y, numSegments, [XC], [YC], [bounds], [lapackDriver='gelsd'], [degree=1], [weights], "
-        + "[method='de'], [maxIter], [initialGuess], [seed])",
-      summary:
-        "The curve of `numSegments` straight pieces that fits points best: `breaks` and `beta`, for `pwlfPredict`. It "
-        + "goes through the points of `XC` and `YC`.",
-      example: Example(
-        "m = piecewiseLinFit(0 1 2 3 4 5 6, 0 1 2 3 2 1 0, 2, seed=1)\nround(m.breaks, 3)", gives: "[0,3,6]")
+        + "[method='de'], [maxIter], [initialGuess], [seed])"
     ) { call in try PiecewiseArguments.model(call) },
-    Builtin(
-      "pwlfPredict(model, X, [beta], [breaks])", summary: "The values at `X` of a curve that `piecewiseLinFit` found.",
-      example: Example(
-        "m = piecewiseLinFit(0 1 2 3 4 5 6, 0 1 2 3 2 1 0, 2, seed=1)\nround(pwlfPredict(m, 2.5), 3)", gives: "2.5")
-    ) { call in
+    Builtin("pwlfPredict(model, X, [beta], [breaks])") { call in
       let model = try call.dictionary(0)
       let breaks = call.has(3) && !call[3].isVoid ? try numbers(call, 3) : try model.numbers("breaks")
       let coefficients = call.has(2) && !call[2].isVoid ? try numbers(call, 2) : try model.numbers("beta")
@@ -34,20 +25,8 @@ extension StandardCatalog {
         PiecewiseFit.value(at: $0, breaks: breaks, coefficients: coefficients, degree: degree)
       }
     },
-    Builtin(
-      "gaussianKde(X, [weights], [bwMethod='scott'])",
-      summary:
-        "An estimate of the density that the rows of `X` come from, for `gaussianKdePredict`. `bwMethod` is "
-        + "\"scott\", \"silverman\", a width or a function of `X`.",
-      example: Example("m = gaussianKde(table(0 1 2 3.0 as x, 1 0 2 1.0 as y))\nround(m.bandwidth, 4)", gives: "0.7937")
-    ) { call in try DensityArguments.model(call) },
-    Builtin(
-      "gaussianKdePredict(model, X)", summary: "The density at the rows of `X` after a model of `gaussianKde`.",
-      example: Example(
-        "m = gaussianKde(table(0 1 2 3.0 as x, 1 0 2 1.0 as y))\nround(gaussianKdePredict(m, table([1.5] as x, [1.0] "
-          + "as y)), 4)",
-        gives: "[0.0768]")
-    ) { call in
+    Builtin("gaussianKde(X, [weights], [bwMethod='scott'])") { call in try DensityArguments.model(call) },
+    Builtin("gaussianKdePredict(model, X)") { call in
       let model = try call.dictionary(0)
       let samples = try DenseMatrix(try model.member("X"), call.name)
       let (factor, weights) = (try DenseMatrix(try model.member("cov"), call.name), try model.numbers("weights"))

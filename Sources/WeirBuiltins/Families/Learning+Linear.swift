@@ -4,7 +4,6 @@ import WeirTables
 
 // Linear regressions whose coefficients are kept small.
 extension StandardCatalog {
-  private static let data = "t = table(1.0 2 3 4 as y, 1.0 2 3 4 as x)\n"
   private static let descent =
     "[intercept=true], [normalize=false], [maxIter=1000], [tolerance=0.0001], [positive=false], [swColName], "
     + "[checkInput=true]"
@@ -14,63 +13,35 @@ extension StandardCatalog {
   static let penalizedRegressions: [Builtin] = penalizedModels + penalizedCoefficients
 
   private static let penalizedModels: [Builtin] = [
-    Builtin(
-      "lasso(ds, yColName, xColNames, [alpha=1.0], \(descent))",
-      summary:
-        "A linear regression that leaves out factors of little use: `alpha` times the sum of the coefficients' "
-        + "absolute values is added to what is minimized.",
-      example: Example("\(data)round(lasso(t, `y, `x, 0.125).coefficients, 4)", gives: "[0.9]")
-    ) { call in try PenaltyArguments(call, .lasso).model(call, .lasso) },
-    Builtin(
-      "ridge(ds, yColName, xColNames, [alpha=1.0], \(exact))",
-      summary:
-        "A linear regression with small coefficients: `alpha` times the sum of their squares is added to what is "
-        + "minimized.",
-      example: Example("\(data)round(ridge(t, `y, `x, 5).coefficients, 4)", gives: "[0.5]")
-    ) { call in try PenaltyArguments(call, .ridge).model(call, .ridge) },
-    Builtin(
-      "elasticNet(ds, yColName, xColNames, [alpha=1.0], [l1Ratio=0.5], \(descent))",
-      summary: "A linear regression between `lasso`, which it is for an `l1Ratio` of 1, and `ridge`.",
-      example: Example("\(data)round(elasticNet(t, `y, `x, 0.125, 1).coefficients, 4)", gives: "[0.9]")
-    ) { call in try PenaltyArguments(call, .elasticNet).model(call, .elasticNet) },
-    Builtin(
-      "lassoCV(ds, yColName, xColNames, [alphas], \(descent))",
-      summary:
-        "The `lasso` regression with that of `alphas` which predicts best when a fifth of the samples is left out.",
-      example: Example("\(data)lassoCV(t, `y, `x).alpha", gives: "0.01")
-    ) { call in try PenaltyArguments(call, .lasso).model(call, .lassoCV) },
-    Builtin(
-      "ridgeCV(ds, yColName, xColNames, [alphas], \(exact))",
-      summary:
-        "The `ridge` regression with that of `alphas` which predicts best when a fifth of the samples is left out.",
-      example: Example("\(data)ridgeCV(t, `y, `x).alpha", gives: "0.01")
-    ) { call in try PenaltyArguments(call, .ridge).model(call, .ridgeCV) },
-    Builtin(
-      "elasticNetCV(ds, yColName, xColNames, [alpha], [l1Ratio=0.5], \(descent))",
-      summary:
-        "The `elasticNet` regression with that of `alpha` which predicts best when a fifth of the samples is left out.",
-      example: Example("\(data)elasticNetCV(t, `y, `x).alpha", gives: "0.01")
-    ) { call in try PenaltyArguments(call, .elasticNet).model(call, .elasticNetCV) },
+    Builtin("lasso(ds, yColName, xColNames, [alpha=1.0], \(descent))") { call in
+      try PenaltyArguments(call, .lasso).model(call, .lasso)
+    },
+    Builtin("ridge(ds, yColName, xColNames, [alpha=1.0], \(exact))") { call in
+      try PenaltyArguments(call, .ridge).model(call, .ridge)
+    },
+    Builtin("elasticNet(ds, yColName, xColNames, [alpha=1.0], [l1Ratio=0.5], \(descent))") { call in
+      try PenaltyArguments(call, .elasticNet).model(call, .elasticNet)
+    },
+    Builtin("lassoCV(ds, yColName, xColNames, [alphas], \(descent))") { call in
+      try PenaltyArguments(call, .lasso).model(call, .lassoCV)
+    },
+    Builtin("ridgeCV(ds, yColName, xColNames, [alphas], \(exact))") { call in
+      try PenaltyArguments(call, .ridge).model(call, .ridgeCV)
+    },
+    Builtin("elasticNetCV(ds, yColName, xColNames, [alpha], [l1Ratio=0.5], \(descent))") { call in
+      try PenaltyArguments(call, .elasticNet).model(call, .elasticNetCV)
+    },
   ]
 
   private static let penalizedCoefficients: [Builtin] = [
+    Builtin("lassoBasic(Y, X, [mode=0], [alpha=1.0], \(descent))", wantsArgumentNames: true) { call in
+      try PenaltyArguments(call, .lasso).report(call)
+    },
+    Builtin("ridgeBasic(Y, X, [mode=0], [alpha=1.0], \(exact))", wantsArgumentNames: true) { call in
+      try PenaltyArguments(call, .ridge).report(call)
+    },
     Builtin(
-      "lassoBasic(Y, X, [mode=0], [alpha=1.0], \(descent))",
-      summary: "The `lasso` regression of `Y` on the factors `X`, in the forms of `ols`.",
-      example: Example("round(lassoBasic(1.0 2 3 4, 1.0 2 3 4, 0, 0.125), 4)", gives: "[0.25,0.9]"),
-      wantsArgumentNames: true
-    ) { call in try PenaltyArguments(call, .lasso).report(call) },
-    Builtin(
-      "ridgeBasic(Y, X, [mode=0], [alpha=1.0], \(exact))",
-      summary: "The `ridge` regression of `Y` on the factors `X`, in the forms of `ols`.",
-      example: Example("round(ridgeBasic(1.0 2 3 4, 1.0 2 3 4, 0, 5), 4)", gives: "[1.25,0.5]"),
-      wantsArgumentNames: true
-    ) { call in try PenaltyArguments(call, .ridge).report(call) },
-    Builtin(
-      "elasticNetBasic(Y, X, [mode=0], [alpha=1.0], [l1Ratio=0.5], \(descent))",
-      summary: "The `elasticNet` regression of `Y` on the factors `X`, in the forms of `ols`.",
-      example: Example("round(elasticNetBasic(1.0 2 3 4, 1.0 2 3 4, 0, 0.125, 1), 4)", gives: "[0.25,0.9]"),
-      wantsArgumentNames: true
+      "elasticNetBasic(Y, X, [mode=0], [alpha=1.0], [l1Ratio=0.5], \(descent))", wantsArgumentNames: true
     ) { call in try PenaltyArguments(call, .elasticNet).report(call) },
   ]
 }

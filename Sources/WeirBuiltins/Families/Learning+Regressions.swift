@@ -4,14 +4,8 @@ import WeirTables
 
 // Regressions of the columns of tables and data sources.
 extension StandardCatalog {
-  private static let data = "t = table(1.0 3 5.2 as y, 1.0 2 3 as x)\n"
-
   static let otherRegressions: [Builtin] = [
-    Builtin(
-      "olsEx(ds, Y, X, [intercept=true], [mode=0])",
-      summary: "The regression of the column `Y` on the columns `X` by least squares, in the forms of `ols`.",
-      example: Example("\(data)round(olsEx(sqlDS(<select * from t>), `y, `x), 4)", gives: "[-1.1333,2.1]")
-    ) { call in
+    Builtin("olsEx(ds, Y, X, [intercept=true], [mode=0])") { call in
       let data = try TrainingData(call, 0)
       let input = try RegressionInput(
         call, try data.column(try call.string(1)), try data.matrix(try call.strings(2)), names: try call.strings(2),
@@ -19,24 +13,12 @@ extension StandardCatalog {
       let fit = try LeastSquares(input.response, input.factors, hasIntercept: input.hasIntercept)
       return try RegressionReport.cell(fit, input, mode: try call.int(4, default: 0), call, modeAt: 4)
     },
-    Builtin(
-      "glm(ds, yColName, xColNames, [family='gaussian'], [link], [tolerance=1e-6], [maxIter=100])",
-      summary:
-        "A regression whose response is distributed as `family` says (gaussian, poisson, gamma, inverseGaussian, "
-        + "binomial), with `link` of its mean a linear function. For `predict`.",
-      example: Example(
-        "t = table(1 2 4 8 as y, 0 1 2 3 as x)\nround(exec beta from glm(sqlDS(<select * from t>), `y, `x, "
-          + "`poisson).coefficients, 4)",
-        gives: "[0.6931,0]")
-    ) { call in try GeneralizedArguments.model(call) },
+    Builtin("glm(ds, yColName, xColNames, [family='gaussian'], [link], [tolerance=1e-6], [maxIter=100])") { call in
+      try GeneralizedArguments.model(call)
+    },
     Builtin(
       "kernelRidge(ds, yColName, xColNames, [alpha=1.0], [kernel='linear'], [gamma=0], [degree=3], [coef0=1], "
-        + "[swColName])",
-      summary:
-        "A `ridge` regression of what `kernel` makes of the samples: linear, rbf, poly, sigmoid, laplacian, cosine, "
-        + "additive_chi2 or chi2. For `predict`.",
-      example: Example(
-        "\(data)round(flatten(predict(kernelRidge(t, `y, `x, 0.001, \"poly\"), table(2.0 as x))), 2)", gives: "[3]")
+        + "[swColName])"
     ) { call in try KernelArguments.model(call) },
   ]
 }

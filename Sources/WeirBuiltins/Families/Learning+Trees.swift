@@ -5,21 +5,12 @@ import WeirTables
 
 // Decision trees that answer together.
 extension StandardCatalog {
-  private static let classTable = "t = table(0 0 0 1 1 1 as c, 1.0 1.2 0.9 5.0 5.5 4.8 as x)\n"
-  private static let numberTable = "t = table(1.0 1.0 1.0 8.0 8.0 8.0 as y, 1.0 1.2 0.9 5.0 5.5 4.8 as x)\n"
   private static let shape = "[maxFeatures=0], [numTrees=10], [numBins=32]"
 
   static let trees: [Builtin] = [
     Builtin(
       "randomForestClassifier(ds, yColName, xColNames, numClasses, \(shape), [maxDepth=32], "
-        + "[minImpurityDecrease=0.0], [numJobs=-1], [randomSeed])",
-      summary:
-        "Decision trees, each made of samples drawn by chance, that tell the class `yColName`, from 0 to `numClasses "
-        + "- 1`, by the columns `xColNames`. For `predict`.",
-      example: Example(
-        "\(classTable)predict(randomForestClassifier(sqlDS(<select * from t>), `c, `x, 2, randomSeed=1), table(1.1 "
-          + "5.2 as x))",
-        gives: "[0,1]")
+        + "[minImpurityDecrease=0.0], [numJobs=-1], [randomSeed])"
     ) { call in
       let input = try TreeArguments(
         call, classCount: try TreeArguments.classCount(call), options: 4, depthMax: 32, seed: 10)
@@ -30,14 +21,7 @@ extension StandardCatalog {
     },
     Builtin(
       "randomForestRegressor(ds, yColName, xColNames, \(shape), [maxDepth=32], [minImpurityDecrease=0.0], "
-        + "[numJobs=-1], [randomSeed])",
-      summary:
-        "Decision trees, each made of samples drawn by chance, that estimate the number `yColName` by the columns "
-        + "`xColNames`. For `predict`.",
-      example: Example(
-        "\(numberTable)m = randomForestRegressor(sqlDS(<select * from t>), `y, `x, numTrees=50, randomSeed=1)\np = "
-          + "predict(m, t)\np[0] < 3 && p[5] > 6",
-        gives: "true")
+        + "[numJobs=-1], [randomSeed])"
     ) { call in
       let input = try TreeArguments(call, classCount: 0, options: 3, depthMax: 32, seed: 9)
       let trees = try RandomForest.grow(
@@ -47,13 +31,7 @@ extension StandardCatalog {
     },
     Builtin(
       "adaBoostClassifier(ds, yColName, xColNames, numClasses, \(shape), [maxDepth=10], [minImpurityDecrease=0.0], "
-        + "[learningRate=0.1], [algorithm='SAMME.R'], [randomSeed])",
-      summary:
-        "Decision trees, each with more weight on what those before got wrong, that tell the class `yColName` by the "
-        + "columns `xColNames`. For `predict`.",
-      example: Example(
-        "\(classTable)predict(adaBoostClassifier(sqlDS(<select * from t>), `c, `x, 2), table(1.1 5.2 as x))",
-        gives: "[0,1]")
+        + "[learningRate=0.1], [algorithm='SAMME.R'], [randomSeed])"
     ) { call in
       let input = try TreeArguments(
         call, classCount: try TreeArguments.classCount(call), options: 4, depthMax: 10, seed: 11)
@@ -72,13 +50,7 @@ extension StandardCatalog {
     },
     Builtin(
       "adaBoostRegressor(ds, yColName, xColNames, \(shape), [maxDepth=10], [minImpurityDecrease=0.0], "
-        + "[learningRate=0.1], [loss='linear'], [randomSeed])",
-      summary:
-        "Decision trees, each with more weight on what those before got wrong, that estimate the number `yColName` by "
-        + "the columns `xColNames`. For `predict`.",
-      example: Example(
-        "\(numberTable)predict(adaBoostRegressor(sqlDS(<select * from t>), `y, `x), table(1.1 5.2 as x))",
-        gives: "[1,8]")
+        + "[learningRate=0.1], [loss='linear'], [randomSeed])"
     ) { call in
       let input = try TreeArguments(call, classCount: 0, options: 3, depthMax: 10, seed: 10)
       guard let loss = AdaBoost.Loss(rawValue: try call.string(9, default: "linear")) else {

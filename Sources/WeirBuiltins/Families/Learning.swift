@@ -9,13 +9,8 @@ extension StandardCatalog {
   static let learning: [Builtin] =
     models + clusters + trees + penalizedRegressions + classifiers + otherRegressions + curves
 
-  private static let points = "points = table(1.0 1.5 9.0 9.5 as x, 2.0 2.5 7.0 7.5 as y)\n"
-
   private static let models: [Builtin] = [
-    Builtin(
-      "saveModel(model, location)", summary: "Writes a model to a file, from which `loadModel` reads it.",
-      example: Example("\(points)saveModel(ridge(points, `y, `x), \"/tmp/weirExample.model\")", gives: "true")
-    ) { call in
+    Builtin("saveModel(model, location)") { call in
       var text = try ModelFile.text(try call.dictionary(0), call)
       let path = try call.string(1)
       try naming(call.name) {
@@ -24,13 +19,7 @@ extension StandardCatalog {
       }
       return .bool(true)
     },
-    Builtin(
-      "loadModel(file)", summary: "A model that `saveModel` has written.",
-      example: Example(
-        "\(points)saveModel(ridge(points, `y, `x), "
-          + "\"/tmp/weirExample.model\")\nloadModel(\"/tmp/weirExample.model\").modelName",
-        gives: "ridge")
-    ) { call in
+    Builtin("loadModel(file)") { call in
       let path = try call.string(0)
       return try naming(call.name) {
         let file = try call.session.host.disk.map(path)
@@ -40,13 +29,7 @@ extension StandardCatalog {
   ]
 
   private static let clusters: [Builtin] = [
-    Builtin(
-      "kmeans(X, k, [maxIter=300], [randomSeed], [init='random'])",
-      summary:
-        "`k` groups of points, the rows of `X`: `centers`, and for each row the number of its group, from 1, as "
-        + "`labels`. `init` is \"random\", \"k-means++\" or a matrix of centers.",
-      example: Example("\(points)kmeans(points, 2, init=matrix(1.0 9.0, 2.0 7.0)).labels", gives: "[1,1,2,2]")
-    ) { call in
+    Builtin("kmeans(X, k, [maxIter=300], [randomSeed], [init='random'])") { call in
       let points = try SampleArguments.withoutNulls(call, 0)
       let count = try call.positiveInt(1, default: 0)
       guard count <= points.rows else { throw call.invalid(1, "must be at most the number of rows, \(points.rows)") }
@@ -59,14 +42,7 @@ extension StandardCatalog {
       try model.set("model", try result.centers.cell())
       return try model.finish(.kMeans)
     },
-    Builtin(
-      "pca(ds, [colNames], [k], [normalize=false], [maxIter], [svdSolver='auto'], [randomState])",
-      summary:
-        "The main directions of the rows of data sources or a table: `components` with a row per direction, their "
-        + "`explainedVarianceRatio` and `singularValues`.",
-      example: Example(
-        "pca(sqlDS(<select * from table(1 2 3 as x, 2 4 6 as y)>)).explainedVarianceRatio", gives: "[1,0]")
-    ) { call in
+    Builtin("pca(ds, [colNames], [k], [normalize=false], [maxIter], [svdSolver='auto'], [randomState])") { call in
       let data = try TrainingData(call, 0)
       let samples = try data.matrix(call.has(1) && !call[1].isVoid ? try call.strings(1) : data.names)
       try SampleArguments.requireNumbers(call, 0, samples.values)
@@ -85,14 +61,7 @@ extension StandardCatalog {
       try result.set("singularValues", .vector(try FixedVector.ofDoubles(found.singularValues)))
       return .dictionary(result)
     },
-    Builtin(
-      "gram(ds, [colNames], [subMean=true], [normalize=false])",
-      summary:
-        "The products of the columns of data sources or a table with each other, around their means and with "
-        + "`normalize` divided by their deviations.",
-      example: Example(
-        "gram(sqlDS(<select * from table(1 2 3 as x, 2 4 6 as y)>))", gives: "#0 #1\n-- --\n2  4 \n4  8 ")
-    ) { call in
+    Builtin("gram(ds, [colNames], [subMean=true], [normalize=false])") { call in
       let data = try TrainingData(call, 0)
       let samples = try data.matrix(call.has(1) && !call[1].isVoid ? try call.strings(1) : data.names)
       try SampleArguments.requireNumbers(call, 0, samples.values)
@@ -101,13 +70,9 @@ extension StandardCatalog {
       try DenseMatrix.checkRoom(columns.columns, columns.columns)
       return try columns.transposed.multiplied(by: columns).cell()
     },
-    Builtin(
-      "gmm(X, k, [maxIter=300], [tolerance=1e-4], [randomSeed], [mean], [sigma])",
-      summary:
-        "`k` normal distributions that samples may come from: `prior`, `mean` and `sigma`. `X` is a vector, a matrix "
-        + "with a column per sample, or a table with a row per sample.",
-      example: Example("round(gmm(1 1.2 0.8 9 9.2 8.8, 2, mean=1 9).mean, 4)", gives: "[1,9]")
-    ) { call in try MixtureArguments.fit(call) },
+    Builtin("gmm(X, k, [maxIter=300], [tolerance=1e-4], [randomSeed], [mean], [sigma])") { call in
+      try MixtureArguments.fit(call)
+    },
   ]
 }
 

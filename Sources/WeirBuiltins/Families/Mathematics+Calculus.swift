@@ -22,48 +22,25 @@ extension StandardCatalog {
   }
 
   static let calculus: [Builtin] = [
-    Builtin(
-      "clip(X, Y, Z)", summary: "`X` kept between the limits `Y` and `Z`; NULL is no limit.",
-      example: Example("clip(1..6, 3, 5)", gives: "[3,3,3,4,5,5]"), rowwiseFrom: 3
-    ) { call in try Clipping.clip(call[0], call[1], call[2]) },
-    Builtin(
-      "clip!(mutable X, Y, Z)", summary: "Changes `X` to what `clip` gives.",
-      example: Example("x = 1..6; clip!(x, 3, 5)", gives: "[3,3,3,4,5,5]")
-    ) { call in
+    Builtin("clip(X, Y, Z)", rowwiseFrom: 3) { call in try Clipping.clip(call[0], call[1], call[2]) },
+    Builtin("clip!(mutable X, Y, Z)") { call in
       call.arguments[0] = try Clipping.clip(call[0], call[1], call[2])
       return call[0].copy()
     },
-    Builtin(
-      "brentq(f, a, b, [xtol=2e-12], [rtol], [maxIter=100], [funcDataParam])",
-      summary:
-        "A root of `f` between `a` and `b`, where its signs differ: how it went (\"CONVERGED\", \"SIGNERR\", \"CONVERR\") and the root.",
-      example: Example("brentq(x -> x * x - 1, 0, 3)", gives: "(\"CONVERGED\",1)"), body: rootBetween),
-    Builtin(
-      "difference(X)", summary: "The last element less the first; 0 for a scalar.",
-      example: Example("difference(12.3 15.6 17.8)", gives: "5.5")
-    ) { call in
+    Builtin("brentq(f, a, b, [xtol=2e-12], [rtol], [maxIter=100], [funcDataParam])", body: rootBetween),
+    Builtin("difference(X)") { call in
       guard let vector = call[0].vector else { return .double(0) }
       guard vector.count > 0 else { return .null(.double) }
       let result = try OperatorKernel.apply(.subtract, vector.cell(at: vector.count - 1), vector.cell(at: 0))
       return try result.castScalar(to: .double)
     },
-    Builtin(
-      "iterate(init, coeffs, input)",
-      summary:
-        "A sequence in which each number is the inner product of those before it with `coeffs`, and `input` added; a scalar `input` is the number of steps.",
-      example: Example("iterate(1 1, 1 1, 10)", gives: "[2,3,5,8,13,21,34,55,89,144]"),
-      running: RunningForm(columns: [2], make: recurrence)
-    ) { call in
+    Builtin("iterate(init, coeffs, input)", running: RunningForm(columns: [2], make: recurrence)) { call in
       let count = call[2].isScalar ? try call.int(2) : try call.vector(2).count
       guard count >= 0 else { throw call.invalid(2, "must not be negative") }
       let inputs = call[2].isScalar ? try Vector.zeros(.double, count: count) : try call.vector(2)
       return .vector(try recurrence(call).step([inputs], BatchGroups(rowCount: count)))
     },
-    Builtin(
-      "derivative(func, X, [dx=1.0], [n=1], [order=3])",
-      summary: "The derivative of `func` at `X` from `order` values around it, `dx` apart.",
-      example: Example("derivative(pow{3,}, 5)", gives: "324")
-    ) { call in
+    Builtin("derivative(func, X, [dx=1.0], [n=1], [order=3])") { call in
       let function = try call.function(0)
       let step = try call.double(2, default: 1)
       let order = try call.int(4, default: 3)
@@ -77,12 +54,7 @@ extension StandardCatalog {
       return call[1].isScalar
         ? .double(results[0].isFinite ? results[0] : .null) : .vector(try FixedVector.ofDoubles(results))
     }.takingRowByRow(1),
-    Builtin(
-      "integral(func, start, end, [start2], [end2])",
-      summary:
-        "The integral of a function of one number, or over a plane region of one of two; NULL as an end is infinity, a function as an end of the second depends on the first.",
-      example: Example("integral(abs, -10, 10)", gives: "100")
-    ) { call in try integral(call) }.takingRowByRow(1...2),
+    Builtin("integral(func, start, end, [start2], [end2])") { call in try integral(call) }.takingRowByRow(1...2),
   ]
 
   private static func recurrence(_ call: borrowing Call) throws -> RunningFunction {

@@ -29,12 +29,7 @@ extension StandardCatalog {
   }
 
   static let distances: [Builtin] = [
-    Builtin(
-      "minkowski(X, Y, p, [weights])",
-      summary:
-        "The distance of two vectors: the root of order `p` of their weighted differences to that power; NULL means the greatest.",
-      example: Example("minkowski([1,2], [4,6], 2)", gives: "5")
-    ) { call in
+    Builtin("minkowski(X, Y, p, [weights])") { call in
       let (left, right) = try pairOfVectors(call)
       let weights = call.has(3) && !call[3].isVoid ? try numbers(call, 3) : Array(repeating: 1, count: left.count)
       guard weights.count == left.count else { throw call.invalid(3, "must have \(left.count) elements") }
@@ -45,20 +40,14 @@ extension StandardCatalog {
       guard power > 0 else { throw call.invalid(2, "must be positive") }
       return .double(pow(zip(differences, weights).reduce(0) { $0 + $1.1 * pow($1.0, power) }, 1 / power))
     },
-    Builtin(
-      "seuclidean(X, Y, Z)", summary: "The Euclidean distance with every square divided by its variance in `Z`.",
-      example: Example("seuclidean([2, 5], [3, 9], [1, 4])", gives: "2.236068")
-    ) { call in
+    Builtin("seuclidean(X, Y, Z)") { call in
       let (left, right) = try pairOfVectors(call)
       let variances = try numbers(call, 2)
       guard variances.count == left.count else { throw call.invalid(2, "must have \(left.count) elements") }
       return .double(
         sqrt(zip(zip(left, right), variances).reduce(0) { $0 + ($1.0.0 - $1.0.1) * ($1.0.0 - $1.0.1) / $1.1 }))
     },
-    Builtin(
-      "mahalanobis(X, Y, Z)", summary: "The distance of Mahalanobis; `Z` is the inverse of the covariance matrix.",
-      example: Example("mahalanobis([1, 0], [4, 4], diag(1 1))", gives: "5")
-    ) { call in
+    Builtin("mahalanobis(X, Y, Z)") { call in
       let (left, right) = try pairOfVectors(call)
       let inverse = try DenseMatrix(call[2], call.name)
       guard inverse.isSquare, inverse.rows == left.count else {
@@ -67,16 +56,8 @@ extension StandardCatalog {
       let difference = DenseMatrix(rows: left.count, columns: 1, values: zip(left, right).map { $0 - $1 })
       return .double(sqrt(difference.transposed.multiplied(by: inverse).multiplied(by: difference)[0, 0]))
     },
-    Builtin(
-      "vectorNorm(x, [ord], [axis], [keepDims])",
-      summary:
-        "The norm of a vector, a matrix, or of each column (`axis` 0) or row (1) of a matrix; `ord` is a number, \"inf\", \"-inf\", \"nuc\" or \"fro\".",
-      example: Example("vectorNorm(3 4)", gives: "5")
-    ) { call in try vectorNorm(call) },
-    Builtin(
-      "wsum2(X, Y)", summary: "The sum of the squares of `X`, weighted by `Y`.",
-      example: Example("wsum2(3 4 1, 1 2 3)", gives: "44"), isAggregate: true
-    ) { call in
+    Builtin("vectorNorm(x, [ord], [axis], [keepDims])") { call in try vectorNorm(call) },
+    Builtin("wsum2(X, Y)", isAggregate: true) { call in
       try naming(call.name) {
         try PairAxis.apply(call) { x, y in
           let (values, weights) = (try doubles(x), try doubles(y))

@@ -5,19 +5,11 @@ import WeirTables
 // Elements of a vector beside one another.
 extension StandardCatalog {
   static let markedElements: [Builtin] = [
-    Builtin(
-      "mask(X, Y)", summary: "`X` with null where `Y` is true.",
-      example: Example("mask(1..5, 1..5 > 3)", gives: "[1,2,3,,]")
-    ) { call in
+    Builtin("mask(X, Y)") { call in
       let type = call[0].elementType
       return try Conditional.select(call[1], .null(type == .any ? .void : type, scale: call[0].scale), call[0])
     }.takingRowByRow(0...1),
-    Builtin(
-      "isDuplicated(X, [keep=FIRST])",
-      summary:
-        "Whether an element has an equal one before it (`keep` FIRST), behind it (LAST), or anywhere (NONE); a tuple is compared by row.",
-      example: Example("isDuplicated(1 3 1)", gives: "[false,false,true]")
-    ) { call in
+    Builtin("isDuplicated(X, [keep=FIRST])") { call in
       let vector = try call.vector(0)
       let columns =
         (vector as? AnyVector).map { tuple in (0..<tuple.count).compactMap { tuple.cell(at: $0).vector } } ?? [vector]
@@ -27,55 +19,30 @@ extension StandardCatalog {
       }
       return .vector(try ElementPositions.isDuplicated(columns, try keep(call)))
     },
-    Builtin(
-      "valueChanged(X, [mode='prev'])",
-      summary:
-        "Whether an element differs from the one before it (`mode` \"prev\"), behind it (\"next\"), \"either\" or \"both\".",
-      example: Example("valueChanged(1 2 2)", gives: "[false,true,false]"), axis: .vector
-    ) { call in
+    Builtin("valueChanged(X, [mode='prev'])", axis: .vector) { call in
       guard let mode = ElementPositions.Neighbour(rawValue: try call.string(1, default: "prev")) else {
         throw call.invalid(1, "must be \"prev\", \"next\", \"either\" or \"both\"")
       }
       return .vector(try ElementPositions.valueChanged(try call.vectorOrScalar(0), mode))
     },
     Builtin(
-      alongRows: "topRange(X)", summary: "For each element how many neighbours on its left, without a gap, are less.",
-      example: Example("topRange(2 3 1 4)", gives: "[0,1,0,3]"), axis: .vector,
+      alongRows: "topRange(X)", axis: .vector,
       running: RunningForm(columns: 0..<1) { call in
         try .leadLengths(isTop: true, like: try call.vectorOrScalar(0))
       }),
     Builtin(
-      alongRows: "lowRange(X)",
-      summary: "For each element how many neighbours on its left, without a gap, are greater.",
-      example: Example("lowRange(2 3 1 4)", gives: "[0,0,2,0]"), axis: .vector,
+      alongRows: "lowRange(X)", axis: .vector,
       running: RunningForm(columns: 0..<1) { call in
         try .leadLengths(isTop: false, like: try call.vectorOrScalar(0))
       }),
-    Builtin(
-      "lowerBound(X, Y)",
-      summary: "For each element of `Y` the place of the first element of the ascending `X` that is not less.",
-      example: Example("lowerBound(1 3 5, 5 6 0)", gives: "[2,3,0]")
-    ) { call in try lowerBound(call) }.takingRowByRow(1),
-    Builtin(
-      "bucketCount(vector, dataRange, bucketNum, [includeOutbound=false])",
-      summary:
-        "How many elements lie in each of `bucketNum` equal parts of the pair `dataRange`, whose upper end is left out.",
-      example: Example("bucketCount(9 23 54 36 46 12, 12:54, 2)", gives: "[2,2]")
-    ) { call in try bucketCount(call) },
-    Builtin(
-      "countNanInf(X, [includeNull=false])",
-      summary: "How many elements are not a number or infinite, and null with `includeNull`.",
-      example: Example("countNanInf(1.5 2.3)", gives: "0"), axis: .aggregate
-    ) { call in
+    Builtin("lowerBound(X, Y)") { call in try lowerBound(call) }.takingRowByRow(1),
+    Builtin("bucketCount(vector, dataRange, bucketNum, [includeOutbound=false])") { call in try bucketCount(call) },
+    Builtin("countNanInf(X, [includeNull=false])", axis: .aggregate) { call in
       let values = try numbers(call, 0)
       let nulls = try call.bool(1, default: false)
       return .int(values.count { $0.isNaN || $0.isInfinite || nulls && $0.isNull })
     },
-    Builtin(
-      "hashBucket(X, buckets)",
-      summary: "A bucket from 0 to `buckets - 1` for each element: its partition in a HASH scheme of as many.",
-      example: Example("hashBucket(34 45 67, 10)", gives: "[4,5,7]"), rowwiseFrom: 1
-    ) { call in
+    Builtin("hashBucket(X, buckets)", rowwiseFrom: 1) { call in
       let buckets = try call.int(1)
       guard buckets > 0, buckets <= Int(Int32.max) else { throw call.invalid(1, "must be positive") }
       return try OperatorKernel.mapElements(call[0], call.name) { try hashed($0, among: buckets) }

@@ -5,34 +5,16 @@ import WeirTables
 // Samples: histograms, winsorizing, regression with weights.
 extension StandardCatalog {
   static let samples: [Builtin] = [
-    Builtin(
-      "histogram(X, [bins=10], [range], [density=false], [weights])",
-      summary: "The counts `H` of numbers in bins and the `edges` of the bins, as a dictionary.",
-      example: Example("histogram([3,4,5,6,7,8,9], 3)", gives: "H->[2,2,3]\nedges->[3,5,7,9]")
-    ) { call in try histogram(call) },
-    Builtin(
-      "winsorize(X, limit, [inclusive=true], [nanPolicy='upper'])",
-      summary: "The lowest and highest share `limit` replaced by the nearest value that stays.",
-      example: Example("winsorize(1..10, 0.1)", gives: "[2,2,3,4,5,6,7,8,9,9]"), isConcurrent: true
-    ) { call in .vector(try winsorized(call)) },
-    Builtin(
-      "winsorize!(mutable X, limit, [inclusive=true], [nanPolicy='upper'])",
-      summary: "Changes `X` to what `winsorize` gives.",
-      example: Example("x = 1..10; winsorize!(x, 0.1)", gives: "[2,2,3,4,5,6,7,8,9,9]")
-    ) { call in
+    Builtin("histogram(X, [bins=10], [range], [density=false], [weights])") { call in try histogram(call) },
+    Builtin("winsorize(X, limit, [inclusive=true], [nanPolicy='upper'])", isConcurrent: true) { call in
+      .vector(try winsorized(call))
+    },
+    Builtin("winsorize!(mutable X, limit, [inclusive=true], [nanPolicy='upper'])") { call in
       call.arguments[0] = .vector(try winsorized(call))
       return call[0].copy()
     },
-    Builtin(
-      "wslr(Y, X, W, [mse=false])",
-      summary:
-        "Intercept and slope of the regression of `Y` on `X` with weights `W`, and the mean of the squared errors with `mse`.",
-      example: Example("wslr(3 5 7, 1 2 3, 1 1 1)", gives: "(1,2)"), isAggregate: true
-    ) { call in try weightedRegression(call) },
-    Builtin(
-      "zscore(X)", summary: "Every number less the mean, in standard deviations of the sample.",
-      example: Example("zscore(1 2 3)", gives: "[-1,0,1]"), axis: .vector, isConcurrent: true
-    ) { call in
+    Builtin("wslr(Y, X, W, [mse=false])", isAggregate: true) { call in try weightedRegression(call) },
+    Builtin("zscore(X)", axis: .vector, isConcurrent: true) { call in
       let values = try numbers(call, 0)
       let known = values.filter { !$0.isNull && !$0.isNaN }
       let mean = Association.mean(known)

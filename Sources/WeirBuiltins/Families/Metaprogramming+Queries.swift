@@ -5,12 +5,7 @@ import WeirTables
 // Queries that are put together from their parts.
 extension StandardCatalog {
   static let metaprogrammingQueries: [Builtin] = [
-    Builtin(
-      "sqlCol(colName, [func], [alias], [qualifier])",
-      summary:
-        "Metacode of a column, or of `func` of it, under the name `alias`; of several names the tuple of as many pieces of metacode.",
-      example: Example("sqlCol(\"price\", sum, \"total\")", gives: "< sum(price) as total >")
-    ) { call in
+    Builtin("sqlCol(colName, [func], [alias], [qualifier])") { call in
       let names = try call.strings(0)
       let aliases = call.has(2) && !call[2].isVoid ? try call.strings(2) : []
       guard aliases.isEmpty || aliases.count == names.count else {
@@ -22,11 +17,7 @@ extension StandardCatalog {
       }
       return call[0].vector == nil ? codes.cell(at: 0) : .vector(codes)
     },
-    Builtin(
-      "sqlColAlias(colDefs, [colNames])",
-      summary: "Metacode under a name: `colNames`, or else the one that a query would give it.",
-      example: Example("sqlColAlias(<avg(price)>)", gives: "< avg(price) as avg_price >")
-    ) { call in
+    Builtin("sqlColAlias(colDefs, [colNames])") { call in
       let names = call.has(1) && !call[1].isVoid ? try call.strings(1) : nil
       guard let tuple = call[0].tuple else { return try SQLColumn.named(call[0], names, call) }
       guard names == nil || names?.count == tuple.count else {
@@ -40,28 +31,14 @@ extension StandardCatalog {
     },
     Builtin(
       "sql(select, from, [where], [groupBy], [groupFlag=1], [csort], [ascSort=1], [having], [orderBy], [ascOrder=1], [limit], [hint], [exec=false], [map=false], [cgroupBy])",
-      summary:
-        "Metacode of the query whose clauses are given as metacode; `groupFlag` is 0 for `context by`, 1 for `group by`, 2 for `pivot by`.",
-      example: Example(
-        "sql(sqlCol(`sym`price), \"t\", <price > 3>)",
-        gives: "< select sym,price from objByName(\"t\") where price > 3 >"), wantsArgumentNames: true
+      wantsArgumentNames: true
     ) { call in try QueryAssembly.select(call) },
     Builtin(
       "sqlUpdate(table, updates, [from], [where], [contextBy], [csort], [ascSort=1], [having])",
-      summary:
-        "Metacode of an `update`; each of `updates` is an expression with the name of the column that it goes to.",
-      example: Example("t = table(1 2 as a); sqlUpdate(t, <a * 2 as b>)", gives: "< update t set b = a * 2 >"),
       wantsArgumentNames: true
     ) { call in try QueryAssembly.update(call) },
-    Builtin(
-      "sqlDelete(table, [where], [from])", summary: "Metacode of a `delete`.",
-      example: Example("t = table(1 2 as a); sqlDelete(t, <a = 1>)", gives: "< delete from t where a == 1 >"),
-      wantsArgumentNames: true
-    ) { call in try QueryAssembly.delete(call) },
-    Builtin(
-      "objectComponent(obj)", summary: "The clauses of metacode of a query, by name.",
-      example: Example("objectComponent(<select a, b from t where a > 1>).select", gives: "(< a >,< b >)")
-    ) { call in try QueryComponents.dictionary(call) },
+    Builtin("sqlDelete(table, [where], [from])", wantsArgumentNames: true) { call in try QueryAssembly.delete(call) },
+    Builtin("objectComponent(obj)") { call in try QueryComponents.dictionary(call) },
   ]
 }
 

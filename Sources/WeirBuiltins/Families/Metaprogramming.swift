@@ -7,10 +7,7 @@ extension StandardCatalog {
   static let metaprogramming: [Builtin] = metaprogrammingValues + metaprogrammingExpressions + metaprogrammingQueries
 
   private static let metaprogrammingValues: [Builtin] = [
-    Builtin(
-      "eval(expr)", summary: "Runs metacode and gives its value; of a tuple of metacode the tuple of its values.",
-      example: Example("eval(<1 + 2 * 3>)", gives: "7")
-    ) { call in
+    Builtin("eval(expr)") { call in
       if let code = call[0].code { return try call.session.evaluate(code) }
       if call[0].isVoid { return .void }
       guard let tuple = call[0].tuple else {
@@ -28,12 +25,7 @@ extension StandardCatalog {
       }
       return .vector(try ResultAssembly.collapsed(values))
     },
-    Builtin(
-      "parseExpr(X, [varDict], [modules], [overloadedOperators])",
-      summary:
-        "The metacode that a string spells, or each of several; `varDict` gives values to names in it, `overloadedOperators` functions to operators.",
-      example: Example("parseExpr(\"1+2\")", gives: "< 1 + 2 >")
-    ) { call in
+    Builtin("parseExpr(X, [varDict], [modules], [overloadedOperators])") { call in
       let variables = try CodeVariables.read(call, 1)
       let operators = try CodeVariables.operators(call, 3)
       let codes = AnyVector(capacity: 1)
@@ -44,12 +36,7 @@ extension StandardCatalog {
       }
       return call[0].vector == nil && codes.count == 1 ? codes.cell(at: 0) : .vector(codes)
     },
-    Builtin(
-      "runSQL(X, [sqlStd='ddb'], [variables])",
-      summary:
-        "Runs the query or statement that a text spells, or several with `;` between them; `variables` gives values to names in it. `sqlStd` \"oracle\" and \"mysql\" know the most used functions of those, and `||` joins texts in the first.",
-      example: Example("runSQL(\"'a' || NVL(b, 'none')\", \"oracle\", dict([`b], [\"\"]))", gives: "anone")
-    ) { call in
+    Builtin("runSQL(X, [sqlStd='ddb'], [variables])") { call in
       let name = try call.string(1, default: "ddb")
       guard let dialect = QueryDialect(rawValue: name.lowercased()) else {
         throw call.invalid(1, "must be ddb, oracle or mysql")
@@ -63,10 +50,7 @@ extension StandardCatalog {
       for content in contents { result = try call.session.evaluate(CodeObject(content, variables: variables)) }
       return result
     },
-    Builtin(
-      "funcByName(name)", summary: "The function, or the function of the operator, that `name` names.",
-      example: Example("funcByName(\"+\")(1, 2)", gives: "3")
-    ) { call in
+    Builtin("funcByName(name)") { call in
       let name = try call.string(0)
       // `::f` is a function of no module.
       let function = call.session.function(
@@ -74,12 +58,7 @@ extension StandardCatalog {
       guard let function else { throw KernelError(.name, "funcByName: there is no function `\(name)`") }
       return .function(function)
     },
-    Builtin(
-      "objByName(name, [sharedVar])",
-      summary:
-        "The variable of the session called `name`, else what is shared under that name; `sharedVar` asks for one of the two only.",
-      example: Example("x = 5; objByName(\"x\")", gives: "5"), findsTableByName: true
-    ) { call in
+    Builtin("objByName(name, [sharedVar])", findsTableByName: true) { call in
       let name = try call.string(0)
       let isEither = !call.has(1) || call[1].isVoid
       let isShared = try call.bool(1, default: false)
@@ -87,16 +66,8 @@ extension StandardCatalog {
       if isEither || isShared, let value = call.session.shared.value(name) { return value }
       throw KernelError(.name, "Can't find the object with name \(name)")
     },
-    Builtin(
-      "objectType(obj)",
-      summary:
-        "What `obj` is as a piece of code: `EXPRESSION`, `COLUMNDEF`, `SQLQUERY`; `CONSTOBJ` for what is no metacode.",
-      example: Example("objectType(<x + y>)", gives: "EXPRESSION")
-    ) { call in .string(CodeKind.name(call[0])) },
-    Builtin(
-      "partial(func, args...)", summary: "The function `func` with its first arguments fixed.",
-      example: Example("partial(add, 1)(2)", gives: "3")
-    ) { call in
+    Builtin("objectType(obj)") { call in .string(CodeKind.name(call[0])) },
+    Builtin("partial(func, args...)") { call in
       guard let function = call[0].function else { throw call.expected(0, "a function") }
       return .function(try PartialFunction(function, UnsafePointer(call.arguments + 1), count: call.count - 1))
     },
@@ -120,10 +91,7 @@ extension StandardCatalog {
   }
 
   private static let metaprogrammingExpressions: [Builtin] = [
-    Builtin(
-      "expr(args...)", summary: "Metacode put together from values, operators and functions, and other metacode.",
-      example: Example("expr(<a + 7>, *, 8)", gives: "< (a + 7) * 8 >")
-    ) { call in
+    Builtin("expr(args...)") { call in
       guard call.count >= 2 else { throw KernelError.arguments("expr needs at least 2 arguments, got \(call.count)") }
       var assembly = CodeAssembly(call.session)
       var parts: [InfixAssembly.Part] = []
@@ -137,12 +105,7 @@ extension StandardCatalog {
       var infix = InfixAssembly(parts, assembly)
       return try assembly.finish(try infix.assemble())
     },
-    Builtin(
-      "binaryExpr(X, Y, optr)",
-      summary:
-        "Metacode that applies the operator or function `optr` to `X` and `Y`; for a tuple of metacode, one for each member.",
-      example: Example("binaryExpr(<price>, 2, *)", gives: "< price * 2 >")
-    ) { call in
+    Builtin("binaryExpr(X, Y, optr)") { call in
       guard let function = call[2].function else {
         throw call.expected(2, "an operator or a function of two arguments")
       }
@@ -163,15 +126,8 @@ extension StandardCatalog {
       }
       return .vector(results)
     },
-    Builtin(
-      "unifiedExpr(objs, optrs)",
-      summary: "Metacode that joins the elements of `objs` by the operators `optrs`, of which there is one less.",
-      example: Example("unifiedExpr((<a>, <b>, 3), (add, mul))", gives: "< (a + b) * 3 >")
-    ) { call in try UnifiedExpression.make(call) },
-    Builtin(
-      "makeCall(F, args...)", summary: "Metacode that calls the function `F` with the other arguments.",
-      example: Example("makeCall(pow, <x>, 2)", gives: "< pow(x, 2) >")
-    ) { call in
+    Builtin("unifiedExpr(objs, optrs)") { call in try UnifiedExpression.make(call) },
+    Builtin("makeCall(F, args...)") { call in
       var assembly = CodeAssembly(call.session)
       let callee = try assembly.callee(call, 0)
       var arguments: [Argument] = []
@@ -180,20 +136,12 @@ extension StandardCatalog {
       }
       return try assembly.finish(Expression(.call(callee, arguments)))
     },
-    Builtin(
-      "makeUnifiedCall(func, args)",
-      summary:
-        "Metacode that calls `func` with the elements of the tuple `args`, or of the tuple that the metacode `args` is.",
-      example: Example("makeUnifiedCall(corr, (<x>, <y>))", gives: "< corr(x, y) >")
-    ) { call in
+    Builtin("makeUnifiedCall(func, args)") { call in
       var assembly = CodeAssembly(call.session)
       let callee = try assembly.callee(call, 0)
       return try assembly.finish(Expression(.call(callee, try assembly.elements(call[1]).map { Argument(value: $0) })))
     },
-    Builtin(
-      "sqlTuple(colNames)", summary: "Metacode of the tuple of the columns `colNames`.",
-      example: Example("sqlTuple(`qty1`qty2)", gives: "< (qty1, qty2) >")
-    ) { call in
+    Builtin("sqlTuple(colNames)") { call in
       .code(CodeObject(.expression(Expression(.tuple(try call.strings(0).map { ColumnReference.make($0) })))))
     },
   ]

@@ -5,14 +5,8 @@ import WeirTables
 
 // The least value of a function that a script defines.
 extension StandardCatalog {
-  private static let parabola = "f = def(x): sum(square(x - 3))\n"
-
   static let minima: [Builtin] = [
-    Builtin(
-      "fmin(func, X0, [xtol=0.0001], [ftol=0.0001], [maxIter], [maxFun])",
-      summary: "The least value of `func` near `X0`, found without slopes after Nelder and Mead: `xopt` and `fopt`.",
-      example: Example("\(parabola)round(fmin(f, [1.0]).xopt, 3)", gives: "[3]")
-    ) { call in
+    Builtin("fmin(func, X0, [xtol=0.0001], [ftol=0.0001], [maxIter], [maxFun])") { call in
       let task = try Minimization(call)
       let objective = task.objective()
       let (roundsMax, callsMax) = (
@@ -26,11 +20,7 @@ extension StandardCatalog {
       return .dictionary(try MinimumReport.simplex(found, objective, callsMax: callsMax))
     },
     Builtin(
-      "fminBFGS(func, X0, [fprime], [gtol=1e-5], [norm], [epsilon], [maxIter], [xrtol=0], [c1=1e-4], [c2=0.9])",
-      summary:
-        "The least value of `func` near `X0`, found with its slopes `fprime`, or differences, after Broyden, "
-        + "Fletcher, Goldfarb and Shanno.",
-      example: Example("\(parabola)round(fminBFGS(f, [1.0, 2]).xopt, 3)", gives: "[3,3]")
+      "fminBFGS(func, X0, [fprime], [gtol=1e-5], [norm], [epsilon], [maxIter], [xrtol=0], [c1=1e-4], [c2=0.9])"
     ) { call in
       let task = try Minimization(call)
       let objective = task.objective(
@@ -46,11 +36,7 @@ extension StandardCatalog {
     },
     Builtin(
       "fminLBFGSB(func, X0, [fprime], [bounds], [m=10], [factr=1e7], [pgtol=1e-5], [epsilon=1e-8], [maxIter=15000], "
-        + "[maxFun=15000], [maxLS=20])",
-      summary:
-        "As `fminBFGS`, with a least and a greatest value for each variable in the rows of the matrix `bounds`; NULL "
-        + "is no bound.",
-      example: Example("\(parabola)round(fminLBFGSB(f, [1.0], bounds=matrix([0.0], [2.0])).xopt, 3)", gives: "[2]")
+        + "[maxFun=15000], [maxLS=20])"
     ) { call in
       let task = try Minimization(call)
       let objective = task.objective(
@@ -63,14 +49,7 @@ extension StandardCatalog {
         callsMax: try Minimization.limit(call, 9, default: 15_000), settings)
       return .dictionary(try MinimumReport.bounded(found, objective))
     },
-    Builtin(
-      "fminNCG(func, X0, fprime, fhess, [xtol=1e-5], [maxIter], [c1=1e-4], [c2=0.9])",
-      summary:
-        "The least value of `func` near `X0`, found with its slopes `fprime` and the matrix of its second derivatives "
-        + "`fhess`.",
-      example: Example(
-        "\(parabola)round(fminNCG(f, [1.0], def(x): 2 * (x - 3), def(x): matrix([2.0])).xopt, 3)", gives: "[3]")
-    ) { call in
+    Builtin("fminNCG(func, X0, fprime, fhess, [xtol=1e-5], [maxIter], [c1=1e-4], [c2=0.9])") { call in
       let task = try Minimization(call)
       let (session, name, hessian) = (call.session, call.name, try call.function(3))
       let objective = task.objective(gradient: try call.function(2))
@@ -93,16 +72,7 @@ extension StandardCatalog {
       try result.set("hcalls", .int(hessianCalls))
       return .dictionary(result)
     },
-    Builtin(
-      "fminSLSQP(func, X0, [fprime], [constraints], [bounds], [ftol=1e-6], [epsilon], [maxIter=100])",
-      summary:
-        "The least value of `func` near `X0` under `constraints`: dictionaries of `type` (\"eq\" for what must be 0, "
-        + "\"ineq\" for what must not be negative), `fun` and `jac`.",
-      example: Example(
-        "\(parabola)c = dict(STRING, ANY)\nc[`type] = `eq\nc[`fun] = def(x): sum(x) - 4\nround(fminSLSQP(f, [1.0, 2], "
-          + "constraints=[c]).xopt, 3)",
-        gives: "[2,2]")
-    ) { call in
+    Builtin("fminSLSQP(func, X0, [fprime], [constraints], [bounds], [ftol=1e-6], [epsilon], [maxIter=100])") { call in
       let task = try Minimization(call)
       let step = try call.double(6, default: Minimization.defaultStep, atLeast: 0)
       let objective = task.objective(gradient: try Minimization.function(call, 2), step: step)
@@ -115,19 +85,10 @@ extension StandardCatalog {
       }
       return .dictionary(try MinimumReport.sequential(found))
     },
-    Builtin(
-      "brute(func, ranges, [ns=20], [finish=fmin])",
-      summary:
-        "The least value of `func` on a grid of `ns` values between the ends of each of `ranges`, from where `finish` "
-        + "goes on; NULL for the grid alone.",
-      example: Example("\(parabola)round(brute(f, [(0.0, 5.0)]).xopt, 3)", gives: "[3]")
-    ) { call in try grid(call) },
+    Builtin("brute(func, ranges, [ns=20], [finish=fmin])") { call in try grid(call) },
     Builtin(
       "differentialEvolution(func, bounds, [X0], [maxIter=1000], [popSize=15], [mutation], [recombination=0.7], "
-        + "[tol=0.01], [atol=0], [polish=true], [seed])",
-      summary:
-        "The least value of `func` between the two columns of `bounds`, found by points that are changed by chance.",
-      example: Example("\(parabola)round(differentialEvolution(f, matrix([0.0], [5.0]), seed=1).xopt, 3)", gives: "[3]")
+        + "[tol=0.01], [atol=0], [polish=true], [seed])"
     ) { call in try evolution(call) },
   ]
 

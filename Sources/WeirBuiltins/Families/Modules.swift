@@ -4,34 +4,18 @@ import WeirTables
 
 // Modules, and scripts that run scripts.
 extension StandardCatalog {
-  private static let script =
-    "loadModuleFromScript(\"greeting\", \"module greeting\\ndef hello(name): \\\"hello \\\" + name\")\ngo\n"
-
   static let modules: [Builtin] = [
-    Builtin(
-      "loadModule(name, [moduleDir])",
-      summary: "Loads a module from its file, so that its functions can be called by their full names.",
-      example: Example("try { loadModule(\"missing\") } catch (ex) { print(ex[1].strlen() > 0) }", gives: "true")
-    ) { call in
+    Builtin("loadModule(name, [moduleDir])") { call in
       try call.session.modules.load(try call.string(0), from: call.has(1) ? try call.string(1) : nil, call.session)
       return .missing
     },
-    Builtin(
-      "saveModule(name, [moduleDir], [overwrite=false])",
-      summary:
-        "Writes the file `name.dos` of a module as a compressed file `name.dom` beside it, which `use` reads, too.",
-      example: Example("try { saveModule(\"missing\") } catch (ex) { print(ex[1].strlen() > 0) }", gives: "true")
-    ) { call in
+    Builtin("saveModule(name, [moduleDir], [overwrite=false])") { call in
       let directory = call.has(1) && !call[1].isVoid ? try call.string(1) : nil
       try call.session.modules.save(
         try call.string(0), from: directory, overwriting: try call.bool(2, default: false), on: call.session.host.disk)
       return .missing
     },
-    Builtin(
-      "loadModuleFromScript(moduleNamespace, moduleScript, [reload=false])",
-      summary: "Loads modules from texts; modules among them can use each other in any order.",
-      example: Example(script + "greeting::hello(\"you\")", gives: "hello you")
-    ) { call in
+    Builtin("loadModuleFromScript(moduleNamespace, moduleScript, [reload=false])") { call in
       let names = try call.strings(0)
       let texts = try call.strings(1)
       guard names.count == texts.count else {
@@ -44,27 +28,17 @@ extension StandardCatalog {
       for (name, _) in fresh { try modules.load(name, from: nil, call.session) }
       return .missing
     },
-    Builtin(
-      "uploadModule(script, [overwrite=false], [encrypt=false])",
-      summary: "Writes the text of a module as its file in the first module directory, and gives the path.",
-      example: Example("try { uploadModule(\"x = 1\") } catch (ex) { print(ex[1].strlen() > 0) }", gives: "true")
-    ) { call in
+    Builtin("uploadModule(script, [overwrite=false], [encrypt=false])") { call in
       guard try !call.bool(2, default: false) else { throw call.invalid(2, "must be false: modules are not encrypted") }
       let (text, overwrites) = (try call.string(0), try call.bool(1, default: false))
       let session = call.session
       return .string(try naming(call.name) { try session.modules.upload(text, overwriting: overwrites, session) })
     }.givingWay,
-    Builtin(
-      "clearCachedModules()", summary: "Forgets the modules that were loaded: the next `use` reads their files again.",
-      example: Example("clearCachedModules()\ngetLoadedModules().size()", gives: "0")
-    ) { call in
+    Builtin("clearCachedModules()") { call in
       call.session.modules.clear()
       return .missing
     },
-    Builtin(
-      "getLoadedModules()", summary: "The modules that were loaded, as a table.",
-      example: Example(script + "(exec moduleName from getLoadedModules())", gives: "[\"greeting\"]")
-    ) { call in
+    Builtin("getLoadedModules()") { call in
       let names = call.session.modules.all.map(\.name)
       let isFree = try Vector.repeating(.bool(true), count: names.count)
       return .table(
@@ -72,30 +46,15 @@ extension StandardCatalog {
           names: ["moduleName", "moduleVersion", "isFree"],
           columns: [try StringVector(names), try StringVector(names.map { _ in "" }), isFree]))
     },
-    Builtin(
-      "runScript(script)", summary: "Runs a text in this session, as a unit of its own.",
-      example: Example("runScript(\"y = 6 * 7\")\ngo\ny", gives: "42")
-    ) { call in
+    Builtin("runScript(script)") { call in
       try call.session.runNested(try call.string(0), name: "runScript", calledAs: call.name)
       return .missing
     },
-    Builtin(
-      "test(scriptFile, [outputFile], [testMemLeaking=false])",
-      summary:
-        "Runs the unit tests of a file, or of all files of a directory: cases that begin with `@testing: case=\"x\"`, with their assertions. An error when one failed.",
-      example: Example(
-        "saveTextFile(\"@testing: case='sum'\\nassert 1, sum(1 2) == 3\\n\", \"/tmp/weirExample.txt\")\ntest(\"/tmp/weirExample.txt\")",
-        gives: "#Fail/#Total Testing Cases: 0/1")
-    ) { call in
+    Builtin("test(scriptFile, [outputFile], [testMemLeaking=false])") { call in
       try runTests(call)
       return .missing
     }.givingWay,
-    Builtin(
-      "run(scriptFile, [newSession=false], [clean=false])",
-      summary:
-        "Runs a file in this session; relative paths are those of the working directory. With `clean=true` the session has no variables afterwards.",
-      example: Example("try { run(\"missing.dos\") } catch (ex) { print(ex[1].strlen() > 0) }", gives: "true")
-    ) { call in
+    Builtin("run(scriptFile, [newSession=false], [clean=false])") { call in
       let path = try call.string(0)
       let text = try naming(call.name) { try call.session.host.disk.text(of: path) }
       guard try call.bool(1, default: false) else {

@@ -4,38 +4,19 @@ import WeirTables
 // Calls at the nodes of the cluster, of which this process is the only one.
 extension StandardCatalog {
   static let nodes: [Builtin] = [
-    Builtin(
-      "getNodeAlias()", summary: "What this process is called among nodes: the alias of `localSite`.",
-      example: Example("getNodeAlias()", gives: "local8848")
-    ) { call in
+    Builtin("getNodeAlias()") { call in
       .string(call.session.site.alias)
     },
-    Builtin(
-      "remoteRun(conn, script, args...)", aliases: ["remoteRunCompatible"],
-      summary:
-        "Runs a script, a function that the other end knows by name, or a function of this session at the other end of a connection.",
-      example: Example("remoteRun(xdb(\"localhost\", 8848), \"sum\", 1..100)", gives: "5050")
-    ) { call in try remoteRun(call, compresses: false) },
-    Builtin(
-      "remoteRunWithCompression(conn, script, args...)",
-      summary: "As `remoteRun`; tables among `args` go to another process compressed with LZ4.",
-      example: Example("remoteRunWithCompression(xdb(\"localhost\", 8848), size, table(1..9 as a))", gives: "9")
-    ) { call in try remoteRun(call, compresses: true) },
-    Builtin(
-      "rpc(nodeAlias, func, args...)",
-      summary: "Calls a function with `args` in a session of its own at the node that is called `nodeAlias`.",
-      example: Example("rpc(\"local8848\", add, 10, 15)", gives: "25")
-    ) { call in
+    Builtin("remoteRun(conn, script, args...)", aliases: ["remoteRunCompatible"]) { call in
+      try remoteRun(call, compresses: false)
+    },
+    Builtin("remoteRunWithCompression(conn, script, args...)") { call in try remoteRun(call, compresses: true) },
+    Builtin("rpc(nodeAlias, func, args...)") { call in
       let connection = try naming(call.name) { try Connection(to: try call.string(0), from: call.session) }
       _ = try call.function(1)
       return try FunctionCall.apply(connection, toArgumentsOf: call, from: 1)
     },
-    Builtin(
-      "pnodeRun(function, [nodes], [addNodeAlias=true])",
-      summary:
-        "Calls a function without arguments at each of `nodes`, or at all nodes of the cluster, and puts the answers together: scalars, dictionaries and tables to a table, vectors to the columns of a matrix.",
-      example: Example("pnodeRun(sum{1..10})", gives: "Node      Value\n--------- -----\nlocal8848 55")
-    ) { call in
+    Builtin("pnodeRun(function, [nodes], [addNodeAlias=true])") { call in
       let function = try call.function(0)
       let site = call.session.site
       let nodes =

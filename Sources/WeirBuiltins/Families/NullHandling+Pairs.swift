@@ -4,23 +4,16 @@ import WeirTables
 // Nulls that depend on a second value.
 extension StandardCatalog {
   static let nullPairs: [Builtin] = [
-    Builtin(
-      "coalesce(X1, X2, args...)", summary: "The first of the arguments that is not null, element by element.",
-      example: Example("coalesce(1 NULL NULL, 2 3 NULL, 4)", gives: "[1,3,4]"), rowwiseFrom: 2
-    ) { call in
+    Builtin("coalesce(X1, X2, args...)", rowwiseFrom: 2) { call in
       var result = call[call.count - 1].copy()
       for index in (0..<call.count - 1).reversed() {
         result = try Conditional.select(NullTests.test(call[index], inverted: true), call[index], result)
       }
       return result
     },
+    Builtin("nullIf(X, Y)", rowwiseFrom: 1, body: nullIf),
     Builtin(
-      "nullIf(X, Y)", summary: "`X` with a null where it equals `Y` in type and value.",
-      example: Example("nullIf(1 2 3, 2)", gives: "[1,,3]"), rowwiseFrom: 1, body: nullIf),
-    Builtin(
-      "talibNull(args...)", summary: "The vectors with nulls before the first row in which none of them has one.",
-      example: Example("talibNull(2 3 4, NULL 1 2)", gives: "([00i,3,4],[00i,1,2])"),
-      running: RunningForm(columns: 0..<64) { .nullsBeforeFirstWholeRow(columnCount: $0.count) }
+      "talibNull(args...)", running: RunningForm(columns: 0..<64) { .nullsBeforeFirstWholeRow(columnCount: $0.count) }
     ) { call in
       let vectors = try (0..<call.count).map { try call.vector($0) }
       guard vectors.count >= 2, let rows = vectors.first?.count, vectors.allSatisfy({ $0.count == rows }) else {

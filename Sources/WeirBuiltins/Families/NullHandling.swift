@@ -7,110 +7,60 @@ extension StandardCatalog {
   static let nullHandling: [Builtin] = nullTests + nullFilling
 
   static let nullTests: [Builtin] = [
-    Builtin(
-      "isNull(X)", summary: "Whether each element is null.",
-      example: Example("isNull(1 NULL 3)", gives: "[false,true,false]"), axis: .elementwise,
-      scalar: { ScalarForms.isNull($0, true) }
-    ) { call in
+    Builtin("isNull(X)", axis: .elementwise, scalar: { ScalarForms.isNull($0, true) }) { call in
       try NullTests.test(call[0], inverted: false)
     },
-    Builtin(
-      "isValid(X)", summary: "Whether each element is not null.",
-      example: Example("isValid(1 NULL 3)", gives: "[true,false,true]"), axis: .elementwise,
-      scalar: { ScalarForms.isNull($0, false) }
-    ) { call in
+    Builtin("isValid(X)", axis: .elementwise, scalar: { ScalarForms.isNull($0, false) }) { call in
       try NullTests.test(call[0], inverted: true)
     },
-    Builtin(
-      "hasNull(X)", summary: "Whether there is a null among the elements.",
-      example: Example("hasNull(1 NULL 3)", gives: "true")
-    ) { call in
+    Builtin("hasNull(X)") { call in
       .bool(NullTests.hasNull(call[0]))
     },
-    Builtin(
-      "isVoid(X)", summary: "Whether `X` is NULL without a type, or nothing.",
-      example: Example("isVoid(NULL)", gives: "true")
-    ) { call in
+    Builtin("isVoid(X)") { call in
       .bool(call[0].isVoid || call[0].isMissing)
     },
-    Builtin(
-      "isNothing([X])", summary: "Whether no argument was given.", example: Example("isNothing(NULL)", gives: "false")
-    ) { call in .bool(!call.has(0) || call[0].isNothing) },
-    Builtin(
-      "isNanInf(X, [includeNull=false])", summary: "Whether each element is no number or infinite.",
-      example: Example("isNanInf(1.5 2)", gives: "[false,false]"), axis: .elementwise
-    ) { call in
+    Builtin("isNothing([X])") { call in .bool(!call.has(0) || call[0].isNothing) },
+    Builtin("isNanInf(X, [includeNull=false])", axis: .elementwise) { call in
       let includesNull = try call.bool(1, default: false)
       return try NullTests.numbers(call) { value in value.isNull ? includesNull : !value.isFinite }
     },
-    Builtin(
-      "ifNull(X, Y)", summary: "`Y` where `X` is not null, else the null.",
-      example: Example("ifNull(1 NULL 3, 4 5 6)", gives: "[4,,6]"), rowwiseFrom: 1
-    ) { call in try NullTests.choose(call, fromSecondWhereNull: false) },
-    Builtin(
-      "ifValid(X, Y)", summary: "`X` where it is not null, else `Y`.",
-      example: Example("ifValid(1 NULL 3, 4 5 6)", gives: "[1,5,3]"), rowwiseFrom: 1
-    ) { call in try NullTests.choose(call, fromSecondWhereNull: true) },
+    Builtin("ifNull(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: false) },
+    Builtin("ifValid(X, Y)", rowwiseFrom: 1) { call in try NullTests.choose(call, fromSecondWhereNull: true) },
   ]
 
   static let nullFilling: [Builtin] = [
     Builtin(
-      "ffill(obj, [limit])", summary: "Nulls take the last value before them.",
-      example: Example("ffill(1 NULL NULL 4)", gives: "[1,1,1,4]"),
+      "ffill(obj, [limit])",
       running: RunningForm(columns: 0..<1) { call in
         try .filling(limit: try NullFilling.limit(call), like: try call.vector(0))
       }
     ) { call in
       try NullFilling.neighbours(call, Filling.forward)
     }.takingPivot,
-    Builtin(
-      "bfill(obj, [limit])", summary: "Nulls take the first value behind them.",
-      example: Example("bfill(1 NULL NULL 4)", gives: "[1,4,4,4]")
-    ) { call in
+    Builtin("bfill(obj, [limit])") { call in
       try NullFilling.neighbours(call, Filling.backward)
     }.takingPivot,
-    Builtin(
-      "lfill(obj)", summary: "Nulls between two values lie on the line through them.",
-      example: Example("lfill(1 NULL 3)", gives: "[1,2,3]")
-    ) { call in
+    Builtin("lfill(obj)") { call in
       try SeriesForms.each(call, 0, numericOnly: true) { .vector(try Filling.linear($0)) }
     }.takingPivot,
-    Builtin(
-      "ffill!(mutable obj, [limit])", summary: "Fills nulls with the last value before them.",
-      example: Example("x = 1 NULL 3; x.ffill!(); x", gives: "[1,1,3]")
-    ) { call in
+    Builtin("ffill!(mutable obj, [limit])") { call in
       try NullFilling.inPlace(call) { try NullFilling.neighbours($0, Filling.forward) }
     },
-    Builtin(
-      "bfill!(mutable obj, [limit])", summary: "Fills nulls with the first value behind them.",
-      example: Example("x = 1 NULL 3; x.bfill!(); x", gives: "[1,3,3]")
-    ) { call in
+    Builtin("bfill!(mutable obj, [limit])") { call in
       try NullFilling.inPlace(call) { try NullFilling.neighbours($0, Filling.backward) }
     },
-    Builtin(
-      "lfill!(mutable obj)", summary: "Fills nulls with the line between their neighbours.",
-      example: Example("x = 1 NULL 3; x.lfill!(); x", gives: "[1,2,3]")
-    ) { call in
+    Builtin("lfill!(mutable obj)") { call in
       try NullFilling.inPlace(call) { call in
         try SeriesForms.each(call, 0, numericOnly: true) { .vector(try Filling.linear($0)) }
       }
     },
-    Builtin(
-      "nullFill(X, Y)", summary: "`X` with its nulls replaced by `Y`.",
-      example: Example("nullFill(1 NULL 3, 0)", gives: "[1,0,3]"), rowwiseFrom: 2
-    ) { call in
+    Builtin("nullFill(X, Y)", rowwiseFrom: 2) { call in
       try NullFilling.replacement(call)
     }.takingPivot,
-    Builtin(
-      "nullFill!(mutable X, Y)", summary: "Replaces the nulls of `X` by `Y`.",
-      example: Example("x = 1 NULL 3; x.nullFill!(0); x", gives: "[1,0,3]")
-    ) { call in
+    Builtin("nullFill!(mutable X, Y)") { call in
       try NullFilling.inPlace(call) { try NullFilling.replacement($0) }
     },
-    Builtin(
-      "nanInfFill(X, Y)", summary: "`X` with what is no number or infinite replaced by `Y`.",
-      example: Example("nanInfFill(1.5 2, 0.0)", gives: "[1.5,2]"), rowwiseFrom: 1
-    ) { call in
+    Builtin("nanInfFill(X, Y)", rowwiseFrom: 1) { call in
       let fill = try call.double(1)
       return try SeriesForms.each(call, 0, numericOnly: true) { column in
         let values = try column.doubles()
@@ -123,18 +73,12 @@ extension StandardCatalog {
         return .vector(column.type == .float ? try result.cast(to: .float) : result)
       }
     },
-    Builtin(
-      "fill!(mutable obj, index, value)",
-      summary: "Assigns `value` to what `index` names: elements, columns of a matrix or table, the value of a key.",
-      example: Example("x = 1 2 3; fill!(x, 1, 7); x", gives: "[1,7,3]")
-    ) { call in
+    Builtin("fill!(mutable obj, index, value)") { call in
       try NullFilling.assign(call)
       return call[0].copy()
     },
     Builtin(
-      "interpolate(mutable X, [method='linear'], [limit], [inplace=false], [limitDirection='forward'], [limitArea], [index])",
-      summary: "`X` with its nulls guessed from the values around them.",
-      example: Example("interpolate(1 NULL 3)", gives: "[1,2,3]")
+      "interpolate(mutable X, [method='linear'], [limit], [inplace=false], [limitDirection='forward'], [limitArea], [index])"
     ) { call in try NullFilling.interpolate(call) }.takingPivot,
   ]
 }

@@ -5,14 +5,7 @@ import WeirTables
 // Quadratic and conic programs.
 extension StandardCatalog {
   static let conicOptimization: [Builtin] = [
-    Builtin(
-      "osqp(q, [P], [A], [lb], [ub])",
-      summary:
-        "How the search ended, and the `x` with the least `x ** P ** x / 2 + q * x` where `lb <= A ** x <= ub`; NULL is no bound.",
-      example: Example(
-        "x = osqp(1 1, matrix(4 1, 1 2), matrix(1 1 0, 1 0 1), [1.0, 0, 0], [1.0, 0.7, 0.7]); (x[0], round(x[1], 6))",
-        gives: "(\"solved\",[0.3,0.7])")
-    ) { call in
+    Builtin("osqp(q, [P], [A], [lb], [ub])") { call in
       let factors = try optimizationVector(call, 0)
       let outcome = try ConeProgram.minimum(
         try quadraticPart(call, 1, variables: factors.count), factors, try intervals(call, variables: factors.count))
@@ -21,14 +14,7 @@ extension StandardCatalog {
       result.push(.vector(try FixedVector.ofDoubles(outcome.point)))
       return .vector(result)
     },
-    Builtin(
-      "scs(f, [P], [A], [b], [Aeq], [beq], [lb], [ub], [x0], [c], [eps=1e-6], [alpha=1.5])",
-      summary:
-        "The least `x ** P ** x / 2 + f * x` where `A ** x <= b`, `Aeq ** x == beq`, `lb <= x <= ub` and `sum(abs(x - x0)) <= c`, and the `x` that gives it.",
-      example: Example(
-        "round(scs(0 0, matrix(2 0, 0 2), Aeq=matrix([1], [1]), beq=[1], lb=0 0, x0=0.4 0.6, c=0.5)[1], 6)",
-        gives: "[0.5,0.5]")
-    ) { call in
+    Builtin("scs(f, [P], [A], [b], [Aeq], [beq], [lb], [ub], [x0], [c], [eps=1e-6], [alpha=1.5])") { call in
       let factors = try optimizationVector(call, 0)
       let count = factors.count
       var program = try BudgetProgram(
@@ -43,12 +29,7 @@ extension StandardCatalog {
       }
       return try optimum(try program.minimum(call))
     },
-    Builtin(
-      "qclp(r, V, k, [A], [b], [Aeq], [beq], [x0], [c], [eps=1e-6], [alpha=1.5])",
-      summary:
-        "The least `r * x` where `x ** V ** x <= k`, `A ** x <= b`, `Aeq ** x == beq` and `sum(abs(x - x0)) <= c`, and the `x` that gives it.",
-      example: Example("round(qclp(-1 -1, matrix(1 0, 0 1), 2)[1], 6)", gives: "[1,1]")
-    ) { call in
+    Builtin("qclp(r, V, k, [A], [b], [Aeq], [beq], [x0], [c], [eps=1e-6], [alpha=1.5])") { call in
       let factors = try optimizationVector(call, 0)
       let count = factors.count
       let limit = try call.double(2)
@@ -65,14 +46,7 @@ extension StandardCatalog {
       for row in try constraintRows(call, 5, variables: count) { program.add(row.factors, row.bound, row.bound) }
       return try optimum(try program.minimum(call))
     },
-    Builtin(
-      "socp(f, [G], [h], [l], [q], [A], [b])",
-      summary:
-        "How the search ended, the `x` with the least `f * x`, that value and a code: `h - G ** x` has `l` elements of at least 0 and then cones of the sizes `q`, and `A ** x == b`.",
-      example: Example(
-        "r = socp(1 1, matrix(0 1 0, 0 0 1), 1 0 0, 0, [3]); (r[0], round(r[2], 6), r[3])",
-        gives: "(\"Optimal solution found\",-1.414214,0)")
-    ) { call in try socp(call) },
+    Builtin("socp(f, [G], [h], [l], [q], [A], [b])") { call in try socp(call) },
   ]
 
   private static func quadraticPart(_ call: borrowing Call, _ index: Int, variables: Int) throws -> DenseMatrix {

@@ -5,12 +5,7 @@ import WeirTables
 // The least value of a function under constraints.
 extension StandardCatalog {
   static let optimization: [Builtin] = [
-    Builtin(
-      "linprog(f, [A], [b], [Aeq], [beq], [lb], [ub], [method='simplex'])",
-      summary:
-        "The least `f * x` where `A ** x <= b`, `Aeq ** x == beq` and `lb <= x <= ub`, and the `x` that gives it. NULL is no bound.",
-      example: Example("linprog(-3 -2, [2, 1, 1, 1]$2:2, 10 8, ub=[4, NULL])", gives: "(-18,[2,6])")
-    ) { call in
+    Builtin("linprog(f, [A], [b], [Aeq], [beq], [lb], [ub], [method='simplex'])") { call in
       let factors = try optimizationVector(call, 0)
       guard ["simplex", "interior-point"].contains(try call.string(7, default: "simplex")) else {
         throw call.invalid(7, "must be \"simplex\" or \"interior-point\"")
@@ -26,12 +21,7 @@ extension StandardCatalog {
       return try optimum(
         try naming(call.name) { try LinearProgram.minimum(factors, atMost + equal, lower: lower, upper: upper) })
     },
-    Builtin(
-      "quadprog(H, f, [A], [b], [Aeq], [beq])",
-      summary:
-        "The least `x ** H ** x / 2 + f * x` where `A ** x <= b` and `Aeq ** x == beq`, and the `x` that gives it. `H` is positive definite.",
-      example: Example("quadprog(matrix(2 -2, -2 6), -5 4)", gives: "(-6.375,[2.75,0.25])")
-    ) { call in
+    Builtin("quadprog(H, f, [A], [b], [Aeq], [beq])") { call in
       let hessian = try DenseMatrix.withoutNulls(call[0], call.name)
       try hessian.requireSquare(call.name)
       let factors = try optimizationVector(call, 1)
@@ -46,11 +36,7 @@ extension StandardCatalog {
       }
       return try optimum(try naming(call.name) { try QuadraticProgram.minimum(hessian, factors, equal + atMost) })
     },
-    Builtin(
-      "bvls(Y, X, bounds, [maxIter], [tolerance=1e-10], [intercept=true], [mode=0])",
-      summary:
-        "The regression of `Y` on `X` whose coefficients, the intercept with them, lie between two bounds or vectors of them.",
-      example: Example("round(bvls(1 2 4, 1 2 3, (0, 1)), 6)", gives: "[0.333333,1]"), body: boundedRegression),
+    Builtin("bvls(Y, X, bounds, [maxIter], [tolerance=1e-10], [intercept=true], [mode=0])", body: boundedRegression),
   ]
 
   private static let variablesMax = 2000

@@ -5,44 +5,14 @@ import WeirTables
 // Tests of hypotheses. Each answers with a dictionary; its `stat` is a table of the three alternatives.
 extension StandardCatalog {
   static let hypothesisTests: [Builtin] = [
-    Builtin(
-      "tTest(X, [Y], [mu=0.0], [confLevel=0.95], [equalVar=false])",
-      summary: "Student's test of a mean, or of the difference of two; Welch's unless `equalVar`.",
-      example: Example("tTest(1 2 3).df", gives: "2")
-    ) { call in try tTest(call) },
-    Builtin(
-      "zTest(X, [Y], [mu=0.0], [sigmaX=1.0], [sigmaY=1.0], [confLevel=0.95])",
-      summary: "The test of a mean, or of the difference of two, where deviations are known.",
-      example: Example("zTest(1 2 3, , 2).zValue", gives: "0")
-    ) { call in try zTest(call) },
-    Builtin(
-      "fTest(X, Y, [ratio=1.0], [confLevel=0.95])", summary: "The test of the ratio of two variances.",
-      example: Example("fTest(1 2 3, 2 4 6).fValue", gives: "0.25")
-    ) { call in try fTest(call) },
-    Builtin(
-      "chiSquareTest(X, [Y])",
-      summary: "The chi-square test of a table of counts, or of counts `X` against expected ones.",
-      example: Example("chiSquareTest(matrix(10 20, 20 10)).df", gives: "1")
-    ) { call in try chiSquareTest(call) },
-    Builtin(
-      "anova(X)", summary: "The analysis of variance of groups, one per column of a matrix or table.",
-      example: Example("anova(matrix(1 2 3, 2 3 4)).fValue", gives: "1.5")
-    ) { call in try anova(call) },
-    Builtin(
-      "mannWhitneyUTest(X, Y, [correct=true])", summary: "The test of Mann and Whitney of a shift between two samples.",
-      example: Example("mannWhitneyUTest(5 1 4 3 5, 2 4 7 -1 0 4).U", gives: "11")
-    ) { call in try mannWhitney(call) },
-    Builtin(
-      "ksTest(X, Y)",
-      summary:
-        "The test of Kolmogorov and Smirnov whether two samples come from one distribution; `D` is the largest "
-        + "distance of their shares.",
-      example: Example("ksTest(1 2 3 4, 3 4 5 6).D", gives: "0.5")
-    ) { call in try kolmogorovSmirnov(call) },
-    Builtin(
-      "shapiroTest(X)", summary: "The test of Shapiro and Wilk whether a sample comes from a normal distribution.",
-      example: Example("round(shapiroTest(1 2 3 4 10).W, 4)", gives: "0.8358")
-    ) { call in
+    Builtin("tTest(X, [Y], [mu=0.0], [confLevel=0.95], [equalVar=false])") { call in try tTest(call) },
+    Builtin("zTest(X, [Y], [mu=0.0], [sigmaX=1.0], [sigmaY=1.0], [confLevel=0.95])") { call in try zTest(call) },
+    Builtin("fTest(X, Y, [ratio=1.0], [confLevel=0.95])") { call in try fTest(call) },
+    Builtin("chiSquareTest(X, [Y])") { call in try chiSquareTest(call) },
+    Builtin("anova(X)") { call in try anova(call) },
+    Builtin("mannWhitneyUTest(X, Y, [correct=true])") { call in try mannWhitney(call) },
+    Builtin("ksTest(X, Y)") { call in try kolmogorovSmirnov(call) },
+    Builtin("shapiroTest(X)") { call in
       let values = try numbers(call, 0).filter { !$0.isNull }
       guard (3...5000).contains(values.count), Set(values).count > 1 else {
         throw call.invalid(0, "must have 3 to 5000 numbers that are not all alike")

@@ -9,38 +9,19 @@ extension StandardCatalog {
     draws + samplers + cumulativeDistributions + inverseDistributions + densities + hypothesisTests
 
   static let draws: [Builtin] = [
-    Builtin(
-      "rand(X, [count])",
-      summary:
-        "Random numbers in 0 to `X` of its type, elements of a vector `X`, or values like `uuid()`, `ipaddr()` and `int128()`: one, `count` of them, or a matrix for a pair.",
-      example: Example("size(rand(10, 20))", gives: "20")
-    ) { call in try rand(call) },
-    Builtin(
-      "norm(mean, std, count)", aliases: ["normal"],
-      summary: "Random numbers of a normal distribution, as a vector, or a matrix for a pair.",
-      example: Example("size(norm(0, 1, 5))", gives: "5")
-    ) { call in
+    Builtin("rand(X, [count])") { call in try rand(call) },
+    Builtin("norm(mean, std, count)", aliases: ["normal"]) { call in
       let deviation = try call.double(1)
       guard deviation >= 0 else { throw call.invalid(1, "must not be negative") }
       return try shaped(call, 2) {
         try fill(call.session, Sampler(.normal(mean: try call.double(0), deviation: deviation)), $0)
       }
     },
-    Builtin(
-      "randDiscrete(v, p, count)", summary: "`count` random elements of `v`, each as likely as its weight in `p`.",
-      example: Example("randDiscrete([7], [1], 2)", gives: "[7,7]")
-    ) { call in try randDiscrete(call) },
-    Builtin(
-      "randMultivariateNormal(mean, covar, count, [sampleAsRow=true])", aliases: ["multivariateNormal"],
-      summary: "`count` random points of a normal distribution in several dimensions, one per row.",
-      example: Example("rows(randMultivariateNormal([2, 3], [1.0, 1.5, 1.5, 3.0]$2:2, 5))", gives: "5")
-    ) { call in try multivariateNormal(call) },
-    Builtin(
-      "setRandomSeed(seed)",
-      summary:
-        "Starts the random numbers of the session anew. A seed repeats them exactly on one kind of processor; on another, the last bits of distributions such as `norm` may differ.",
-      example: Example("setRandomSeed(5); rand(1, 2)", gives: "[0,0]")
-    ) { call in
+    Builtin("randDiscrete(v, p, count)") { call in try randDiscrete(call) },
+    Builtin("randMultivariateNormal(mean, covar, count, [sampleAsRow=true])", aliases: ["multivariateNormal"]) { call in
+      try multivariateNormal(call)
+    },
+    Builtin("setRandomSeed(seed)") { call in
       call.session.random = SeededRandom(seed: UInt64(bitPattern: Int64(try call.int(0))))
       return .missing
     },

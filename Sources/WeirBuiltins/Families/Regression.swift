@@ -6,10 +6,7 @@ import WeirTables
 extension StandardCatalog {
   static let regression: [Builtin] = [
     Builtin(
-      "ols(Y, X, [intercept=true], [mode=0], [method='default'], [usePinv=true])",
-      summary:
-        "The regression of `Y` on the factors `X` by least squares, nulls as 0. `mode` 0 gives the coefficients, 1 a table of them, 2 a dictionary of all.",
-      example: Example("round(ols(1 3 5.2, 1 2 3), 4)", gives: "[-1.1333,2.1]"), wantsArgumentNames: true
+      "ols(Y, X, [intercept=true], [mode=0], [method='default'], [usePinv=true])", wantsArgumentNames: true
     ) { call in
       // The method does not matter: both are equally exact here.
       guard ["default", "svd"].contains(try call.string(4, default: "default")) else {
@@ -21,10 +18,7 @@ extension StandardCatalog {
         requiresUnique: try !call.bool(5, default: true))
       return try RegressionReport.cell(fit, input, mode: try call.int(3, default: 0), call, modeAt: 3)
     },
-    Builtin(
-      "wls(Y, X, W, [intercept=true], [mode=0])", summary: "As `ols`, with a weight for each observation.",
-      example: Example("round(wls(1 3 5.2, 1 2 3, 1 1 0), 4)", gives: "[-1,2]"), wantsArgumentNames: true
-    ) { call in
+    Builtin("wls(Y, X, W, [intercept=true], [mode=0])", wantsArgumentNames: true) { call in
       let input = try RegressionInput(call, intercept: 3)
       let weights = try numbers(call, 2)
       guard weights.count == input.response.count else { throw call.invalid(2, "must be as long as `Y`") }
@@ -32,11 +26,7 @@ extension StandardCatalog {
       let fit = try LeastSquares(input.response, input.factors, weights: weights, hasIntercept: input.hasIntercept)
       return try RegressionReport.cell(fit, input, mode: try call.int(4, default: 0), call, modeAt: 4)
     },
-    Builtin(
-      "residual(Y, X, params, [intercept=true])",
-      summary: "What the coefficients `params` of a regression leave unexplained of `Y`.",
-      example: Example("residual(1 3 6, 1 2 3, -1 2)", gives: "[0,0,1]")
-    ) { call in
+    Builtin("residual(Y, X, params, [intercept=true])") { call in
       let input = try RegressionInput(call, intercept: 3)
       let coefficients = try numbers(call, 2)
       guard coefficients.count == input.factors.columns + (input.hasIntercept ? 1 : 0) else {

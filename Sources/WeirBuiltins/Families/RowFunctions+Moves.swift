@@ -5,47 +5,23 @@ import WeirTables
 // Functions of each row to a row, and values picked out of rows.
 extension StandardCatalog {
   static let rowMoves: [Builtin] = [
-    rowRunning(
-      "rowCumsum", "The running sum of each row.",
-      Example("rowCumsum(matrix([1 2, 3 4]))", gives: "#0 #1\n-- --\n1  4 \n2  6 "), .add),
-    rowRunning(
-      "rowCumprod", "The running product of each row.",
-      Example("rowCumprod(matrix([1 2, 3 4]))", gives: "#0 #1\n-- --\n1  3 \n2  8 "), .multiply),
-    rowRunning(
-      "rowCummax", "The running maximum of each row.",
-      Example("rowCummax(matrix([1 5, 3 4]))", gives: "#0 #1\n-- --\n1  3 \n5  5 "), .maximum),
-    rowRunning(
-      "rowCummin", "The running minimum of each row.",
-      Example("rowCummin(matrix([1 5, 3 4]))", gives: "#0 #1\n-- --\n1  1 \n5  4 "), .minimum),
-    Builtin(
-      "rowMove(X, steps)",
-      summary: "Each row moved to the right by `steps` places, to the left where `steps` is negative.",
-      example: Example("rowMove(matrix([1 2, 3 4]), 1)", gives: "#0 #1\n-- --\n   1 \n   2 ")
-    ) { call in
+    rowRunning("rowCumsum", .add),
+    rowRunning("rowCumprod", .multiply),
+    rowRunning("rowCummax", .maximum),
+    rowRunning("rowCummin", .minimum),
+    Builtin("rowMove(X, steps)") { call in
       let steps = try call.int(1)
       return try RowArguments.map(call) { try moved($0, steps) }
     },
+    Builtin("rowPrev(X)") { call in try RowArguments.map(call) { try moved($0, 1) } },
+    Builtin("rowNext(X)") { call in try RowArguments.map(call) { try moved($0, -1) } },
     Builtin(
-      "rowPrev(X)", summary: "Each row moved to the right by one place.",
-      example: Example("rowPrev(matrix([1 2, 3 4]))", gives: "#0 #1\n-- --\n   1 \n   2 ")
-    ) { call in try RowArguments.map(call) { try moved($0, 1) } },
-    Builtin(
-      "rowNext(X)", summary: "Each row moved to the left by one place.",
-      example: Example("rowNext(matrix([1 2, 3 4]))", gives: "#0 #1\n-- --\n3    \n4    ")
-    ) { call in try RowArguments.map(call) { try moved($0, -1) } },
-    Builtin(
-      "rowRank(X, [ascending=true], [groupNum], [ignoreNA=true], [tiesMethod='min'], [percent=false], [precision])",
-      summary: "The rank of each value in its row, as `rank` counts it.",
-      example: Example("rowRank(matrix([1 4, 3 2]))", gives: "#0 #1\n-- --\n0  1 \n1  0 ")
+      "rowRank(X, [ascending=true], [groupNum], [ignoreNA=true], [tiesMethod='min'], [percent=false], [precision])"
     ) { call in
       let options = try rankOptions(call)
       return try RowArguments.map(call) { try RankKernel.rank($0, options) }
     },
-    Builtin(
-      "rowDenseRank(X, [ascending=true], [ignoreNA=true], [percent=false])",
-      summary: "The rank of each value in its row, without gaps.",
-      example: Example("rowDenseRank(matrix([1 4, 3 2]))", gives: "#0 #1\n-- --\n0  1 \n1  0 ")
-    ) { call in
+    Builtin("rowDenseRank(X, [ascending=true], [ignoreNA=true], [percent=false])") { call in
       let (ascending, ignoreNull, percent) = (
         try call.bool(1, default: true), try call.bool(2, default: true), try call.bool(3, default: false)
       )
@@ -56,19 +32,8 @@ extension StandardCatalog {
   ]
 
   static let rowSelections: [Builtin] = [
-    Builtin(
-      "rowAt(X, [Y])",
-      summary:
-        "Values picked out of each row: at an index per row, at a list of indices, or where a mask is true; without `Y` the indices at which `X` is true.",
-      example: Example("rowAt(matrix([1 2, 3 4]), 1 0)", gives: "[3,2]")
-    ) { call in try pick(call) },
-    Builtin(
-      "rowAlign(left, right, how)",
-      summary:
-        "Brings sorted quotes side by side: a tuple of the indices of each price in both, -1 where one lacks it. `how` is bid, allBid, ask or allAsk.",
-      example: Example(
-        "rowAlign([3 2].setColumnarTuple!(), [4 3].setColumnarTuple!(), \"allBid\")", gives: "(([-1,0,1]),([0,1,-1]))")
-    ) { call in try align(call) },
+    Builtin("rowAt(X, [Y])") { call in try pick(call) },
+    Builtin("rowAlign(left, right, how)") { call in try align(call) },
   ]
 
   /// The options of `rank` and `rowRank`, in the order of their parameters.
@@ -84,10 +49,8 @@ extension StandardCatalog {
   }
 
   @inline(never)
-  private static func rowRunning(
-    _ name: String, _ summary: String, _ example: Example, _ operation: BinaryOperation
-  ) -> Builtin {
-    Builtin("\(name)(X)", summary: summary, example: example) { call in
+  private static func rowRunning(_ name: String, _ operation: BinaryOperation) -> Builtin {
+    Builtin("\(name)(X)") { call in
       try RowArguments.map(call) { try running($0, operation) }
     }
   }

@@ -5,46 +5,21 @@ import WeirTables
 // Functions of the rows of two arguments.
 extension StandardCatalog {
   static let rowPairFunctions: [Builtin] = [
-    rowPair(
-      "rowWavg(X, Y)", "The mean of each row of `X` weighted by that of `Y`.",
-      Example("rowWavg(matrix([1],[3]), matrix([1],[3]))", gives: "[2.5]"), .weightedAverage),
-    rowPair(
-      "rowWsum(X, Y)", "The sum of the products of each row.",
-      Example("rowWsum(matrix([1],[3]), matrix([1],[3]))", gives: "[10]"), .weightedSum),
-    rowPair(
-      "rowCorr(X, Y)", "The correlation of each row.",
-      Example("rowCorr(matrix([1],[2],[3]), matrix([1],[2],[3]))", gives: "[1]"), .correlation),
-    rowPair(
-      "rowCovar(X, Y)", "The covariance of each row as a sample.",
-      Example("rowCovar(matrix([1],[3]), matrix([1],[3]))", gives: "[2]"), .covariance),
-    rowPair(
-      "rowCovarp(X, Y)", "The covariance of each row as a population.",
-      Example("rowCovarp(matrix([1],[3]), matrix([1],[3]))", gives: "[1]"), .populationCovariance),
-    rowPair(
-      "rowBeta(Y, X)", "The slope of the regression of each row of `Y` on that of `X`.",
-      Example("rowBeta(matrix([2],[6]), matrix([1],[3]))", gives: "[2]"), .slope),
-    rowPair(
-      "rowEuclidean(X, Y)", "The Euclidean distance of each row.", Example("rowEuclidean(1 5, 4 5)", gives: "[3,0]"),
-      .euclideanDistance
-    ).takingRowByRow(0...1),
-    rowPair(
-      "rowTanimoto(X, Y)", "The Tanimoto distance of each row.", Example("rowTanimoto(1 5, 1 5)", gives: "[0,0]"),
-      .tanimotoDistance
-    ).takingRowByRow(0...1),
-    rowPair(
-      "rowDot(X, Y)", "The inner product of each row.", Example("rowDot(1 5, 4 5)", gives: "[4,25]"), .weightedSum
-    ).takingRowByRow(0...1),
-    Builtin(
-      "rowCumwsum(X, Y)", summary: "The running sum of the products of each row.",
-      example: Example("rowCumwsum([1 2, 3 4], [1 1, 2 2])", gives: "([1,2],[7,10])")
-    ) { call in try runningProducts(call) },
+    rowPair("rowWavg(X, Y)", .weightedAverage),
+    rowPair("rowWsum(X, Y)", .weightedSum),
+    rowPair("rowCorr(X, Y)", .correlation),
+    rowPair("rowCovar(X, Y)", .covariance),
+    rowPair("rowCovarp(X, Y)", .populationCovariance),
+    rowPair("rowBeta(Y, X)", .slope),
+    rowPair("rowEuclidean(X, Y)", .euclideanDistance).takingRowByRow(0...1),
+    rowPair("rowTanimoto(X, Y)", .tanimotoDistance).takingRowByRow(0...1),
+    rowPair("rowDot(X, Y)", .weightedSum).takingRowByRow(0...1),
+    Builtin("rowCumwsum(X, Y)") { call in try runningProducts(call) },
   ]
 
   @inline(never)
-  private static func rowPair(
-    _ signature: String, _ summary: String, _ example: Example, _ aggregate: Aggregate
-  ) -> Builtin {
-    Builtin(signature, summary: summary, example: example) { call in
+  private static func rowPair(_ signature: String, _ aggregate: Aggregate) -> Builtin {
+    Builtin(signature) { call in
       .vector(try RowArguments.pairs(call).aggregate(aggregate, call.session.host.threads))
     }
   }

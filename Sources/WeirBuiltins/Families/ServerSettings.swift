@@ -5,16 +5,8 @@ import WeirTables
 // system, and one process does all the work.
 extension StandardCatalog {
   static let serverSettings: [Builtin] = [
-    Builtin(
-      "getDynamicConfig()", summary: "The settings that `setDynamicConfig` knows.",
-      example: Example("\"maxMemSize\" in getDynamicConfig()", gives: "true")
-    ) { _ in .vector(try StringVector(settings)) },
-    Builtin(
-      "setDynamicConfig(configName, configValue)",
-      summary:
-        "Notes the value of a setting for the functions that read it. Only `maxMemSize` has another effect, that of `setMaxMemSize`.",
-      example: Example("setDynamicConfig(\"enableNullSafeJoin\", true)\ngetEnableNullSafeJoin()", gives: "true")
-    ) { call in
+    Builtin("getDynamicConfig()") { _ in .vector(try StringVector(settings)) },
+    Builtin("setDynamicConfig(configName, configValue)") { call in
       let name = try call.string(0)
       guard settings.contains(name) else {
         throw call.invalid(0, "must be one of \(settings.joined(separator: ", "))")
@@ -28,10 +20,7 @@ extension StandardCatalog {
       if call[1].stringValue == nil { call.session.site.serverValues[name] = try call.double(1) }
       return .missing
     },
-    Builtin(
-      "getEnableNullSafeJoin()", summary: "The value that `setDynamicConfig` gave to `enableNullSafeJoin`.",
-      example: Example("typestr(getEnableNullSafeJoin())", gives: "BOOL")
-    ) { call in .bool(call.session.site.serverValues["enableNullSafeJoin"] == 1) },
+    Builtin("getEnableNullSafeJoin()") { call in .bool(call.session.site.serverValues["enableNullSafeJoin"] == 1) },
     memory("QueryResult", "memLimitOfQueryResult"),
     memory("TaskGroupResult", "memLimitOfTaskGroupResult"),
     memory("AllTempResults", "memLimitOfAllTempResults"),
@@ -42,24 +31,15 @@ extension StandardCatalog {
     setter("setReservedMemSize(size)", "reservedMemSize"),
     setter("setMaxBlockSizeForReservedMemory(size)", "maxBlockSizeForReservedMemory"),
     setter("resetRecoveryWorkerNum(newWorkerNum)", "recoveryWorkers"),
-    Builtin(
-      "getRecoveryWorkerNum()", summary: "The number that `resetRecoveryWorkerNum` gave, by default 1.",
-      example: Example("resetRecoveryWorkerNum(2)\ngetRecoveryWorkerNum()", gives: "2")
-    ) { call in .int(Int(call.session.site.serverValues["recoveryWorkers"] ?? 1)) },
-    Builtin(
-      "setSessionExpiredTime(expire)", summary: "Notes a duration. A session lives as long as the process.",
-      example: Example("setSessionExpiredTime(3600s)\ngetSessionExpiredTime()", gives: "1H")
-    ) { call in
+    Builtin("getRecoveryWorkerNum()") { call in .int(Int(call.session.site.serverValues["recoveryWorkers"] ?? 1)) },
+    Builtin("setSessionExpiredTime(expire)") { call in
       guard let duration = call[0].durationValue, let unit = duration.unit.nanoseconds, duration.count > 0 else {
         throw call.expected(0, "a duration such as 1H")
       }
       call.session.site.serverValues[sessionSeconds] = Double(unit) / 1e9 * Double(duration.count)
       return .missing
     },
-    Builtin(
-      "getSessionExpiredTime()", summary: "The duration that `setSessionExpiredTime` gave, in the largest unit.",
-      example: Example("setSessionExpiredTime(90s)\ngetSessionExpiredTime()", gives: "90s")
-    ) { call in
+    Builtin("getSessionExpiredTime()") { call in
       guard let seconds = call.session.site.serverValues[sessionSeconds] else { return .void }
       let units: [(Double, DurationUnit)] = [(86_400, .day), (3_600, .hour), (60, .minute), (1, .second)]
       let (length, unit) =
@@ -79,21 +59,13 @@ extension StandardCatalog {
   ]
 
   private static func memory(_ what: String, _ setting: String) -> Builtin {
-    Builtin(
-      "getMemLimitOf\(what)()",
-      summary: "What `setMemLimitOf\(what)` gave, in bytes; infinite before. There is no such limit.",
-      example: Example("setMemLimitOf\(what)(2)\ngetMemLimitOf\(what)() / 1024 / 1024 / 1024", gives: "2")
-    ) { call in
+    Builtin("getMemLimitOf\(what)()") { call in
       .double((call.session.site.serverValues[setting] ?? .infinity) * 1_073_741_824)
     }
   }
 
   private static func setter(_ signature: String, _ setting: String) -> Builtin {
-    let name = signature.prefix { $0 != "(" }
-    return Builtin(
-      signature, summary: "Notes the setting `\(setting)`, which has no effect here.",
-      example: Example("\(name)(2)\n1", gives: "1")
-    ) { call in
+    Builtin(signature) { call in
       let value = try call.double(0)
       guard value > 0 else { throw call.invalid(0, "must be positive") }
       call.session.site.serverValues[setting] = value

@@ -5,14 +5,7 @@ import WeirTables
 // How pairs of numbers are spread over a grid.
 extension StandardCatalog {
   static let statisticsHistograms: [Builtin] = [
-    Builtin(
-      "histogram2d(X, Y, [bins=10], [range], [density=false], [weights])",
-      summary:
-        "How many points, or which weight of them, lie in each cell of a grid: a dictionary of the matrix `H` and of the borders `xedges` and `yedges`.",
-      example: Example(
-        "histogram2d([0.1, 0.2, 0.9], [0.2, 0.4, 1.0], [[0, 0.5, 1.0], [0, 0.5, 1.0]]).H",
-        gives: "#0 #1\n-- --\n2  0 \n0  1 "),
-      body: histogram)
+    Builtin("histogram2d(X, Y, [bins=10], [range], [density=false], [weights])", body: histogram)
   ]
 
   private static func histogram(_ call: borrowing Call) throws -> Cell {

@@ -6,9 +6,7 @@ import WeirTables
 extension StandardCatalog {
   static let statisticsQuantiles: [Builtin] = [
     Builtin(
-      "med(X)", aliases: ["median"], summary: "The median, a DOUBLE.", example: Example("med(3 6 1 5 9)", gives: "5"),
-      axis: .aggregate,
-      grouped: Aggregate.median.byGroup,
+      "med(X)", aliases: ["median"], axis: .aggregate, grouped: Aggregate.median.byGroup,
       windowed: { columns, ranges in
         // As `mmed`, which keeps the values of a window in order.
         guard columns[0].type.isNumeric, let starts = ranges.startsByRow else {
@@ -17,44 +15,22 @@ extension StandardCatalog {
         return try WindowOrder.median(columns[0], .from(starts))
       }
     ) { call in try call.aggregate(.median) },
-    Builtin(
-      "percentile(X, percent, [interpolation='linear'])",
-      summary:
-        "The value below which `percent` percent of the values lie; between two values by `interpolation`: linear, lower, higher, nearest or midpoint.",
-      example: Example("percentile(1 2 3 4 5, 25)", gives: "2"), axis: .aggregate
-    ) { call in try call.aggregate(.quantile(try fraction(call, 1, of: 100), try call.choice(2, default: .linear))) },
-    Builtin(
-      "quantile(X, q, [interpolation='linear'])", summary: "The value below which the share `q` of the values lies.",
-      example: Example("quantile(1 2 3 4 5, 0.25)", gives: "2"), axis: .aggregate
-    ) { call in try call.aggregate(.quantile(try fraction(call, 1, of: 1), try call.choice(2, default: .linear))) },
-    Builtin(
-      "quantileSeries(X, q, [interpolation='linear'])", summary: "The quantiles of several shares at once.",
-      example: Example("quantileSeries(1 2 3 4 5, 0.25 0.5)", gives: "[2,3]")
-    ) { call in try quantileSeries(call) },
-    Builtin(
-      "percentileRank(X, score, [method='excel'])",
-      summary:
-        "The place of `score` among the values in percent, counted by `method`: excel, rank, strict, weak or mean.",
-      example: Example("percentileRank(2 3 4 4 5, 3)", gives: "25"), axis: .aggregate
-    ) { call in
+    Builtin("percentile(X, percent, [interpolation='linear'])", axis: .aggregate) { call in
+      try call.aggregate(.quantile(try fraction(call, 1, of: 100), try call.choice(2, default: .linear)))
+    },
+    Builtin("quantile(X, q, [interpolation='linear'])", axis: .aggregate) { call in
+      try call.aggregate(.quantile(try fraction(call, 1, of: 1), try call.choice(2, default: .linear)))
+    },
+    Builtin("quantileSeries(X, q, [interpolation='linear'])") { call in try quantileSeries(call) },
+    Builtin("percentileRank(X, score, [method='excel'])", axis: .aggregate) { call in
       let values = try Numbers.present(try call.aggregateColumn(0))
       return .double(Quantiles.percentileRank(values, try call.double(1), try call.choice(2, default: .excel)))
     },
-    Builtin(
-      "qcut(X, q, [labels], [dropDuplicates=false])",
-      summary:
-        "The quantile interval that each value lies in: its number from 0, or its label. `q` is a number of intervals or their bounds from 0 to 1.",
-      example: Example("qcut(1..10, 4)", gives: "[0,0,0,1,1,2,2,3,3,3]")
-    ) { call in try quantileCut(call) },
-    Builtin(
-      "stat(X)", summary: "A dictionary of the usual statistics of a vector.",
-      example: Example("stat(1 2 6)[`Avg]", gives: "3"), wantsArgumentNames: true
-    ) { call in try statistics(call) },
-    Builtin(
-      "summary(X, [interpolation], [characteristic], [percentile], [precision], [partitionSampling])",
-      summary: "A table of the usual statistics of a table's numeric columns.",
-      example: Example("exec max from summary(table(1 2 3 as x))", gives: "[3]")
-    ) { call in try Summary.table(call) }.givingWay,
+    Builtin("qcut(X, q, [labels], [dropDuplicates=false])") { call in try quantileCut(call) },
+    Builtin("stat(X)", wantsArgumentNames: true) { call in try statistics(call) },
+    Builtin("summary(X, [interpolation], [characteristic], [percentile], [precision], [partitionSampling])") { call in
+      try Summary.table(call)
+    }.givingWay,
   ]
 
   private static func fraction(_ call: borrowing Call, _ index: Int, of whole: Double) throws -> Double {

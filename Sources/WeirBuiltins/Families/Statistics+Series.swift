@@ -6,60 +6,31 @@ import WeirTables
 extension StandardCatalog {
   static let statisticsSeries: [Builtin] = [
     Builtin(
-      "percentChange(X, [n=1])", summary: "Each value relative to the one `n` places before it, less one.",
-      example: Example("percentChange(1 2 3)", gives: "[,1,0.5]"), axis: .vector,
+      "percentChange(X, [n=1])", axis: .vector,
       running: RunningForm(columns: 0..<1) { call in
         try .shifting(by: try earlierSteps(call, default: 1), like: try call.vector(0)) {
           try SeriesShape.percentChange($0, step: $1)
         }
       }
     ) { call in .vector(try SeriesShape.percentChange(try call.vector(0), step: try call.int(1, default: 1))) },
-    Builtin(
-      "demean(X)", summary: "Each value less the mean of all.",
-      example: Example("demean(1 NULL 2 3)", gives: "[-1,,0,1]"), axis: .vector, isConcurrent: true
-    ) { call in
+    Builtin("demean(X)", axis: .vector, isConcurrent: true) { call in
       let vector = try call.vector(0)
       return .vector(vector.type.isLiteral ? vector : try SeriesShape.demean(vector))
     },
-    Builtin(
-      "isPeak(X, [strict=true])",
-      summary: "Whether each value is above both its neighbours, or not below them when `strict` is false.",
-      example: Example("isPeak(1 3 2)", gives: "[false,true,false]"), axis: .vector
-    ) { call in try peaks(call, isValley: false) },
-    Builtin(
-      "isValley(X, [strict=true])",
-      summary: "Whether each value is below both its neighbours, or not above them when `strict` is false.",
-      example: Example("isValley(3 1 2)", gives: "[false,true,false]"), axis: .vector
-    ) { call in try peaks(call, isValley: true) },
-    Builtin(
-      "isMonotonicIncreasing(X)", aliases: ["isMonotonic"],
-      summary: "Whether no value is below the one before; null is the lowest.",
-      example: Example("isMonotonicIncreasing(1 2 2 5)", gives: "true"), axis: .aggregate
-    ) { call in .bool(try SeriesShape.isMonotonic(try call.vectorOrScalar(0), descending: false)) },
-    Builtin(
-      "isMonotonicDecreasing(X)", summary: "Whether no value is above the one before; null is the lowest.",
-      example: Example("isMonotonicDecreasing(5 2 2 NULL)", gives: "true"), axis: .aggregate
-    ) { call in .bool(try SeriesShape.isMonotonic(try call.vectorOrScalar(0), descending: true)) },
-    Builtin(
-      "wc(X)", summary: "How many words each string has.", example: Example("wc(\"so it goes\")", gives: "3"),
-      axis: .elementwise
-    ) { call in try wordCount(call) },
-    Builtin(
-      "zigzag(HL, [change=10], [percent=true], [retrace=false], [lastExtreme=true])",
-      summary:
-        "The turning points of a series, or of a matrix of highs and lows, where it moves by at least `change`; null between them.",
-      example: Example("zigzag(10 11 15 16 12 11)", gives: "[10,,,16,,11]")
-    ) { call in try zigzag(call) },
-    Builtin(
-      "boxcox(X, [lmbda])",
-      summary: "The Box-Cox transform of positive values; without `lmbda` a tuple of it and the most likely lambda.",
-      example: Example("boxcox(1.0 3.0, 2)", gives: "[0,4]"), rowwiseFrom: 2
-    ) { call in try boxCox(call) },
-    Builtin(
-      "distance(X, Y)",
-      summary: "The distance in metres of two points of longitude and latitude on a sphere of the size of the Earth.",
-      example: Example("distance(point(0, 0), point(0, 0))", gives: "0")
-    ) { call in
+    Builtin("isPeak(X, [strict=true])", axis: .vector) { call in try peaks(call, isValley: false) },
+    Builtin("isValley(X, [strict=true])", axis: .vector) { call in try peaks(call, isValley: true) },
+    Builtin("isMonotonicIncreasing(X)", aliases: ["isMonotonic"], axis: .aggregate) { call in
+      .bool(try SeriesShape.isMonotonic(try call.vectorOrScalar(0), descending: false))
+    },
+    Builtin("isMonotonicDecreasing(X)", axis: .aggregate) { call in
+      .bool(try SeriesShape.isMonotonic(try call.vectorOrScalar(0), descending: true))
+    },
+    Builtin("wc(X)", axis: .elementwise) { call in try wordCount(call) },
+    Builtin("zigzag(HL, [change=10], [percent=true], [retrace=false], [lastExtreme=true])") { call in
+      try zigzag(call)
+    },
+    Builtin("boxcox(X, [lmbda])", rowwiseFrom: 2) { call in try boxCox(call) },
+    Builtin("distance(X, Y)") { call in
       let threads = call.session.host.threads
       let result = try PairAxis.apply(call) { .vector(try SphericalDistance.between($0, $1, threads)) }
       guard call[0].isScalar, call[1].isScalar, let vector = result.vector, vector.count == 1 else { return result }
@@ -68,24 +39,11 @@ extension StandardCatalog {
   ]
 
   static let statisticsExponential: [Builtin] = [
-    exponential(
-      "ewmMean(X, \(decay), [minPeriods=0], [adjust=true], [ignoreNA=false], [times])",
-      "The exponentially weighted moving mean.",
-      Example("ewmMean(0 1 2, com=0.5)", gives: "[0,0.75,1.615385]"), .mean),
-    exponential(
-      "ewmVar(X, \(decay), [minPeriods=0], [adjust=true], [ignoreNA=false], [bias=false])",
-      "The exponentially weighted moving variance.",
-      Example("ewmVar(0 1, com=0.5)", gives: "[,0.5]"), .variance),
-    exponential(
-      "ewmStd(X, \(decay), [minPeriods=0], [adjust=true], [ignoreNA=false], [bias=false])",
-      "The exponentially weighted moving standard deviation.", Example("ewmStd(0 2, alpha=0.5)", gives: "[,1.414214]"),
-      .deviation),
-    exponentialPair(
-      "ewmCov", "The exponentially weighted moving covariance of `X` and `other`.",
-      Example("ewmCov(0 1, com=0.5, other=2 4)", gives: "[,1]"), .covariance),
-    exponentialPair(
-      "ewmCorr", "The exponentially weighted moving correlation of `X` and `other`.",
-      Example("ewmCorr(0 1, com=0.5, other=2 4)", gives: "[,1]"), .correlation),
+    exponential("ewmMean(X, \(decay), [minPeriods=0], [adjust=true], [ignoreNA=false], [times])", .mean),
+    exponential("ewmVar(X, \(decay), [minPeriods=0], [adjust=true], [ignoreNA=false], [bias=false])", .variance),
+    exponential("ewmStd(X, \(decay), [minPeriods=0], [adjust=true], [ignoreNA=false], [bias=false])", .deviation),
+    exponentialPair("ewmCov", .covariance),
+    exponentialPair("ewmCorr", .correlation),
   ]
 
   /// The parameters of which one says how fast weights fade.
@@ -138,11 +96,9 @@ extension StandardCatalog {
 // MARK: Exponential weights
 
 extension StandardCatalog {
-  private static func exponential(
-    _ signature: String, _ summary: String, _ example: Example, _ function: ExponentialFunction
-  ) -> Builtin {
+  private static func exponential(_ signature: String, _ function: ExponentialFunction) -> Builtin {
     Builtin(
-      signature, summary: summary, example: example, axis: .vector,
+      signature, axis: .vector,
       running: RunningForm(columns: 0..<1) { call in
         guard call.name != "ewmMean" || !call.has(8) else {
           throw KernelError.unsupported("ewmMean: `times` do not go along rows as they come")
@@ -156,12 +112,10 @@ extension StandardCatalog {
     }
   }
 
-  private static func exponentialPair(
-    _ name: String, _ summary: String, _ example: Example, _ function: ExponentialFunction
-  ) -> Builtin {
+  private static func exponentialPair(_ name: String, _ function: ExponentialFunction) -> Builtin {
     let signature = "\(name)(X, \(decay), [minPeriods=0], [adjust=true], [ignoreNA=false], [other], [bias=false])"
     return Builtin(
-      signature, summary: summary, example: example,
+      signature,
       running: RunningForm(columns: [0, 8]) { call in
         try function.running([try call.vector(0), try call.vector(8)], try weights(call))
       }

@@ -5,33 +5,16 @@ import WeirTables
 
 // Models of time series whose parameters have the greatest likelihood.
 extension StandardCatalog {
-  private static let table = "t = table(1.0 3 2 5 4 6 3 2 4 5 as x)\n"
-
   static let seriesModels: [Builtin] = [
     Builtin(
       "arima(ds, endogColName, order, [seasonalOrder], [exog], [trend], [enforceStationarity=true], "
-        + "[enforceInvertibility=true], [concentrateScale=false], [trendOffset=1], [maxIter=50])",
-      summary:
-        "An ARIMA model of a column: `order` has the lags of the series, the number of differences and the lags of "
-        + "the noise, `seasonalOrder` the same for seasons and their length. `params` are the trend, `exog`, the lags "
-        + "and the variance.",
-      example: Example("\(table)round(arima(t, `x, [1, 0, 0]).params, 3)", gives: "[3.492,0.077,2.239]")
+        + "[enforceInvertibility=true], [concentrateScale=false], [trendOffset=1], [maxIter=50])"
     ) { call in try arima(call) },
     Builtin(
       "varma(ds, endogColNames, order, [exog], [trend='c'], [errorCovType='unstructured'], [measurementError=false], "
-        + "[enforceStationarity=true], [enforceInvertibility=true], [trendOffset=1], [maxIter=50])",
-      summary:
-        "A vector ARMA model of several columns; `order` has the lags of the series and those of the noise. `params` "
-        + "are the trend, the lags, `exog` and the root of the noise's covariance.",
-      example: Example("\(table)varma(t, `x, [1, 0]).kAr", gives: "1")
+        + "[enforceStationarity=true], [enforceInvertibility=true], [trendOffset=1], [maxIter=50])"
     ) { call in try vectorARMA(call) },
-    Builtin(
-      "garch(ds, endogColName, order, [maxIter=50])",
-      summary:
-        "A GARCH model of a column: the variance depends on `order[0]` earlier variances (`garchTerm`) and `order[1]` "
-        + "earlier squared deviations (`archTerm`). `model.predict(n)` gives the variances of the next `n` rows.",
-      example: Example("\(table)garch(t, `x, [1, 1]).nobs", gives: "9")
-    ) { call in try garch(call) },
+    Builtin("garch(ds, endogColName, order, [maxIter=50])") { call in try garch(call) },
   ]
 
   /// Numbers that are not negative, as many as `names`.
@@ -183,7 +166,7 @@ extension StandardCatalog {
   }
 
   private static let variancePredictor = BuiltinFunction(
-    Builtin("garchPredict(model, steps)", summary: "The variances that a GARCH model expects next.") { call in
+    Builtin("garchPredict(model, steps)") { call in
       guard let details = try call.dictionary(0).member("model").dictionary else {
         throw call.expected(0, "a model that `garch` made")
       }

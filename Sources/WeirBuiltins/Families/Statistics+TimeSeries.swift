@@ -5,31 +5,15 @@ import WeirTables
 // Tests, decompositions and models of time series.
 extension StandardCatalog {
   static let timeSeries: [Builtin] = [
-    Builtin(
-      "adfuller(X, [maxLag], [regression='c'], [autoLag='aic'], [store=false], [regResults=false])",
-      summary:
-        "The augmented Dickey-Fuller test: a low `pValue` speaks against a unit root. `regression` has a constant "
-        + "(\"c\"), also a trend (\"ct\", \"ctt\"), or neither (\"n\"); `autoLag` (\"aic\", \"bic\", \"tstat\", "
-        + "\"max\") chooses the lags.",
-      example: Example(
-        "round(adfuller(234 267 289 301 312 323 334 345 356 367).adfStat, 6)", gives: "-4.341906")
-    ) { call in try unitRoot(call) },
-    Builtin(
-      "coint(Y0, Y1, [trend='c'], [method='aeg'], [maxLag], [autoLag='aic'])",
-      summary:
-        "The cointegration test of Engle and Granger: a low `pValue` says that `Y0` and `Y1`, a vector or the columns of "
-        + "a matrix, have a common trend.",
-      example: Example(
-        "round(coint(234 267 289 301 312 323 334 345 356, 267 289 301 312 323 334 345 356 367).tValue, 6)",
-        gives: "-1.498237")
-    ) { call in try cointegration(call) },
+    Builtin("adfuller(X, [maxLag], [regression='c'], [autoLag='aic'], [store=false], [regResults=false])") { call in
+      try unitRoot(call)
+    },
+    Builtin("coint(Y0, Y1, [trend='c'], [method='aeg'], [maxLag], [autoLag='aic'])") { call in
+      try cointegration(call)
+    },
     Builtin(
       "stl(data, period, sWindow, [sDegree], [sJump], [tWindow], [tDegree], [tJump], [lWindow], [lDegree], [lJump], "
-        + "[robust], [inner], [outer])",
-      summary:
-        "Splits a series into `trend`, `seasonal` and `residuals`. `sWindow` is \"periodic\" when all seasons are "
-        + "alike, or the number of seasons that count for one.",
-      example: Example("round(stl(1 5 1 5 1 5 1 5, 2, \"periodic\").seasonal, 6)", gives: "[-2,2,-2,2,-2,2,-2,2]")
+        + "[robust], [inner], [outer])"
     ) { call in
       let parts = try SeasonalDecomposition(try series(call, 0), try DecompositionArguments.settings(call))
       let result = try DictionaryObject.model()
@@ -38,18 +22,10 @@ extension StandardCatalog {
       try result.set("residuals", .vector(try FixedVector.ofDoubles(parts.residuals)))
       return .dictionary(result)
     },
-    Builtin(
-      "esd(data, [hybrid=false], [maxAnomalies=0.1], [alpha=0.05])",
-      summary:
-        "The outliers of `data` by the extreme studentized deviate test, a table of `index` and `anoms`. `hybrid` "
-        + "takes medians instead of means. `maxAnomalies` is a number or a share; a greater `alpha` finds more.",
-      example: Example("exec index from esd(1 2 3 2 1 50 2 3 2 1)", gives: "[5]")
-    ) { call in try outliers(call, options: 1) { $0 } },
-    Builtin(
-      "seasonalEsd(data, period, [hybrid=false], [maxAnomalies=0.1], [alpha=0.05])",
-      summary: "As `esd`, for a series that repeats itself every `period` rows.",
-      example: Example("exec index from seasonalEsd(take(0 9 5, 30) + (0..29 == 7) * 4, 3)", gives: "[7]")
-    ) { call in
+    Builtin("esd(data, [hybrid=false], [maxAnomalies=0.1], [alpha=0.05])") { call in
+      try outliers(call, options: 1) { $0 }
+    },
+    Builtin("seasonalEsd(data, period, [hybrid=false], [maxAnomalies=0.1], [alpha=0.05])") { call in
       let rows = try call.vector(0).count
       let period = try DecompositionArguments.period(call, rows: rows)
       return try outliers(call, options: 2) { values in
@@ -59,22 +35,8 @@ extension StandardCatalog {
         return zip(values, parts.seasonal).map { $0 - $1 }
       }
     },
-    Builtin(
-      "vectorAR(ds, endogColNames, [exog], [trend='c'], [maxLag], [ic])",
-      summary:
-        "A vector autoregression: columns of a table explained by their own earlier values. `ic` (\"aic\", \"bic\", "
-        + "\"fpe\", \"hqic\") chooses the number of lags up to `maxLag`.",
-      example: Example(
-        "t = table(1.0 2 4 3 5 6 8 7 9 as a, 2.0 1 3 5 4 6 5 8 7 as b)\nvectorAR(t, `a`b).kAr", gives: "1")
-    ) { call in try autoregression(call) },
-    Builtin(
-      "manova(X, group)",
-      summary:
-        "The multivariate analysis of variance: whether groups of rows of the matrix or table `X` have different "
-        + "means. `P` holds the probabilities that they have not.",
-      example: Example(
-        "round(manova(matrix(1 2 3 5 6 8, 2 1 2 4 6 5), 1 1 1 2 2 2).lambda, 4)", gives: "[0.1051]")
-    ) { call in try multivariateVariance(call) },
+    Builtin("vectorAR(ds, endogColNames, [exog], [trend='c'], [maxLag], [ic])") { call in try autoregression(call) },
+    Builtin("manova(X, group)") { call in try multivariateVariance(call) },
   ]
 
   /// The numbers of a series.

@@ -5,41 +5,23 @@ import WeirTables
 // Finding text in text.
 extension StandardCatalog {
   static let stringSearch: [Builtin] = [
-    Builtin(
-      "like(X, pattern)",
-      summary: "Whether each text is what `pattern` says, in which `%` stands for any text and `?` for one character.",
-      example: Example("like(`IBM`GOOG, \"%OO%\")", gives: "[false,true]"), rowwiseFrom: 1, tests: .other
-    ) { call in
+    Builtin("like(X, pattern)", rowwiseFrom: 1, tests: .other) { call in
       let pattern = WildcardPattern(try call.string(1), ignoresCase: false)
       return try mappingTextsInPieces(call) { try TextRows.matches($0, pattern) }
     },
-    Builtin(
-      "ilike(X, pattern)", summary: "As `like`, without regard to capitals.",
-      example: Example("ilike(`IBM`Goog, \"%OO%\")", gives: "[false,true]"), rowwiseFrom: 1, tests: .other
-    ) { call in
+    Builtin("ilike(X, pattern)", rowwiseFrom: 1, tests: .other) { call in
       let pattern = WildcardPattern(try call.string(1), ignoresCase: true)
       return try mappingTextsInPieces(call) { try TextRows.matches($0, pattern) }
     },
-    Builtin(
-      "strpos(X, str)", aliases: ["strFind"],
-      summary: "Where `str` first occurs in each text, in bytes from 0; -1 where it does not.",
-      example: Example("strpos(\"abcdefg\", \"cd\")", gives: "2"), rowwiseFrom: 1
-    ) { call in
+    Builtin("strpos(X, str)", aliases: ["strFind"], rowwiseFrom: 1) { call in
       let wanted = Array(try call.string(1).utf8)
       return try mappingTexts(call, toInts: { TextSearch.find(wanted, in: $0) ?? -1 })
     },
-    Builtin(
-      "startsWith(X, str)", summary: "Whether each text begins with `str`.",
-      example: Example("startsWith(\"US product\", \"US\")", gives: "true"), rowwiseFrom: 1
-    ) {
-      call in
+    Builtin("startsWith(X, str)", rowwiseFrom: 1) { call in
       let wanted = Array(try call.string(1).utf8)
       return try mappingTexts(call, toBools: { TextSearch.holds(wanted, $0, at: 0) })
     },
-    Builtin(
-      "endsWith(X, str)", summary: "Whether each text ends with `str`, of several texts with its own.",
-      example: Example("endsWith(\"ABCDEF!\", \"F!\")", gives: "true"), rowwiseFrom: 1
-    ) { call in
+    Builtin("endsWith(X, str)", rowwiseFrom: 1) { call in
       if let ends = call[1].vector {
         let texts = call[0].vector
         guard texts == nil || texts?.count == ends.count else { throw call.invalid(1, "must be as long as `X`") }
@@ -57,26 +39,13 @@ extension StandardCatalog {
   ]
 
   static let regularExpressions: [Builtin] = [
-    Builtin(
-      "regexFind(str, pattern, [offset=0])",
-      summary: "Where a regular expression first matches in each text, from `offset` on; -1 where it does not.",
-      example: Example("regexFind(\"1231hsdU777_ DW#122ddd\", \"[a-z]+\")", gives: "4"), rowwiseFrom: 1
-    ) { call in
+    Builtin("regexFind(str, pattern, [offset=0])", rowwiseFrom: 1) { call in
       try RegexArguments.ints(call) { try $0.firstMatch(in: $1, from: $2)?.lowerBound ?? -1 }
     },
-    Builtin(
-      "regexCount(str, pattern, [offset=0])",
-      summary: "How often a regular expression matches in each text, from `offset` on.",
-      example: Example("regexCount(\"1231hsdU777_ DW#122ddd\", \"[0-9]+\")", gives: "3"), rowwiseFrom: 1
-    ) { call in
+    Builtin("regexCount(str, pattern, [offset=0])", rowwiseFrom: 1) { call in
       try RegexArguments.ints(call) { try $0.matchCount(in: $1, from: $2) }
     },
-    Builtin(
-      "regexReplace(str, pattern, replacement, [offset=0])",
-      summary:
-        "Each text with `replacement` for every match from `offset` on; `$1` in it is what the first group matched.",
-      example: Example("regexReplace(\"abc234 ff456\", \"[a-z]+\", \"zzz\")", gives: "zzz234 zzz456"), rowwiseFrom: 1
-    ) { call in
+    Builtin("regexReplace(str, pattern, replacement, [offset=0])", rowwiseFrom: 1) { call in
       try RegexArguments.with(call, offsetAt: 3) { _, offset in
         let replacement = Array(try call.string(2).utf8)
         return try RegexArguments.mapping(call) { texts, matcher in
@@ -86,11 +55,7 @@ extension StandardCatalog {
         }
       }
     },
-    Builtin(
-      "regexFindStr(str, pattern, [onlyFirst=true], [offset=0])",
-      summary: "What a regular expression first matches in each text, or all that it matches.",
-      example: Example("regexFindStr(\"234AA(2)BBB\", \"[A-Z]+\", false)", gives: "[\"AA\",\"BBB\"]"), rowwiseFrom: 1
-    ) { call in
+    Builtin("regexFindStr(str, pattern, [onlyFirst=true], [offset=0])", rowwiseFrom: 1) { call in
       try RegexArguments.with(call, offsetAt: 3) { try RegexArguments.findStrings(call, $0, from: $1) }
     },
   ]

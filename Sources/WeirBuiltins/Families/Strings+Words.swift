@@ -5,13 +5,7 @@ import WeirTables
 // Text cut into words and chunks, and formulas of spreadsheets.
 extension StandardCatalog {
   static let stringWords: [Builtin] = [
-    Builtin(
-      "tokenize(text, parser, [full=false], [lowercase=true], [stem=false])",
-      summary:
-        "The words of a text as a full-text index has them. `parser` is \"english\", \"mixed\" (of Chinese text every "
-        + "two characters) or \"none\"; `stem` reduces English words to their stems.",
-      example: Example("tokenize(\"The days are long.\", \"english\", stem=true)", gives: "[\"day\",\"long\"]")
-    ) { call in
+    Builtin("tokenize(text, parser, [full=false], [lowercase=true], [stem=false])") { call in
       let name = try call.string(1)
       guard name != "chinese" else {
         throw KernelError.unsupported("tokenize: the parser \"chinese\" needs a dictionary, which Weir does not have")
@@ -24,11 +18,7 @@ extension StandardCatalog {
       return .vector(try StringVector(words))
     },
     Builtin(
-      "recursiveSplitText(text, [maxLength=300], [chunkOverlap=20], [separators], [keepSeparator=true])",
-      summary:
-        "Cuts a text into chunks of at most `maxLength` characters, at the first of `separators` that makes them short "
-        + "enough. A chunk may repeat the last `chunkOverlap` characters of the one before.",
-      example: Example("recursiveSplitText(\"one two three\", 8, 0)", gives: "[\"one two\",\" three\"]")
+      "recursiveSplitText(text, [maxLength=300], [chunkOverlap=20], [separators], [keepSeparator=true])"
     ) { call in
       let lengthMax = try call.positiveInt(1, default: 300)
       let overlapMax = try call.int(2, default: min(20, lengthMax))
@@ -40,13 +30,7 @@ extension StandardCatalog {
             try call.string(0), lengthMax: lengthMax, overlapMax: overlapMax, separators: separators,
             keepsSeparators: try call.bool(4, default: true))))
     },
-    Builtin(
-      "convertExcelFormula(formula, colStart, colEnd, rowStart, rowEnd)",
-      summary:
-        "Translates formulas of Excel into expressions over the columns `col0`, `col1` and so on, for data from column "
-        + "`colStart` to `colEnd` and from row `rowStart` to `rowEnd`.",
-      example: Example("convertExcelFormula(\"SUM(A2:A5)\", \"A\", \"Z\", 2, 10)", gives: "msum(col0, 4)")
-    ) { call in
+    Builtin("convertExcelFormula(formula, colStart, colEnd, rowStart, rowEnd)") { call in
       let columns = try (1...2).map { index in
         guard let column = SpreadsheetFormula.column(try call.string(index)) else {
           throw call.invalid(index, "must be the letters of a column, such as \"A\"")

@@ -13,48 +13,29 @@ extension StandardCatalog {
 
 extension StandardCatalog {
   private static let stringParts: [Builtin] = [
-    Builtin(
-      "strlen(X)", summary: "The length of each text in bytes of UTF-8.",
-      example: Example("strlen([\"abc\", \"123456789\"])", gives: "[3,9]"), scalar: { ScalarForms.byteCount($0) },
-      rowwiseFrom: 1
-    ) { call in
+    Builtin("strlen(X)", scalar: { ScalarForms.byteCount($0) }, rowwiseFrom: 1) { call in
       if let texts = call[0].vector as? StringVector, let counts = try texts.textDictionary?.byteCounts(of: texts) {
         return .vector(counts)
       }
       return try mappingTexts(call, toInts: { $0.count })
     },
-    Builtin(
-      "strlenu(X)", summary: "The length of each text in characters of Unicode.",
-      example: Example("strlenu(\"héé\")", gives: "3"), rowwiseFrom: 1
-    ) { call in
+    Builtin("strlenu(X)", rowwiseFrom: 1) { call in
       try mappingTexts(call, toInts: { $0.count { $0 & 0xC0 != 0x80 } })
     },
-    Builtin(
-      "substr(X, offset, [length])", summary: "`length` bytes of each text from `offset` on, or all that follow.",
-      example: Example("substr(\"This is a test\", 5, 2)", gives: "is"), rowwiseFrom: 1
-    ) { call in
+    Builtin("substr(X, offset, [length])", rowwiseFrom: 1) { call in
       try StringArguments.parts(call, TextEdit.slice)
     },
-    Builtin(
-      "substru(X, offset, [length])", summary: "`length` characters of each text from `offset` on, or all that follow.",
-      example: Example("substru(\"héé1\", 1, 2)", gives: "éé"), rowwiseFrom: 1
-    ) { call in
+    Builtin("substru(X, offset, [length])", rowwiseFrom: 1) { call in
       try StringArguments.parts(call, TextEdit.characterSlice)
     },
-    Builtin(
-      "left(X, n)", summary: "The first `n` bytes of each text.",
-      example: Example("left(\"I love this\", 6)", gives: "I love"), rowwiseFrom: 1
-    ) { call in
+    Builtin("left(X, n)", rowwiseFrom: 1) { call in
       guard call[1].vector == nil else {
         return try StringArguments.parts(call) { text, count, _ in TextEdit.slice(text, 0, count) }
       }
       let count = try StringArguments.count(call, 1)
       return try editingTexts(call, keepsType: true) { text, result in result += TextEdit.slice(text, 0, count) }
     },
-    Builtin(
-      "right(X, n)", summary: "The last `n` bytes of each text.",
-      example: Example("right(\"I love this\", 4)", gives: "this"), rowwiseFrom: 1
-    ) { call in
+    Builtin("right(X, n)", rowwiseFrom: 1) { call in
       guard call[1].vector == nil else {
         return try StringArguments.parts(call) { text, count, _ in
           TextEdit.slice(text, max(0, text.count - count), count)
@@ -65,16 +46,10 @@ extension StandardCatalog {
         result += TextEdit.slice(text, max(0, text.count - count), count)
       }
     },
-    Builtin(
-      "charAt(X, Y)", summary: "The byte at position `Y` of each text, as CHAR.",
-      example: Example("charAt(\"abc\", 2)", gives: "'c'"), rowwiseFrom: 1
-    ) { call in
+    Builtin("charAt(X, Y)", rowwiseFrom: 1) { call in
       try StringArguments.charAt(call)
     },
-    Builtin(
-      "split(str, [delimiter])", summary: "The parts of a text between the delimiters; without a delimiter its bytes.",
-      example: Example("split(\"a,b,c\", \",\")", gives: "[\"a\",\"b\",\"c\"]")
-    ) { call in
+    Builtin("split(str, [delimiter])") { call in
       guard let texts = call[0].vector else {
         guard call.has(1), !call[1].isVoid else { return .vector(try StringArguments.chars(try call.string(0))) }
         return .vector(try StringArguments.split(try call.string(0), by: try call.string(1)))
@@ -89,10 +64,7 @@ extension StandardCatalog {
       result.isColumnar = true
       return .vector(result)
     }.takingRowByRow(0),
-    Builtin(
-      "toCharArray(X)", summary: "The bytes of a text as CHARs.",
-      example: Example("toCharArray(\"abc\")", gives: "['a','b','c']")
-    ) { call in
+    Builtin("toCharArray(X)") { call in
       guard let texts = call[0].vector else { return .vector(try StringArguments.chars(try call.string(0))) }
       var (bytes, offsets): ([UInt8], [Int]) = ([], [0])
       try naming(call.name) {
@@ -113,43 +85,24 @@ extension StandardCatalog {
 
 extension StandardCatalog {
   private static let stringEdits: [Builtin] = [
-    Builtin(
-      "concat([X], [Y])", summary: "Two texts as one; the texts of a vector as one, with `Y` in between.",
-      example: Example("concat(`IBM`GOOG, \",\")", gives: "IBM,GOOG")
-    ) { call in
+    Builtin("concat([X], [Y])") { call in
       let tail = call.has(1) ? call[1].text : ""
       guard call.has(0) else { return .string(tail) }
       guard let texts = call[0].vector else { return .string(call[0].text + tail) }
       return .string(try TextSearch.joined(texts, by: tail))
     },
-    trimming(
-      "trim", left: true, right: true, "Each text without the blanks around it.",
-      Example("trim([\"  t1\", \" t2 \"])", gives: "[\"t1\",\"t2\"]")),
-    trimming(
-      "ltrim", left: true, right: false, "Each text without the blanks before it.",
-      Example("ltrim(\"  a\")", gives: "a")),
-    trimming(
-      "rtrim", left: false, right: true, "Each text without the blanks behind it.",
-      Example("rtrim(\"a  \")", gives: "a")),
-    Builtin(
-      "strip(X)", summary: "Each text without blanks, tabs and line breaks around it.",
-      example: Example("strip(\"\\nhello\\t\\n\")", gives: "hello"), rowwiseFrom: 1
-    ) { call in
+    trimming("trim", left: true, right: true),
+    trimming("ltrim", left: true, right: false),
+    trimming("rtrim", left: false, right: true),
+    Builtin("strip(X)", rowwiseFrom: 1) { call in
       try editingTexts(call, keepsType: true) { $1 += TextEdit.trimmed($0, left: true, right: true, onlySpaces: false) }
     },
-    Builtin(
-      "strReplace(str, pattern, replacement)", summary: "Each text with `replacement` wherever it held `pattern`.",
-      example: Example("strReplace(\"The ball is red.\", \"red\", \"green\")", gives: "The ball is green."),
-      rowwiseFrom: 1
-    ) { call in
+    Builtin("strReplace(str, pattern, replacement)", rowwiseFrom: 1) { call in
       let pattern = Array(try call.string(1).utf8)
       let replacement = Array(try call.string(2).utf8)
       return try editingTexts(call) { try TextEdit.replace($0, pattern, replacement, to: &$1) }
     },
-    Builtin(
-      "repeat(X, n)", summary: "Each text `n` times.",
-      example: Example("repeat(`AB`CD, 2)", gives: "[\"ABAB\",\"CDCD\"]"), rowwiseFrom: 1
-    ) { call in
+    Builtin("repeat(X, n)", rowwiseFrom: 1) { call in
       let count = try StringArguments.count(call, 1)
       return try editingTexts(call) { text, result in
         guard text.count.multipliedReportingOverflow(by: count).partialValue <= StringReference.lengthMax,
@@ -168,24 +121,18 @@ extension StandardCatalog {
         }
       }
     },
-    padding(
-      "lpad", onLeft: true, "Each text filled up on the left to `length` bytes, or cut to them.",
-      Example("lpad(`Hello, 8, `0)", gives: "000Hello")),
-    padding(
-      "rpad", onLeft: false, "Each text filled up on the right to `length` bytes, or cut to them.",
-      Example("rpad(`Hello, 8, `0)", gives: "Hello000")),
+    padding("lpad", onLeft: true),
+    padding("rpad", onLeft: false),
   ]
 
-  private static func trimming(
-    _ name: String, left: Bool, right: Bool, _ summary: String, _ example: Example
-  ) -> Builtin {
-    Builtin("\(name)(X)", summary: summary, example: example, rowwiseFrom: 1) { call in
+  private static func trimming(_ name: String, left: Bool, right: Bool) -> Builtin {
+    Builtin("\(name)(X)", rowwiseFrom: 1) { call in
       try editingTexts(call, keepsType: true) { $1 += TextEdit.trimmed($0, left: left, right: right, onlySpaces: true) }
     }
   }
 
-  private static func padding(_ name: String, onLeft: Bool, _ summary: String, _ example: Example) -> Builtin {
-    Builtin("\(name)(str, length, [pattern])", summary: summary, example: example, rowwiseFrom: 2) { call in
+  private static func padding(_ name: String, onLeft: Bool) -> Builtin {
+    Builtin("\(name)(str, length, [pattern])", rowwiseFrom: 2) { call in
       let length = min(try StringArguments.count(call, 1), StringArguments.paddingMax)
       let filling = Array(try call.string(2, default: " ").utf8)
       return try editingTexts(call) { TextEdit.pad($0, length, filling, onLeft: onLeft, to: &$1) }
@@ -197,70 +144,44 @@ extension StandardCatalog {
 
 extension StandardCatalog {
   private static let stringCases: [Builtin] = [
-    Builtin(
-      "upper(X)", summary: "Each text in capitals.", example: Example("upper(`Ibm`C)", gives: "[\"IBM\",\"C\"]"),
-      rowwiseFrom: 1
-    ) { call in
+    Builtin("upper(X)", rowwiseFrom: 1) { call in
       try editingTexts(call, keepsType: true, TextEdit.raise)
     },
-    Builtin(
-      "lower(X)", summary: "Each text in small letters.", example: Example("lower(`Ibm`C)", gives: "[\"ibm\",\"c\"]"),
-      rowwiseFrom: 1
-    ) { call in
+    Builtin("lower(X)", rowwiseFrom: 1) { call in
       try editingTexts(call, keepsType: true, TextEdit.lower)
     },
-    Builtin(
-      "initcap(X)", summary: "Each text with a capital at the beginning of its words and small letters in them.",
-      example: Example("initcap(\"hello wORLD\")", gives: "Hello World"), rowwiseFrom: 1
-    ) { call in
+    Builtin("initcap(X)", rowwiseFrom: 1) { call in
       try editingTexts(call, keepsType: true, TextEdit.capitalize)
     },
   ]
 
   private static let stringTests: [Builtin] = [
-    question(
-      "isAlpha", "Whether a text holds nothing but letters.", Example("isAlpha(\"hello world\")", gives: "false")
-    ) {
+    question("isAlpha") {
       TextTest.all($0, TextTest.isLetter)
     },
-    question(
-      "isAlNum", "Whether a text holds nothing but letters and digits.", Example("isAlNum(\"1And1\")", gives: "true")
-    ) {
+    question("isAlNum") {
       TextTest.all($0) { TextTest.isLetter($0) || TextTest.isDigit($0) }
     },
-    question(
-      "isDigit", "Whether a text holds nothing but digits.", Example("isDigit(\"10.05\")", gives: "false"),
-      aliases: ["isNumeric"]
-    ) {
+    question("isDigit", aliases: ["isNumeric"]) {
       TextTest.all($0, TextTest.isDigit)
     },
-    question(
-      "isSpace", "Whether a text holds nothing but blanks, tabs and line breaks.",
-      Example("isSpace(\" \\t \")", gives: "true")
-    ) {
+    question("isSpace") {
       TextTest.all($0, TextTest.isBlank)
     },
-    question(
-      "isUpper", "Whether a text holds letters and no small ones.", Example("isUpper(\"123456ABC\")", gives: "true")
-    ) {
+    question("isUpper") {
       TextTest.hasOnlyCase($0, upper: true)
     },
-    question(
-      "isLower", "Whether a text holds letters and no capitals.", Example("isLower(\"123456abc\")", gives: "true")
-    ) {
+    question("isLower") {
       TextTest.hasOnlyCase($0, upper: false)
     },
-    question(
-      "isTitle", "Whether the letters that begin words are capitals and no others.",
-      Example("isTitle(\"Hello world\")", gives: "false"), TextTest.isTitle),
+    question("isTitle", TextTest.isTitle),
   ]
 
   @inline(never)
   private static func question(
-    _ name: String, _ summary: String, _ example: Example, aliases: [String] = [],
-    _ holds: @escaping @Sendable (TextBytes) -> Bool
+    _ name: String, aliases: [String] = [], _ holds: @escaping @Sendable (TextBytes) -> Bool
   ) -> Builtin {
-    Builtin("\(name)(X)", aliases: aliases, summary: summary, example: example) { call in
+    Builtin("\(name)(X)", aliases: aliases) { call in
       try mappingTexts(call, toBools: holds)
     }.takingRowByRow(0)
   }

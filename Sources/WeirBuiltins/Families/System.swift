@@ -5,10 +5,7 @@ import WeirTables
 // The session and the machine.
 extension StandardCatalog {
   static let system: [Builtin] = [
-    Builtin(
-      "print(args...)", summary: "Shows each argument on a line of its own, as the console shows values.",
-      example: Example("print(1 + 2)", gives: "3")
-    ) { call in
+    Builtin("print(args...)") { call in
       for index in 0..<call.count where call.has(index) {
         try InstanceObject.show(call[index], by: "str", in: call.session) {
           // A string is printed as it is, so that a script can choose colours.
@@ -19,14 +16,8 @@ extension StandardCatalog {
       }
       return .missing
     },
-    Builtin(
-      "args()", summary: "The words behind the script on the command line, as a vector of strings.",
-      example: Example("size(args())", gives: "0")
-    ) { call in .vector(try StringVector(call.session.scriptArguments)) },
-    Builtin(
-      "sleep(milliseconds|X)", summary: "Waits; another thread or Ctrl-C can cut the wait short.",
-      example: Example("sleep(1)\n1", gives: "1")
-    ) { call in
+    Builtin("args()") { call in .vector(try StringVector(call.session.scriptArguments)) },
+    Builtin("sleep(milliseconds|X)") { call in
       let milliseconds = try call.double(0)
       guard milliseconds >= 0 else { throw call.invalid(0, "must not be negative") }
       let session = call.session
@@ -39,12 +30,7 @@ extension StandardCatalog {
       }
       return .missing
     },
-    Builtin(
-      "exit([status=0])",
-      summary:
-        "Ends the script that was started, its jobs, and the process, which gives `status`, 0 to 255, to the shell.",
-      example: Example("typestr(exit)", gives: "FUNCTIONDEF")
-    ) { call in
+    Builtin("exit([status=0])") { call in
       let status = try call.int(0, default: 0)
       guard (0...255).contains(status) else { throw call.invalid(0, "must be 0 to 255") }
       guard call.session.job == nil else { throw KernelError.unsupported("exit: a job cannot end the process") }
@@ -53,32 +39,13 @@ extension StandardCatalog {
       call.session.cancellation.requestExit(Int32(status))
       throw Interruption.error
     },
-    Builtin(
-      "matchedRowCount()",
-      summary: "How many rows the last `insert into`, `update` or `delete` added, matched or removed.",
-      example: Example("t = table(1 2 3 as a)\ndelete from t where a > 1\nmatchedRowCount()", gives: "2")
-    ) { call in .int(call.session.matchedRowCount) },
-    Builtin(
-      "version()",
-      summary:
-        "The version of this interpreter. For a client it follows the version of DolphinDB that the client expects.",
-      example: Example("typestr(version())", gives: "STRING")
-    ) { call in .string(call.session.isRemote ? WeirVersion.textForClients : WeirVersion.text) },
-    Builtin(
-      "undef(obj, [objType])",
-      summary:
-        "Forgets variables by name: of the session (`VAR`, the default), shared ones (`SHARED`) or functions (`DEF`); `all` forgets all of a kind.",
-      example: Example("x = 1\nundef(\"x\")\ndefined(\"x\")", gives: "false")
-    ) { call in
+    Builtin("matchedRowCount()") { call in .int(call.session.matchedRowCount) },
+    Builtin("version()") { call in .string(call.session.isRemote ? WeirVersion.textForClients : WeirVersion.text) },
+    Builtin("undef(obj, [objType])") { call in
       try undefine(try call.strings(0), kind: call.int(1, default: 0), in: call.session)
       return .missing
     },
-    Builtin(
-      "defined(names, [type])",
-      summary:
-        "Whether each name is that of a variable (`VAR`, the default), a shared object (`SHARED`) or a function (`DEF`).",
-      example: Example("x = 1\ndefined(`x`y)", gives: "[true,false]")
-    ) { call in
+    Builtin("defined(names, [type])") { call in
       let names = try call.strings(0)
       let kind = try call.int(1, default: 0)
       let session = call.session
@@ -88,10 +55,7 @@ extension StandardCatalog {
       for (index, flag) in known.enumerated() { result.pointer(Int8.self)[index] = flag ? 1 : 0 }
       return .vector(result)
     },
-    Builtin(
-      "help(name)", summary: "How a function is called, what it does, and an example.",
-      example: Example("strlen(help(\"help\")) > 0", gives: "true")
-    ) { call in
+    Builtin("help(name)") { call in
       guard let name = call[0].function?.name ?? call[0].stringValue else {
         throw KernelError.type("help takes a function or its name, not \(ValueDescription.short(call[0]))")
       }

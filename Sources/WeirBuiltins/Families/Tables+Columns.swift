@@ -4,15 +4,8 @@ import WeirTables
 // Changes to the columns of a table, in place.
 extension StandardCatalog {
   static let tablesOfColumns: [Builtin] = [
-    Builtin(
-      "rename!(mutable X, Y, [Z])",
-      summary: "New column names from the left, or the columns `Y` as `Z`; for a matrix its column labels, or its row "
-        + "labels `Y` and column labels `Z`; a vector becomes a column `Y`.",
-      example: Example("columnNames(rename!(table(1 2 as a, 3 4 as b), `b, `c))", gives: "[\"a\",\"c\"]"), body: rename),
-    Builtin(
-      "addColumn(mutable table, colNames, colTypes)", summary: "Adds columns of nulls.",
-      example: Example("addColumn(table(1 2 as a), `b, DOUBLE)", gives: "a b\n- -\n1  \n2  ")
-    ) { call in
+    Builtin("rename!(mutable X, Y, [Z])", body: rename),
+    Builtin("addColumn(mutable table, colNames, colTypes)") { call in
       let names = try call.strings(1)
       let types = try call.vectorOrScalar(2)
       guard types.count == names.count else {
@@ -31,10 +24,7 @@ extension StandardCatalog {
       }
       return call[0].copy()
     },
-    Builtin(
-      "dropColumns!(mutable table, colNames)", aliases: ["drop!"], summary: "Removes columns.",
-      example: Example("dropColumns!(table(1 2 as a, 3 4 as b), `a)", gives: "b\n-\n3\n4")
-    ) { call in
+    Builtin("dropColumns!(mutable table, colNames)", aliases: ["drop!"]) { call in
       if let stored = call[0].databaseTable {
         try stored.dropColumns(try call.strings(1), by: call.name)
       } else if let table = call[0].partitionedTable {
@@ -44,12 +34,7 @@ extension StandardCatalog {
       }
       return call[0].copy()
     },
-    Builtin(
-      "replaceColumn!(mutable table, colName, newCol)",
-      summary: "Other values, and perhaps another type, for a column; a tuple of columns for several names. Of a table "
-        + "on disk the type alone.",
-      example: Example("replaceColumn!(table(1 2 as a), `a, `x`y)", gives: "a\n-\nx\ny")
-    ) { call in
+    Builtin("replaceColumn!(mutable table, colName, newCol)") { call in
       if let stored = call[0].databaseTable {
         try stored.changeType(of: try call.string(1), like: try call.vector(2))
         if try !call.vector(2).isEmpty {
@@ -69,11 +54,7 @@ extension StandardCatalog {
       try table.replaceColumns(names, with: columns)
       return call[0].copy()
     },
-    Builtin(
-      "reorderColumns!(mutable table, reorderedColNames)",
-      summary: "Puts the named columns first, in that order; the others keep theirs.",
-      example: Example("columnNames(reorderColumns!(table(1 2 as a, 3 4 as b), `b))", gives: "[\"b\",\"a\"]")
-    ) { call in
+    Builtin("reorderColumns!(mutable table, reorderedColNames)") { call in
       try call[0].segmentedTable?.check(.reorder(call.name))
       try call.table(0).reorderColumns(try call.strings(1))
       return call[0].copy()

@@ -4,60 +4,33 @@ import WeirTables
 // Tables with a key.
 extension StandardCatalog {
   static let tablesWithKeys: [Builtin] = [
+    keyedConstructor("keyedTable(keyColumns, [X], [colNames], [colTypes], args...)", .keyed),
+    keyedConstructor("indexedTable(keyColumns, [X], [colNames], [colTypes], args...)", .indexed),
+    keyedConstructor("latestKeyedTable(keyColumns, timeColumn, [X], [colNames], [colTypes], args...)", .latestKeyed),
+    keyedConstructor("keyedStreamTable(keyColumn, [X], [colNames], [colTypes], args...)", .keyedStream),
     keyedConstructor(
-      "keyedTable(keyColumns, [X], [colNames], [colTypes], args...)", .keyed,
-      "A table in which each key stands in one row; adding a row with a key that is there overwrites it."),
+      "latestKeyedStreamTable(keyColumns, timeColumn, [X], [colNames], [colTypes], args...)", .latestKeyedStream),
     keyedConstructor(
-      "indexedTable(keyColumns, [X], [colNames], [colTypes], args...)", .indexed,
-      "As keyedTable; rows can be found by the first key columns alone."),
-    keyedConstructor(
-      "latestKeyedTable(keyColumns, timeColumn, [X], [colNames], [colTypes], args...)", .latestKeyed,
-      "As keyedTable; of two rows with one key the one with the later time is kept."),
-    keyedConstructor(
-      "keyedStreamTable(keyColumn, [X], [colNames], [colTypes], args...)", .keyedStream,
-      "A stream table in which each key stands in one row: the first stays, later ones are dropped."),
-    keyedConstructor(
-      "latestKeyedStreamTable(keyColumns, timeColumn, [X], [colNames], [colTypes], args...)", .latestKeyedStream,
-      "A stream table that takes a row only when its time is later than that of all rows with its key."),
-    keyedConstructor(
-      "latestIndexedTable(keyColumns, timeColumn, [X], [colNames], [colTypes], args...)", .latestIndexed,
-      "As indexedTable; of two rows with one key the one with the later time is kept."),
-    Builtin(
-      "upsert!(mutable obj, newData, [ignoreNull=false], [keyColNames], [sortColumns])",
-      summary: "Adds the rows of a table by their key: known keys get the new values.",
-      example: Example(
-        "upsert!(keyedTable(`id, 1 2 as id, 3 4 as v), table(2 3 as id, 7 8 as v))",
-        gives: "id v\n-- -\n1  3\n2  7\n3  8")
-    ) { call in
+      "latestIndexedTable(keyColumns, timeColumn, [X], [colNames], [colTypes], args...)", .latestIndexed),
+    Builtin("upsert!(mutable obj, newData, [ignoreNull=false], [keyColNames], [sortColumns])") { call in
       _ = try upsert(call)
       return call[0].copy()
     },
-    Builtin(
-      "tableUpsert(mutable obj, newData, [ignoreNull=false], [keyColNames], [sortColumns])",
-      summary: "As upsert!; answers how many rows were added and how many changed.",
-      example: Example("tableUpsert(keyedTable(`id, 1 2 as id, 3 4 as v), table(2 3 as id, 7 8 as v))", gives: "1 : 1")
-    ) { call in
+    Builtin("tableUpsert(mutable obj, newData, [ignoreNull=false], [keyColNames], [sortColumns])") { call in
       let (inserted, updated) = try upsert(call)
       let counts = try FixedVector(.long, count: 2)
       counts.pointer(Int64.self)[0] = Int64(inserted)
       counts.pointer(Int64.self)[1] = Int64(updated)
       return .pair(PairObject(counts))
     },
-    Builtin(
-      "sliceByKey(table, rowKeys, [colNames], [preserveOrder=false])",
-      summary:
-        "The rows of a keyed or indexed table with the given keys: all columns, the named ones, or for a single name that column as a vector.",
-      example: Example("sliceByKey(keyedTable(`id, 1 2 3 as id, 4 5 6 as v), 1 3, `v)", gives: "[4,6]"),
-      body: sliceByKey),
+    Builtin("sliceByKey(table, rowKeys, [colNames], [preserveOrder=false])", body: sliceByKey),
   ]
 
   @inline(never)
-  private static func keyedConstructor(_ signature: String, _ kind: TableKind, _ summary: String) -> Builtin {
+  private static func keyedConstructor(_ signature: String, _ kind: TableKind) -> Builtin {
     let isLatest = kind == .latestKeyed || kind == .latestIndexed || kind == .latestKeyedStream
     let name = kind.rawValue
-    let time = isLatest ? "`t, " : ""
-    let example = Example("\(name)(`id, \(time)1 2 as id, 3 4 as t)", gives: "id t\n-- -\n1  3\n2  4")
-    return Builtin(signature, summary: summary, example: example, wantsArgumentNames: true) { call in
+    return Builtin(signature, wantsArgumentNames: true) { call in
       // A column of the type CHAR is no list of names.
       let isKeyGiven =
         call.has(0) && call[0].pair == nil && (call[0].textValue != nil || call[0].elementType.isLiteral)

@@ -6,20 +6,10 @@ import WeirTables
 // Tables that several write to, or whose rows do not change.
 extension StandardCatalog {
   static let tablesOfOtherKinds: [Builtin] = [
-    Builtin(
-      "streamTable([X], [colNames], [colTypes], args...)",
-      summary:
-        "A table to which rows are only added: of columns, of a table, or with `capacity:size`, names and types.",
-      example: Example("streamTable(1 2 as id, 3 4 as v)", gives: "id v\n-- -\n1  3\n2  4"), wantsArgumentNames: true
-    ) { call in .table(Table(try makeTable(call, from: 0).snapshot, kind: .stream)) },
-    Builtin(
-      "setStreamTableTimestamp(streamTable, columnName)",
-      summary:
-        "From now on the last column of a stream table gets the time at which its row was added, and rows come without it. It stays so.",
-      example: Example(
-        "t = streamTable(1:0, `id`received, [INT, TIMESTAMP])\nsetStreamTableTimestamp(t, `received)\ninsert into t values(7)\nexec id from t where received > 2020.01.01T00:00:00",
-        gives: "[7]")
-    ) { call in
+    Builtin("streamTable([X], [colNames], [colTypes], args...)", wantsArgumentNames: true) { call in
+      .table(Table(try makeTable(call, from: 0).snapshot, kind: .stream))
+    },
+    Builtin("setStreamTableTimestamp(streamTable, columnName)") { call in
       if let replicator = try call.table(0).replicator {
         try replicator.setTimestampColumn(try call.string(1))
         return .missing
@@ -28,31 +18,15 @@ extension StandardCatalog {
       try call.table(0).stamp(try call.string(1)) { clock.localNanoseconds() }
       return .missing
     },
-    Builtin(
-      "getStreamTableTimestamp(streamTable)",
-      summary: "The name of the column that `setStreamTableTimestamp` has chosen; an empty string without one.",
-      example: Example(
-        "t = streamTable(1:0, `id`received, [INT, TIMESTAMP])\nsetStreamTableTimestamp(t, `received)\n"
-          + "getStreamTableTimestamp(t)", gives: "received")
-    ) { call in
+    Builtin("getStreamTableTimestamp(streamTable)") { call in
       let table = try call.table(0)
       guard table.kind.isStream else { throw call.expected(0, "a stream table") }
       return .string(table.snapshot.stampedColumn ?? "")
     }.givingWay,
     Builtin(
       "mvccTable([X], [colNames], [colTypes], [path], [tableName], [defaultValues|defaultValue], [allowNull], args...)",
-      summary:
-        "A table that many read and write at once: a reader sees the version that was there when it began. Of columns, of a table, or with `capacity:size`, names "
-        + "and types, and behind them `path`, `tableName`, `defaultValues` and `allowNull`. With a path it is kept on disk, and every change is there when its statement ends.",
-      example: Example("mvccTable(1 2 as id, 3 4 as v)", gives: "id v\n-- -\n1  3\n2  4"), wantsArgumentNames: true,
-      body: multiVersionTable),
-    Builtin(
-      "loadMvccTable(path, tableName)",
-      summary: "The MVCC table that is kept under a path: the object that is there already, or what is on disk.",
-      example: Example(
-        "path = \"/tmp/weirExample/mvcc\"\nmkdir(path)\nrmdir(path, true)\nt = mvccTable(1:0, `id`v, [INT, DOUBLE], path, `prices)\n"
-          + "insert into t values(1, 2.5)\nloadMvccTable(path, `prices)", gives: "id v  \n-- ---\n1  2.5")
-    ) { call in
+      wantsArgumentNames: true, body: multiVersionTable),
+    Builtin("loadMvccTable(path, tableName)") { call in
       let place = (path: try diskPath(call, 0), name: try call.string(1))
       return try naming(call.name) {
         .table(
@@ -60,15 +34,7 @@ extension StandardCatalog {
             place.name, in: place.path, on: call.session.host.disk, among: call.session.site.storedTables))
       }
     },
-    Builtin(
-      "getMvccStat(table)",
-      summary:
-        "Statistics of an MVCC table: its numbers of changes, of versions in use (with the current one), and "
-        + "of rows.",
-      example: Example(
-        "t = mvccTable(1 2 as id)\ninsert into t values(3)\ngetMvccStat(t)",
-        gives: "version->1\nliveVersions->1\nrows->3")
-    ) { call in
+    Builtin("getMvccStat(table)") { call in
       let table = try call.table(0)
       guard let version = table.version else { throw call.invalid(0, "must be an MVCC table") }
       let values = AnyVector(capacity: 3)
@@ -79,12 +45,7 @@ extension StandardCatalog {
         try DictionaryObject(
           keys: try StringVector(["version", "liveVersions", "rows"]), values: values, isOrdered: true))
     },
-    Builtin(
-      "cachedTable(updateFunc, retentionSeconds)",
-      summary:
-        "A table that `updateFunc`, which takes no arguments, makes anew when a query finds it `retentionSeconds` old.",
-      example: Example("cachedTable(table{1 2}, 60)", gives: "col0\n----\n1   \n2   ")
-    ) { call in
+    Builtin("cachedTable(updateFunc, retentionSeconds)") { call in
       let seconds = try call.int(1)
       guard seconds > 0 else { throw call.invalid(1, "must be positive") }
       return .table(try CachedRows.makeTable(try call.function(0), retentionSeconds: seconds, in: call.session))

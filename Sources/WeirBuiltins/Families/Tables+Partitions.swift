@@ -4,15 +4,7 @@ import WeirTables
 // Tables in memory that are several tables.
 extension StandardCatalog {
   static let tablesInPartitions: [Builtin] = [
-    Builtin(
-      "explainAccess(query)",
-      summary:
-        "Runs a query, given as metacode, and reports how it found its rows: `access` is scan, keyLookup, "
-        + "prefixLookup or prefixRange.",
-      example: Example(
-        "t = keyedTable(`id, 1 2 3 as id, 4 5 6 as v)\nexplainAccess(<select v from t where id = 2>)[`access]",
-        gives: "keyLookup")
-    ) { call in
+    Builtin("explainAccess(query)") { call in
       guard let code = call[0].code else { throw call.expected(0, "metacode") }
       let session = call.session
       let around = session.access
@@ -27,14 +19,7 @@ extension StandardCatalog {
       entries.add("partitionsScanned", .int(report.partitionsScanned))
       return .dictionary(try entries.dictionary())
     },
-    Builtin(
-      "explain(query)",
-      summary:
-        "Runs a query, written out or given as metacode, and tells what it did: its steps with rows, time and memory, how rows were found, and how many partitions were read.",
-      example: Example(
-        "t = table(1 2 3 as id)\nstrpos(explain(select id from t where id > 1), \"where id > 1\") > 0", gives: "true"),
-      explainsQueries: true
-    ) { call in
+    Builtin("explain(query)", explainsQueries: true) { call in
       guard let code = call[0].code else {
         guard let text = call[0].stringValue else { throw call.expected(0, "a query, written out or as metacode") }
         return .string(text)

@@ -5,21 +5,10 @@ import WeirTables
 extension StandardCatalog {
   static let tables: [Builtin] =
     tablesOfColumns + tablesWithKeys + tablesOfOtherKinds + tablesInPartitions + [
-      Builtin(
-        "table([X], [colNames], [colTypes], args...)",
-        summary:
-          "A table of vectors, tuples and matrices, named after the variables or aliases they were given as; with `capacity:size`, names and types a table of "
-          + "that many rows of zeros.",
-        example: Example("table(`a`b as sym, 1 2 as id)", gives: "sym id\n--- --\na   1 \nb   2 "),
-        wantsArgumentNames: true
-      ) { call in .table(try makeTable(call, from: 0)) },
-      Builtin(
-        "tableInsert(mutable table, args...)",
-        summary:
-          "Adds rows to a table, or to the one of that name: another table, a tuple of columns or a row, a dictionary, or one "
-          + "argument per column; answers how many are new.",
-        example: Example("tableInsert(table(1 2 as id), 3 4 5)", gives: "3")
-      ) { call in
+      Builtin("table([X], [colNames], [colTypes], args...)", wantsArgumentNames: true) { call in
+        .table(try makeTable(call, from: 0))
+      },
+      Builtin("tableInsert(mutable table, args...)") { call in
         guard let name = call[0].stringValue else { return .int(try insert(call, into: call[0])) }
         guard let named = call.session.globals.value(name) ?? call.session.shared.value(name), named.rowTarget != nil
         else {
@@ -27,12 +16,7 @@ extension StandardCatalog {
         }
         return .int(try insert(call, into: named))
       }.takingParts(1),
-      Builtin(
-        "schema(table)",
-        summary:
-          "The structure of a table: a dictionary whose `colDefs` is a table of names and types; of a partitioned table or a database also its scheme.",
-        example: Example("exec typeString from schema(table(1 2 as id))[`colDefs]", gives: "[\"INT\"]")
-      ) { call in
+      Builtin("schema(table)") { call in
         if let partitioned = call[0].partitionedTable { return .dictionary(try partitionedSchema(partitioned)) }
         if let stored = call[0].databaseTable { return .dictionary(try DatabaseSchema.dictionary(stored)) }
         if let handle = call[0].databaseHandle {

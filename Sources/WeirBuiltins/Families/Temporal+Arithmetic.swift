@@ -4,23 +4,14 @@ import WeirTables
 // Adding durations to temporal values, and differences between them.
 extension StandardCatalog {
   static let temporalArithmetic: [Builtin] = [
-    Builtin(
-      "temporalAdd(X, duration, [unit])", aliases: ["datetimeAdd"],
-      summary:
-        "`X` moved by a DURATION, or by a number of `unit`s: y, M, w, d, B, H, m, s, ms, us, ns, or the trading days of an exchange.",
-      example: Example("temporalAdd(2017.01.16, 1, \"w\")", gives: "2017.01.23"), axis: .elementwise
-    ) { call in
+    Builtin("temporalAdd(X, duration, [unit])", aliases: ["datetimeAdd"], axis: .elementwise) { call in
       let durations = try TemporalArguments.durations(call)
       if durations.count > 1 || call[1].vector != nil {
         return .vector(try naming(call.name) { try TemporalShift.moved(try call.vectorOrScalar(0), by: durations) })
       }
       return try mapping(call) { try TemporalShift.moved($0, by: durations) }
     },
-    Builtin(
-      "temporalDiff(X, Y, [unit])", aliases: ["datetimeDiff"],
-      summary: "`X - Y` in units of their type, or of two dates in days (`\"d\"`) or business days (`\"B\"`).",
-      example: Example("temporalDiff(2020.01.10, 2019.12.30, \"B\")", gives: "9"), axis: .elementwise
-    ) { call in
+    Builtin("temporalDiff(X, Y, [unit])", aliases: ["datetimeDiff"], axis: .elementwise) { call in
       let other = try call.vectorOrScalar(1)
       let unit = try call.string(2, default: "")
       return try mapping(call) { values in
@@ -28,31 +19,20 @@ extension StandardCatalog {
         return try inPieces(values, call) { try TemporalArguments.difference($0, other, unit) }
       }
     },
-    Builtin(
-      "temporalDeltas(X, [unit])", aliases: ["datetimeDeltas"],
-      summary: "What lies between each element and the one before; see `temporalDiff` for `unit`.",
-      example: Example("temporalDeltas([2019.12.31, 2020.01.03, 2020.01.10])", gives: "[,3,7]"), axis: .vector
-    ) { call in
+    Builtin("temporalDeltas(X, [unit])", aliases: ["datetimeDeltas"], axis: .vector) { call in
       let vector = try call.vector(0)
       guard vector.rowType.isTemporal else { return call[0].copy() }
       let unit = try call.string(1, default: "")
       let previous = try vector.gather((0..<vector.count).mapRows { $0 - 1 })
       return .vector(try naming(call.name) { try TemporalArguments.difference(vector, previous, unit) })
     },
-    Builtin(
-      "concatDateTime(date, time)", aliases: ["concatDT"], summary: "A date and a time as one moment.",
-      example: Example("concatDateTime(2019.06.15, 13:25:10)", gives: "2019.06.15T13:25:10"), rowwiseFrom: 1
-    ) { call in
+    Builtin("concatDateTime(date, time)", aliases: ["concatDT"], rowwiseFrom: 1) { call in
       let dates = try call.vectorOrScalar(0)
       let times = try call.vectorOrScalar(1)
       let joined = try naming(call.name) { try TemporalArguments.concatenated(dates, times) }
       return call[0].isScalar && call[1].isScalar ? joined.cell(at: 0) : .vector(joined)
     },
-    Builtin(
-      "bar(X, interval, [closed='left'])",
-      summary: "The multiple of `interval` at or below each element; with `closed='right'` the one at or above.",
-      example: Example("bar(0..7, 3)", gives: "[0,0,0,3,3,3,6,6]"), axis: .elementwise
-    ) { call in
+    Builtin("bar(X, interval, [closed='left'])", axis: .elementwise) { call in
       let closed = try call.string(2, default: "left")
       guard closed == "left" || closed == "right" else { throw call.invalid(2, "must be 'left' or 'right'") }
       if let intervals = call[1].vector {
@@ -64,12 +44,7 @@ extension StandardCatalog {
           $0, interval: TemporalArguments.interval(call, 1, $0.type), closesRight: closed == "right", threads: threads)
       }
     },
-    Builtin(
-      "dailyAlignedBar(X, timeOffset, n, [timeEnd], [mergeSessionEnd=false])",
-      summary:
-        "Where the bar of length `n` begins that each element lies in; bars begin anew with every session of a day.",
-      example: Example("dailyAlignedBar([09:31:10, 13:02:00], 09:30:00 13:00:00, 60)", gives: "[09:31:00,13:02:00]")
-    ) { call in
+    Builtin("dailyAlignedBar(X, timeOffset, n, [timeEnd], [mergeSessionEnd=false])") { call in
       try mapping(call) { values in
         let starts = try TemporalArguments.clocks(call, 1, values.type)
         let ends = try call.has(3) && !call[3].isVoid ? TemporalArguments.clocks(call, 3, values.type) : []

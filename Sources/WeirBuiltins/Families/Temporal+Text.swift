@@ -5,11 +5,7 @@ import WeirTables
 // Moments from text and to text.
 extension StandardCatalog {
   static let temporalText: [Builtin] = [
-    Builtin(
-      "temporalParse(X, format)", aliases: ["datetimeParse"],
-      summary: "Reads text that is written as `format` says, such as \"dd-MM-yyyy\"; null where it is not.",
-      example: Example("temporalParse(\"14-02-2018\", \"dd-MM-yyyy\")", gives: "2018.02.14"), axis: .elementwise
-    ) { call in
+    Builtin("temporalParse(X, format)", aliases: ["datetimeParse"], axis: .elementwise) { call in
       let pattern = try TemporalPattern(try call.string(1))
       return try mapping(call) { texts in
         guard texts.rowType.isLiteral || texts.rowType == .void || texts.rowType == .char else {
@@ -18,11 +14,7 @@ extension StandardCatalog {
         return try inPieces(texts, call) { try TextRows.mapped($0, pattern.parse(each:)) }
       }
     }.joiningScalars,
-    Builtin(
-      "temporalFormat(X, format)", aliases: ["datetimeFormat"],
-      summary: "Moments written as `format` says, such as \"dd-MM-yyyy\".",
-      example: Example("temporalFormat(2018.02.14, \"dd-MMM-yy\")", gives: "14-FEB-18"), axis: .elementwise
-    ) { call in
+    Builtin("temporalFormat(X, format)", aliases: ["datetimeFormat"], axis: .elementwise) { call in
       let pattern = try TemporalPattern(try call.string(1))
       return try mapping(call) { try temporalTexts($0, pattern, call) }
     },

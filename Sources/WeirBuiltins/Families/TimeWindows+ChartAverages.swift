@@ -5,65 +5,41 @@ import WeirTables
 // The moving averages of chart analysts.
 extension StandardCatalog {
   static let chartAverages: [Builtin] = [
-    chart(
-      "ema(X, window, [warmup=false])", "The exponential moving average, which each value moves by 2/(window+1).",
-      Example("ema(1 2 3 5, 3)", gives: "[,,2,3.5]")
-    ) { call in ChartAverages.exponential(warmup: try call.bool(2, default: false)) },
-    chart(
-      "gema(X, window, alpha)", "The exponential moving average, which each value moves by `alpha`.",
-      Example("gema(1 2 3 5, 3, 0.5)", gives: "[,,2,3.5]")
-    ) { call in
+    chart("ema(X, window, [warmup=false])") { call in
+      ChartAverages.exponential(warmup: try call.bool(2, default: false))
+    },
+    chart("gema(X, window, alpha)") { call in
       let alpha = try call.double(2)
       guard alpha > 0, alpha < 1 else { throw call.invalid(2, "must be between 0 and 1") }
       return ChartAverages.fading { _ in alpha }
     },
-    chart(
-      "wilder(X, window)", "The exponential moving average, which each value moves by 1/window.",
-      Example("wilder(1 2 3 5, 3)", gives: "[,,2,3]")
-    ) { _ in
+    chart("wilder(X, window)") { _ in
       ChartAverages.fading { 1 / Double($0) }
     },
-    chart("sma(X, window)", "The simple moving average.", Example("sma(1 2 3 5, 2)", gives: "[,1.5,2.5,4]")) { _ in
+    chart("sma(X, window)") { _ in
       ChartAverages.simple
     },
-    chart(
-      "wma(X, window)", "The moving average with weights that grow by one from row to row.",
-      Example("wma(1 2 4, 2)", gives: "[,1.666667,3.333333]")
-    ) { _ in
+    chart("wma(X, window)") { _ in
       ChartAverages.weighted
     },
-    chart(
-      "trima(X, window)", "The triangular moving average: the average of averages.",
-      Example("trima(1 2 4 8, 3)", gives: "[,,2.25,4.5]")
-    ) { _ in
+    chart("trima(X, window)") { _ in
       ChartAverages.triangular
     },
-    chart("dema(X, window)", "The double exponential moving average.", Example("dema(1 2 3 4, 2)", gives: "[,,3,4]")) {
+    chart("dema(X, window)") {
       _ in ChartAverages.double
     },
-    chart("tema(X, window)", "The triple exponential moving average.", Example("tema(1 2 3 4, 2)", gives: "[,,,4]")) {
+    chart("tema(X, window)") {
       _ in ChartAverages.triple
     },
-    chart(
-      "kama(X, window)", "Kaufman's adaptive moving average.",
-      Example("kama(1 2 3 4, 2)", gives: "[,,2.444444,3.135802]")
-    ) { _ in ChartAverages.adaptive },
-    chart(
-      "t3(X, window, [vfactor=1.0])", "Tillson's moving average of six exponential ones.",
-      Example("t3(1 2 3 4 5 6 7, 2, 0.5)", gives: "[,,,,,,6.25]")
-    ) { call in
+    chart("kama(X, window)") { _ in ChartAverages.adaptive },
+    chart("t3(X, window, [vfactor=1.0])") { call in
       let factor = try call.double(2, default: 1)
       guard factor >= 0, factor <= 1 else { throw call.invalid(2, "must be from 0 to 1") }
       return ChartAverages.tillson(factor: factor)
     },
-    chart(
-      "ma(X, window, maType)",
-      "The moving average of the kind 0 sma, 1 ema, 2 wma, 3 dema, 4 tema, 5 trima, 6 kama or 8 t3.",
-      Example("ma(1 2 3 5, 2, 0)", gives: "[,1.5,2.5,4]")
-    ) { call in try average(ofKind: try call.int(2), call) },
+    chart("ma(X, window, maType)") { call in try average(ofKind: try call.int(2), call) },
     Builtin(
-      "linearTimeTrend(X, window)", summary: "Intercept and slope of the line through each window.",
-      example: Example("linearTimeTrend(3 3 5 7, 3)", gives: "([00F,00F,2.666667,3],[00F,00F,1,2])"),
+      "linearTimeTrend(X, window)",
       running: RunningForm(columns: 0..<1) { call in
         try ChartAverages.timeTrend(like: try call.vector(0), window: try chartWindow(call))
       }
@@ -84,11 +60,10 @@ extension StandardCatalog {
   /// - Parameter average: reads the options of the call.
   @inline(never)
   private static func chart(
-    _ signature: String, _ summary: String, _ example: Example,
-    _ average: @escaping @Sendable (borrowing Call) throws -> ChartAverage
+    _ signature: String, _ average: @escaping @Sendable (borrowing Call) throws -> ChartAverage
   ) -> Builtin {
     Builtin(
-      signature, summary: summary, example: example,
+      signature,
       running: RunningForm(columns: 0..<1) { call in
         try average(call).running([try call.vector(0)], try chartWindow(call))
       }

@@ -7,44 +7,40 @@ import WeirTables
 extension StandardCatalog {
   static let topNWindows: [Builtin] = [topNMoving, topNTimed, topNCumulative].flatMap { $0 }
 
-  /// What the three series compute: the middle of the name, the description, what the example gives.
-  ///
-  /// The examples take the first two rows of all so far in the order of `3 2 1`: rows {0}, {1, 0} and {2, 1}, in
-  /// whichever of the three ways.
+  /// What the three series compute: the middle of the name, and the aggregate.
   private static let ofOne: [TopNEntry] = [
-    TopNEntry("sum", "sum", gives: "[1,3,6]", .sum),
-    TopNEntry("avg", "mean", gives: "[1,1.5,3]", .average),
-    TopNEntry("std", "sample standard deviation", gives: "[,0.707107,1.414214]", .standardDeviation),
-    TopNEntry("stdp", "population standard deviation", gives: "[0,0.5,1]", .populationDeviation),
-    TopNEntry("var", "sample variance", gives: "[,0.5,2]", .variance),
-    TopNEntry("varp", "population variance", gives: "[0,0.25,1]", .populationVariance),
+    TopNEntry("sum", .sum),
+    TopNEntry("avg", .average),
+    TopNEntry("std", .standardDeviation),
+    TopNEntry("stdp", .populationDeviation),
+    TopNEntry("var", .variance),
+    TopNEntry("varp", .populationVariance),
   ]
 
   private static let ofTwo: [TopNEntry] = [
-    TopNEntry("corr", "correlation of `X` and `Y`", gives: "[,-1,1]", .correlation),
-    TopNEntry("covar", "sample covariance of `X` and `Y`", gives: "[,-0.5,2]", .covariance),
-    TopNEntry("covarp", "population covariance of `X` and `Y`", gives: "[0,-0.25,1]", .populationCovariance),
-    TopNEntry("wsum", "sum of the products of `X` and `Y`", gives: "[2,4,14]", .weightedSum),
-    TopNEntry("beta", "slope of the regression of `Y` on `X`", gives: "[,-1,1]", .slope),
+    TopNEntry("corr", .correlation),
+    TopNEntry("covar", .covariance),
+    TopNEntry("covarp", .populationCovariance),
+    TopNEntry("wsum", .weightedSum),
+    TopNEntry("beta", .slope),
   ]
 
   private static let topNMoving: [Builtin] =
     ofOne.map {
       $0.builtin(
-        "m\($0.name)TopN", "X, S, window, top, [ascending=true], [tiesMethod='oldest']", "1 2 4, 3 2 1, 3, 2", .oldest,
+        "m\($0.name)TopN", "X, S, window, top, [ascending=true], [tiesMethod='oldest']", .oldest,
         TopNCall(columns: 1, sorting: 1, options: 4))
     }
     + ofTwo.map {
       $0.builtin(
-        "m\($0.name)TopN", "X, Y, S, window, top, [ascending=true], [tiesMethod='oldest']", "1 2 4, 2 1 3, 3 2 1, 3, 2",
-        .oldest, TopNCall(columns: 2, sorting: 2, options: 5))
+        "m\($0.name)TopN", "X, Y, S, window, top, [ascending=true], [tiesMethod='oldest']", .oldest,
+        TopNCall(columns: 2, sorting: 2, options: 5))
     }
-    + shapes("m", "X, S, window, top", "1 2 4, 3 2 1, 3, 3", TopNCall(columns: 1, sorting: 1, options: 5))
+    + shapes("m", "X, S, window, top", TopNCall(columns: 1, sorting: 1, options: 5))
     + [
       TopNCall(columns: 1, sorting: 1, window: 3, options: 6).builtin(
         "mpercentileTopN(X, S, percent, window, top, [interpolation='linear'], [ascending=true], [tiesMethod='oldest'])",
-        "The percentile of the first `top` rows of each window, sorted by `S`.",
-        Example("mpercentileTopN(1 2 3, 3 2 1, 50, 3, 2)", gives: "[1,1.5,2.5]"), .oldest
+        .oldest
       ) { call in
         let percent = try call.double(2)
         guard percent >= 0, percent <= 100 else { throw call.invalid(2, "must lie between 0 and 100") }
@@ -55,48 +51,39 @@ extension StandardCatalog {
   private static let topNTimed: [Builtin] =
     ofOne.map {
       $0.builtin(
-        "tm\($0.name)TopN", "T, X, S, window, top, [ascending=true], [tiesMethod='latest']",
-        "2023.01.01..2023.01.03, 1 2 4, 3 2 1, 3, 2", .latest,
+        "tm\($0.name)TopN", "T, X, S, window, top, [ascending=true], [tiesMethod='latest']", .latest,
         TopNCall(first: 1, columns: 1, sorting: 2, options: 5))
     }
     + ofTwo.map {
       $0.builtin(
-        "tm\($0.name)TopN", "T, X, Y, S, window, top, [ascending=true], [tiesMethod='latest']",
-        "2023.01.01..2023.01.03, 1 2 4, 2 1 3, 3 2 1, 3, 2", .latest,
+        "tm\($0.name)TopN", "T, X, Y, S, window, top, [ascending=true], [tiesMethod='latest']", .latest,
         TopNCall(first: 1, columns: 2, sorting: 3, options: 6))
     }
-    + shapes(
-      "tm", "T, X, S, window, top", "2023.01.01..2023.01.03, 1 2 4, 3 2 1, 3, 3",
-      TopNCall(first: 1, columns: 1, sorting: 2, options: 6))
+    + shapes("tm", "T, X, S, window, top", TopNCall(first: 1, columns: 1, sorting: 2, options: 6))
 
   private static let topNCumulative: [Builtin] =
     ofOne.map {
       $0.builtin(
-        "cum\($0.name)TopN", "X, S, top, [ascending=true], [tiesMethod='latest']", "1 2 4, 3 2 1, 2", .latest,
+        "cum\($0.name)TopN", "X, S, top, [ascending=true], [tiesMethod='latest']", .latest,
         TopNCall(columns: 1, sorting: 1, window: nil, options: 3))
     }
     + ofTwo.map {
       $0.builtin(
-        "cum\($0.name)TopN", "X, Y, S, top, [ascending=true], [tiesMethod='latest']", "1 2 4, 2 1 3, 3 2 1, 2", .latest,
+        "cum\($0.name)TopN", "X, Y, S, top, [ascending=true], [tiesMethod='latest']", .latest,
         TopNCall(columns: 2, sorting: 2, window: nil, options: 4))
     }
-    + shapes("cum", "X, S, top", "1 2 4, 3 2 1, 3", TopNCall(columns: 1, sorting: 1, window: nil, options: 4))
+    + shapes("cum", "X, S, top", TopNCall(columns: 1, sorting: 1, window: nil, options: 4))
 
   /// Skewness and kurtosis, which take `biased` before the other options.
-  private static func shapes(
-    _ series: String, _ parameters: String, _ arguments: String, _ shape: TopNCall
-  ) -> [Builtin] {
+  private static func shapes(_ series: String, _ parameters: String, _ shape: TopNCall) -> [Builtin] {
     let signature = "(\(parameters), [biased=true], [ascending=true], [tiesMethod='latest'])"
     return [
-      shape.builtin(
-        "\(series)skewTopN\(signature)", "The skewness of the first `top` rows of each window, sorted by `S`.",
-        Example("round(\(series)skewTopN(\(arguments)), 2)", gives: "[,0,0.38]"), .latest
-      ) { call in .skewness(isBiased: try call.bool(shape.options - 1, default: true)) },
-      shape.builtin(
-        "\(series)kurtosisTopN\(signature)",
-        "The kurtosis of the first `top` rows of each window, sorted by `S`; null below three values.",
-        Example("\(series)kurtosisTopN(\(arguments))", gives: "[,,1.5]"), .latest
-      ) { call in .kurtosis(isBiased: try call.bool(shape.options - 1, default: true)) },
+      shape.builtin("\(series)skewTopN\(signature)", .latest) { call in
+        .skewness(isBiased: try call.bool(shape.options - 1, default: true))
+      },
+      shape.builtin("\(series)kurtosisTopN\(signature)", .latest) { call in
+        .kurtosis(isBiased: try call.bool(shape.options - 1, default: true))
+      },
     ]
   }
 }
@@ -104,24 +91,15 @@ extension StandardCatalog {
 /// One aggregate of the family.
 private struct TopNEntry {
   let name: String
-  let description: String
-  let exampleResult: String
   let aggregate: TopNAggregate
 
-  init(_ name: String, _ description: String, gives exampleResult: String, _ aggregate: TopNAggregate) {
+  init(_ name: String, _ aggregate: TopNAggregate) {
     self.name = name
-    self.description = description
-    self.exampleResult = exampleResult
     self.aggregate = aggregate
   }
 
-  func builtin(
-    _ name: String, _ parameters: String, _ arguments: String, _ ties: TopNTies, _ shape: TopNCall
-  ) -> Builtin {
-    shape.builtin(
-      "\(name)(\(parameters))", "The \(description) of the first `top` rows of each window, sorted by `S`.",
-      Example("\(name)(\(arguments))", gives: exampleResult), ties
-    ) { [aggregate] _ in aggregate }
+  func builtin(_ name: String, _ parameters: String, _ ties: TopNTies, _ shape: TopNCall) -> Builtin {
+    shape.builtin("\(name)(\(parameters))", ties) { [aggregate] _ in aggregate }
   }
 }
 
@@ -153,11 +131,10 @@ struct TopNCall: Sendable {
 
   /// - Parameter aggregate: gives the aggregate of the selected rows, from the arguments of the call.
   func builtin(
-    _ signature: String, _ summary: String, _ example: Example, _ ties: TopNTies,
-    _ aggregate: @escaping @Sendable (borrowing Call) throws -> TopNAggregate
+    _ signature: String, _ ties: TopNTies, _ aggregate: @escaping @Sendable (borrowing Call) throws -> TopNAggregate
   ) -> Builtin {
     Builtin(
-      signature, summary: summary, example: example,
+      signature,
       running: RunningForm(columns: 0..<(sorting + 1)) { call in
         try self.running(call, try self.kernel(call, ties, try aggregate(call)))
       }

@@ -5,47 +5,21 @@ import WeirTables
 extension StandardCatalog {
   static let users: [Builtin] = userSessions + userAccounts + userGroups + userRights
 
-  /// An example with a user of its own.
-  private static func example(_ script: String, gives result: String) -> Example {
-    Example(
-      """
-      if ("weirAnn" in getUserList()) deleteUser("weirAnn")
-      if ("weirTeam" in getGroupList()) deleteGroup("weirTeam")
-      createUser("weirAnn", "secret")
-      createGroup("weirTeam")
-      \(script)
-      """, gives: result)
-  }
-
   // MARK: Sessions
 
   private static let userSessions: [Builtin] = [
-    Builtin(
-      "login(userId, password)",
-      summary:
-        "Makes `userId` the user of this session. The password must be that of `createUser`; users that no script has made need none.",
-      example: Example("login(\"ann\", \"secret\")\ngetCurrentSessionAndUser()[1]", gives: "ann")
-    ) { call in
+    Builtin("login(userId, password)") { call in
       let name = try call.string(0)
       guard !name.isEmpty else { throw call.invalid(0, "must not be empty") }
       try call.session.logIn(name, password: try call.string(1))
       return .missing
     },
-    Builtin(
-      "logout([userId], [sessionOnly=true])",
-      summary:
-        "Makes the user of this session the one without a name, `guest`; `userId` is that user, or nobody is changed.",
-      example: Example("logout()\ngetCurrentSessionAndUser()[1]", gives: "guest")
-    ) { call in
+    Builtin("logout([userId], [sessionOnly=true])") { call in
       _ = try call.bool(1, default: true)
       if try call.string(0, default: call.session.user) == call.session.user { call.session.user = "guest" }
       return .missing
     },
-    Builtin(
-      "getCurrentSessionAndUser()",
-      summary: "The number of this session, its user, and the address and port it is used from.",
-      example: Example("getCurrentSessionAndUser()[1]", gives: "admin")
-    ) { call in
+    Builtin("getCurrentSessionAndUser()") { call in
       let tuple = AnyVector(capacity: 4)
       let client = call.session.peer
       tuple.push(.long(client?.id ?? call.session.number))
@@ -54,21 +28,15 @@ extension StandardCatalog {
       tuple.push(.int(client?.port ?? 0))
       return .vector(tuple)
     },
-    Builtin(
-      "getAuthenticatedUsers()", summary: "The user of this session, unless it is `guest`.",
-      example: Example("getAuthenticatedUsers()", gives: "[\"admin\"]")
-    ) { call in .vector(try StringVector(call.session.user == "guest" ? [] : [call.session.user])) },
+    Builtin("getAuthenticatedUsers()") { call in
+      .vector(try StringVector(call.session.user == "guest" ? [] : [call.session.user]))
+    },
   ]
 
   // MARK: Users
 
   private static let userAccounts: [Builtin] = [
-    Builtin(
-      "createUser(userId, password, [groupIds], [isAdmin=false], [authMode])",
-      summary:
-        "Makes a user, who may use only own `dfs://` databases until `grant` gives more. `weir serve --password-file` keeps users in the home.",
-      example: example("login(\"weirAnn\", \"secret\")\ngetCurrentSessionAndUser()[1]", gives: "weirAnn")
-    ) { call in
+    Builtin("createUser(userId, password, [groupIds], [isAdmin=false], [authMode])") { call in
       try call.session.requireAdministrator(call.name)
       let groups = call.has(2) && !call[2].isVoid ? try call.strings(2) : []
       _ = try call.string(4, default: "sha256")
@@ -77,62 +45,37 @@ extension StandardCatalog {
         isAdmin: try call.bool(3, default: false))
       return .missing
     },
-    Builtin(
-      "deleteUser(userId)", summary: "Removes a user.",
-      example: example("deleteUser(\"weirAnn\")\n\"weirAnn\" in getUserList()", gives: "false")
-    ) { call in
+    Builtin("deleteUser(userId)") { call in
       try call.session.requireAdministrator(call.name)
       try call.session.site.users.deleteUser(try call.string(0))
       return .missing
     },
-    Builtin(
-      "getUserList()", summary: "The users that scripts have made.",
-      example: example("\"weirAnn\" in getUserList()", gives: "true")
-    ) { call in
+    Builtin("getUserList()") { call in
       try call.session.requireAdministrator(call.name)
       return .vector(try StringVector(call.session.site.users.userNames))
     },
-    Builtin(
-      "changePwd(oldPwd, newPwd)", summary: "Changes the password of this session's user.",
-      example: example(
-        "login(\"weirAnn\", \"secret\")\nchangePwd(\"secret\", \"changed\")\nlogin(\"weirAnn\", \"changed\")\ngetCurrentSessionAndUser()[1]",
-        gives: "weirAnn")
-    ) { call in
+    Builtin("changePwd(oldPwd, newPwd)") { call in
       let (old, new) = (try call.string(0), try UserArguments.password(call, 1))
       try call.session.site.users.setPassword(of: call.session.user, to: new, old: old)
       return .missing
     },
-    Builtin(
-      "resetPwd(userId, newPwd)", summary: "Gives a user another password.",
-      example: example(
-        "resetPwd(\"weirAnn\", \"changed\")\nlogin(\"weirAnn\", \"changed\")\ngetCurrentSessionAndUser()[1]",
-        gives: "weirAnn")
-    ) { call in
+    Builtin("resetPwd(userId, newPwd)") { call in
       try call.session.requireAdministrator(call.name)
       let password = try UserArguments.password(call, 1)
       try call.session.site.users.setPassword(of: try call.string(0), to: password)
       return .missing
     },
-    Builtin(
-      "lockUser(userId)", summary: "Ends the sessions of a user, and keeps the user from logging in.",
-      example: example("lockUser(\"weirAnn\")\nexec user from getUserLockedStatus()", gives: "[\"weirAnn\"]")
-    ) { call in
+    Builtin("lockUser(userId)") { call in
       try call.session.requireAdministrator(call.name)
       try call.session.site.users.change(user: try call.string(0)) { $0.isLocked = true }
       return .missing
     },
-    Builtin(
-      "unlockUser(userId)", summary: "Lets a user log in again.",
-      example: example("lockUser(\"weirAnn\")\nunlockUser(\"weirAnn\")\nsize(getUserLockedStatus())", gives: "0")
-    ) { call in
+    Builtin("unlockUser(userId)") { call in
       try call.session.requireAdministrator(call.name)
       try call.session.site.users.change(user: try call.string(0)) { $0.isLocked = false }
       return .missing
     },
-    Builtin(
-      "getUserLockedStatus()", summary: "The users that `lockUser` keeps from logging in.",
-      example: example("size(getUserLockedStatus())", gives: "0")
-    ) { call in
+    Builtin("getUserLockedStatus()") { call in
       let users = call.session.site.users
       let names = users.userNames.filter { users.user($0)?.isLocked ?? false }
       return .table(
@@ -140,17 +83,13 @@ extension StandardCatalog {
           names: ["user", "IP"],
           columns: [try StringVector(names), try StringVector(names.map { _ in "*" })]))
     },
-    limit(
-      "setMaxJobPriority(userId, maxPriority)", 0...8,
-      "Notes the highest priority of a user's jobs, which `getUserAccess` shows; jobs take turns."),
-    limit(
-      "setMaxJobParallelism(userId, maxParallelism)", 1...64,
-      "Notes how many threads a user's jobs may use, which `getUserAccess` shows; jobs share those of the process."),
+    limit("setMaxJobPriority(userId, maxPriority)", 0...8),
+    limit("setMaxJobParallelism(userId, maxParallelism)", 1...64),
   ]
 
-  private static func limit(_ signature: String, _ range: ClosedRange<Int>, _ summary: String) -> Builtin {
+  private static func limit(_ signature: String, _ range: ClosedRange<Int>) -> Builtin {
     let name = String(signature.prefix { $0 != "(" })
-    return Builtin(signature, summary: summary, example: Example("\(name)(`admin, 8)\n1", gives: "1")) { call in
+    return Builtin(signature) { call in
       try call.session.requireAdministrator(call.name)
       let value = try call.int(1)
       guard range.contains(value) else {
@@ -164,52 +103,28 @@ extension StandardCatalog {
   // MARK: Groups
 
   private static let userGroups: [Builtin] = [
-    Builtin(
-      "createGroup(groupId, [userIds])", summary: "Makes a group of users, who have its rights.",
-      example: example("\"weirTeam\" in getGroupList()", gives: "true")
-    ) { call in
+    Builtin("createGroup(groupId, [userIds])") { call in
       try call.session.requireAdministrator(call.name)
       let members = call.has(1) && !call[1].isVoid ? try call.strings(1) : []
       try call.session.site.users.makeGroup(try UserArguments.newName(call), members: members)
       return .missing
     },
-    Builtin(
-      "deleteGroup(groupName)", summary: "Removes a group; its users stay.",
-      example: example("deleteGroup(\"weirTeam\")\n\"weirTeam\" in getGroupList()", gives: "false")
-    ) { call in
+    Builtin("deleteGroup(groupName)") { call in
       try call.session.requireAdministrator(call.name)
       try call.session.site.users.deleteGroup(try call.string(0))
       return .missing
     },
-    Builtin(
-      "getGroupList()", summary: "All groups.", example: example("\"weirTeam\" in getGroupList()", gives: "true")
-    ) { call in
+    Builtin("getGroupList()") { call in
       try call.session.requireAdministrator(call.name)
       return .vector(try StringVector(call.session.site.users.groupNames))
     },
-    Builtin(
-      "addGroupMember(userIds, groupIds)", summary: "Adds users to a group, or a user to several groups.",
-      example: example(
-        "addGroupMember(\"weirAnn\", \"weirTeam\")\ngetUsersByGroupId(\"weirTeam\")", gives: "[\"weirAnn\"]")
-    ) { call in try UserArguments.changeMembers(call, isMember: true) },
-    Builtin(
-      "deleteGroupMember(userIds, groupIds)", summary: "Takes users out of a group, or a user out of several groups.",
-      example: example(
-        "addGroupMember(\"weirAnn\", \"weirTeam\")\ndeleteGroupMember(\"weirAnn\", \"weirTeam\")\nsize(getGroupsByUserId(\"weirAnn\"))",
-        gives: "0")
-    ) { call in try UserArguments.changeMembers(call, isMember: false) },
-    Builtin(
-      "getUsersByGroupId(groupId)", summary: "The users of a group.",
-      example: example("size(getUsersByGroupId(\"weirTeam\"))", gives: "0")
-    ) { call in
+    Builtin("addGroupMember(userIds, groupIds)") { call in try UserArguments.changeMembers(call, isMember: true) },
+    Builtin("deleteGroupMember(userIds, groupIds)") { call in try UserArguments.changeMembers(call, isMember: false) },
+    Builtin("getUsersByGroupId(groupId)") { call in
       try call.session.requireAdministrator(call.name)
       return .vector(try StringVector(try call.session.site.users.members(of: try call.string(0))))
     },
-    Builtin(
-      "getGroupsByUserId(userId)", summary: "The groups of a user.",
-      example: example(
-        "addGroupMember(\"weirAnn\", \"weirTeam\")\ngetGroupsByUserId(\"weirAnn\")", gives: "[\"weirTeam\"]")
-    ) { call in
+    Builtin("getGroupsByUserId(userId)") { call in
       try call.session.requireAdministrator(call.name)
       return .vector(try StringVector(call.session.site.users.user(try call.string(0))?.groups.sorted() ?? []))
     },
@@ -218,53 +133,21 @@ extension StandardCatalog {
   // MARK: Rights
 
   private static let userRights: [Builtin] = [
-    Builtin(
-      "grant(userId|groupId, accessType, [objs])",
-      summary:
-        "Gives a user or group a right to all objects, or to those named: `grant(\"ann\", TABLE_READ, \"dfs://db/t\")`.",
-      example: example(
-        "grant(\"weirAnn\", TABLE_READ, \"*\")\nexec ACCESS_READ from getUserAccess(\"weirAnn\")", gives: "[\"allow\"]")
-    ) { call in try AccessChange(call).run { try $0.grant($1, $2) } },
-    Builtin(
-      "deny(userId|groupId, accessType, [objs])",
-      summary: "Refuses a user or group a right to all objects, or to those named, whatever else is granted.",
-      example: example(
-        "deny(\"weirTeam\", DB_MANAGE)\nexec DB_MANAGE from getGroupAccess(\"weirTeam\")", gives: "[\"deny\"]")
-    ) { call in try AccessChange(call).run { $0.deny($1, $2) } },
-    Builtin(
-      "revoke(userId|groupId, accessType, [objs])", summary: "Takes back what `grant` or `deny` has said.",
-      example: example(
-        "grant(\"weirAnn\", DB_OWNER)\nrevoke(\"weirAnn\", DB_OWNER)\nexec DB_OWNER from getUserAccess(\"weirAnn\")",
-        gives: "[\"none\"]")
-    ) { call in try AccessChange(call).run { $0.revoke($1, $2) } },
-    Builtin(
-      "getUserAccess([userIds], [finalAccess=false])",
-      summary:
-        "The rights of users, by default of this session's: for each right `allow`, `deny` or `none`, and the objects of single rights. `finalAccess` adds those of the groups.",
-      example: example(
-        "grant(\"weirAnn\", TABLE_READ, \"dfs://db/t\")\nexec TABLE_READ_allowed from getUserAccess(\"weirAnn\")",
-        gives: "[\"dfs://db/t\"]")
-    ) { call in .table(try AccessTable.users(call)) },
-    Builtin(
-      "getGroupAccess(groupIds)", summary: "The rights of groups, as `getUserAccess` has those of users.",
-      example: example("exec groupName from getGroupAccess(\"weirTeam\")", gives: "[\"weirTeam\"]")
-    ) { call in
+    Builtin("grant(userId|groupId, accessType, [objs])") { call in
+      try AccessChange(call).run { try $0.grant($1, $2) }
+    },
+    Builtin("deny(userId|groupId, accessType, [objs])") { call in try AccessChange(call).run { $0.deny($1, $2) } },
+    Builtin("revoke(userId|groupId, accessType, [objs])") { call in try AccessChange(call).run { $0.revoke($1, $2) } },
+    Builtin("getUserAccess([userIds], [finalAccess=false])") { call in .table(try AccessTable.users(call)) },
+    Builtin("getGroupAccess(groupIds)") { call in
       try call.session.requireAdministrator(call.name)
       return .table(try AccessTable.groups(call))
     },
-    Builtin(
-      "getDBAccess(dbUrl)", summary: "The users and groups with rights to a database, and their states.",
-      example: DatabaseExample.example(
-        "exec DB_READ from getDBAccess(\"dfs://weirExample\") where name = \"admin\"", gives: "[\"ALLOW\"]")
-    ) { call in
+    Builtin("getDBAccess(dbUrl)") { call in
       let rights = ["DB_READ", "DB_INSERT", "DB_UPDATE", "DB_DELETE", "DBOBJ_CREATE", "DBOBJ_DELETE", "DB_MANAGE"]
       return .table(try AccessTable.holders(call, rights, of: try DatabasePaths.database(call, 0).directory))
     },
-    Builtin(
-      "getTableAccess(dbUrl, table)", summary: "The users and groups with rights to a table on disk, and their states.",
-      example: DatabaseExample.example(
-        "exec TABLE_READ from getTableAccess(\"dfs://weirExample\", `pt) where name = \"admin\"", gives: "[\"ALLOW\"]")
-    ) { call in
+    Builtin("getTableAccess(dbUrl, table)") { call in
       let table = try call.session.databases.table(try call.string(1), in: try DatabasePaths.database(call, 0))
       return .table(
         try AccessTable.holders(

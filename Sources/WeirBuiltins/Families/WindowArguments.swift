@@ -49,15 +49,13 @@ enum WindowArguments {
 extension Builtin {
   /// A function of one column over a window of rows: `name(X, window, [minPeriods])`.
   @inline(never)
-  static func moving(_ name: String, _ summary: String, _ example: Example, _ function: WindowFunction) -> Builtin {
-    moving("\(name)(X, window, [minPeriods])", summary, example, minPeriods: 2) { _ in function }
+  static func moving(_ name: String, _ function: WindowFunction) -> Builtin {
+    moving("\(name)(X, window, [minPeriods])", minPeriods: 2) { _ in function }
   }
 
   @inline(never)
-  static func moving(
-    _ name: String, _ summary: String, _ example: Example, _ kernel: @escaping WindowFunction.Whole
-  ) -> Builtin {
-    moving(name, summary, example, WindowFunction(ofWindow: kernel))
+  static func moving(_ name: String, _ kernel: @escaping WindowFunction.Whole) -> Builtin {
+    moving(name, WindowFunction(ofWindow: kernel))
   }
 
   /// The same with other parameters behind the column.
@@ -65,13 +63,12 @@ extension Builtin {
   ///   - isNumeric: columns of a table that are no numbers stay as they are.
   ///   - function: reads the options of the call.
   static func moving(
-    _ signature: String, _ summary: String, _ example: Example, window: Int = 1, minPeriods: Int,
-    isNumeric: Bool = true,
+    _ signature: String, window: Int = 1, minPeriods: Int, isNumeric: Bool = true,
     extent: @escaping @Sendable (borrowing Call, WindowExtent) throws -> WindowExtent = { $1 },
     options function: @escaping @Sendable (borrowing Call) throws -> WindowFunction
   ) -> Builtin {
     Builtin(
-      signature, summary: summary, example: example, isConcurrent: true,
+      signature, isConcurrent: true,
       running: RunningForm(columns: 0..<1) { call in
         let extent = try extent(call, try WindowArguments.moving(call, data: 0, window: window, minPeriods: minPeriods))
         return try function(call).running([try call.vector(0)], RunningExtent(extent))
@@ -85,11 +82,9 @@ extension Builtin {
 
   /// A function of two columns over a window of rows: `name(X, Y, window, [minPeriods])`.
   @inline(never)
-  static func movingPair(
-    _ signature: String, _ summary: String, _ example: Example, _ function: WindowPairFunction
-  ) -> Builtin {
+  static func movingPair(_ signature: String, _ function: WindowPairFunction) -> Builtin {
     Builtin(
-      signature, summary: summary, example: example, isConcurrent: true,
+      signature, isConcurrent: true,
       running: RunningForm(columns: 0..<2) { call in
         let extent = try WindowArguments.moving(call, data: 1, window: 2, minPeriods: 3)
         return try function.running([try call.vector(0), try call.vector(1)], RunningExtent(extent))
@@ -102,15 +97,13 @@ extension Builtin {
 
   /// A function of one column over a window of time: `name(T, X, window)`.
   @inline(never)
-  static func timed(_ name: String, _ summary: String, _ example: Example, _ function: WindowFunction) -> Builtin {
-    timed("\(name)(T, X, window)", summary, example) { _ in function }
+  static func timed(_ name: String, _ function: WindowFunction) -> Builtin {
+    timed("\(name)(T, X, window)") { _ in function }
   }
 
   @inline(never)
-  static func timed(
-    _ name: String, _ summary: String, _ example: Example, _ kernel: @escaping WindowFunction.Whole
-  ) -> Builtin {
-    timed(name, summary, example, WindowFunction(ofWindow: kernel))
+  static func timed(_ name: String, _ kernel: @escaping WindowFunction.Whole) -> Builtin {
+    timed(name, WindowFunction(ofWindow: kernel))
   }
 
   /// The same with other parameters behind the column.
@@ -119,11 +112,11 @@ extension Builtin {
   ///   - function: reads the options of the call.
   @inline(never)
   static func timed(
-    _ signature: String, _ summary: String, _ example: Example, window: Int = 2, isNumeric: Bool = true,
+    _ signature: String, window: Int = 2, isNumeric: Bool = true,
     options function: @escaping @Sendable (borrowing Call) throws -> WindowFunction
   ) -> Builtin {
     Builtin(
-      signature, summary: summary, example: example, isConcurrent: true,
+      signature, isConcurrent: true,
       running: RunningForm(columns: 0..<2) { call in
         try function(call).running(
           [try call.vector(0), try call.vector(1)], RunningExtent(try TimeLength(call[window])))
@@ -139,11 +132,9 @@ extension Builtin {
 
   /// A function of two columns over a window of time: `name(T, X, Y, window)`.
   @inline(never)
-  static func timedPair(
-    _ signature: String, _ summary: String, _ example: Example, _ function: WindowPairFunction
-  ) -> Builtin {
+  static func timedPair(_ signature: String, _ function: WindowPairFunction) -> Builtin {
     Builtin(
-      signature, summary: summary, example: example, isConcurrent: true,
+      signature, isConcurrent: true,
       running: RunningForm(columns: 0..<3) { call in
         try function.running(try (0..<3).map { try call.vector($0) }, RunningExtent(try TimeLength(call[3])))
       }
@@ -163,8 +154,8 @@ extension Builtin {
 
   /// A function of one column over all rows so far: `name(X)`.
   @inline(never)
-  static func cumulative(_ name: String, _ summary: String, _ example: Example, _ function: WindowFunction) -> Builtin {
-    cumulative("\(name)(X)", summary, example) { _ in function }
+  static func cumulative(_ name: String, _ function: WindowFunction) -> Builtin {
+    cumulative("\(name)(X)") { _ in function }
   }
 
   /// The same with other parameters behind the column.
@@ -173,11 +164,11 @@ extension Builtin {
   ///   - function: reads the options of the call.
   @inline(never)
   static func cumulative(
-    _ signature: String, _ summary: String, _ example: Example, isNumeric: Bool = true,
+    _ signature: String, isNumeric: Bool = true,
     options function: @escaping @Sendable (borrowing Call) throws -> WindowFunction
   ) -> Builtin {
     Builtin(
-      signature, summary: summary, example: example, isConcurrent: true,
+      signature, isConcurrent: true,
       running: RunningForm(columns: 0..<1) { call in
         try function(call).running([try call.vector(0)], RunningExtent(.cumulative()))
       }
@@ -191,11 +182,9 @@ extension Builtin {
 
   /// A function of two columns over all rows so far.
   @inline(never)
-  static func cumulativePair(
-    _ signature: String, _ summary: String, _ example: Example, _ function: WindowPairFunction
-  ) -> Builtin {
+  static func cumulativePair(_ signature: String, _ function: WindowPairFunction) -> Builtin {
     Builtin(
-      signature, summary: summary, example: example, isConcurrent: true,
+      signature, isConcurrent: true,
       running: RunningForm(columns: 0..<2) { call in
         try function.running([try call.vector(0), try call.vector(1)], RunningExtent(.cumulative()))
       }

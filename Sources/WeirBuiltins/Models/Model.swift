@@ -42,7 +42,7 @@ enum ModelKind: String, CaseIterable {
   /// The function that answers for new samples.
   var predictor: BuiltinFunction {
     BuiltinFunction(
-      Builtin("\(functionName)(model, X)", summary: "What a model says of new samples.") { call in
+      Builtin("\(functionName)(model, X)") { call in
         try Prediction(call).answer()
       })
   }

@@ -6,14 +6,7 @@ import WeirTables
 // Clusters within this process, and scripts on their nodes.
 extension ClusterCatalog {
   static let clusters: [Builtin] = [
-    Builtin(
-      "createSimCluster(nodes, [config], [seed=1], [mode=\"sim\"])",
-      summary:
-        "Starts simulated nodes in this process, and makes them the current cluster. `nodes` is their number "
-        + "or their names; `config` has the settings of a `cluster.cfg`, or is its path.",
-      example: Example(
-        "c = createSimCluster(2)\nalias = runOnNode(`NODE2, getNodeAlias)\ndropSimCluster(c)\nalias", gives: "NODE2")
-    ) { call in
+    Builtin("createSimCluster(nodes, [config], [seed=1], [mode=\"sim\"])") { call in
       try requireClient(call)
       let settings = try configuration(call)
       for warning in settings.warnings { call.session.site.settings.notify("weir: \(warning)") }
@@ -30,26 +23,14 @@ extension ClusterCatalog {
       call.session.site.network = ClusterLink(cluster, client: call.session)
       return Cell(object: cluster, kind: .resource)
     },
-    Builtin(
-      "useSimCluster(cluster)",
-      summary: "Makes a cluster the current one, so that the sessions of this process reach its nodes by name.",
-      example: Example(
-        "a = createSimCluster([\"A\"])\nb = createSimCluster([\"B\"])\nuseSimCluster(a)\nalias = rpc(\"A\", getNodeAlias)\n"
-          + "dropSimCluster(a)\ndropSimCluster(b)\nalias",
-        gives: "A")
-    ) { call in
+    Builtin("useSimCluster(cluster)") { call in
       try requireClient(call)
       let cluster = try handle(call)
       guard !cluster.isClosed else { throw ClusterLink.dropped }
       call.session.site.network = ClusterLink(cluster, client: call.session)
       return .missing
     },
-    Builtin(
-      "dropSimCluster(cluster)", summary: "Stops the nodes of a cluster, and deletes their simulated disks.",
-      example: Example(
-        "dropSimCluster(createSimCluster(3))\nanswer = \"\"\ntry { getSimTime() } catch(ex) { answer = ex[1] }\nanswer",
-        gives: "getSimTime: there is no cluster; `createSimCluster` makes one")
-    ) { call in
+    Builtin("dropSimCluster(cluster)") { call in
       let cluster = try handle(call)
       try StreamHub.of(call.session).unsubscribe { ($0 as? StreamFeed)?.comes(from: cluster) == true }
       ClusterBoard.of(call.session).drop(cluster)
@@ -58,35 +39,15 @@ extension ClusterCatalog {
       }
       return .missing
     },
-    Builtin(
-      "runOnNode(node, func, args...)",
-      summary: "Calls a function with `args` on a node, in the session that the node has for the calling one.",
-      example: Example(
-        "c = createSimCluster(1)\ntotal = runOnNode(`NODE1, sum, 1..10)\ndropSimCluster(c)\ntotal", gives: "55")
-    ) { call in
+    Builtin("runOnNode(node, func, args...)") { call in
       let node = try call.cluster().node(try call.string(0))
       if let name = call[1].stringValue, call.count == 2 { return try run(.string(name + "()"), on: node, call) }
       return try FunctionCall.apply(try node.console(of: call.session), toArgumentsOf: call, from: 1)
     },
-    Builtin(
-      "runScriptOnNode(node, script)",
-      summary:
-        "Runs a script on a node, and answers the value of its last expression. Its variables are there for later scripts of the same session until the node stops; a job has its own.",
-      example: Example(
-        "c = createSimCluster(1)\nrunScriptOnNode(`NODE1, \"x = 20\")\ny = runScriptOnNode(`NODE1, \"x + 1\")\ndropSimCluster(c)\ny",
-        gives: "21")
-    ) { call in
+    Builtin("runScriptOnNode(node, script)") { call in
       try run(.string(try call.string(1)), on: try call.cluster().node(try call.string(0)), call)
     },
-    Builtin(
-      "submitOnNode(node, func, args...)",
-      summary:
-        "Starts a call on a node, in a new session, and gives the id of the job. `getJobReturn(id, true)` "
-        + "advances time until it is done.",
-      example: Example(
-        "c = createSimCluster(1)\nid = submitOnNode(`NODE1, sleep, 5000)\ngetJobReturn(id, true)\nt = getSimTime()\ndropSimCluster(c)\nt",
-        gives: "2000.01.01T00:00:05.000")
-    ) { call in
+    Builtin("submitOnNode(node, func, args...)") { call in
       let (cluster, session) = (try call.cluster(), call.session)
       _ = try cluster.node(try call.string(0)).requireLife()
       guard let remoteCall = session.function(named: "rpc") else {
@@ -98,30 +59,12 @@ extension ClusterCatalog {
       )
       return .string(try session.site.jobs.submit(request, id: "node", at: session.site))
     },
-    Builtin(
-      "advanceSimTime(duration)",
-      summary: "Advances the simulated time of the cluster, and runs all events that are due by then.",
-      example: Example(
-        "c = createSimCluster(1)\nadvanceSimTime(90s)\nt = getSimTime()\ndropSimCluster(c)\nt",
-        gives: "2000.01.01T00:01:30.000")
-    ) { call in
+    Builtin("advanceSimTime(duration)") { call in
       try call.cluster().advance(by: try call.nanoseconds(0))
       return .missing
     },
-    Builtin(
-      "runSimUntil(cond, [timeout=60s])",
-      summary:
-        "Advances simulated time until `cond`, a function without arguments or metacode, gives true. Gives "
-        + "false after `timeout`.",
-      example: Example(
-        "c = createSimCluster(1)\nisLate = runSimUntil(<second(getSimTime()) >= 5>)\ndropSimCluster(c)\nisLate",
-        gives: "true")
-    ) { call in .bool(try runUntil(call)) },
-    Builtin(
-      "getSimTime()", summary: "The simulated time of the cluster.",
-      example: Example(
-        "c = createSimCluster(1)\nt = getSimTime()\ndropSimCluster(c)\nt", gives: "2000.01.01T00:00:00.000")
-    ) { call in
+    Builtin("runSimUntil(cond, [timeout=60s])") { call in .bool(try runUntil(call)) },
+    Builtin("getSimTime()") { call in
       .integer(try call.cluster().host.clock.localNanoseconds().flooredDivision(by: 1_000_000), .timestamp)
     },
   ]

@@ -5,20 +5,8 @@ import WeirTables
 
 // Changes of Raft groups, and appends that take effect once.
 extension ClusterCatalog {
-  private static let group =
-    "c = createSimCluster(4, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
-    + "runSimUntil(<sum(getRaftStatus(2).role == \"leader\") == 1>)\n"
-  private static let groupWithTable =
-    group + "runScriptOnNode(`NODE1, \"haStreamTable(2, table(1:0, [`a], [INT]), `trades, 100000)\")\n"
-
   static let groupChanges: [Builtin] = [
-    Builtin(
-      "transferStreamingLeader(groupId, node, [timeout])",
-      summary: "Makes a member the leader of a Raft group. An error when it does not lead within `timeout`.",
-      example: Example(
-        group + "transferStreamingLeader(2, `NODE3)\nleader = getStreamingLeader(2)\ndropSimCluster(c)\nleader",
-        gives: "NODE3")
-    ) { call in
+    Builtin("transferStreamingLeader(groupId, node, [timeout])") { call in
       let cluster = try call.administeredCluster()
       let (group, node) = (try call.group(0, in: cluster), try cluster.node(try call.string(1)))
       guard group.loop.perform({ group.membership.voters.contains(node.id) }) else {
@@ -30,15 +18,7 @@ extension ClusterCatalog {
       }
       return .missing
     },
-    Builtin(
-      "addRaftMember(groupId, node, [learner=false])",
-      summary:
-        "Adds a node to a Raft group. It first copies the tables as a learner, and then gets a vote unless "
-        + "`learner` is true.",
-      example: Example(
-        group + "addRaftMember(2, `NODE4)\nvoters = getRaftStatus(2).voters[0]\ndropSimCluster(c)\nvoters",
-        gives: "NODE1,NODE2,NODE3,NODE4")
-    ) { call in
+    Builtin("addRaftMember(groupId, node, [learner=false])") { call in
       let cluster = try call.administeredCluster()
       let (group, node) = (try call.group(0, in: cluster), try cluster.node(try call.string(1)))
       let isLearner = try call.bool(2, default: false)
@@ -49,44 +29,15 @@ extension ClusterCatalog {
       }
       return .missing
     },
-    Builtin(
-      "promoteRaftLearner(groupId, node)",
-      summary: "Gives a learner of a Raft group a vote, once it has nearly all entries.",
-      example: Example(
-        group + "addRaftMember(2, `NODE4, true)\nbefore = getRaftStatus(2).learners[0]\npromoteRaftLearner(2, `NODE4)\n"
-          + "after = getRaftStatus(2).learners[0]\ndropSimCluster(c)\n[before, after]",
-        gives: "[\"NODE4\",]")
-    ) { call in try change(call) { .promote($0) } },
-    Builtin(
-      "removeRaftMember(groupId, node)", summary: "Takes a node out of a Raft group.",
-      example: Example(
-        group + "removeRaftMember(2, `NODE2)\nvoters = getRaftStatus(2).voters[0]\ndropSimCluster(c)\nvoters",
-        gives: "NODE1,NODE3")
-    ) { call in try change(call) { .remove($0) } },
-    Builtin(
-      "checkpointStreamingRaft(groupId)",
-      summary: "Makes the members of a Raft group write snapshots of their tables, and drop old log entries.",
-      example: Example(
-        groupWithTable
-          + "checkpointStreamingRaft(2)\nisThere = getRaftStatus(2).snapshotIndex[0] > 0\ndropSimCluster(c)\nisThere",
-        gives: "true")
-    ) { call in
+    Builtin("promoteRaftLearner(groupId, node)") { call in try change(call) { .promote($0) } },
+    Builtin("removeRaftMember(groupId, node)") { call in try change(call) { .remove($0) } },
+    Builtin("checkpointStreamingRaft(groupId)") { call in
       let cluster = try call.administeredCluster()
       let group = try call.group(0, in: cluster)
       group.loop.perform { group.writeSnapshots() }
       return .missing
     },
-    Builtin(
-      "raftReadBarrier(groupId, [mode=\"readIndex\"])",
-      summary:
-        "Waits until this node has all rows that were committed before the call; an error if no majority "
-        + "confirms that. With `mode` \"lease\" the leader skips the confirmation shortly after a heartbeat, "
-        + "which is safe only while clocks run equally fast; it needs the setting `raftLeaseReads=true`.",
-      example: Example(
-        groupWithTable + "runScriptOnNode(getStreamingLeader(2), \"insert into trades values(5)\")\n"
-          + "rows = runScriptOnNode(`NODE3, \"raftReadBarrier(2); size(trades)\")\ndropSimCluster(c)\nrows",
-        gives: "1")
-    ) { call in
+    Builtin("raftReadBarrier(groupId, [mode=\"readIndex\"])") { call in
       let cluster = try call.cluster()
       let group = try call.group(0, in: cluster)
       let mode = try readMode(call, group)
@@ -95,15 +46,7 @@ extension ClusterCatalog {
       try cluster.whileTaken { try group.readBarrier(on: reader, mode) }
       return .missing
     },
-    Builtin(
-      "openHaSession(groupId)",
-      summary: "Opens a session for `haAppend` in a Raft group. It ends when it is not used for ten minutes.",
-      example: Example(
-        groupWithTable
-          + "s = openHaSession(2)\nrows = [haAppend(`trades, table(1..3 as a), s, 1), haAppend(`trades, table(1..3 as a), s, 1)]\n"
-          + "advanceSimTime(1s)\nrows.append!(runScriptOnNode(`NODE1, \"size(trades)\"))\ndropSimCluster(c)\nrows",
-        gives: "[3,3,3]")
-    ) { call in
+    Builtin("openHaSession(groupId)") { call in
       let cluster = try call.cluster()
       let group = try call.group(0, in: cluster)
       let outcome = try cluster.whileTaken {
@@ -112,15 +55,7 @@ extension ClusterCatalog {
       guard case .sessionOpened(let session) = outcome else { throw group.notLeader(nil) }
       return .long(session)
     },
-    Builtin(
-      "closeHaSession(session, [groupId])",
-      summary: "Closes a session of `haAppend`. `groupId` is needed where there are several groups.",
-      example: Example(
-        groupWithTable
-          + "s = openHaSession(2)\ncloseHaSession(s)\nanswer = \"\"\n"
-          + "try { haAppend(`trades, table(1 as a), s, 1) } catch(ex) { answer = ex[1] }\ndropSimCluster(c)\nanswer",
-        gives: "The HA session 3 has expired.")
-    ) { call in
+    Builtin("closeHaSession(session, [groupId])") { call in
       let cluster = try call.cluster()
       guard call.has(1) || cluster.groups.count == 1 else {
         throw KernelError.arguments("\(call.name): `groupId` has to say which of \(cluster.groups.count) groups")
@@ -132,14 +67,7 @@ extension ClusterCatalog {
       }
       return .missing
     },
-    Builtin(
-      "haAppend(tableName, data, [session], [seq])",
-      summary:
-        "Appends rows to a replicated table through its current leader, and gives their number. In a session "
-        + "each `seq`, counted from 1, takes effect once, however often it is sent.",
-      example: Example(
-        groupWithTable + "count = haAppend(`trades, table(1..3 as a))\ndropSimCluster(c)\ncount", gives: "3")
-    ) { call in .long(try append(call)) },
+    Builtin("haAppend(tableName, data, [session], [seq])") { call in .long(try append(call)) },
   ]
 
   private static func readMode(_ call: borrowing Call, _ group: ReplicationGroup) throws -> ReadMode {

@@ -5,16 +5,7 @@ import WeirTables
 // Links that are cut, slow or lose messages.
 extension ClusterCatalog {
   static let networkFaults: [Builtin] = [
-    Builtin(
-      "partitionNetwork(groups)",
-      summary:
-        "Cuts all links between nodes of different groups, given as a tuple of vectors of names. It replaces "
-        + "an earlier partition.",
-      example: Example(
-        "c = createSimCluster(3)\npartitionNetwork([[\"NODE1\"], [\"NODE2\", \"NODE3\"]])\nanswer = \"\"\n"
-          + "try { runScriptOnNode(`NODE1, \"rpc(`NODE2, getNodeAlias)\") } catch(ex) { answer = ex[1] }\ndropSimCluster(c)\nanswer",
-        gives: "rpc: The node NODE2 cannot be reached.")
-    ) { call in
+    Builtin("partitionNetwork(groups)") { call in
       let cluster = try call.administeredCluster()
       let parts = try parts(call, cluster)
       let links = parts.enumerated().flatMap { place, part in
@@ -26,12 +17,7 @@ extension ClusterCatalog {
       }
       return .missing
     },
-    Builtin(
-      "cutLink(from, to)", summary: "Drops all messages from one node to another, until `restoreLink`.",
-      example: Example(
-        "c = createSimCluster(2)\ncutLink(`NODE1, `NODE2)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
-        gives: "0.000s the link from NODE1 to NODE2 is cut")
-    ) { call in
+    Builtin("cutLink(from, to)") { call in
       let cluster = try call.administeredCluster()
       let (from, to) = (try cluster.node(try call.string(0)), try cluster.node(try call.string(1)))
       cluster.changeNetwork("the link from \(from.alias) to \(to.alias) is cut") {
@@ -39,38 +25,20 @@ extension ClusterCatalog {
       }
       return .missing
     },
-    Builtin(
-      "restoreLink(from, to)", summary: "Restores a link that `cutLink` has cut.",
-      example: Example(
-        "c = createSimCluster(2)\ncutLink(`NODE1, `NODE2)\nrestoreLink(`NODE1, `NODE2)\n"
-          + "alias = runScriptOnNode(`NODE1, \"rpc(`NODE2, getNodeAlias)\")\ndropSimCluster(c)\nalias",
-        gives: "NODE2")
-    ) { call in
+    Builtin("restoreLink(from, to)") { call in
       let cluster = try call.administeredCluster()
       let (from, to) = (try cluster.node(try call.string(0)), try cluster.node(try call.string(1)))
       cluster.changeNetwork("the link from \(from.alias) to \(to.alias) is restored") { $0.restore(linkTag(from, to)) }
       return .missing
     },
-    Builtin(
-      "healNetwork()", summary: "Removes the faults of all links, and delivers the held messages.",
-      example: Example(
-        "c = createSimCluster(2)\ncutLink(`NODE1, `NODE2)\nhealNetwork()\nalias = runScriptOnNode(`NODE1, \"rpc(`NODE2, getNodeAlias)\")\n"
-          + "dropSimCluster(c)\nalias",
-        gives: "NODE2")
-    ) { call in
+    Builtin("healNetwork()") { call in
       let cluster = try call.administeredCluster()
       cluster.release(nil)
       cluster.changeNetwork("the network heals") { $0.restoreAll() }
       return .missing
     },
     Builtin(
-      "setLinkFault(from, to, [dropRate=0], [duplicateRate=0], [minDelay=1], [maxDelay=10], [reorder=true])",
-      summary:
-        "Makes a link drop or duplicate Raft messages, or delay them by `minDelay` to `maxDelay` "
-        + "milliseconds. An empty name stands for all nodes.",
-      example: Example(
-        "c = createSimCluster(2)\nsetLinkFault(\"\", `NODE2, 0.5)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
-        gives: "0.000s links change")
+      "setLinkFault(from, to, [dropRate=0], [duplicateRate=0], [minDelay=1], [maxDelay=10], [reorder=true])"
     ) { call in
       let cluster = try call.administeredCluster()
       let (senders, receivers) = (try call.anyNode(0, in: cluster), try call.anyNode(1, in: cluster))
@@ -82,12 +50,7 @@ extension ClusterCatalog {
       }
       return .missing
     },
-    Builtin(
-      "clogNode(node)", summary: "Holds all messages of Raft groups from and to a node until `unclogNode`.",
-      example: Example(
-        "c = createSimCluster(2)\nclogNode(`NODE1)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
-        gives: "0.000s NODE1 is clogged")
-    ) { call in
+    Builtin("clogNode(node)") { call in
       let cluster = try call.administeredCluster()
       let node = try cluster.node(try call.string(0))
       cluster.changeNetwork("\(node.alias) is clogged") { network in
@@ -96,40 +59,14 @@ extension ClusterCatalog {
       }
       return .missing
     },
-    Builtin(
-      "unclogNode(node)", summary: "Delivers the messages that `clogNode` holds.",
-      example: Example(
-        "c = createSimCluster(2)\nclogNode(`NODE1)\nunclogNode(`NODE1)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
-        gives: "0.000s held messages go on")
-    ) { call in
+    Builtin("unclogNode(node)") { call in
       let cluster = try call.administeredCluster()
       cluster.release(try cluster.node(try call.string(0)).id)
       return .missing
     },
-    Builtin(
-      "dropMessages(from, to, type, [count=1])",
-      summary:
-        "Drops the next `count` Raft messages of a type: preVote, vote, preVoteReply, voteReply, append, "
-        + "heartbeat, appendReply, snapshot, snapshotReply, timeoutNow, read or readReply. An empty string "
-        + "stands for all types or all nodes.",
-      example: Example(
-        "c = createSimCluster(2)\ndropMessages(`NODE1, \"\", \"vote\", 2)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
-        gives: "0.000s messages to be lost: 2")
-    ) { call in try addTrap(call, isHolding: false) },
-    Builtin(
-      "holdMessages(from, to, type, [count=1])",
-      summary: "Holds the next `count` messages of a type until `releaseMessages`. The types are those of "
-        + "`dropMessages`.",
-      example: Example(
-        "c = createSimCluster(2)\nholdMessages(`NODE1, `NODE2, \"append\")\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
-        gives: "0.000s messages to be held: 1")
-    ) { call in try addTrap(call, isHolding: true) },
-    Builtin(
-      "releaseMessages()", summary: "Delivers the held messages.",
-      example: Example(
-        "c = createSimCluster(2)\nreleaseMessages()\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
-        gives: "0.000s held messages go on")
-    ) { call in
+    Builtin("dropMessages(from, to, type, [count=1])") { call in try addTrap(call, isHolding: false) },
+    Builtin("holdMessages(from, to, type, [count=1])") { call in try addTrap(call, isHolding: true) },
+    Builtin("releaseMessages()") { call in
       try call.administeredCluster().release(nil)
       return .missing
     },

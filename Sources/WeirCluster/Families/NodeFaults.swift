@@ -6,14 +6,7 @@ import WeirTables
 // Nodes that stop, crash and stand still, with wrong clocks and bad disks.
 extension ClusterCatalog {
   static let nodeFaults: [Builtin] = [
-    Builtin(
-      "stopDataNode(nodes)",
-      summary: "Stops nodes in order. What their sessions share goes; what is on their disks stays.",
-      example: Example(
-        "c = createSimCluster(2)\nstopDataNode(`NODE2)\nanswer = \"\"\ntry { runOnNode(`NODE2, getNodeAlias) } catch(ex) { answer = ex[1] }\n"
-          + "dropSimCluster(c)\nanswer",
-        gives: "The node NODE2 is not running.")
-    ) { call in
+    Builtin("stopDataNode(nodes)") { call in
       let cluster = try call.administeredCluster()
       for node in try call.nodes(0, in: cluster) {
         cluster.whileTaken { cluster.end(node, .stop) }
@@ -21,42 +14,18 @@ extension ClusterCatalog {
       }
       return .missing
     },
-    Builtin(
-      "startDataNode(nodes)", summary: "Starts nodes that were stopped or have crashed.",
-      example: Example(
-        "c = createSimCluster(2)\nstopDataNode(`NODE2)\nstartDataNode(`NODE2)\nalias = runOnNode(`NODE2, getNodeAlias)\ndropSimCluster(c)\nalias",
-        gives: "NODE2")
-    ) { call in
+    Builtin("startDataNode(nodes)") { call in
       let cluster = try call.administeredCluster()
       for node in try call.nodes(0, in: cluster) { try cluster.startWhenEnded(node) }
       return .missing
     },
-    Builtin(
-      "rebuildDataNode(node)",
-      summary:
-        "Discards the Raft logs and replicated tables of a damaged or stopped node, starts it, and waits until it "
-        + "has copied them from the leaders. It does not vote before that.",
-      example: Example(
-        "c = createSimCluster(3, dict(`streamingHAMode`streamingRaftGroups, [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
-          + "stopDataNode(`NODE2)\nrebuildDataNode(`NODE2)\nalias = runOnNode(`NODE2, getNodeAlias)\n"
-          + "dropSimCluster(c)\nalias",
-        gives: "NODE2")
-    ) { call in
+    Builtin("rebuildDataNode(node)") { call in
       let cluster = try call.administeredCluster()
       let node = try cluster.node(try call.string(0))
       try cluster.whileTaken { try cluster.rebuild(node) }
       return .missing
     },
-    Builtin(
-      "crashDataNode(nodes, [lossMode=\"power\"])",
-      summary:
-        "Crashes nodes. They lose their memory; with \"power\" also the unsynced data of their disks, but not "
-        + "with \"process\".",
-      example: Example(
-        "c = createSimCluster(1)\nrunScriptOnNode(`NODE1, \"share table(1..3 as a) as shared\")\ncrashDataNode(`NODE1)\nstartDataNode(`NODE1)\n"
-          + "isThere = runScriptOnNode(`NODE1, \"defined(`shared, SHARED)\")\ndropSimCluster(c)\nisThere",
-        gives: "false")
-    ) { call in
+    Builtin("crashDataNode(nodes, [lossMode=\"power\"])") { call in
       let cluster = try call.administeredCluster()
       let mode = try call.string(1, default: "power")
       guard mode == "power" || mode == "process" else {
@@ -69,39 +38,18 @@ extension ClusterCatalog {
       }
       return .missing
     },
-    Builtin(
-      "pauseDataNode(nodes)",
-      summary: "Pauses nodes. They answer nothing until `resumeDataNode`, and then get the messages that came "
-        + "meanwhile.",
-      example: Example(
-        "c = createSimCluster(1)\npauseDataNode(`NODE1)\nadvanceSimTime(5s)\nresumeDataNode(`NODE1)\nalias = runOnNode(`NODE1, getNodeAlias)\n"
-          + "dropSimCluster(c)\nalias",
-        gives: "NODE1")
-    ) { call in
+    Builtin("pauseDataNode(nodes)") { call in
       let cluster = try call.administeredCluster()
       for node in try call.nodes(0, in: cluster) { cluster.pause(node) }
       return .missing
     },
-    Builtin(
-      "resumeDataNode(nodes)", summary: "Resumes paused nodes.",
-      example: Example(
-        "c = createSimCluster(1)\npauseDataNode(`NODE1)\nresumeDataNode(`NODE1)\nalias = runOnNode(`NODE1, getNodeAlias)\ndropSimCluster(c)\nalias",
-        gives: "NODE1")
-    ) { call in
+    Builtin("resumeDataNode(nodes)") { call in
       let cluster = try call.administeredCluster()
       for node in try call.nodes(0, in: cluster) { cluster.resume(node) }
       return .missing
     },
     Builtin(
-      "setDiskFault(node, [fsyncDelay], [fsyncErrorRate], [writeErrorRate], [corruptRate], [fullAfter])",
-      summary:
-        "Sets the faults of the disk of a node. Each write of its Raft logs takes `fsyncDelay`, syncs and "
-        + "writes fail with probabilities of 0 to 1, and the disk is full after `fullAfter` bytes. A node that "
-        + "cannot write its log stops. `corruptRate` damages each log of a stopped node at once, with that "
-        + "probability.",
-      example: Example(
-        "c = createSimCluster(2)\nsetDiskFault(`NODE1, 50ms)\nline = getSimTrace(1)[0]\ndropSimCluster(c)\nline",
-        gives: "0.000s the disk of NODE1 changes")
+      "setDiskFault(node, [fsyncDelay], [fsyncErrorRate], [writeErrorRate], [corruptRate], [fullAfter])"
     ) { call in
       let cluster = try call.administeredCluster()
       let node = try cluster.node(try call.string(0))
@@ -121,15 +69,7 @@ extension ClusterCatalog {
       cluster.setDisk(of: node, trouble)
       return .missing
     },
-    Builtin(
-      "setNodeClock(node, [skew], [driftPpm=0], [jump])",
-      summary:
-        "Makes the clock of a node wrong: `skew` sets its offset from the true time, `jump` adds to the "
-        + "offset, and `driftPpm` makes it run fast by that many millionths.",
-      example: Example(
-        "c = createSimCluster(1)\nsetNodeClock(`NODE1, 1H)\nt = runOnNode(`NODE1, now)\ndropSimCluster(c)\nt",
-        gives: "2000.01.01T01:00:00.000")
-    ) { call in
+    Builtin("setNodeClock(node, [skew], [driftPpm=0], [jump])") { call in
       let cluster = try call.administeredCluster()
       let node = try cluster.node(try call.string(0))
       let drift = call.has(2) ? try call.int(2) : nil

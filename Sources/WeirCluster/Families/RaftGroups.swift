@@ -6,29 +6,11 @@ import WeirTables
 // What Raft groups do.
 extension ClusterCatalog {
   static let raftGroups: [Builtin] = [
-    Builtin(
-      "getStreamingLeader(groupId)",
-      summary: "The node that leads a Raft group, as this member of the group knows it.",
-      example: Example(
-        "c = createSimCluster(3, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
-          + "runSimUntil(<sum(getRaftStatus(2).role == \"leader\") == 1>)\nadvanceSimTime(1s)\n"
-          + "leaders = each(node -> runOnNode(node, getStreamingLeader, 2), `NODE1`NODE2`NODE3)\ndropSimCluster(c)\n"
-          + "size(distinct(leaders))",
-        gives: "1")
-    ) { call in
+    Builtin("getStreamingLeader(groupId)") { call in
       let cluster = try call.cluster()
       return .string(try leader(of: try call.group(0, in: cluster, with: .streamTables), call, cluster))
     },
-    Builtin(
-      "getRaftStatus(groupId, [node])",
-      summary:
-        "The members of a Raft group: their roles, terms and logs, and a digest of their tables after the "
-        + "last applied entry.",
-      example: Example(
-        "c = createSimCluster(3, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
-          + "status = select node, role, term from getRaftStatus(2)\ndropSimCluster(c)\nstatus",
-        gives: "node  role     term\n----- -------- ----\nNODE1 follower 0\nNODE2 follower 0\nNODE3 follower 0")
-    ) { call in
+    Builtin("getRaftStatus(groupId, [node])") { call in
       let cluster = try call.cluster()
       let group = try call.group(0, in: cluster)
       let node = call.has(1) && !call[1].isVoid ? try cluster.node(try call.string(1)).id : nil
@@ -38,16 +20,7 @@ extension ClusterCatalog {
           return try statusTable(members.map { ServerStatus($0, group) }, cluster)
         })
     },
-    Builtin(
-      "getStreamingRaftGroups()",
-      summary: "The Raft groups that this node belongs to; for the client of a cluster all of them.",
-      example: Example(
-        "c = createSimCluster(3, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
-          + "groups = getStreamingRaftGroups()\ndropSimCluster(c)\ngroups",
-        gives:
-          "id sites\n-- --------------------------------------------------------------\n2  localhost:8901:NODE1,localhost:8902:NODE2,localhost:8903:NODE3"
-      )
-    ) { call in
+    Builtin("getStreamingRaftGroups()") { call in
       let cluster = try call.cluster()
       let node = cluster.node(of: call.session)?.id
       return .table(
@@ -55,27 +28,12 @@ extension ClusterCatalog {
           try groupTable(cluster.groups(of: node, with: .streamTables), cluster)
         })
     },
-    Builtin(
-      "getRaftLearnersStatus(groupId)", summary: "How far the learners of a Raft group are, as its leader knows.",
-      example: Example(
-        "c = createSimCluster(4, dict([\"streamingHAMode\", \"streamingRaftGroups\", \"streamingRaftLearners\"], [\"raft\", \"2:NODE1:NODE2:NODE3\", \"2:NODE4\"]))\n"
-          + "runSimUntil(<sum(getRaftStatus(2).role == \"leader\") == 1>)\nadvanceSimTime(1s)\n"
-          + "learners = select nodeName, replicationLag from getRaftLearnersStatus(2)\ndropSimCluster(c)\nlearners",
-        gives: "nodeName replicationLag\n-------- --------------\nNODE4    0")
-    ) { call in
+    Builtin("getRaftLearnersStatus(groupId)") { call in
       let cluster = try call.cluster()
       let group = try call.group(0, in: cluster)
       return .table(try group.loop.perform { try learnerTable(group, cluster) })
     },
-    Builtin(
-      "getRaftLog(groupId, node, [from], [to])",
-      summary: "The entries in the Raft log of a node, except those that a snapshot has replaced.",
-      example: Example(
-        "c = createSimCluster(3, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
-          + "runScriptOnNode(`NODE1, \"haStreamTable(2, table(1:0, [`a], [INT]), `trades, 100000)\")\n"
-          + "kinds = getRaftLog(2, `NODE1).kind\ndropSimCluster(c)\nkinds",
-        gives: "[\"noop\",\"createTable\"]")
-    ) { call in
+    Builtin("getRaftLog(groupId, node, [from], [to])") { call in
       let cluster = try call.cluster()
       let (group, node) = (try call.group(0, in: cluster), try cluster.node(try call.string(1)))
       let (from, to) = (try call.int(2, default: 1), try call.int(3, default: .max))

@@ -7,14 +7,6 @@ extension ClusterCatalog {
   static let replicatedTables: [Builtin] = [
     Builtin(
       "haStreamTable(raftGroup, table, tableName, [cacheLimit], [keyColumn], [retentionMinutes=1440], [cacheSize])",
-      summary:
-        "Makes a stream table on all nodes of a Raft group, shared as `tableName`. Rows are appended on the group's leader, and are there when a majority has them.",
-      example: Example(
-        "c = createSimCluster(3, dict([\"streamingHAMode\", \"streamingRaftGroups\"], [\"raft\", \"2:NODE1:NODE2:NODE3\"]))\n"
-          + "runScriptOnNode(`NODE1, \"haStreamTable(2, table(1:0, `sym`qty, [SYMBOL, INT]), `trades, 100000)\")\n"
-          + "leader = getStreamingLeader(2)\nrunScriptOnNode(leader, \"insert into trades values(`A, 5)\")\nadvanceSimTime(1s)\n"
-          + "rows = runScriptOnNode(`NODE3, \"select * from trades\")\ndropSimCluster(c)\nrows",
-        gives: "sym qty\n--- ---\nA   5"),
       sharesUnder: "tableName"
     ) { call in
       let definition = try tableDefinition(call)

@@ -5,23 +5,8 @@ import WeirTables
 
 // MVCC tables of which each node of a Raft group has a copy.
 extension ClusterCatalog {
-  private static let cluster =
-    "c = createSimCluster(3, dict([\"mvccTableRaftGroups\"], [\"5:NODE1:NODE2:NODE3\"]))\n"
-    + "runSimUntil(<sum(getRaftStatus(5).role == \"leader\") == 1>)\nleader = getHaMvccLeader(5)\n"
-  private static let clusterWithTable =
-    cluster + "runScriptOnNode(leader, \"t = haMvccTable(1:0, table(1:0, `id`v, [INT, DOUBLE]), `prices, 5)\")\n"
-
   static let versionedTables: [Builtin] = [
-    Builtin(
-      "haMvccTable(capacitySize, table, tableName, raftGroup, [defaultValues], [allowNull])",
-      summary:
-        "Makes an MVCC table on all nodes of a Raft group, with the columns of an empty table, and `capacity:size`. It is made, changed and dropped on the group's leader.",
-      example: Example(
-        cluster
-          + "runScriptOnNode(leader, \"t = haMvccTable(1:0, table(1:0, `id`v, [INT, DOUBLE]), `prices, 5); insert into t values(1, 2.5)\")\n"
-          + "advanceSimTime(1s)\nrows = runScriptOnNode(`NODE3, \"select * from loadHaMvccTable(`prices)\")\ndropSimCluster(c)\nrows",
-        gives: "id v  \n-- ---\n1  2.5")
-    ) { call in
+    Builtin("haMvccTable(capacitySize, table, tableName, raftGroup, [defaultValues], [allowNull])") { call in
       let cluster = try call.cluster()
       let group = try call.group(3, in: cluster, with: .versionedTables)
       let node = try call.member(of: group, in: cluster)
@@ -30,36 +15,16 @@ extension ClusterCatalog {
       _ = try group.commit(.versions(.createTable(definition, rows)), on: node.id)
       return .table(try table(definition.name, for: .read, on: node, in: cluster).table)
     },
-    Builtin(
-      "loadHaMvccTable(tableName)", summary: "The copy of a replicated MVCC table on this node.",
-      example: Example(
-        clusterWithTable
-          + "advanceSimTime(1s)\nnames = runScriptOnNode(`NODE2, \"columnNames(loadHaMvccTable(`prices))\")\n"
-          + "dropSimCluster(c)\nnames",
-        gives: "[\"id\",\"v\"]")
-    ) { call in .table(try table(try call.string(0), for: .read, on: try node(call), in: try call.cluster()).table) },
-    Builtin(
-      "dropHaMvccTable(tableName)", summary: "Removes a replicated MVCC table from all nodes. Called on the leader.",
-      example: Example(
-        clusterWithTable
-          + "runScriptOnNode(leader, \"dropHaMvccTable(`prices)\")\ncount = size(getHaMvccTableInfo(5))\n"
-          + "dropSimCluster(c)\ncount",
-        gives: "0")
-    ) { call in
+    Builtin("loadHaMvccTable(tableName)") { call in
+      .table(try table(try call.string(0), for: .read, on: try node(call), in: try call.cluster()).table)
+    },
+    Builtin("dropHaMvccTable(tableName)") { call in
       let (name, node) = (try call.string(0), try node(call))
       let group = try table(name, for: .drop, on: node, in: try call.cluster()).group
       _ = try group.commit(.versions(.dropTable(name)), on: node.id)
       return .missing
     },
-    Builtin(
-      "setHaMvccColumnDefaultValue(table, colName, defaultValue)",
-      summary: "Sets the default values of columns of a replicated MVCC table. Called on the leader.",
-      example: Example(
-        clusterWithTable
-          + "runScriptOnNode(leader, \"setHaMvccColumnDefaultValue(t, `v, 0.5)\")\ninfo = exec defaultValues from getHaMvccTableInfo(5)\n"
-          + "dropSimCluster(c)\ninfo",
-        gives: "[\", 0.5\"]")
-    ) { call in
+    Builtin("setHaMvccColumnDefaultValue(table, colName, defaultValue)") { call in
       let (node, table) = (try node(call), try call.table(0))
       let (names, shape) = (try columns(call, of: table), try table.columnShape())
       let values = try call.vectorOrScalar(2)
@@ -74,15 +39,7 @@ extension ClusterCatalog {
       try commit(on: node, table, call) { .setDefaults(table: $0, columns: names, values: defaults) }
       return .missing
     },
-    Builtin(
-      "setHaMvccColumnNullability(table, colName, allowNull)",
-      summary: "Says whether columns of a replicated MVCC table allow nulls. Called on the leader.",
-      example: Example(
-        clusterWithTable
-          + "runScriptOnNode(leader, \"setHaMvccColumnNullability(t, `id, false)\")\ninfo = exec allowNull from getHaMvccTableInfo(5)\n"
-          + "dropSimCluster(c)\ninfo",
-        gives: "[\"false, true\"]")
-    ) { call in
+    Builtin("setHaMvccColumnNullability(table, colName, allowNull)") { call in
       let (node, table) = (try node(call), try call.table(0))
       let (names, flags) = (try columns(call, of: table), try call.vectorOrScalar(2))
       guard flags.count == names.count || flags.count == 1 else {
@@ -94,32 +51,17 @@ extension ClusterCatalog {
       try commit(on: node, table, call) { .setNullability(table: $0, columnsWithoutNulls: kept) }
       return .missing
     },
-    Builtin(
-      "getHaMvccLeader(groupId)", summary: "The node that leads a Raft group with MVCC tables.",
-      example: Example(
-        cluster + "isMember = leader in `NODE1`NODE2`NODE3\ndropSimCluster(c)\nisMember", gives: "true")
-    ) { call in
+    Builtin("getHaMvccLeader(groupId)") { call in
       let cluster = try call.cluster()
       return .string(try leader(of: try call.group(0, in: cluster, with: .versionedTables), call, cluster))
     },
-    Builtin(
-      "getHaMvccRaftGroups()",
-      summary: "The Raft groups with MVCC tables that this node belongs to; for the client of a cluster all of them.",
-      example: Example(
-        cluster + "ids = exec id from getHaMvccRaftGroups()\ndropSimCluster(c)\nids", gives: "[5]")
-    ) { call in
+    Builtin("getHaMvccRaftGroups()") { call in
       let cluster = try call.cluster()
       let node = cluster.node(of: call.session)?.id
       return .table(
         try cluster.loop.perform { try groupTable(cluster.groups(of: node, with: .versionedTables), cluster) })
     },
-    Builtin(
-      "getHaMvccTableInfo(groupId)",
-      summary: "The MVCC tables of a Raft group, as this node has them: rows, bytes, columns, defaults and nulls.",
-      example: Example(
-        clusterWithTable + "info = select tableName, rows, schema from getHaMvccTableInfo(5)\ndropSimCluster(c)\ninfo",
-        gives: "tableName rows schema          \n--------- ---- ----------------\nprices    0    id:INT, v:DOUBLE")
-    ) { call in
+    Builtin("getHaMvccTableInfo(groupId)") { call in
       let cluster = try call.cluster()
       let group = try call.group(0, in: cluster, with: .versionedTables)
       let member = try cluster.node(of: call.session).map { _ in try call.member(of: group, in: cluster).id }
@@ -131,24 +73,12 @@ extension ClusterCatalog {
       }
       return .table(try infoTable(visible))
     },
-    Builtin(
-      "checkpointHaMvcc(groupId)",
-      summary:
-        "Lets the members of a Raft group write their MVCC tables down, so that their logs can forget old entries.",
-      example: Example(
-        clusterWithTable
-          + "checkpointHaMvcc(5)\nisThere = getRaftStatus(5).snapshotIndex[0] > 0\ndropSimCluster(c)\nisThere",
-        gives: "true")
-    ) { call in
+    Builtin("checkpointHaMvcc(groupId)") { call in
       let group = try call.group(0, in: try call.cluster(), with: .versionedTables)
       group.loop.perform { group.writeSnapshots() }
       return .missing
     },
-    Builtin(
-      "isCheckpointingHaMvcc(groupId)",
-      summary: "Whether a member of a Raft group is writing its MVCC tables to the disk.",
-      example: Example(cluster + "isBusy = isCheckpointingHaMvcc(5)\ndropSimCluster(c)\nisBusy", gives: "false")
-    ) { call in
+    Builtin("isCheckpointingHaMvcc(groupId)") { call in
       let group = try call.group(0, in: try call.cluster(), with: .versionedTables)
       return .bool(group.loop.perform { group.servers.contains { $0.isUp && $0.disk.isWritingSnapshot } })
     },

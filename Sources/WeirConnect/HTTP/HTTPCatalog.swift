@@ -7,22 +7,18 @@ import WeirTables
 /// - Source: DolphinDB documentation, the plug-in httpClient.
 package enum HTTPCatalog {
   package static let declarations: [Builtin] = [
-    function(
-      "Get",
-      "Sends a GET with `params` in the URL, and gives `responseCode`, `headers`, `text` and `elapsed`. `timeout` "
-        + "is in milliseconds. `config` takes \"proxy\", \"followRedirects\" and \"caFile\"."),
-    function("Post", "Like `httpClient::httpGet`, a POST with `params` as its body: a string, or a form."),
-    function("Put", "Like `httpClient::httpPost`, a PUT."),
-    function("Delete", "Like `httpClient::httpGet`, a DELETE."),
+    function("Get"),
+    function("Post"),
+    function("Put"),
+    function("Delete"),
   ]
 
   private static let usualMilliseconds = 60_000
 
-  private static func function(_ verb: String, _ summary: String) -> Builtin {
-    .connecting(
-      "httpClient::http\(verb)(url, [params], [timeout], [headers], [config])", summary: summary,
-      example: "return httpClient::http\(verb)(\"http://localhost:8900/fans\", {\"room\": \"a\"}, 1000).text"
-    ) { try request(verb.uppercased(), $0) }
+  private static func function(_ verb: String) -> Builtin {
+    .connecting("httpClient::http\(verb)(url, [params], [timeout], [headers], [config])") {
+      try request(verb.uppercased(), $0)
+    }
   }
 
   private static func request(_ method: String, _ call: borrowing Call) throws -> Cell {

@@ -10,15 +10,9 @@ package enum MQTTCatalog {
   package static let declarations: [Builtin] = [
     .connecting(
       "mqtt::connect(host, port, [qos=0], [formatter], [batchSize=0], [username], [password], [sendBufSize=40960], "
-        + "[config])",
-      summary: "Connects to a broker, for publishing. `formatter` makes a message of each `batchSize` rows of a table.",
-      example: "return mqtt::connect(\"localhost\", 1883, 1, mqtt::createJsonFormatter())"
+        + "[config])"
     ) { try connect($0) },
-    .connecting(
-      "mqtt::publish(conn, topic, obj)",
-      summary: "Publishes a string, each string of a vector, or a table. With `qos` 1 or 2 it waits for the broker.",
-      example: "mqtt::publish(mqtt::connect(\"localhost\", 1883), \"fans/1\", \"on\")"
-    ) { call in
+    .connecting("mqtt::publish(conn, topic, obj)") { call in
       let (connection, topic) = try connectionAndTopic(call)
       if call[2].isScalar || call[2].vector != nil {
         try connection.publish(try call.strings(2), to: topic)
@@ -27,36 +21,21 @@ package enum MQTTCatalog {
       }
       return .missing
     },
-    .connecting(
-      "mqtt::createPublisher(conn, topic, colNames, colTypes)",
-      summary: "An object that publishes the rows that are appended to it, also by a subscription or an engine.",
-      example: "conn = mqtt::connect(\"localhost\", 1883, 0, mqtt::createJsonFormatter())\n"
-        + "  mqtt::createPublisher(conn, \"fans\", [`speed], [INT]).append!(table(3 4 as speed))"
-    ) { call in
+    .connecting("mqtt::createPublisher(conn, topic, colNames, colTypes)") { call in
       let (connection, topic) = try connectionAndTopic(call)
       let fields = try call.fields(typesAt: 3, names: try call.strings(2))
       let publisher = try MQTTPublisher(connection, topic: topic, fields, in: call.session)
       MQTTBoard.of(call.session).add(publisher)
       return publisher.copiedForAssignment()
     },
-    .connecting(
-      "mqtt::close(conn)", summary: "Closes a connection of `mqtt::connect`.",
-      example: "mqtt::close(mqtt::connect(\"localhost\", 1883))"
-    ) { call in
+    .connecting("mqtt::close(conn)") { call in
       try connection(call).client.close()
       return .missing
     },
     .connecting(
-      "mqtt::subscribe(host, port, topic, [parser], handler, [username], [password], [recvbufSize=20480], [config])",
-      summary: "Gives the parsed messages of a topic to a table, an engine or a function of a table. A function of "
-        + "two arguments gets the topic and the message as strings.",
-      example: "parser = mqtt::createJsonParser([INT], [`speed])\n"
-        + "  return mqtt::subscribe(\"localhost\", 1883, \"fans/#\", parser, objByName(`speeds))"
+      "mqtt::subscribe(host, port, topic, [parser], handler, [username], [password], [recvbufSize=20480], [config])"
     ) { try subscribe($0) },
-    .connecting(
-      "mqtt::unsubscribe(subscription)", summary: "Ends a subscription, given by its value or its id.",
-      example: "for (id in mqtt::getSubscriberStat().subscriptionId) mqtt::unsubscribe(id)"
-    ) { call in
+    .connecting("mqtt::unsubscribe(subscription)") { call in
       let board = MQTTBoard.of(call.session)
       let given = call[0].heapKind == .resource ? call[0].object as? MQTTSubscription : nil
       let id = if let given { given.id } else { try call.string(0) }
@@ -65,36 +44,16 @@ package enum MQTTCatalog {
       board.end(found)
       return .missing
     },
-    Builtin(
-      "mqtt::getSubscriberStat()", summary: "The subscriptions, with their counts of messages and their `status`.",
-      example: Example("size(mqtt::getSubscriberStat())", gives: "0")
-    ) { try subscriberTable($0.session) },
-    Builtin(
-      "mqtt::getBadMessages()",
-      summary: "The last 100 messages of each subscription that its parser or handler has refused, with the errors.",
-      example: Example("size(mqtt::getBadMessages())", gives: "0")
-    ) { try badMessageTable($0.session) },
-    Builtin(
-      "mqtt::createJsonParser(colTypes, colNames)",
-      summary: "A function that makes a table of a JSON object, or of an array of objects. A missing member is null.",
-      example: Example("p = mqtt::createJsonParser([INT], [`a])\np('[{\"a\": 1}, {\"a\": 2}]').a", gives: "[1,2]")
-    ) { .function(try MessageParser($0, names: try $0.strings(1), delimiters: nil).function) },
-    Builtin(
-      "mqtt::createCsvParser(colTypes, [delimiter], [rowDelimiter])",
-      summary: "A function that makes a table with the columns `c0`, `c1`, … of cells without quotes.",
-      example: Example("p = mqtt::createCsvParser([INT, DOUBLE])\np(\"1,2.5;3,4\").c0", gives: "[1,3]")
-    ) { .function(try MessageParser($0, names: nil, delimiters: try MessageDelimiters($0)).function) },
-    Builtin(
-      "mqtt::createJsonFormatter()", summary: "A function that writes a table as `toStdJson` does.",
-      example: Example("f = mqtt::createJsonFormatter()\nf(table([1] as a))", gives: "[{\"a\": 1}]")
-    ) { _ in .function(MessageFormatter().function) },
-    Builtin(
-      "mqtt::createCsvFormatter([format], [delimiter], [rowDelimiter])",
-      summary:
-        "A function that writes a table as cells without quotes. `format` has a pattern or \"\" for each column.",
-      example: Example(
-        "f = mqtt::createCsvFormatter([\"\", \"0.0\"])\nf(table(1 2 as a, 3 4 as b))", gives: "1,3.0;2,4.0;")
-    ) { call in
+    Builtin("mqtt::getSubscriberStat()") { try subscriberTable($0.session) },
+    Builtin("mqtt::getBadMessages()") { try badMessageTable($0.session) },
+    Builtin("mqtt::createJsonParser(colTypes, colNames)") {
+      .function(try MessageParser($0, names: try $0.strings(1), delimiters: nil).function)
+    },
+    Builtin("mqtt::createCsvParser(colTypes, [delimiter], [rowDelimiter])") {
+      .function(try MessageParser($0, names: nil, delimiters: try MessageDelimiters($0)).function)
+    },
+    Builtin("mqtt::createJsonFormatter()") { _ in .function(MessageFormatter().function) },
+    Builtin("mqtt::createCsvFormatter([format], [delimiter], [rowDelimiter])") { call in
       let patterns = call.has(0) && !call[0].isVoid ? try call.strings(0) : []
       return .function(MessageFormatter(patterns: patterns, delimiters: try MessageDelimiters(call)).function)
     },

@@ -83,7 +83,7 @@ final class EventMonitor: EngineScope, @unchecked Sendable {
 
   func confined(_ handler: Function) -> Function {
     BuiltinFunction(
-      Builtin("handler(args...)", summary: "") { [self] call in
+      Builtin("handler(args...)") { [self] call in
         var result = Cell.nothing
         try engine.enter {
           guard !isEnded else { return }

@@ -5,32 +5,16 @@ import WeirTables
 
 // Functions of data views.
 extension EventCatalog {
-  private static func viewExample(_ change: String, gives result: String) -> Example {
-    Example(
-      """
-      changes = table(1:0, `id`qty`time, [INT, INT, TIMESTAMP])
-      view = createDataViewEngine(`stock, changes, `id, `time)
-      view.append!(table(1 2 1 as id, 5 6 7 as qty))\(change)
-      result = exec qty from getDataViewEngine(`stock); dropDataViewEngine(`stock); result
-      """, gives: result)
-  }
-
   static let dataViews: [Builtin] = [
     Builtin(
       "createDataViewEngine(name, outputTable, keyColumns, timeColumn, [useSystemTime=true], [throttle], "
-        + "[includeOperationType=false])",
-      summary: "Makes an engine that keeps the latest row of each key, and writes each change to `outputTable`.",
-      example: viewExample("", gives: "[7,6]")
+        + "[includeOperationType=false])"
     ) { call in
       let view = try DataView(call)
       try EngineBoard.of(call.session).add(view)
       return view.copiedForAssignment()
     }.givingWay,
-    Builtin(
-      "getDataViewEngine([CEPEngine], [dataViewEngineName])",
-      summary: "The data view of a name: of a CEP engine, of the present one, or else outside of them.",
-      example: viewExample("", gives: "[7,6]")
-    ) { call in
+    Builtin("getDataViewEngine([CEPEngine], [dataViewEngineName])") { call in
       guard call.isGiven("dataViewEngineName") else { return try call.dataView(0).copiedForAssignment() }
       guard call.isGiven("CEPEngine") else { return try call.dataView(1).copiedForAssignment() }
       let (engine, name) = (try call.eventEngine(0), try call.string(1))
@@ -43,11 +27,7 @@ extension EventCatalog {
         return view.copiedForAssignment()
       }
     }.givingWay,
-    Builtin(
-      "updateDataViewItems(engine, keys, valueNames, newValues)",
-      summary: "Changes columns of the rows of a data view that have these keys. A compound key is a tuple.",
-      example: viewExample("; updateDataViewItems(view, 2, `qty, 9)", gives: "[7,9]")
-    ) { call in
+    Builtin("updateDataViewItems(engine, keys, valueNames, newValues)") { call in
       let (view, names) = (try call.dataView(0), try call.strings(2))
       let values = AnyVector(capacity: names.count)
       if names.count == 1, call[3].tuple?.count != 1 {
@@ -59,18 +39,12 @@ extension EventCatalog {
       try view.update(try call.keys(of: view), names: names, values: values)
       return .missing
     }.givingWay,
-    Builtin(
-      "deleteDataViewItems(engine, keys)", summary: "Removes the rows of a data view that have these keys.",
-      example: viewExample("; deleteDataViewItems(view, 1)", gives: "[6]")
-    ) { call in
+    Builtin("deleteDataViewItems(engine, keys)") { call in
       let view = try call.dataView(0)
       try view.delete(try call.keys(of: view))
       return .missing
     }.givingWay,
-    Builtin(
-      "dropDataViewEngine(name)", summary: "Drops a data view of the present sub-engine, or one outside of monitors.",
-      example: viewExample("", gives: "[7,6]")
-    ) { call in
+    Builtin("dropDataViewEngine(name)") { call in
       try EngineBoard.of(call.session).remove(try call.dataView(0).name)
       return .missing
     }.givingWay,

@@ -6,12 +6,7 @@ import WeirTables
 // Functions that scripts call from outside of monitors.
 extension EventCatalog {
   static let engines: [Builtin] = [
-    Builtin(
-      "streamEventSerializer(name, eventSchema, outputTable, [eventTimeField], [commonField])",
-      summary: "Makes an engine that writes a row for each event: its time, its type, its fields as a BLOB, and the "
-        + "common fields.",
-      example: example("emitEvent(e)", then: "strlen(rows.bytes)", gives: "[4]")
-    ) { call in
+    Builtin("streamEventSerializer(name, eventSchema, outputTable, [eventTimeField], [commonField])") { call in
       let serializer = try EventSerializer(call)
       try EngineBoard.of(call.session).add(serializer)
       return serializer.copiedForAssignment()
@@ -19,21 +14,14 @@ extension EventCatalog {
     Builtin(
       "createCEPEngine(name, monitors, dummyTable, eventSchema, [deserializeParallelism=1], [timeColumn], "
         + "[eventQueueDepth=1024], [outputTable], [dispatchKey], [dispatchBucket], [useSystemTime=true], "
-        + "[eventTimeField='eventTime'])",
-      summary: "Makes an engine of complex event processing, whose monitors listen to events and timers.",
-      example: example("count(e)", then: "watch.total", gives: "7")
+        + "[eventTimeField='eventTime'])"
     ) { call in
       guard call.presentMonitor == nil else { throw KernelError.unsupported("a monitor cannot create a CEP engine") }
       let engine = try EventEngine(try EventEngineOptions(call), by: call.session)
       try engine.start()
       return engine.copiedForAssignment()
     }.givingWay,
-    Builtin(
-      "appendEvent(engine, events)",
-      summary: "Gives one event or several to a CEP engine or a serializer. An event is an instance, or a dictionary "
-        + "with `eventType`.",
-      example: example("count(e)", then: "watch.total", gives: "7")
-    ) { call in
+    Builtin("appendEvent(engine, events)") { call in
       switch try call.engineObject(0) {
       case let engine as EventEngine: try engine.append(events: call[1])
       case let serializer as EventSerializer: try serializer.append(try call.members(1))
@@ -42,10 +30,7 @@ extension EventCatalog {
       return .missing
     }.givingWay,
     Builtin(
-      "appendEventWithResponse(engine, event, responseType, [timeout=5000], [condition], [returnType='instance'])",
-      summary: "Appends an event, and returns the first emitted event of `responseType` that meets the condition.",
-      example: example(
-        "emitEvent(Tick(e.n + 1))", then: "appendEventWithResponse(engine, Tick(1), `Tick).n", gives: "2")
+      "appendEventWithResponse(engine, event, responseType, [timeout=5000], [condition], [returnType='instance'])"
     ) { call in
       let form = try call.string(5, default: "instance")
       guard form == "instance" || form == "dict" else { throw call.invalid(5, "must be \"instance\" or \"dict\"") }
@@ -53,16 +38,8 @@ extension EventCatalog {
         call[1], responseType: try call.string(2), condition: try call.condition("condition"),
         milliseconds: try call.positiveNumber("timeout") ?? 5000, asDictionary: form == "dict", by: call.session)
     }.givingWay,
-    Builtin(
-      "getCEPEngineStat(engine)",
-      summary: "The state of a CEP engine: `EngineStat`, `eventSchema`, `subEngineStat` and `dataViewEngines`.",
-      example: example("count(e)", then: "getCEPEngineStat(engine).EngineStat.eventsReceived", gives: "1")
-    ) { call in .dictionary(try call.eventEngine(0).detailedStatus()) }.givingWay,
-    Builtin(
-      "getCEPEngineMonitor(engine, subEngineName, [monitorName])",
-      summary: "A monitor of `monitors` by the name of its class, or a dictionary of all of them.",
-      example: example("count(e)", then: "getCEPEngineMonitor(engine, `ticks).keys()", gives: "[\"Watch\"]")
-    ) { call in
+    Builtin("getCEPEngineStat(engine)") { call in .dictionary(try call.eventEngine(0).detailedStatus()) }.givingWay,
+    Builtin("getCEPEngineMonitor(engine, subEngineName, [monitorName])") { call in
       try call.withSubEngine { subEngine in
         guard call.isGiven("monitorName") else {
           return try call.dictionary(of: subEngine.monitorsInOrder.filter { !$0.isSpawned })
@@ -70,13 +47,7 @@ extension EventCatalog {
         return try call.namedMonitor(in: subEngine).value(in: call.session)
       }
     }.givingWay,
-    Builtin(
-      "getCEPEngineSubMonitor(engine, subEngineName, monitorName)",
-      summary: "The spawned monitors by name: all levels below a monitor of `monitors`, one level below another.",
-      example: example(
-        "spawnMonitor(`child, count, e)", then: "getCEPEngineSubMonitor(engine, `ticks, `Watch).child.total", gives: "7"
-      )
-    ) { call in
+    Builtin("getCEPEngineSubMonitor(engine, subEngineName, monitorName)") { call in
       try call.withSubEngine { subEngine in
         let top = try call.namedMonitor(in: subEngine)
         let below = subEngine.monitorsInOrder.filter { monitor in

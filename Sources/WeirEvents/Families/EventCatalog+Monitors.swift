@@ -8,11 +8,7 @@ extension EventCatalog {
   static let monitors: [Builtin] = [
     Builtin(
       "addEventListener(handler, [eventType], [condition], [times='all'], [at], [wait], [within], [exceedTime], "
-        + "[name], [monitor])",
-      summary: "In a monitor: calls `handler` for each matching event, or by the clock. Returns the listener.",
-      example: example(
-        "if (e.n == 7) { addEventListener(count, `Tick, <Tick.n = 2>); sendEvent(Tick(1)); sendEvent(Tick(2)) }",
-        then: "watch.total", gives: "2")
+        + "[name], [monitor])"
     ) { call in
       let monitor = try call.receivingMonitor()
       guard try call.requireMonitor().subEngine === monitor.subEngine else {
@@ -20,11 +16,7 @@ extension EventCatalog {
       }
       return try monitor.subEngine.addListener(try ListenerRequest(call), to: monitor).copiedForAssignment()
     }.receiving(as: "monitor").givingWay,
-    Builtin(
-      "getEventListener([listenerName], [monitor])",
-      summary: "A method of monitors: the listener of a name, or a dictionary of all listeners.",
-      example: example("count(e)", then: "watch.getEventListener().keys()", gives: "[\"Tick\"]")
-    ) { call in
+    Builtin("getEventListener([listenerName], [monitor])") { call in
       let monitor = try call.receivingMonitor()
       return try monitor.engine.inspect {
         if let name = try call.names("listenerName").first {
@@ -40,36 +32,20 @@ extension EventCatalog {
         return .dictionary(all)
       }
     }.receiving(as: "monitor").givingWay,
-    Builtin(
-      "terminate(listener)", summary: "Ends a listener.",
-      example: example("getEventListener(`Tick).terminate()", then: "size(watch.getEventListener())", gives: "0")
-    ) { call in
+    Builtin("terminate(listener)") { call in
       guard let listener = call[0].resource as? Listener else { throw call.expected(0, "a listener") }
       try listener.monitor.engine.enter { listener.monitor.subEngine.end(listener) }
       return .missing
     }.givingWay,
-    Builtin(
-      "sendEvent(event)", summary: "In a monitor: puts an event at the back of the sub-engine's queue.",
-      example: example("count(e); if (e.n > 6) sendEvent(Tick(1))", then: "watch.total", gives: "8")
-    ) { call in
+    Builtin("sendEvent(event)") { call in
       try call.requireMonitor().subEngine.send(try call.copiedEvent(), isRouted: false)
       return .missing
     }.givingWay,
-    Builtin(
-      "routeEvent(event)", summary: "In a monitor: puts an event at the front of the sub-engine's queue.",
-      example: example(
-        "total = total * 10 + e.n; if (e.n > 6) { sendEvent(Tick(1)); routeEvent(Tick(2)) }", then: "watch.total",
-        gives: "721")
-    ) { call in
+    Builtin("routeEvent(event)") { call in
       try call.requireMonitor().subEngine.send(try call.copiedEvent(), isRouted: true)
       return .missing
     }.givingWay,
-    Builtin(
-      "emitEvent(event, [eventTimeField], [outputName])",
-      summary: "In a monitor: gives an event to the engine's serializer. With `eventTimeField` its row has the "
-        + "engine's time.",
-      example: example("emitEvent(e)", then: "rows.type", gives: "[\"Tick\"]")
-    ) { call in
+    Builtin("emitEvent(event, [eventTimeField], [outputName])") { call in
       let monitor = try call.requireMonitor()
       let event = try call.event()
       let field = try call.names("eventTimeField").first
@@ -78,27 +54,13 @@ extension EventCatalog {
       try monitor.engine.emit(event, time: time, to: try call.string(2, default: ""))
       return .missing
     }.givingWay,
-    Builtin(
-      "spawnMonitor(name, [handler], args...)",
-      summary: "In a monitor: makes a deep copy of it without listeners, and calls the method `handler` on the copy.",
-      example: example("total = spawnMonitor(`child, count, e).total + 1", then: "watch.total", gives: "8")
-    ) { call in try spawn(call) }.givingWay,
-    Builtin(
-      "destroyMonitor([monitor])", summary: "In a monitor: calls its `onDestroy`, and ends it and its listeners.",
-      example: example(
-        "spawnMonitor(`child, count, e).destroyMonitor()", then: "size(getCEPEngineSubMonitor(engine, `ticks, `Watch))",
-        gives: "0")
-    ) { call in
+    Builtin("spawnMonitor(name, [handler], args...)") { call in try spawn(call) }.givingWay,
+    Builtin("destroyMonitor([monitor])") { call in
       let monitor = try call.receivingMonitor()
       try monitor.engine.enter { try monitor.subEngine.destroy(monitor) }
       return .missing
     }.givingWay,
-    Builtin(
-      "stopSubEngine()", summary: "In a monitor: ends all monitors of the sub-engine, which drops later events.",
-      example: example(
-        "count(e); if (e.n == 1) stopSubEngine()",
-        then: "[appendEvent(engine, [Tick(1), Tick(2)]), watch.total][1]", gives: "8")
-    ) { call in
+    Builtin("stopSubEngine()") { call in
       try call.requireMonitor().subEngine.stop()
       return .missing
     }.givingWay,

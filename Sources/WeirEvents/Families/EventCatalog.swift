@@ -8,28 +8,6 @@ import WeirTables
 /// - Source: DolphinDB documentation 3.00.5, "Complex Event Processing".
 package enum EventCatalog {
   package static let declarations: [Builtin] = engines + monitors + dataViews
-
-  /// An example with the class `Tick`, and the engine `ticks` of the monitor `Watch`, which has appended `Tick(7)`.
-  /// - Parameters:
-  ///   - handler: the body of the method that gets each `Tick` as `e`.
-  ///   - value: the last expression, which sees the monitor as `watch`.
-  static func example(_ handler: String, then value: String, gives result: String) -> Example {
-    Example(
-      """
-      class Tick { n :: INT; def Tick(v) { n = v } }
-      class Watch : CEPMonitor {
-        total :: INT
-        def Watch() { total = 0 }
-        def count(e) { total += e.n }
-        def take(e) { \(handler) }
-        def onload() { addEventListener(take, "Tick") }
-      }
-      rows = table(1:0, `type`bytes, [STRING, BLOB]); writer = streamEventSerializer(`tickRows, Tick, rows)
-      engine = createCEPEngine(`ticks, <Watch()>, rows, Tick, outputTable=writer); appendEvent(engine, Tick(7))
-      watch = getCEPEngineMonitor(engine, `ticks, `Watch); result = \(value)
-      dropStreamEngine(`ticks); dropStreamEngine(`tickRows); result
-      """, gives: result)
-  }
 }
 
 extension Call {

@@ -55,7 +55,7 @@ package final class DataSource: HeapObject, TextRepresentable, @unchecked Sendab
 
   /// `load` as a function, for calls in other sessions.
   package static let loader = BuiltinFunction(
-    Builtin("loadDataSource(ds)", summary: "The rows of a data source.") { call in
+    Builtin("loadDataSource(ds)") { call in
       guard let source = call[0].dataSource else { throw call.expected(0, "a data source") }
       return try source.load(in: call.session)
     })

@@ -155,7 +155,7 @@ package final class DistributedPlan: @unchecked Sendable {
   }
 
   private static func function(_ signature: String, _ body: @escaping Builtin.Body) -> Cell {
-    .function(BuiltinFunction(Builtin(signature, summary: "A part of `weir.dask`.", body: body)))
+    .function(BuiltinFunction(Builtin(signature, body: body)))
   }
 
   private static func strings(_ values: Vector) -> [String] { (0..<values.count).map { values.text(at: $0) } }

@@ -76,8 +76,6 @@ package final class Builtin: @unchecked Sendable {
   /// default, `x|y` two names for one; the prefix `mutable ` an argument that the function changes.
   package let signature: String
   package let aliases: [String]
-  package let summary: String
-  package let example: Example?
   package let axis: AxisRule
   /// Whether SQL takes it as an aggregate, with one value per group.
   package let isAggregate: Bool
@@ -144,18 +142,15 @@ package final class Builtin: @unchecked Sendable {
   private(set) var partedArgument: Int?
 
   package init(
-    _ signature: String, aliases: [String] = [], summary: String, example: Example? = nil, axis: AxisRule = .whole,
-    isAggregate: Bool? = nil,
+    _ signature: String, aliases: [String] = [], axis: AxisRule = .whole, isAggregate: Bool? = nil,
     grouped: GroupedKernel? = nil, windowed: WindowedKernel? = nil, merge: MergeForm? = nil, chain: ChainRole? = nil,
     scalar: ScalarFunction? = nil, operation: BinaryOperation? = nil, wantsArgumentNames: Bool = false,
     explainsQueries: Bool = false, isConcurrent: Bool = false, ascendsOver: TemporalLine? = nil,
-    rowwiseFrom: Int? = nil, tests: ElementTest? = nil,
-    findsTableByName: Bool = false, sharesUnder: String? = nil, running: RunningForm? = nil, body: @escaping Body
+    rowwiseFrom: Int? = nil, tests: ElementTest? = nil, findsTableByName: Bool = false, sharesUnder: String? = nil,
+    running: RunningForm? = nil, body: @escaping Body
   ) {
     self.signature = signature
     self.aliases = aliases
-    self.summary = summary
-    self.example = example
     self.axis = axis
     if case .aggregate = axis {
       self.isAggregate = isAggregate ?? true

@@ -49,10 +49,9 @@ extension Call {
 extension Builtin {
   /// A function with an incremental form only. A call on whole columns takes them as one batch.
   package convenience init(
-    alongRows signature: String, aliases: [String] = [], summary: String, example: Example, axis: AxisRule = .whole,
-    running form: RunningForm
+    alongRows signature: String, aliases: [String] = [], axis: AxisRule = .whole, running form: RunningForm
   ) {
-    self.init(signature, aliases: aliases, summary: summary, example: example, axis: axis, running: form) { call in
+    self.init(signature, aliases: aliases, axis: axis, running: form) { call in
       let columns = try form.columns(call)
       let count = columns.first?.count ?? 0
       guard columns.allSatisfy({ $0.count == count }) else {

@@ -6,14 +6,7 @@ import WeirTables
 package enum SearchCatalog {
   package static let declarations: [Builtin] = [hape, searchSql] + tables
 
-  private static let hape = Builtin(
-    "hape(command, [config])",
-    summary:
-      "Runs a command of Havenask's `hape` on a search cluster within this process, or on the one that runs in the home. `config` is the folder "
-      + "with `global.conf`; without it, the cluster that the script started. Gives a dictionary for `gs`, else the "
-      + "printed text.",
-    example: Example(#"hape("validate") like "%is valid""#, gives: "true")
-  ) { call in
+  private static let hape = Builtin("hape(command, [config])") { call in
     let session = call.session
     try session.requireLocal("run `hape`")
     return try translatingFailures(call.name) {
@@ -32,14 +25,7 @@ package enum SearchCatalog {
     }
   }
 
-  private static let searchSql = Builtin(
-    "searchSql(query, [kvpair], [values])",
-    summary: "Runs Havenask's SQL on the search cluster that runs, and gives the result as a table. "
-      + "`kvpair` is `key:value;key:value`. `values` is a tuple for the `?` of the query, and may stand in place of `kvpair`.",
-    example: Example(
-      #"try { searchSql("select id from in0") } catch (e) { message = e[1] }"# + "\n"
-        + #"message like "%does not run%""#, gives: "true")
-  ) { call in
+  private static let searchSql = Builtin("searchSql(query, [kvpair], [values])") { call in
     try translatingFailures(call.name) {
       let hasPairs = call.has(1) && call[1].vector == nil
       let place = call.has(2) || hasPairs ? 2 : 1
@@ -68,27 +54,9 @@ package enum SearchCatalog {
 
   // MARK: Tables
 
-  private static func example(_ script: String, gives result: String) -> Example {
-    Example(
-      """
-      hape("start havenask")
-      t = createSearchTable("weirExample", table(1:0, `id`title, [LONG, STRING]), `id, `title)
-      t.append!(table(1 2 as id, ["red tea", "green tea"] as title))
-      shown = \(script)
-      hape("delete table -t weirExample")
-      hape("stop havenask")
-      hape("stop swift")
-      shown
-      """, gives: result)
-  }
-
   private static let tables: [Builtin] = [
     Builtin(
-      #"createSearchTable(tableName, model, keyColumn, [textColumns], [shards=1], [analyzer="simple_analyzer"])"#,
-      summary: "Makes a table in the search cluster that runs, with the columns of the table `model`, and gives it as "
-        + "`loadSearchTable` does. The words of `textColumns` are indexed, each by itself and together as `default`.",
-      example: example(
-        #"searchSql("select id from weirExample where MATCHINDEX('title', ?)", ["green"]).id"#, gives: "[2]")
+      #"createSearchTable(tableName, model, keyColumn, [textColumns], [shards=1], [analyzer="simple_analyzer"])"#
     ) { call in
       try translatingFailures(call.name) {
         let (name, site, shards) = (
@@ -110,12 +78,7 @@ package enum SearchCatalog {
         return Cell(object: try SearchTableHandle(name, definition, site), kind: .resource)
       }
     },
-    Builtin(
-      "loadSearchTable(tableName)",
-      summary: "A table of the search cluster that runs, for `select`, `delete`, `append!` and `handler=`. An appended "
-        + "row replaces the one with its key.",
-      example: example(#"exec title from loadSearchTable("weirExample") where id = 2"#, gives: #"["green tea"]"#)
-    ) { call in
+    Builtin("loadSearchTable(tableName)") { call in
       try translatingFailures(call.name) {
         let (name, site) = (try call.string(0), SearchSite.of(call.session.site))
         try AccessGate.require(.describe, to: SecuredObject(.search, table: name))
@@ -125,10 +88,7 @@ package enum SearchCatalog {
         return Cell(object: try SearchTableHandle(name, definition, site), kind: .resource)
       }
     },
-    Builtin(
-      "existsSearchTable(tableName)", summary: "Whether the search cluster that runs has this table.",
-      example: example(#"existsSearchTable("weirExample")"#, gives: "true")
-    ) { call in
+    Builtin("existsSearchTable(tableName)") { call in
       try translatingFailures(call.name) {
         .bool(try SearchSite.of(call.session.site).backend().definition(of: try call.string(0)) != nil)
       }

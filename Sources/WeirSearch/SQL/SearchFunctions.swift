@@ -36,7 +36,7 @@ enum SearchFunctions {
   private static func groupFunction(
     _ signature: String, _ body: @escaping @Sendable ([Vector], any Threads) throws -> Cell
   ) -> Builtin {
-    Builtin(signature, summary: "An aggregate of SQL.", isAggregate: true) { call in
+    Builtin(signature, isAggregate: true) { call in
       var values = [try call.vectorOrScalar(0)]
       if call.count > 1 { values.append(try call.vectorOrScalar(1)) }
       return try body(values, call.session.host.threads)
@@ -76,40 +76,49 @@ enum SearchFunctions {
   }
 
   private static func aggregate(_ name: String, _ kernel: Aggregate, _ merge: MergeForm?) -> Builtin {
-    Builtin("\(name)(X)", summary: "An aggregate of SQL.", isAggregate: true, grouped: kernel.byGroup, merge: merge) {
+    Builtin("\(name)(X)", isAggregate: true, grouped: kernel.byGroup, merge: merge) {
       try kernel.whole([try $0.vectorOrScalar(0)], $0.session.host.threads)
     }
   }
 
   private static let others: [Builtin] = [
-    Builtin("iif(cond, X, Y)", summary: "A branch of CASE.") { try Conditional.select($0[0], $0[1], $0[2]) },
-    Builtin("among(X, Y)", summary: "IN with a list of values.") { try InOperator.contains($0[0], in: $0[1]) },
-    Builtin("spread(X, rows)", summary: "A constant for each row.") {
+    // A branch of CASE.
+    Builtin("iif(cond, X, Y)") { try Conditional.select($0[0], $0[1], $0[2]) },
+    // IN with a list of values.
+    Builtin("among(X, Y)") { try InOperator.contains($0[0], in: $0[1]) },
+    // A constant for each row.
+    Builtin("spread(X, rows)") {
       .vector(try $0[0].vector ?? Vector.repeating($0[0], count: $0[1].vector?.count ?? 1))
     },
-    Builtin("filled(X, zero)", summary: "Replaces the nulls of a left join or of an aggregate over no rows.") {
+    // Replaces the nulls of a left join or of an aggregate over no rows.
+    Builtin("filled(X, zero)") {
       try filled($0[0], with: $0[1])
     },
-    Builtin("absent(X, bit)", summary: "A part of GROUPING: `bit` for a null, else 0.") { call in
+    // A part of GROUPING: `bit` for a null, else 0.
+    Builtin("absent(X, bit)") { call in
       let isNull = try OperatorKernel.apply(.equal, call[0], .null(call[0].elementType))
       return try Conditional.select(isNull, call[1], .long(0))
     },
-    Builtin("converted(X, type)", summary: "CAST and MULTICAST.") { call in
+    // CAST and MULTICAST.
+    Builtin("converted(X, type)") { call in
       let result = try converted(try call.vectorOrScalar(0), to: try call.string(1))
       return call[0].isScalar ? result.cell(at: 0) : .vector(result)
     },
-    Builtin("quotient(X, Y, isGuarded)", summary: "Division. Integers are rounded towards zero.") { call in
+    // Division. Integers are rounded towards zero.
+    Builtin("quotient(X, Y, isGuarded)") { call in
       let result = try quotient(call[0], call[1])
       guard result.vector?.hasNull ?? result.isNull else { return result }
       // The engine computes both branches of a condition, so a division in one of them must not fail.
       guard call[2].isTrue else { throw KernelError.value("division by zero") }
       return try filled(result, with: .long(0))
     },
-    Builtin("fits(X, pattern)", summary: "LIKE.") { call in
+    // LIKE.
+    Builtin("fits(X, pattern)") { call in
       let pattern = WildcardPattern(try call.string(1), ignoresCase: false, single: UInt8(ascii: "_"))
       return try test(call) { pattern.matches($0) }
     },
-    Builtin("holds(X, values)", summary: "Whether a list has one of the values.") { call in
+    // Whether a list has one of the values.
+    Builtin("holds(X, values)") { call in
       var wanted = SearchTermTable()
       for value in try call.strings(1) { _ = value.withSearchBytes { wanted.number(adding: $0.unmarked) } }
       return try test(call) { list in
@@ -118,7 +127,8 @@ enum SearchFunctions {
         return isFound
       }
     },
-    Builtin("weighed(X, keys, weights)", summary: "The sum of the weights of an integer or a list.") { call in
+    // The sum of the weights of an integer or a list.
+    Builtin("weighed(X, keys, weights)") { call in
       let sums = try weighed(try call.vectorOrScalar(0), try call.vectorOrScalar(1), try call.vectorOrScalar(2))
       return call[0].isScalar ? sums.cell(at: 0) : .vector(sums)
     },

@@ -14,7 +14,7 @@ extension NativeConversation {
     nonisolated(unsafe) let conversation = self
     let signature = "publishTable(host, port, queryId, actionName, others...)"
     return BuiltinFunction(
-      Builtin(signature, summary: "Sends the changes of the result of a query on this connection.") { call in
+      Builtin(signature) { call in
         guard try call.int(1) == 0, takesMessages else {
           throw KernelError.unsupported("publishTable: the server does not connect back to subscribers; use port 0")
         }

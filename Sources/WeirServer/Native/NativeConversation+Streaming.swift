@@ -15,7 +15,7 @@ extension NativeConversation {
     nonisolated(unsafe) let conversation = self
     let signature = "publishTable(host, port, tableName, [actionName], [offset=-1], [filter], [allowExists], others...)"
     return BuiltinFunction(
-      Builtin(signature, summary: "Sends the rows of a stream table on this connection.") { call in
+      Builtin(signature) { call in
         if let text = conversation.transport.filter {
           conversation.condition = try SubscriberCondition(text, in: call.session)
         }

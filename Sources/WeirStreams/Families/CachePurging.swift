@@ -6,12 +6,6 @@ extension StreamCatalog {
   static let cachePurging: [Builtin] = [
     Builtin(
       "enableTableShareAndCachePurge(table, tableName, [cacheSize], [cachePurgeTimeColumn], [cachePurgeInterval], [cacheRetentionTime])",
-      summary:
-        "Shares an empty stream table that drops its oldest rows: from `cacheSize` rows on, or when the first row is `cachePurgeInterval` older than a new one.",
-      example: Example(
-        "t = streamTable(1:0, [`a], [INT])\nenableTableShareAndCachePurge(t, `purgedExample, 1000)\n"
-          + "for (i in 1..2) { append!(t, table(1..1000 as a)) }\ngetStreamTableCacheOffset(t)",
-        gives: "500"),
       sharesUnder: "tableName"
     ) { call in
       let (table, rule) = (try streamTable(call), try requiredPurge(call))
@@ -21,21 +15,12 @@ extension StreamCatalog {
       return .missing
     },
     Builtin(
-      "enableTableCachePurge(table, [cacheSize], [cachePurgeTimeColumn], [cachePurgeInterval], [cacheRetentionTime])",
-      summary: "Lets an empty stream table drop its oldest rows, as enableTableShareAndCachePurge does.",
-      example: Example(
-        "t = streamTable(1:0, [`time], [MINUTE])\nenableTableCachePurge(t, , `time, 2H, 1H)\n"
-          + "for (m in 00:00m..03:00m) { insert into t values(m) }\nexec first(time) from t",
-        gives: "02:00m")
+      "enableTableCachePurge(table, [cacheSize], [cachePurgeTimeColumn], [cachePurgeInterval], [cacheRetentionTime])"
     ) { call in
       try streamTable(call).purgeCache(by: try requiredPurge(call))
       return .missing
     },
-    Builtin(
-      "getStreamTableCacheOffset(streamTable)",
-      summary: "The offset of the first row that a stream table has in memory: how many rows it has dropped.",
-      example: Example("getStreamTableCacheOffset(streamTable(1:0, [`a], [INT]))", gives: "0")
-    ) { call in .long(try streamTable(call).snapshot.firstOffset) },
+    Builtin("getStreamTableCacheOffset(streamTable)") { call in .long(try streamTable(call).snapshot.firstOffset) },
   ]
 
   /// The first argument.

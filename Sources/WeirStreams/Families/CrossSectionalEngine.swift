@@ -8,14 +8,7 @@ extension StreamCatalog {
       "createCrossSectionalEngine(name, [metrics], dummyTable, [outputTable], keyColumn, [triggeringPattern='perBatch'], [triggeringInterval=1000], "
         + "[useSystemTime], [timeColumn], [lastBatchOnly=false], [contextByColumn], [snapshotDir], [snapshotIntervalInMsgCount], [raftGroup], "
         + "[outputElapsedMicroseconds=false], [roundTime=true], [keyFilter], [updatedContextGroupsOnly=false])",
-      aliases: ["createCrossSectionalAggregator"],
-      summary:
-        "Makes an engine that keeps the latest row of each key and computes `metrics` over these rows. It can be read as a table.",
-      example: Example(
-        "ticks = table(1:0, `time`sym`price, [TIMESTAMP, SYMBOL, DOUBLE]); means = table(1:0, `time`mean, [TIMESTAMP, DOUBLE])\n"
-          + "engine = createCrossSectionalEngine(name=`means, metrics=<avg(price)>, dummyTable=ticks, outputTable=means, keyColumn=`sym, triggeringPattern=`perRow)\n"
-          + "insert into engine values(now() + 0..2, `a`b`a, 1.0 2.0 5.0)\ndropStreamEngine(`means); exec mean from means",
-        gives: "[1,1.5,3.5]")
+      aliases: ["createCrossSectionalAggregator"]
     ) { call in
       let shape = try call.shape("dummyTable")
       return try call.makeEngine(.crossSectional, [shape], timing: .elapsedAndRowsLast) { call in

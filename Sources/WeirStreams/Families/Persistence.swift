@@ -7,13 +7,6 @@ extension StreamCatalog {
     Builtin(
       "enableTableShareAndPersistence(table, tableName, [asynWrite=true], [compress=true], [cacheSize], [retentionMinutes=1440], "
         + "[flushMode=0], [preCache], [cachePurgeTimeColumn], [cachePurgeInterval], [cacheRetentionTime])",
-      summary:
-        "Shares an empty stream table and keeps it on disk from now on. It gets the rows that an earlier run has left there.",
-      example: Example(
-        "t = streamTable(1:0, [`a], [INT])\nenableTableShareAndPersistence(t, `keptExample)\ninsert into t values(1 2 3)\n"
-          + "undef(`keptExample, SHARED)\nagain = streamTable(1:0, [`a], [INT])\n"
-          + "enableTableShareAndPersistence(again, `keptExample)\nexec a from again",
-        gives: "[1,2,3]"),
       sharesUnder: "tableName"
     ) { call in
       let (table, name) = (try streamTable(call), try call.string(1))
@@ -33,12 +26,7 @@ extension StreamCatalog {
     },
     Builtin(
       "enableTablePersistence(table, [asynWrite=true], [compress=true], [cacheSize], [retentionMinutes=1440], [flushMode=0], "
-        + "[cachePurgeTimeColumn], [cachePurgeInterval], [cacheRetentionTime], [preCache])",
-      summary: "Keeps an empty shared stream table on disk, as enableTableShareAndPersistence does.",
-      example: Example(
-        "share streamTable(1:0, [`a], [INT]) as diskExample\nenableTablePersistence(table=diskExample, asynWrite=false)\n"
-          + "insert into diskExample values(1 2)\ngetPersistenceMeta(diskExample).sizeOnDisk",
-        gives: "2")
+        + "[cachePurgeTimeColumn], [cachePurgeInterval], [cacheRetentionTime], [preCache])"
     ) { call in
       let table = try streamTable(call)
       try table.require(.alter)
@@ -55,27 +43,13 @@ extension StreamCatalog {
         table, as: name, try persistenceOptions(call), purge: purge, loadedRows: try call.number("preCache"))
       return .missing
     },
-    Builtin(
-      "disableTablePersistence(table)",
-      summary: "Writes no more rows of a stream table to disk. Those that are there stay.",
-      example: Example(
-        "t = streamTable(1:0, [`a], [INT])\nenableTableShareAndPersistence(t, `freedExample)\n"
-          + "disableTablePersistence(t)\nexec persisted from getStreamTables() where name = `freedExample",
-        gives: "[false]")
-    ) { call in
+    Builtin("disableTablePersistence(table)") { call in
       let table = try persistedTable(call)
       try table.require(.alter)
       try PersistenceBoard.of(call.session).release(table)
       return .missing
     },
-    Builtin(
-      "clearTablePersistence(table)",
-      summary: "Writes no more rows of a stream table to disk, and removes its files. The table stays as it is.",
-      example: Example(
-        "t = streamTable(1:0, [`a], [INT])\nenableTableShareAndPersistence(t, `clearedExample)\n"
-          + "clearTablePersistence(t)\ngetStreamTables(1).size()",
-        gives: "0")
-    ) { call in
+    Builtin("clearTablePersistence(table)") { call in
       let (table, board) = (try streamTable(call), try PersistenceBoard.of(call.session))
       try table.require(.delete)
       if table.sink is TablePersistence {
@@ -89,14 +63,7 @@ extension StreamCatalog {
       }
       return .missing
     },
-    Builtin(
-      "getPersistenceMeta(table)",
-      summary: "How many rows of a persisted stream table are in memory and on disk, and how it is kept there.",
-      example: Example(
-        "t = streamTable(1:0, [`a], [INT])\nenableTableShareAndPersistence(t, `metaExample)\ninsert into t values(1..5)\n"
-          + "getPersistenceMeta(t).totalSize",
-        gives: "5")
-    ) { call in
+    Builtin("getPersistenceMeta(table)") { call in
       if let network = call.session.site.network as? any PublishingNetwork,
         let replica = try network.describeReplica(try call.table(0), at: call.session.site)
       {

@@ -6,14 +6,7 @@ extension StreamCatalog {
   static let replaying: [Builtin] = [
     Builtin(
       "replay(inputTables, outputTables, [dateColumn], [timeColumn], [replayRate], [absoluteRate=true], [parallelLevel=1], [sortColumns], "
-        + "[preciseRate=false])",
-      summary:
-        "Puts recorded rows into tables in the order of their times, as fast as possible or at a rate. Tables with different columns go into one as a dictionary; `streamFilter` takes them apart again.",
-      example: Example(
-        "a = table(09:30:01 09:30:03 as time, 1 3 as x); b = table(09:30:02 09:30:04 as time, 2 4 as x)\n"
-          + "share streamTable(1:0, `time`x, [SECOND, INT]) as replayedExample\n"
-          + "replay([a, b], replayedExample, timeColumn=`time); exec x from replayedExample",
-        gives: "[1,2,3,4]")
+        + "[preciseRate=false])"
     ) { call in
       let arguments = try ReplayArguments(call)
       var replay = Replay(
@@ -21,16 +14,7 @@ extension StreamCatalog {
       try replay.run(arguments.pace)
       return .missing
     },
-    Builtin(
-      "streamFilter(name, dummyTable, filter, [msgSchema], [timeColumn], [conditionColumn])",
-      summary:
-        "Makes an engine that hands the rows of a stream to tables, engines and functions, each of which gets those that its dictionary in `filter` says.",
-      example: Example(
-        "t = table(1:0, `time`sym`x, [SECOND, SYMBOL, INT]); a = table(1:0, `time`sym`x, [SECOND, SYMBOL, INT])\n"
-          + "filter = dict([\"condition\", \"handler\"], (`a, a)); engine = streamFilter(`filterExample, t, filter, conditionColumn=`sym)\n"
-          + "engine.append!(table(take(09:30:00, 3) as time, `a`b`a as sym, 1 2 3 as x)); dropStreamEngine(`filterExample); exec x from a",
-        gives: "[1,3]")
-    ) { call in
+    Builtin("streamFilter(name, dummyTable, filter, [msgSchema], [timeColumn], [conditionColumn])") { call in
       let shape = try call.shape("dummyTable")
       let schemas = try call.schemas()
       if !schemas.isEmpty { try call.requireMixedRows(shape) }

@@ -6,14 +6,7 @@ extension StreamCatalog {
   static let routing: [Builtin] = [
     Builtin(
       "createStreamDispatchEngine(name, dummyTable, keyColumn, outputTable, [dispatchType='hash'], [hashByBatch=false], [outputLock=true], "
-        + "[queueDepth=4096], [outputElapsedTime=false], [mode='buffer'])",
-      summary:
-        "Makes an engine that deals rows out to several tables or engines by their key, each with a thread of its own.",
-      example: Example(
-        "t = table(1:0, `id`x, [INT, INT]); a = table(1:0, `id`x, [INT, INT]); b = table(1:0, `id`x, [INT, INT])\n"
-          + "engine = createStreamDispatchEngine(`dispatchExample, t, `id, [a, b]); engine.append!(table(1 2 1 2 as id, 1..4 as x))\n"
-          + "flushStreaming(); dropStreamEngine(`dispatchExample); (exec x from a) join (exec x from b)",
-        gives: "[2,4,1,3]")
+        + "[queueDepth=4096], [outputElapsedTime=false], [mode='buffer'])"
     ) { call in
       let shape = try call.shape("dummyTable")
       let text = try call.string(call.index(of: "dispatchType"), default: "hash")
@@ -40,15 +33,7 @@ extension StreamCatalog {
         return core
       }
     },
-    Builtin(
-      "createStreamBroadcastEngine(name, dummyTable, outputTables)",
-      summary: "Makes an engine that puts all rows into each of several tables or engines.",
-      example: Example(
-        "t = table(1:0, `id`x, [INT, INT]); a = table(1:0, `id`x, [INT, INT]); b = table(1:0, `id`x, [INT, INT])\n"
-          + "engine = createStreamBroadcastEngine(`broadcastExample, t, [a, b]); engine.append!(table(1 2 as id, 3 4 as x))\n"
-          + "dropStreamEngine(`broadcastExample); (exec x from a) join (exec x from b)",
-        gives: "[3,4,3,4]")
-    ) { call in
+    Builtin("createStreamBroadcastEngine(name, dummyTable, outputTables)") { call in
       let shape = try call.shape("dummyTable")
       let place = call.index(of: "outputTables")
       guard let tuple = call[place].tuple, tuple.count >= 2 else { throw call.expected(place, "two tables or more") }

@@ -3,20 +3,10 @@ import WeirTables
 
 // Engines that test rows.
 extension StreamCatalog {
-  private static let ruleExample =
-    "t = table(1:0, `id`x, [INT, INT]); failed = table(1:0, `id`x`rule, [INT, INT, INT])\n"
-    + "engine = createRuleEngine(`ruleExample, dict([1, NULL], [[<x > 1>, <x < 5>], [<x > 0>]]), t, `id`x, failed, ruleSetColumn=`id)\n"
-
   static let ruleEngines: [Builtin] = [
     Builtin(
       "createRuleEngine(name, ruleSets, dummyTable, outputColumns, outputTable, [policy='shortcut'], [ruleSetColumn], [callback], "
-        + "[snapshotDir], [snapshotIntervalInMsgCount])",
-      summary:
-        "Makes an engine that tests each row by the rules of its key: the index of the first rule that does not hold, or for each rule whether it holds.",
-      example: Example(
-        ruleExample
-          + "engine.append!(table(1 1 2 as id, 3 7 0 as x)); dropStreamEngine(`ruleExample); exec rule from failed",
-        gives: "[,1,0]")
+        + "[snapshotDir], [snapshotIntervalInMsgCount])"
     ) { call in
       let shape = try call.shape("dummyTable")
       let place = call.index(of: "policy")
@@ -34,34 +24,17 @@ extension StreamCatalog {
           callback: output.map { ($0, callback?.name ?? "") }, in: call.session)
       }
     },
-    Builtin(
-      "updateRule(engineName, key, rules, [add=false])",
-      summary: "Gives a key of a rule engine other rules, or more of them.",
-      example: Example(
-        ruleExample + "updateRule(`ruleExample, 2, [<x > 9>]); engine.append!(table(1 2 as id, 3 3 as x))\n"
-          + "dropStreamEngine(`ruleExample); exec rule from failed",
-        gives: "[,0]")
-    ) { call in
+    Builtin("updateRule(engineName, key, rules, [add=false])") { call in
       let rules = try call.metacode("rules")
       let (key, adds) = (RuleCore.key(call[1]), try call.flag("add"))
       try call.withRules { try $0.set(rules, for: key, adds: adds) }
       return .bool(true)
     },
-    Builtin(
-      "deleteRule(engineName, key)",
-      summary: "Removes the rules of a key from a rule engine; false where there are none. The default rules stay.",
-      example: Example(
-        ruleExample + "gone = deleteRule(`ruleExample, 1); dropStreamEngine(`ruleExample); gone", gives: "true")
-    ) { call in
+    Builtin("deleteRule(engineName, key)") { call in
       let key = RuleCore.key(call[1])
       return .bool(try call.withRules { $0.remove(key) })
     },
-    Builtin(
-      "getRules([engineName])", summary: "For each rule engine a dictionary of its rules, its policy and its callback.",
-      example: Example(
-        ruleExample + "rules = getRules(`ruleExample); dropStreamEngine(`ruleExample); rules[`ruleExample][`policy]",
-        gives: "shortcut")
-    ) { call in
+    Builtin("getRules([engineName])") { call in
       let board = EngineBoard.of(call.session)
       let engines =
         call.has(0)

@@ -3,19 +3,9 @@ import WeirTables
 
 // An engine with metrics for some keys only.
 extension StreamCatalog {
-  private static let example =
-    "t = table(1:0, `id`x, [SYMBOL, INT]); values = table(1:0, `id`metric`value, [SYMBOL, STRING, DOUBLE])\n"
-    + "rules = table([`a] as id, [\"cumsum(x)\"] as formula, [`total] as outputMetricKey)\n"
-    + "engine = createSparseReactiveStateEngine(`sparseExample, rules, t, values, `id)\n"
-
   static let sparseEngine: [Builtin] = [
     Builtin(
-      "createSparseReactiveStateEngine(name, metrics, dummyTable, outputTable, keyColumn, [extraColumn])",
-      summary:
-        "Makes an engine that computes for each key the metrics that the table `metrics` has for it: its columns are the key columns, `formula` and `outputMetricKey`.",
-      example: Example(
-        example + "insert into engine values(`a`b`a, 1 2 4); dropStreamEngine(`sparseExample); exec value from values",
-        gives: "[1,5]")
+      "createSparseReactiveStateEngine(name, metrics, dummyTable, outputTable, keyColumn, [extraColumn])"
     ) { call in
       let shape = try call.shape("dummyTable")
       let keys = try call.columns("keyColumn", of: shape)
@@ -29,25 +19,11 @@ extension StreamCatalog {
           values: values, in: call.session)
       }
     },
-    Builtin(
-      "addSparseReactiveMetrics(name, metrics)",
-      summary: "Adds metrics to an engine of createSparseReactiveStateEngine, from the next row on.",
-      example: Example(
-        example
-          + "addSparseReactiveMetrics(`sparseExample, table([`b] as id, [\"x * 2\"] as formula, [`double] as outputMetricKey))\n"
-          + "insert into engine values(`a`b, 1 2); dropStreamEngine(`sparseExample); exec value from values",
-        gives: "[1,4]")
-    ) { call in
+    Builtin("addSparseReactiveMetrics(name, metrics)") { call in
       try call.withSparseCore { core, keys in try core.add(try call.rules(keys: keys)) }
       return .missing
     },
-    Builtin(
-      "getSparseReactiveMetrics(name)", summary: "The metrics of an engine of createSparseReactiveStateEngine.",
-      example: Example(
-        example
-          + "metrics = getSparseReactiveMetrics(`sparseExample); dropStreamEngine(`sparseExample); exec formula from metrics",
-        gives: "[\"cumsum(x)\"]")
-    ) { call in
+    Builtin("getSparseReactiveMetrics(name)") { call in
       let metrics = try call.withSparseCore { core, keys in
         let rules = core.rules
         let columns = try keys.indices.map { place in
@@ -61,14 +37,9 @@ extension StreamCatalog {
       }
       return .table(metrics)
     },
-    Builtin(
-      "deleteSparseReactiveMetric(name, outputMetricKey)",
-      summary:
-        "Removes metrics of an engine of createSparseReactiveStateEngine. Tells whether there was one of that name.",
-      example: Example(
-        example + "found = deleteSparseReactiveMetric(`sparseExample, `total); dropStreamEngine(`sparseExample); found",
-        gives: "true")
-    ) { call in .bool(try call.withSparseCore { core, _ in try core.remove(Set(try call.strings(1))) }) },
+    Builtin("deleteSparseReactiveMetric(name, outputMetricKey)") { call in
+      .bool(try call.withSparseCore { core, _ in try core.remove(Set(try call.strings(1))) })
+    },
   ]
 }
 

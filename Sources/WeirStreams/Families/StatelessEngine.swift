@@ -3,21 +3,10 @@ import WeirTables
 
 // Engines that combine the latest values.
 extension StreamCatalog {
-  private static let statelessExample =
-    "values = table(1:0, `product`metric`value, [STRING, STRING, DOUBLE])\n"
-    + "metric = dict(STRING, ANY); metric[`outputName] = `a`sum; metric[`formula] = <x + y>; metric[`x] = `a`first; metric[`y] = `b`first\n"
-    + "engine = createReactiveStatelessEngine(`statelessExample, [metric], values)\n"
-
   static let statelessEngine: [Builtin] = [
     Builtin(
       "createReactiveStatelessEngine(name, metrics, outputTable, [snapshotDir], [snapshotIntervalInMsgCount], [filter], [dummyTable], "
-        + "[keyColumn], [timeColumn])",
-      summary:
-        "Makes an engine that keeps the latest value of each key, and computes others from them whenever one comes that they depend on.",
-      example: Example(
-        statelessExample
-          + "insert into engine values(`a`b, `first`first, 1 2); dropStreamEngine(`statelessExample); exec value from values",
-        gives: "[3]")
+        + "[keyColumn], [timeColumn])"
     ) { call in
       let shape = try call.shape(call.isGiven("dummyTable") ? "dummyTable" : "outputTable")
       let columns = try call.statelessColumns(of: shape)
@@ -26,28 +15,11 @@ extension StreamCatalog {
         try StatelessCore(formulas, of: shape, columns, in: call.session)
       }
     },
-    Builtin(
-      "addStatelessMetrics(name, metrics)",
-      summary:
-        "Adds metrics to an engine of createReactiveStatelessEngine: a table or dictionaries, as that one takes them.",
-      example: Example(
-        statelessExample
-          + "metric[`outputName] = `a`product; metric[`formula] = <x * y>; addStatelessMetrics(`statelessExample, [metric])\n"
-          + "insert into engine values(`a`b, `first`first, 1 2); dropStreamEngine(`statelessExample); exec value from values",
-        gives: "[3,2]")
-    ) { call in
+    Builtin("addStatelessMetrics(name, metrics)") { call in
       try call.withFormulas { core in try core.add(try call.formulas(keyCount: core.keyCount)) }
       return .missing
     },
-    Builtin(
-      "getStatelessMetrics(name)",
-      summary:
-        "The metrics of an engine of createReactiveStatelessEngine, in whose formulas the keys of values stand as texts.",
-      example: Example(
-        statelessExample
-          + "metrics = getStatelessMetrics(`statelessExample); dropStreamEngine(`statelessExample); exec formula from metrics",
-        gives: #"[""a:first" + "b:first""]"#)
-    ) { call in
+    Builtin("getStatelessMetrics(name)") { call in
       let formulas = try call.withFormulas { $0.formulas }
       let filters = AnyVector(capacity: formulas.count)
       for range in formulas.map(\.range) {

@@ -4,38 +4,17 @@ import WeirTables
 // Stream tables by name, whether they are in memory or on disk.
 extension StreamCatalog {
   static let streamTables: [Builtin] = [
-    Builtin(
-      "getStreamTables([option=0])",
-      summary:
-        "The stream tables, also those on disk that are not loaded: all (0), the persisted ones (1), or the others (2).",
-      example: Example(
-        "t = streamTable(1:0, `a`b, [INT, INT])\nenableTableShareAndPersistence(t, `listedExample)\ninsert into t values(1, 2)\n"
-          + "select name, shared, persisted, loaded, columns, totalRows from getStreamTables(1) where name = `listedExample",
-        gives:
-          "name          shared persisted loaded columns totalRows\n------------- ------ --------- ------ ------- ---------\nlistedExample true   true      true   2       1"
-      )
-    ) { call in
+    Builtin("getStreamTables([option=0])") { call in
       let option = try call.int(0, default: 0)
       guard 0...2 ~= option else { throw call.invalid(0, "must be 0, 1 or 2, got \(option)") }
       let listed = try StreamListing.all(in: call.session).filter { option == 0 || $0.isPersisted == (option == 1) }
       return .table(try StreamListing.table(of: listed))
     },
-    Builtin(
-      "existsStreamTable(name|tableName)", summary: "Whether there is a stream table of a name, in memory or on disk.",
-      example: Example(
-        "share streamTable(1:0, [`a], [INT]) as presentExample\nexistsStreamTable(`presentExample)", gives: "true")
-    ) { call in
+    Builtin("existsStreamTable(name|tableName)") { call in
       let name = try call.string(0)
       return .bool(try StreamListing.all(in: call.session).contains { $0.name == name })
     },
-    Builtin(
-      "dropStreamTable(tableName, [force=false])",
-      summary:
-        "Removes a shared stream table, and its files where it is persisted; with `force` also the files of one that is not loaded.",
-      example: Example(
-        "share streamTable(1:0, [`a], [INT]) as droppedExample\ndropStreamTable(`droppedExample)\nexistsStreamTable(`droppedExample)",
-        gives: "false")
-    ) { call in
+    Builtin("dropStreamTable(tableName, [force=false])") { call in
       let (name, board) = (try call.string(0), try PersistenceBoard.of(call.session))
       for access in [TableAccess.read, .drop] { try call.session.shared.require(access, to: name) }
       if let replicator = call.session.shared.value(name)?.table?.replicator {

@@ -3,20 +3,8 @@ import WeirTables
 
 // Queries whose results follow their tables.
 extension StreamCatalog {
-  private static let example =
-    "share keyedTable(`id, 1:0, `id`x, [INT, INT]) as followed; declareStreamingSQLTable(followed)\n"
-    + "id = registerStreamingSQL(\"select sum(x) as total from followed\", \"totals\")\n"
-  private static let end =
-    "unsubscribeStreamingSQL(, id); revokeStreamingSQL(id); revokeStreamingSQLTable(\"followed\"); undef(`followed, SHARED)\n"
-
   static let streamingSQL: [Builtin] = [
-    Builtin(
-      "declareStreamingSQLTable(table)", summary: "Lets streaming SQL queries read a shared table.",
-      example: Example(
-        "share table(1 2 as x) as declared; declareStreamingSQLTable(declared); names = exec tableName from listStreamingSQLTables()\n"
-          + "revokeStreamingSQLTable(\"declared\"); undef(`declared, SHARED); names",
-        gives: "[\"declared\"]")
-    ) { call in
+    Builtin("declareStreamingSQLTable(table)") { call in
       let table = try call.table(0)
       let shared = call.session.shared
       guard let name = shared.names.first(where: { shared.value($0)?.table === table }), !table.kind.isStream else {
@@ -25,47 +13,26 @@ extension StreamCatalog {
       StreamingQueries.of(call.session).declare(name, by: call.session.user)
       return .missing
     },
-    Builtin(
-      "revokeStreamingSQLTable(tableName)",
-      summary: "Takes back what declareStreamingSQLTable has declared. The table stays.",
-      example: Example(
-        "share table(1 2 as x) as revoked; declareStreamingSQLTable(revoked); revokeStreamingSQLTable(\"revoked\")\n"
-          + "undef(`revoked, SHARED); exec count(*) from listStreamingSQLTables()", gives: "0")
-    ) { call in
+    Builtin("revokeStreamingSQLTable(tableName)") { call in
       try StreamingQueries.of(call.session).revoke(table: try call.string(0))
       return .missing
     },
-    Builtin(
-      "listStreamingSQLTables()", summary: "The tables that streaming SQL queries may read.",
-      example: Example("exec count(*) from listStreamingSQLTables()", gives: "0")
-    ) { call in
+    Builtin("listStreamingSQLTables()") { call in
       var columns = StatusColumns(StreamingQueries.of(call.session).tables)
       try columns.text("tableName") { $0.name }
       try columns.flag("shared") { _ in true }
       try columns.text("users") { $0.user }
       return .table(try columns.table())
     },
-    Builtin(
-      "registerStreamingSQL(query, [queryId], [logTableCacheSize])",
-      summary: "Registers the text of a query whose result is to follow its tables. Gives the id of the query.",
-      example: Example(example + end + "id", gives: "totals")
-    ) { call in
+    Builtin("registerStreamingSQL(query, [queryId], [logTableCacheSize])") { call in
       let id = call.has(1) && !call[1].isVoid ? try call.string(1) : nil
       return .string(try StreamingQueries.of(call.session).register(try call.string(0), id: id, in: call.session).id)
     },
-    Builtin(
-      "revokeStreamingSQL(queryId)", summary: "Forgets a query of registerStreamingSQL.",
-      example: Example(example + end + "exec count(*) from getStreamingSQLStatus()", gives: "0")
-    ) { call in
+    Builtin("revokeStreamingSQL(queryId)") { call in
       try StreamingQueries.of(call.session).revoke(query: try call.string(0), in: call.session)
       return .missing
     },
-    Builtin(
-      "getStreamingSQLStatus([queryId])", summary: "The queries of registerStreamingSQL and how they are doing.",
-      example: Example(
-        example + "status = exec status from getStreamingSQLStatus(id)\n" + end + "status",
-        gives: "[\"SQL_REGISTERED\"]")
-    ) { call in
+    Builtin("getStreamingSQLStatus([queryId])") { call in
       let queries = StreamingQueries.of(call.session)
       var columns = StatusColumns(
         call.has(0) && !call[0].isVoid ? [try queries.query(try call.string(0))] : queries.queries)
@@ -78,25 +45,11 @@ extension StreamCatalog {
       try columns.text("lastErrorMessage") { $0.status.lastError }
       return .table(try columns.table())
     },
-    Builtin(
-      "subscribeStreamingSQL([server], queryId, [batchSize=0], [throttle=1], [hash=-1])",
-      summary: "The result of a query of registerStreamingSQL as a table that follows the tables of the query.",
-      example: Example(
-        example
-          + "totals = subscribeStreamingSQL(, id); insert into followed values(1 2, 3 4); total = exec total from totals\n"
-          + end + "total", gives: "[7]")
-    ) { call in
+    Builtin("subscribeStreamingSQL([server], queryId, [batchSize=0], [throttle=1], [hash=-1])") { call in
       try call.requireThisSite()
       return .table(try StreamingQueries.of(call.session).query(try call.string(1)).subscribe(in: call.session))
     },
-    Builtin(
-      "unsubscribeStreamingSQL([server], queryId)",
-      summary: "Ends a subscription of subscribeStreamingSQL. Its table stays as it is.",
-      example: Example(
-        example
-          + "totals = subscribeStreamingSQL(, id); unsubscribeStreamingSQL(, id); insert into followed values(1 2, 3 4)\n"
-          + end + "exec total from totals", gives: "[]")
-    ) { call in
+    Builtin("unsubscribeStreamingSQL([server], queryId)") { call in
       try call.requireThisSite()
       try StreamingQueries.of(call.session).query(try call.string(1)).unsubscribe(in: call.session)
       return .missing

@@ -7,14 +7,7 @@ extension StreamCatalog {
     Builtin(
       "createThresholdEngine(name, threshold, metrics, dummyTable, outputTable, thresholdColumn, [keyColumn], [timeColumn], [sessionBegin], "
         + "[sessionEnd], [keyPurgeDaily=true], [forceTriggerSessionEndTime=0], [snapshotDir], [snapshotIntervalInMsgCount], "
-        + "[outputElapsedMicroseconds=false], [outputThreshold=false])",
-      summary:
-        "Makes an engine that computes `metrics` whenever the sum of `thresholdColumn` reaches another multiple of `threshold`, over the rows since the last time.",
-      example: Example(
-        "ticks = table(1:0, `price`qty, [DOUBLE, INT]); bars = table(1:0, `high`total, [DOUBLE, LONG])\n"
-          + "engine = createThresholdEngine(`volumeBars, 100, <[max(price), sum(qty)]>, ticks, bars, `qty)\n"
-          + "insert into engine values(3.1 3.4 3.2 3.3, 60 50 80 20)\ndropStreamEngine(`volumeBars); exec total from bars",
-        gives: "[110,100]")
+        + "[outputElapsedMicroseconds=false], [outputThreshold=false])"
     ) { call in
       let shape = try call.shape("dummyTable")
       return try call.makeEngine(.threshold, [shape], timing: .elapsed) { call in

@@ -7,14 +7,7 @@ extension StreamCatalog {
     Builtin(
       "createTimeBucketEngine(name, timeCutPoints, metrics, dummyTable, outputTable, timeColumn, [keyColumn], [useWindowStartTime=false], "
         + "[closed='left'], [fill='none'], [keyPurgeFreqInSec=-1], [outputElapsedMicroseconds=false], [parallelism=1], [outputHandler], "
-        + "[msgAsTable=false], [snapshotDir], [snapshotIntervalInMsgCount])",
-      summary:
-        "Makes an engine that computes `metrics` over windows between the times of day `timeCutPoints`. A window is output with the row of its last minute or second, without waiting for the next one.",
-      example: Example(
-        "bars = table(1:0, `time`qty, [MINUTE, INT]); sums = table(1:0, `time`total, [MINUTE, INT])\n"
-          + "engine = createTimeBucketEngine(`fiveMinutes, [09:30m, 09:35m, 09:40m], <sum(qty)>, bars, sums, `time)\n"
-          + "insert into engine values(09:30m 09:32m 09:34m 09:35m, 1 2 4 8)\ndropStreamEngine(`fiveMinutes); exec total from sums",
-        gives: "[7]")
+        + "[msgAsTable=false], [snapshotDir], [snapshotIntervalInMsgCount])"
     ) { call in
       let shape = try call.shape("dummyTable")
       return try call.makeEngine(.timeBucket, [shape], timing: .elapsed) { call in

@@ -9,14 +9,7 @@ extension StreamCatalog {
         + "[garbageSize=50000], [updateTime], [useWindowStartTime=false], [roundTime=true], [snapshotDir], [snapshotIntervalInMsgCount], [fill='none'], "
         + "[forceTriggerTime], [raftGroup], [keyPurgeFreqInSec=-1], [closed='left'], [outputElapsedMicroseconds=false], [subWindow], [parallelism=1], "
         + "[acceptedDelay=0], [outputHandler], [msgAsTable=false])",
-      aliases: ["createTimeSeriesAggregator"],
-      summary:
-        "Makes an engine that computes `metrics` over windows of time, which begin every `step` and last for `windowSize`. A window is output when a row of its group comes behind its end.",
-      example: Example(
-        "ticks = table(1:0, `time`qty, [SECOND, INT]); sums = table(1:0, `time`total, [SECOND, INT])\n"
-          + "engine = createTimeSeriesEngine(`minuteSums, 60, 60, <sum(qty)>, ticks, sums, `time)\n"
-          + "insert into engine values(09:30:00 09:30:59 09:31:00, 1 2 4)\ndropStreamEngine(`minuteSums); exec total from sums",
-        gives: "[3]")
+      aliases: ["createTimeSeriesAggregator"]
     ) { call in
       let shape = try call.shape("dummyTable")
       return try call.makeEngine(.timeSeries, [shape], timing: .elapsed) { call in
@@ -29,14 +22,7 @@ extension StreamCatalog {
     },
     Builtin(
       "createSessionWindowEngine(name, sessionGap, metrics, dummyTable, outputTable, [timeColumn], [useSystemTime=false], [keyColumn], [updateTime], "
-        + "[useSessionStartTime=true], [snapshotDir], [snapshotIntervalInMsgCount], [raftGroup], [forceTriggerTime])",
-      summary:
-        "Makes an engine that computes `metrics` over windows that end when a group has had no row for `sessionGap`. A window is output when the next row of its group comes.",
-      example: Example(
-        "ticks = table(1:0, `time`qty, [SECOND, INT]); sums = table(1:0, `time`total, [SECOND, INT])\n"
-          + "engine = createSessionWindowEngine(`visits, 10, <sum(qty)>, ticks, sums, `time)\n"
-          + "insert into engine values(09:30:00 09:30:09 09:30:20, 1 2 4)\ndropStreamEngine(`visits); exec total from sums",
-        gives: "[3]")
+        + "[useSessionStartTime=true], [snapshotDir], [snapshotIntervalInMsgCount], [raftGroup], [forceTriggerTime])"
     ) { call in
       let shape = try call.shape("dummyTable")
       return try call.makeEngine(.sessionWindow, [shape]) { call in try sessionCore(call, shape) }
@@ -46,14 +32,7 @@ extension StreamCatalog {
         + "[updateTime], [useWindowStartTime], [roundTime=true], [snapshotDir], [snapshotIntervalInMsgCount], [fill='none'], [sessionBegin], [sessionEnd], "
         + "[mergeSessionEnd=false], [forceTriggerTime], [raftGroup], [forceTriggerSessionEndTime], [keyPurgeFreqInSec], [closed='left'], "
         + "[outputElapsedMicroseconds=false], [subWindow], [parallelism=1], [acceptedDelay=0], [outputHandler], [msgAsTable=false], [keyPurgeDaily=true], "
-        + "[mergeLastWindow=false], [mergeSession])",
-      summary:
-        "Makes an engine as createTimeSeriesEngine does, whose windows lie in the sessions of each day and begin anew with every session.",
-      example: Example(
-        "ticks = table(1:0, `time`qty, [DATETIME, INT]); sums = table(1:0, `time`total, [DATETIME, INT])\n"
-          + "engine = createDailyTimeSeriesEngine(name=`day, windowSize=60, step=60, metrics=<sum(qty)>, dummyTable=ticks, outputTable=sums, timeColumn=`time, sessionBegin=09:30:00, sessionEnd=15:00:00)\n"
-          + "insert into engine values(2024.01.02T09:25:00 2024.01.02T09:30:59 2024.01.02T09:31:00, 1 2 4)\ndropStreamEngine(`day); exec total from sums",
-        gives: "[3]")
+        + "[mergeLastWindow=false], [mergeSession])"
     ) { call in
       let shape = try call.shape("dummyTable")
       return try call.makeEngine(.dailyTimeSeries, [shape], timing: .elapsed) { call in
@@ -64,14 +43,7 @@ extension StreamCatalog {
     },
     Builtin(
       "createAnomalyDetectionEngine(name, metrics, dummyTable, outputTable, timeColumn, [keyColumn], [windowSize], [step], [garbageSize=2000], [roundTime=true], "
-        + "[snapshotDir], [snapshotIntervalInMsgCount], [raftGroup], [anomalyDescription])",
-      summary:
-        "Makes an engine that outputs where conditions hold: over a row, over a window that ends, or over a row and the last window.",
-      example: Example(
-        "ticks = table(1:0, `time`qty, [SECOND, INT]); found = table(1:0, `time`type`metric, [SECOND, INT, STRING])\n"
-          + "engine = createAnomalyDetectionEngine(`tooFew, <[qty < 2, sum(qty) > 5]>, ticks, found, `time, windowSize=10, step=10)\n"
-          + "insert into engine values(09:30:00 09:30:09 09:30:10, 1 5 4)\ndropStreamEngine(`tooFew); exec metric from found",
-        gives: "[\"qty < 2\",\"sum(qty) > 5\"]")
+        + "[snapshotDir], [snapshotIntervalInMsgCount], [raftGroup], [anomalyDescription])"
     ) { call in
       let shape = try call.shape("dummyTable")
       return try call.makeEngine(.anomalyDetection, [shape]) { call in try anomalyCore(call, shape) }

@@ -5,25 +5,12 @@ import WeirTables
 // Files of objects as they travel on the wire, which `dolphindb.io.dump` and `load` write and read too.
 extension WireCatalog {
   static let objectFiles: [Builtin] = [
-    Builtin(
-      "writeObject(handle, object)",
-      summary: "Writes a value of any form to an open file, in DolphinDB's format; `readObject` reads it.",
-      example: Example(
-        "f = file(\"/tmp/weirExample.bin\", \"w\")\nf.writeObject(1..3)\nf.close()\n"
-          + "file(\"/tmp/weirExample.bin\").readObject()", gives: "[1,2,3]")
-    ) { call in
+    Builtin("writeObject(handle, object)") { call in
       guard let file = objectFile(call[0]) else { throw call.expected(0, "a file") }
       try naming(call.name) { try write(call[1], to: file) }
       return .missing
     },
-    Builtin(
-      "readObject(handle)",
-      summary:
-        "The next value of an open file, or the first one of the file at a path. Tables come back as plain ones.",
-      example: Example(
-        "f = file(\"/tmp/weirExample.bin\", \"w\")\nf.writeObject(\"x\")\nf.writeObject(2.5)\nf.close()\n"
-          + "f = file(\"/tmp/weirExample.bin\")\nf.readObject()\nf.readObject()", gives: "2.5")
-    ) { call in
+    Builtin("readObject(handle)") { call in
       var found = objectFile(call[0])
       if call[0].stringValue != nil, let open = call.session.catalog.function("file") {
         found = objectFile(try call.session.call(open, call.arguments, count: 1))

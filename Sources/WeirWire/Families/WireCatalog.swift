@@ -8,29 +8,15 @@ package enum WireCatalog {
   package static let declarations: [Builtin] = (connecting + requests).map(\.givingWay) + objectFiles
 
   private static let connecting: [Builtin] = [
-    Builtin(
-      "getRequiredAPIVersion([apiType])", summary: "The oldest version of a client that may connect, and a message.",
-      example: Example("getRequiredAPIVersion()[0]", gives: "100")
-    ) { _ in
+    Builtin("getRequiredAPIVersion([apiType])") { _ in
       let tuple = AnyVector(capacity: 2)
       tuple.push(.int(100))
       tuple.push(.string(""))
       return .vector(tuple)
     },
-    Builtin(
-      "isNodeInitialized()",
-      summary: "Whether the node takes requests: always, because clients connect after its start.",
-      example: Example("isNodeInitialized()", gives: "true")
-    ) { _ in .bool(true) },
-    Builtin(
-      "isClientAuth()", summary: "Whether clients must log in, as with `weir serve --password-file`.",
-      example: Example("isClientAuth()", gives: "false")
-    ) { call in .bool(call.session.site.logins.areRequired) },
-    Builtin(
-      "license([fileName], [pubKeyFile], [read])",
-      summary: "The fields of a licence, for clients that ask. Weir needs none, so it never expires.",
-      example: Example("license().expiration", gives: "9999.12.31")
-    ) { call in
+    Builtin("isNodeInitialized()") { _ in .bool(true) },
+    Builtin("isClientAuth()") { call in .bool(call.session.site.logins.areRequired) },
+    Builtin("license([fileName], [pubKeyFile], [read])") { call in
       let (lastDay, values) = (Int64(2_932_896), AnyVector(capacity: 5))
       values.push(.string("free"))
       values.push(.string("weir"))
@@ -43,12 +29,7 @@ package enum WireCatalog {
   ]
 
   private static let requests: [Builtin] = [
-    Builtin(
-      "cancelConsoleJob(rootJobId)",
-      summary:
-        "Stops requests of clients by the ids that `getConsoleJobs` lists. Requests that have ended are skipped.",
-      example: Example("cancelConsoleJob(getConsoleJobs().rootJobId)\nsize(getConsoleJobs())", gives: "0")
-    ) { call in
+    Builtin("cancelConsoleJob(rootJobId)") { call in
       let ids = try call.vectorOrScalar(0)
       for row in 0..<ids.count {
         guard let id = WideParser.parse(ids.text(at: row), as: .uuid) else { throw call.expected(0, "ids of jobs") }
@@ -56,13 +37,7 @@ package enum WireCatalog {
       }
       return .missing
     },
-    Builtin(
-      "generateTextFromTable(table, offset, length, [maxBytes=0], [delimiter], [header=true])",
-      summary:
-        "`length` rows of a table from row `offset` on as CSV, in a CHAR vector. "
-        + "A longer text than `maxBytes` is an error; 0 is no limit. The usual delimiter is a comma.",
-      example: Example("size(generateTextFromTable(table(1 2 3 as id), 1, 2))", gives: "7")
-    ) { call in
+    Builtin("generateTextFromTable(table, offset, length, [maxBytes=0], [delimiter], [header=true])") { call in
       let (table, offset, length) = (try call.table(0).snapshot, try call.int(1), try call.int(2))
       guard 0...table.rowCount ~= offset else { throw call.invalid(1, "must be from 0 to \(table.rowCount)") }
       guard length >= 0 else { throw call.invalid(2, "must not be negative") }
