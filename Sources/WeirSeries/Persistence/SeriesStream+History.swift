@@ -112,7 +112,7 @@ extension RowStreamCore {
 
 extension EventStreamCore {
   func saveHistory(_ encoder: inout ByteEncoder) {
-    encoder.add(lastRemovedTick)
+    encoder.add(words: removedTicks.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] })
     for group in groups {
       encoder.add(UInt64(group.formerKeys.count))
       for key in group.formerKeys { encoder.add(scalars: key) }
@@ -121,7 +121,7 @@ extension EventStreamCore {
   }
 
   func restoreHistory(_ decoder: inout ByteDecoder) throws {
-    lastRemovedTick = try decoder.number()
+    for words in try decoder.records(width: 2) { removedTicks[words[0]] = words[1] }
     for group in groups {
       group.formerKeys = try (0..<decoder.count()).map { _ in try decoder.scalars() }
       try windows(of: group)?.restoreHistory(&decoder)

@@ -35,8 +35,8 @@ final class EventStreamCore: StreamCore {
   private var numbers = HashSlots()
   /// By the ordinal of a table: the partition that its last row was in; -1 for none.
   private var numbersOfTables: [Int] = []
-  /// The latest time that a group had reached when it was removed.
-  var lastRemovedTick = Int64.min
+  /// By `StreamTarget.groupNumber`: the latest time of a removed group whose results can become final.
+  var removedTicks: [Int64: Int64] = [:]
   /// Found at the first event.
   private var way: BatchedEventQuery.Way?
   /// The results since the last output.
@@ -112,7 +112,12 @@ final class EventStreamCore: StreamCore {
   /// Removes a group with its state. The last group gets its number.
   func removeGroup(_ number: Int) {
     let (group, last) = (groups[number], groups.count - 1)
-    lastRemovedTick = max(lastRemovedTick, windows(of: group)?.latest ?? .min)
+    if let windows = windows(of: group), windows.fillsTail, let latest = windows.latest,
+      plan.source.ledger.expiry > .min, !plan.options.dropsOutput
+    {
+      let number = StreamTarget.groupNumber(group.key)
+      removedTicks[number] = max(latest, removedTicks[number] ?? .min)
+    }
     numbers.remove(number, Self.hash(group.key))
     if number < last {
       numbers.remove(last, Self.hash(groups[last].key))
@@ -347,7 +352,11 @@ final class EventStreamCore: StreamCore {
     for occasion in occasions where occasion.start >= ledger.firstStart {
       // An empty interval of a new table must not replace the final result of a dropped one.
       let isEmpty = occasion.event == .close && occasion.rowCount == 0
-      if isEmpty, occasion.start < min(ledger.expiry, lastRemovedTick) { continue }
+      if isEmpty, occasion.start < ledger.expiry, !removedTicks.isEmpty,
+        occasion.start <= removedTicks[StreamTarget.groupNumber(groups[number].key)] ?? .min
+      {
+        continue
+      }
       if plan.options.events.contains(occasion.event) {
         try run(occasion, number, now)
       } else if hasComputedOutput, !isReplaying, !pending.isEmpty {

@@ -10,7 +10,8 @@ struct StreamReferee {
   private let outputs: [StreamOutput]
   /// Earlier windows have lost rows to expiry, and are not compared.
   private let firstStart: Int64
-  private let hasExpiry: Bool
+  /// The first tick that has not expired.
+  private let expiry: Int64
   /// The times of the rows that the stream has written, where it knows them.
   private let written: [(key: [Scalar], times: [Int64])]
 
@@ -20,8 +21,8 @@ struct StreamReferee {
     clock = SeriesClock(precision: stream.source.source.precision, zone: zone)
     // The window around the first live tick may have earlier rows, which the stream has retained.
     let rows = try stream.source.storedRows(.min ... .max)
-    firstStart = stream.source.store.shownExpiredTimes.isEmpty ? stream.expiry(now: site.now) : .min
-    hasExpiry = stream.expiry(now: site.now) > .min
+    expiry = stream.expiry(now: site.now)
+    firstStart = stream.source.store.shownExpiredTimes.isEmpty ? expiry : .min
     windows = stream.core as? WindowStreamCore
     switch stream.core {
     case let core as WindowStreamCore:
@@ -209,6 +210,7 @@ struct StreamReferee {
   }
 
   private func reason(_ start: Int64, isMissing: Bool) -> String {
+    if start < expiry { return "the window is older than `keep`" }
     let reach = reach(ofWindow: start)
     if let windows, windows.clockRule.isForced, !windows.lateRows.mayHave(reach), windows.query.looksBeyondWindows {
       return "`twa` and `elapsed` look at the rows beside a window, and those have changed"
@@ -240,7 +242,7 @@ struct StreamReferee {
     }
     if stream.core is EventStreamCore { return "the rows that the query read have changed since its event" }
     if windows == nil, stream.core.dependsOnStatements { return "the query asks for the time of the statement" }
-    if hasExpiry, reach.lowerBound == .min { return "rows that decide about the window have expired" }
+    if expiry > .min, reach.lowerBound == .min { return "rows that decide about the window have expired" }
     return isMissing ? "the row was deleted from the target, or this is a fault of Weir" : "this is a fault of Weir"
   }
 }
