@@ -167,7 +167,11 @@ final class EventStreamCore: StreamCore {
   // MARK: Rows
 
   func take(_ input: StreamInput, now: Int64) throws {
-    let input = try input.since(plan.firstTick)
+    let (input, ledger) = (try input.since(plan.firstTick), plan.source.ledger)
+    if input.expiry > .min, plan.layers.isEmpty, input.inserted.earliestTick <= ledger.lastMarkedTick {
+      // These rows stay in `%%trows` when they expire, unlike those from before the stream.
+      ledger.mark(input.inserted.ledgerKeys(nil).filter { $0.time <= ledger.earlierTick(of: $0.table) })
+    }
     func split(_ rows: SeriesSource.Rows?) throws -> [Int: ArraySlice<Int>] {
       guard let (order, parts) = try rows.map({ try members(of: $0, now) }) else { return [:] }
       return Dictionary(uniqueKeysWithValues: parts.map { ($0, order[$1]) })

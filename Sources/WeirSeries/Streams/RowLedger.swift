@@ -205,6 +205,7 @@ extension StreamSource {
     else { return rows }
     return try rows.selecting { time, table in
       time >= ledger.expiry || time > ledger.earlierTick(of: table)
+        || ledger.hasOwnMark(RowLedger.Key(time: time, table: table))
         || store.shownExpiredTimes[Int(table)]?.contains(source.precision.stored(time)) == true
     }
   }

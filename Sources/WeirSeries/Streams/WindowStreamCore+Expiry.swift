@@ -94,8 +94,8 @@ extension WindowStreamCore {
     for (partition, found) in known where partition >= 0 {
       final.firstStarts[partition] = found.start
       guard query.fill != nil else { continue }
-      // Gaps after the last closed window have no result yet, unless a trigger has filled them.
-      let last = max(lastClosedStart(in: partition, limit), written[partition].times.last ?? .min)
+      // The values of a gap after the last closed window depend on an open one, except for a trigger.
+      let last = max(lastClosedStart(in: partition, limit), fillsTail ? written[partition].times.last ?? .min : .min)
       final.firstStarts[partition] = min(found.start, last + 1)
     }
     guard isIgnoring else { return (input, final) }
@@ -255,6 +255,11 @@ extension WindowStreamCore {
     line.rows.forEach(from: line.rows.position(of: RowStamp(time: floor))) { row in
       if row[0] < expiry { last = row[0] }
       return row[0] < expiry
+    }
+    // `%%trows` also has the rows of an open window that the trigger has ignored.
+    let windows = book.lines[partition].windows
+    if readRows != nil, open < windows.count, windows[open].start < expiry, let end = windows.last?.end {
+      last = max(last ?? floor, min(end, expiry - 1))
     }
     return (floor, last.map { [floor...$0] } ?? [])
   }

@@ -296,16 +296,14 @@ extension WindowStreamCore {
       guard window.start < end || query.fill != nil else { break }
       guard query.program.shows(window), starts.last != window.start else { continue }
       // The anchor may have lost its rows, so the last gap reaches up to the next window that was written.
-      guard window.start < end || written[partition].contains(window.start) else { break }
+      if window.start >= end, written[partition].contains(window.start) { end = window.start }
+      let gapEnd = min(window.start, end)
       if query.fill != nil, case .interval(let rule) = query.program.rule, let last = starts.last,
         rule.stepCount(from: last, to: window.start) <= gapMax
       {
-        starts += sequence(first: rule.next(after: last), next: rule.next(after:)).prefix { $0 < window.start }
+        starts += sequence(first: rule.next(after: last), next: rule.next(after:)).prefix { $0 < gapEnd }
       }
-      guard window.start < end else {
-        end = window.start
-        break
-      }
+      guard window.start < end else { break }
       starts.append(window.start)
     }
     _ = written[partition].replace(after: .min, before: end, with: starts)
