@@ -2,14 +2,14 @@ import WeirTables
 
 /// Matches the columns of a backup with those of a table that may have changed since.
 ///
-/// A column is found by its identity, and otherwise by its name. If that leaves a column without a match, and the
-/// identities cannot decide, all columns may be matched by position.
+/// A column is found by its identity, and otherwise by its name. Where the identities cannot tell a renamed column,
+/// all columns may be matched by position instead.
 struct ColumnMatch {
-  /// The tables in which a column may be found by position, if it has the same type there.
+  /// The tables in which a column may be found by position.
   enum Positions {
     /// None: the identities are known, so a column that is not found was dropped.
     case never
-    /// A table whose columns were only renamed, as far as their numbers tell.
+    /// A table whose columns were only renamed, as far as their numbers and types tell.
     /// - Parameter mayReuseNames: the table is known to be the source of the backup, so one column may have taken the
     ///   name of another.
     case ofRenamedColumns(mayReuseNames: Bool)
@@ -26,26 +26,30 @@ struct ColumnMatch {
     let claimed = Set(byIdentity)
     let found = zip(byIdentity, byName).map { $0 ?? (claimed.contains($1) ? nil : $1) }
     let sharesColumns = claimed != [nil]
-    var allowsPositions = true
-    var checksNumbers = true
-    var mayReuseNames = false
-    switch positions {
-    case .never: allowsPositions = false
-    case .ofRenamedColumns(let isAllowed):
-      // A table with only drawn identities was created after the backup, so none of its columns was renamed from it.
-      allowsPositions = sharesColumns || table.contains(where: \.hasDerivedIdentity)
-      mayReuseNames = isAllowed
-    case .ofAnyTable: checksNumbers = sharesColumns
+    func fitsByPosition(where isRenamed: (Int) -> Bool) -> Bool {
+      copied.count <= table.count
+        && copied.indices.allSatisfy { index in
+          byIdentity[index].map { $0 == index } ?? (byName[index] == index || isRenamed(index))
+        }
     }
-    let fitsByPosition =
-      allowsPositions && found.contains(nil) && copied.count <= table.count
-      && copied.indices.allSatisfy { index in
-        if let own = byIdentity[index] { return own == index }
-        if byName[index] == index { return true }
-        return (byName[index] == nil || mayReuseNames) && copied[index].hasType(of: table[index])
-          && (!checksNumbers || copied[index].number == table[index].number)
-      }
-    targets = fitsByPosition ? copied.indices.map { $0 } : found
+    let goesByPosition: Bool
+    switch positions {
+    case .never: goesByPosition = false
+    case .ofRenamedColumns(let mayReuseNames):
+      // A table with only drawn identities was created after the backup, so none of its columns was renamed from it.
+      let isOld = sharesColumns || table.contains(where: \.hasDerivedIdentity)
+      // The same names in another order are those of a recreated table.
+      let isReordered = Set(found) == Set(copied.indices.map(Optional.some))
+      goesByPosition =
+        isOld && !isReordered
+        && fitsByPosition { index in
+          (byName[index] == nil || mayReuseNames) && copied[index].number == table[index].number
+            && copied[index].hasType(of: table[index])
+        }
+    case .ofAnyTable:
+      goesByPosition = fitsByPosition { byName[$0] == nil && (!sharesColumns || copied[$0].number == table[$0].number) }
+    }
+    targets = goesByPosition ? copied.indices.map(Optional.some) : found
   }
 
   /// Returns the rows of a copy as columns of the table. Columns that the copy lacks are null.
