@@ -128,6 +128,8 @@ struct BackupList {
       }
       // The earlier format does not tell a backup of some partitions from one of the whole table.
       let isWhole = isEarlier ? try !backup.isOfQueries() : try decoder.number(UInt8.self) == 1
+      // Nor does it tell whether a query selected all rows of a partition.
+      if isEarlier, !isWhole { for path in Array(copies.keys) { copies[path]?.isComplete = false } }
       let origin = isEarlier ? try backup.state() : try DatabaseState.decode(&decoder, in: path)
       var list = BackupList(name, definition, origin: origin)
       list.copies = copies
