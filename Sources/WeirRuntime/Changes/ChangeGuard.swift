@@ -36,6 +36,8 @@ final class ChangeGuard {
     }
     for suspect in checked?.suspects ?? [] {
       let value = try QueryExecution(plan, source, frame).value(of: suspect)
+      // A vector of integers in a variable is a flag, as a column is.
+      if case .name = suspect.expression.kind, value.vector?.type.isIntegerLike == true { continue }
       guard let values = try value.isScalar ? Vector.repeating(value, count: 1) : value.vector else { continue }
       try NumericCondition.requireFlags(values, at: suspect.span)
     }

@@ -47,6 +47,25 @@ package struct HiddenVariables {
       let isSame = others.allSatisfy { $0 == column(first) }
       for name in own { try refuse(name, if: isSame ? isVariable : isUnusedParameter) }
     }
+    // In `id = int(ID)` all sides read one column only.
+    let reads = try sides.map(allColumns).filter { !$0.isEmpty }
+    guard reads.count > 1, Set(reads.joined().compactMap(column)).count == 1 else { return }
+    for name in reads.joined() { try refuse(name, if: isUnusedParameter) }
+  }
+
+  /// The columns that an operand reads, also within calls.
+  private func allColumns(of operand: Expression) throws -> [Expression] {
+    var found: [Expression] = []
+    let search = TreeRewriter { part in
+      switch part.kind {
+      case .select, .exists, .quantified, .lambda, .metacode: return part
+      default: guard column(part) != nil else { return nil }
+      }
+      found.append(part)
+      return part
+    }
+    _ = try search.rewrite(operand)
+    return found
   }
 
   private func refuse(_ operand: Expression, if isHidden: (String) -> Bool) throws {

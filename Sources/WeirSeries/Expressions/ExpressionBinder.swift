@@ -70,6 +70,10 @@ struct ExpressionBinder {
     var binder = self
     binder.isExact = isExact || storedIntegers.contains(expression.span)
     binder.storesString = storesString || storedStrings.contains(expression.span)
+    // The operands of a comparison are not stored.
+    if case .binary(let operation, _, _) = expression.kind, operation.level <= .comparison {
+      binder.storesString = false
+    }
     do {
       let bound = try binder.bound(expression)
       return flagConditions.contains(expression.span) ? try requiringFlags(bound, at: expression.span) : bound
