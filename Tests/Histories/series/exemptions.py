@@ -1,4 +1,4 @@
-"""All that the test does not demand, each with the rule behind it."""
+"""The exemptions from the checks, each with the rule behind it. `streams.py` explains the doubts of the model."""
 
 from .definitions import Definition
 from .tables import Change, Database
@@ -21,6 +21,11 @@ def needs_flush_before_stream(database: Database) -> bool:
     return bool(database.too_old)
 
 
-def replaces(stream: Definition, key: tuple, change: Change) -> bool:
-    """A stream without windows has nothing to close: an inserted row always gives the result at its time."""
+def may_change_expired(stream: Definition, key: tuple, change: Change, first_kept: int) -> bool:
+    """Only windows become final. Without them a row gives the result at its time, or the points up to its neighbours.
+
+    `docs/tdengine.md` has these rules for `keep`; TDengine's manual defines `interp` by the rows beside a point.
+    """
+    if stream.kind == "interp":
+        return bool(change.retagged) or any(row.time >= first_kept for row in change.inserted + change.deleted)
     return stream.kind == "rows" and any(row.time == key[1] for row in change.inserted)

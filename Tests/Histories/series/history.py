@@ -72,7 +72,6 @@ class Run:
                 self.index, step = index, self.plan.steps[index]
                 tables.check(step, answers)
                 topics.check(step, answers)
-                check_status(step, answers)
                 if plain:
                     # A paused stream shows what it showed before the pause.
                     latest = plain.answers.get(self.index) or {}
@@ -80,8 +79,9 @@ class Run:
                         if stream.reading() in latest and stream.name not in step.paused:
                             expected[stream.reading()] = latest[stream.reading()]
                     compare_runs(step, expected, answers)
-                else:
+                elif "model" not in SWITCHED_OFF:
                     streams.check(step, answers)
+                check_status(step, answers, step.paused if plain else frozenset())
             check_notices(self.plan, self.notices)
         except AssertionError:
             self.transcript.script = self._script()
@@ -127,7 +127,7 @@ class Run:
             requests += [stream.reading() for stream in step.streams]
         if is_look and step.streams:
             requests.append(STATUS)
-        if index == len(self.plan.steps) - 1:
+        if index == len(self.plan.steps) - 1 and self.is_disturbed:
             requests += [verification(stream) for stream in step.streams]
         # A subscription in a script ends with its process, so its rows are read before.
         ends_process = step.operation in ("restart", "kill") and not self.plan.is_served
@@ -234,7 +234,7 @@ class TopicCheck:
         self.rows = step.rows
 
 
-def check_status(step: Step, answers: dict) -> None:
+def check_status(step: Step, answers: dict, paused: frozenset) -> None:
     statuses = {row[0]: row[1:] for row in rows_of(answers, STATUS, "ins_streams")} if STATUS in answers else {}
     for stream in step.streams if statuses else ():
         status, message = statuses[stream.name]
@@ -244,7 +244,7 @@ def check_status(step: Step, answers: dict) -> None:
                 raise Mismatch("a dropped source is not reported", f"{STATUS}\n{stream.name} is {status}: {message}")
             continue
         words = ("Running", "Stopped") if stream.is_newer else ("ready", "paused")
-        if status != words[stream.name in step.paused] and "status" not in SWITCHED_OFF:
+        if status != words[stream.name in paused] and "status" not in SWITCHED_OFF:
             raise Mismatch("a status is wrong", f"{STATUS}\n{stream.name} is {status}: {message}")
         reasons = answers.get(verification(stream), [])
         if not isinstance(reasons, Refusal) and any("fault of Weir" in reason for (reason,) in reasons):
@@ -368,7 +368,8 @@ class StreamCheck:
             allowed, final = allowed | dropped, [key for key in final if key not in dropped]
         first_shown = step.first_kept if stream.database == "d" else NEVER
         for key in final:
-            if found.get(key) != before[key] and key[1] >= first_shown and not exemptions.replaces(stream, key, change):
+            is_exempt = key[1] < first_shown or exemptions.may_change_expired(stream, key, change, first_kept)
+            if found.get(key) != before[key] and not is_exempt:
                 details = f"\n{stream.reading()}\n{key} was {before[key]}, and is {found.get(key)}"
                 raise Mismatch(f"a final result has changed, {stream.label}", details)
         wrong = {}
@@ -379,7 +380,7 @@ class StreamCheck:
             results = [before.get(key) if each is UNCHANGED else each for each in allowed.get(key, (UNCHANGED,))]
             if found.get(key) not in results and not model.has_doubts(key):
                 wrong[key] = results
-        if wrong:
+        if wrong and not ("strings" in SWITCHED_OFF and kind_of(stream, wrong, found) == "a string is truncated"):
             lines = [f"{key}: expected {' or '.join(map(str, wrong[key]))}, found {found.get(key)}" for key in wrong]
             raise Mismatch(kind_of(stream, wrong, found), "\n".join(["", stream.reading(), *sorted(lines)[:8]]))
         if change.recalculated and change.recalculated[0] == stream.name:

@@ -3,12 +3,12 @@
 from collections import defaultdict
 from dataclasses import dataclass, field
 
-from trigger_model import END_OF_TIME, Window
+from trigger_model import Window
 
 from .streams import UNCHANGED, StreamModel
-from .tables import NEVER, Change, Row
+from .tables import END_OF_TIME, NEVER, Change, Row
 
-EMPTY_WINDOWS_MAX = 1000
+EMPTY_WINDOWS_MAX = 400
 
 
 @dataclass
@@ -210,14 +210,19 @@ class NewerModel(StreamModel):
         if not stream.has_ignore_empty and group.first_time != END_OF_TIME:
             starts = range(self._starts(group.first_time)[0], max([limit - length + 2, *members]), step)
             if len(starts) > EMPTY_WINDOWS_MAX:
+                # The gap before a far row is too long to fill, and later rows are late within it.
                 self.doubt(partition)
-            members |= {start: [] for start in starts[:EMPTY_WINDOWS_MAX] if start not in members}
+            else:
+                members |= {start: [] for start in starts if start not in members}
         spans = {start: (start + self._shift, start + self._shift + length - 1) for start in members}
         return {s: Window(s, s + length, tuple(members[s]), span, span[1] <= limit) for s, span in spans.items()}
 
     def _compute(self, partition: tuple, window: Window, stored: list[Row]) -> tuple:
         stream, (first, last) = self.stream, window.times
         rows = [row for row in stored if first <= row.time <= last and stream.partition(row) == partition]
+        if any(row.time < self.first_kept and row not in window.rows for row in filter(stream.passes, rows)):
+            # An expired row is only retained for the windows that count it.
+            self.doubt(partition, window.start)
         return self.result(window.end, sorted(filter(stream.passes, rows), key=lambda row: row.key))
 
     def _open_windows(self, stored: list[Row], needs_rows: bool) -> dict:

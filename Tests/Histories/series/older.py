@@ -4,10 +4,8 @@ from collections import defaultdict
 from dataclasses import dataclass
 from itertools import pairwise
 
-from trigger_model import END_OF_TIME
-
 from .streams import UNCHANGED, StreamModel
-from .tables import NEVER, Change, Row
+from .tables import END_OF_TIME, NEVER, Change, Row
 
 GAP_MAX = 1_000_000
 
@@ -36,6 +34,9 @@ class OlderModel(StreamModel):
         self.loading: dict[tuple, int] = {}
         """The last time of each partition that began with expired rows. It decides which of its windows are final."""
         if stream.kind == "interp" or stream.trigger == "force_window_close" or stream.fill == "linear":
+            self.doubt()
+        if stream.is_chained and stream.has_ignore_update:
+            # A result that is written again with the same values counts twice, but reading cannot tell that.
             self.doubt()
 
     def threshold(self, partition: tuple | None = None) -> int:
@@ -85,10 +86,10 @@ class OlderModel(StreamModel):
     def _spare_if_final(self, key: tuple, allowed: dict, before: dict, limit: int, change: Change) -> None:
         stream = self.stream
         if stream.kind == "rows":
-            if key[1] in (row.time for row in change.inserted):
-                self.doubt(until=key[1]) if key in self.shown or not stream.has_one_table else None
-            else:
+            if key[1] not in (row.time for row in change.inserted):
                 allowed[key] = (UNCHANGED,)
+            elif key in self.shown or not stream.has_one_table:
+                self.doubt(until=key[1])
         elif stream.kind == "interval":
             if key[1] + stream.length * self.unit > limit:
                 return
@@ -97,11 +98,12 @@ class OlderModel(StreamModel):
                 allowed[key] += (UNCHANGED,) * any(row.time < limit for row in change.inserted)
             else:
                 allowed[key] = (UNCHANGED,)
-            if stream.fill and allowed[key][0] is UNCHANGED or len(allowed[key]) > 1:
+            if (stream.fill and allowed[key][0] is UNCHANGED) or len(allowed[key]) > 1:
                 self.doubt(key[0])
         elif before.get(key) != self.windows.get(key):
             result, is_closed = self.windows.get(key, (None, False))
-            if before[key][1] if key in before else is_closed and result[0] < limit:
+            is_final = before[key][1] if key in before else (is_closed and result[0] < limit)
+            if is_final:
                 self.doubt(key[0])
 
     def _note_loading(self, rows: list[Row]) -> None:
@@ -168,6 +170,9 @@ class OlderModel(StreamModel):
         open_start = min((start for start, (_, is_closed) in own.items() if not is_closed), default=END_OF_TIME)
         if closed_end < row.time < open_start or open_start <= row.time <= closed_end or "s" in self.stream.keys:
             self.doubt(None if "s" in self.stream.keys else partition)
+        if self.stream.kind == "count" and own and row.time > max(result[0] for result, _ in own.values()):
+            # TDengine's manual does not say whether such a row joins the last count window.
+            self.doubt(partition)
         return row.time < open_start
 
     def _add(self, row: Row, limit: int) -> None:

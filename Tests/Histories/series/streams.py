@@ -4,10 +4,10 @@ After each statement a model says which results must have changed, and to what. 
 the manuals leave the answer open, it has *doubts* about some windows. Those are only compared between the two runs.
 """
 
-from trigger_model import END_OF_TIME, Window, counts, events, sessions, states
+from trigger_model import Window, counts, events, sessions, states
 
 from .definitions import NARROW_WIDTH, Definition
-from .tables import NEVER, Change, Row
+from .tables import END_OF_TIME, NEVER, Change, Row
 
 # A target is a dictionary from (partition, start) to (end, count, sum, string). `UNCHANGED` and None, for no row, are
 # also among the allowed results.
@@ -81,9 +81,12 @@ class StreamModel:
             if key[1] >= self.first_kept:
                 continue
             limit = self.threshold(key[0])
-            if stream.kind in ("state", "event", "count", "nested", "interp"):
-                # The results do not tell whether the last of these windows has ended.
-                is_closed = end < limit and (not shows_open or any(k[0] == key[0] and k[1] > end for k in self.shown))
+            if shows_open and stream.kind in ("count", "nested"):
+                is_closed = False
+            elif stream.kind in ("state", "event", "count", "interp") or (shows_open and stream.kind == "session"):
+                # The result of an open window does not tell its end, but the start of the next one does.
+                has_next = any(other[0] == key[0] and end < other[1] < limit for other in self.shown)
+                is_closed = has_next if shows_open else end < limit
             elif stream.kind == "session":
                 is_closed = end + stream.length * self.unit * stream.is_newer < limit
             else:

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-NEVER = -(1 << 62)
+NEVER, END_OF_TIME = -(1 << 70), 1 << 70
 
 
 class Row(NamedTuple):
