@@ -41,6 +41,11 @@ final class RowLedger {
   var byteCount: Int { earlierTicks.count * 8 + marks.count * 2 * MemoryLayout<Key>.stride }
   var hasUntreatedRows: Bool { !untreatedTicks.isEmpty }
 
+  /// The number of marks up to which late rows are marked. A late row without a mark counts if its window is read back.
+  private static let lateMarksMax = 1 << 17
+
+  func hasRoom(forLateRows count: Int) -> Bool { marks.count + count <= Self.lateMarksMax }
+
   // MARK: Reading
 
   func isMarked(_ key: Key) -> Bool {

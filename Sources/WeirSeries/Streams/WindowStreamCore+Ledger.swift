@@ -25,7 +25,9 @@ extension WindowStreamCore {
 
   /// Marks the keys of an input that the windows do not get.
   func markIgnored(_ input: StreamInput, now: Int64) throws {
-    if evictable == nil { try mark(old: [input.deleted, input.replaced], new: input.inserted, now: now) }
+    guard evictable == nil else { return }
+    let new = ledger.hasRoom(forLateRows: input.inserted.count) ? input.inserted : nil
+    try mark(old: [input.deleted, input.replaced], new: new, now: now)
   }
 
   /// - Parameter old: rows that have left the table. Those before a horizon are kept, since they still count.

@@ -254,7 +254,7 @@ final class WindowStreamCore: StreamCore {
     }
     let late = try book.add(rows, intake)
     if let limit = intake.limit { for time in late { lateRows.add(time, by: limit - time, now: now) } }
-    if !late.isEmpty, allowsHorizons {
+    if !late.isEmpty, allowsHorizons, ledger.hasRoom(forLateRows: late.count) {
       let times = Set(late)
       ledger.mark(try rows.selecting { time, _ in times.contains(time) }.ledgerKeys(query.encoder))
     }
