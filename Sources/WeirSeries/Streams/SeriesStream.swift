@@ -337,12 +337,14 @@ final class SeriesStream {
       if ScriptError(error, at: .none).kind != .unsupported { handle(error, now: now) }
       throw (error as? IncompleteState)?.cause ?? error
     }
+    if worksWhilePaused { pause?.tableSteps.append(StreamStep(.recalculate(times), now: now)) }
     (failure, target.loss) = (nil, nil)
     unwrittenFrom = min(unwrittenFrom, times.lowerBound)
     isDirty = true
   }
 
   func replayRecalculation(_ times: ClosedRange<Int64>, now: Int64) {
+    if worksWhilePaused { pause?.tableSteps.append(StreamStep(.recalculate(times), now: now)) }
     (failure, target.loss, isDirty) = (nil, nil, true)
     unwrittenFrom = min(unwrittenFrom, times.lowerBound)
     perform(StreamStep(.recalculate(times), now: now))
