@@ -38,7 +38,10 @@ extension SeriesSite {
       !database.hasReportedExpiredRows
     else { return }
     database.hasReportedExpiredRows = true
-    if !isRepeating { tell("rows are older than the `keep` of the database `\(database.name)`: a flush drops them") }
+    guard !isRepeating else { return }
+    tell(
+      "rows are older than the `keep` of the database `\(database.name)`: a flush drops them, and streams ignore them "
+        + "in windows that have closed")
   }
 
   /// Makes an insert a step of its own for streams if one of its rows may be late for an expired window.
