@@ -1,3 +1,5 @@
+import WeirCommandIO
+
 extension FunctionSearch {
   /// The sections of the manual that have all words of the query, the best first, each with its best line.
   func sections(in sections: [ManualSection]) -> [(section: ManualSection, line: Substring)] {
@@ -14,9 +16,10 @@ extension FunctionSearch {
     var termScores = terms.map { _ in 0 }
     var best: (score: Int, line: Substring) = (0, "")
     for (index, line) in section.lines.enumerated() where !line.hasPrefix("```") && !line.hasPrefix("<!--") {
-      let words = Self.words(of: index == 0 ? "\(section.address) \(line)" : String(line))
+      let words = WordMatching.words(of: index == 0 ? "\(section.address) \(line)" : String(line))
       let scores = terms.map { term in
-        Self.score(term.word, in: words) * 4 + (term.synonyms.contains { Self.score($0, in: words) == 2 } ? 1 : 0)
+        WordMatching.score(term.word, in: words) * 4
+          + (term.synonyms.contains { WordMatching.score($0, in: words) == 2 } ? 1 : 0)
       }
       for term in terms.indices { termScores[term] += scores[term] * (index == 0 ? Self.headingWeight : 1) }
       let sum = scores.reduce(0, +)

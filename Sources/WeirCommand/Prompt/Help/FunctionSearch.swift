@@ -1,4 +1,5 @@
 import Weir
+import WeirCommandIO
 
 /// Finds functions by what they do: by the words of their names and descriptions, by the names that other languages
 /// have, and by words that mean the same.
@@ -56,25 +57,7 @@ package struct FunctionSearch {
     return Term(word: singular, synonyms: group?.filter { $0 != singular } ?? [])
   }
 
-  /// The words of a text in lower case. `fail-over` counts as `fail`, `over` and `failover`; so it is with `_`.
-  static func words(of text: String) -> [String] {
-    let isInWord = { (byte: UInt8) in 97...122 ~= byte || 48...57 ~= byte || byte >= 0x80 }
-    let compounds = text.lowercased().utf8.split { !isInWord($0) && $0 != 45 && $0 != 95 }
-    return compounds.flatMap { compound -> [String] in
-      let parts = compound.split { !isInWord($0) }.map { String(decoding: $0, as: UTF8.self) }
-      guard !compound.allSatisfy(isInWord) else { return parts }
-      return parts + [String(decoding: compound.filter { $0 != 45 }, as: UTF8.self)]
-    }
-  }
-
   // MARK: Scores
-
-  /// 2 if one of the words is `word` or its plural, 1 if one begins with it.
-  static func score(_ word: String, in words: [String]) -> Int {
-    let longer = words.filter { $0.utf8.starts(with: word.utf8) }
-    if longer.contains(where: { $0 == word || $0 == word + "s" }) { return 2 }
-    return word.utf8.count > 3 && !longer.isEmpty ? 1 : 0
-  }
 
   /// Nil where a word does not fit.
   private func score(_ function: FunctionEntry) -> Int? {
@@ -101,8 +84,8 @@ package struct FunctionSearch {
       name = function.name.lowercased()
       foreignNames = function.foreignNames.flatMap { [$0[...]] + $0.split(separator: "_") }
       subjects = FunctionSearch.subjectWords[function.name] ?? []
-      summary = FunctionSearch.words(of: function.summary)
-      details = function.help?.paragraphs.dropFirst().flatMap(FunctionSearch.words) ?? []
+      summary = WordMatching.words(of: function.summary)
+      details = function.help?.paragraphs.dropFirst().flatMap(WordMatching.words) ?? []
     }
 
     func score(_ word: String) -> Int {
@@ -110,7 +93,7 @@ package struct FunctionSearch {
       if subjects.contains(word[...]) { return 7 }
       if word.count > 2, name.contains(word) { return 5 }
       if foreignNames.contains(word[...]) { return 4 }
-      return max(FunctionSearch.score(word, in: summary), FunctionSearch.score(word, in: details) / 2)
+      return max(WordMatching.score(word, in: summary), WordMatching.score(word, in: details) / 2)
     }
   }
 

@@ -1,4 +1,5 @@
 import CManual
+import WeirCommandIO
 
 /// A part of the manual, from one heading to the next.
 package struct ManualSection: Sendable {
@@ -22,7 +23,7 @@ package struct ManualSection: Sendable {
 
   private static func split(_ text: String, page: String) -> [ManualSection] {
     var (sections, isCode) = ([ManualSection](), false)
-    for line in text.utf8.split(separator: 0x0A, omittingEmptySubsequences: false).map({ Substring($0) }) {
+    for line in WordMatching.lines(of: text) {
       if line.hasPrefix("```") { isCode.toggle() }
       if sections.isEmpty || !isCode && line.hasPrefix("#") {
         let address = sections.isEmpty ? page : "\(page)#\(anchor(line))"
