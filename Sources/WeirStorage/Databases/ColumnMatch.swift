@@ -47,13 +47,16 @@ struct ColumnMatch {
             && copied[index].hasType(of: table[index])
         }
     case .ofAnyTable:
-      goesByPosition = fitsByPosition { byName[$0] == nil && (!sharesColumns || copied[$0].number == table[$0].number) }
+      goesByPosition = fitsByPosition { index in
+        byName[index] == nil && copied[index].type.category == table[index].type.category
+          && (!sharesColumns || copied[index].number == table[index].number)
+      }
     }
     targets = goesByPosition ? copied.indices.map(Optional.some) : found
   }
 
   /// Returns the rows of a copy as columns of the table. Columns that the copy lacks are null.
-  /// - Throws: `.value` if a column has no match, or its values would change; `.type` for a type that the table rejects.
+  /// - Throws: `.value` if a column has no match, or its values would change; `.type` for a type that does not fit.
   func columns(of copy: TableSnapshot, for table: TableDefinition) throws -> [Vector] {
     let hint = "read the copy with `loadBackup`, and append the columns that you need"
     if let lost = targets.firstIndex(of: nil) {
@@ -67,7 +70,12 @@ struct ColumnMatch {
       }
       return try column.nulls(copy.rowCount)
     }
-    let converted = try table.converted(given)
+    // An append rejects floating values for integers, but these may be whole.
+    let fitting = try zip(given, table.columns).map { values, column in
+      values.type.isFloating && values.storage != .array && column.type.category == .integral
+        ? try values.cast(to: column.type) : values
+    }
+    let converted = try table.converted(fitting)
     for (index, column) in table.columns.enumerated() where try !converted[index].keepsValues(of: given[index]) {
       throw KernelError(
         .value,
@@ -90,6 +98,7 @@ extension DatabaseColumn {
 extension Vector {
   /// Whether converting these values back gives the original ones.
   fileprivate func keepsValues(of original: Vector) throws -> Bool {
+    guard (storage == .array) == (original.storage == .array) else { return false }
     if type == original.type && scale == original.scale || type.isLiteral && original.type.isLiteral { return true }
     return try cast(to: original.type, scale: original.scale).storedBytes() == original.storedBytes()
   }

@@ -85,7 +85,13 @@ extension DatabaseBackup {
     // The list of a dropped table goes first, so that no list names a missing file.
     var unlisted = dropped.flatMap { files[$0, default: []].sorted(by: >) }.map { FilePath.join(folder, $0) }
     for list in lists {
-      let listed = Set(list.copies.values.map { rowsPath(list.name, $0.file) } + [listPath(list.name)])
+      var listed = Set(list.copies.values.map { rowsPath(list.name, $0.file) } + [listPath(list.name)])
+      if list.copies.isEmpty {
+        // The loss of a list is noticed by the files that remain, so a table without rows keeps an empty one.
+        let empty = FilePath.join(folder, PathWord.encoded(list.name) + ".empty.rows")
+        try onDisk { try disk.replace(empty, with: []) }
+        listed.insert(empty)
+      }
       let own = files[PathWord.encoded(list.name), default: []].sorted().map { FilePath.join(folder, $0) }
       unlisted += own.filter { !listed.contains($0) }
     }
