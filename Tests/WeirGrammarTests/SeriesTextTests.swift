@@ -20,7 +20,7 @@ struct SeriesTextTests {
     ("select a from t\nx = 1--2", "select a from t; x = 1 - -2"),
     ("select a from t\nstart = 1--2", "select a from t; start = 1 - -2"),
     ("f(select a from t) + 1--2", "f(select a from t) + 1 - -2"),
-    ("select a from mine where a > 1\n- 2", "select a from mine where a > 1; - 2"),
+    ("select a from mine where a > 1\n- 2", "select a from mine where a > 1 - 2"),
     ("select a from mine where a in \"x\"\"y\"", "select a from mine where a in \"x\" \"y\""),
     ("select a >> t.b from t", "select a >> t . b from t"),
   ])

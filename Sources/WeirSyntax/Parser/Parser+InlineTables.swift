@@ -73,6 +73,8 @@ extension Parser {
   }
 
   /// Parses the columns that a string declares. They and their errors get the location of the string.
+  ///
+  /// grammar: columnsInString
   private func parseColumns(in literal: Token) throws(SyntaxError) -> [ColumnDefinition] {
     let declaration = SourceText(name: source.name, text: "(\(content(literal)))")
     let (tokens, comments, errors) = Lexer.tokenize(declaration, ParserOptions(.withoutSession))

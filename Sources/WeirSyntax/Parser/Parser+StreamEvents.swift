@@ -33,8 +33,12 @@ extension Parser {
   }
 
   /// `tbname`, `street + 10`. A word that another word follows is a name, even if it is a keyword or a function.
+  ///
+  /// grammar: eventKey
   private mutating func parseEventKey() throws(SyntaxError) -> Expression {
-    if current.kind == .identifier, !isAt(.case), [.identifier, .comma].contains(peek(1).kind), !isOperatorWord(1) {
+    if current.kind == .identifier, identifierHere() != nil, !isAt(.case),
+      [.identifier, .comma].contains(peek(1).kind), !isOperatorWord(1)
+    {
       let name = try parseIdentifier("a tag or `tbname`")
       return Expression(.name(Name(name.text)), span: name.span)
     }

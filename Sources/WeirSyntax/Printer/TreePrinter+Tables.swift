@@ -142,7 +142,11 @@ extension TreePrinter {
   }
 
   private func furtherTagsText(_ alter: AlterTableStatement) -> String {
-    alter.furtherTags.map { " \(text($0.table)) \(text(AlterTableStatement.Change.setTags($0.settings)))" }.joined()
+    alter.furtherTags.map { table, settings in
+      // A name in double quotes would continue the value before it.
+      let name = table.parts.map { $0.isQuoted ? "`\($0.text)`" : $0.text }.joined(separator: ".")
+      return " \(name) \(text(AlterTableStatement.Change.setTags(settings)))"
+    }.joined()
   }
 
   private func indexText(_ create: CreateNamedStatement) -> String {
