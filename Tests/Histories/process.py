@@ -16,7 +16,7 @@ import select
 import shutil
 import subprocess
 import tempfile
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 BINARY = Path(os.environ.get("WEIR_BINARY", Path(__file__).parents[2] / ".build/release/weir")).absolute()
@@ -60,6 +60,10 @@ class Process:
         self.directory = Path(tempfile.mkdtemp(prefix="weir-history-", dir=memory))
         self.settings, self.environment, self.options = settings or {}, environment or {}, options
         self.script: list[str] = []
+        # Standard error is a pipe, because a limit on the size of files would also hold for a file.
+        self._errors, self._errors_end = os.pipe()
+        os.set_blocking(self._errors, False)
+        self._notices = bytearray()
         self._start()
 
     def __enter__(self):
@@ -87,6 +91,7 @@ class Process:
                 answers[-1].error = record["error"]["message"]
             else:
                 answers[-1].values.append(record.get("value", record))
+        self._read_errors()
         return answers[:-1]
 
     def restart(self, kill: bool = False, settings: dict | None = None, environment: dict | None = None) -> None:
@@ -125,26 +130,32 @@ class Process:
         if not self._child.stdout.closed:
             self._child.kill()
             self._child.communicate()
+        os.close(self._errors)
+        os.close(self._errors_end)
         shutil.rmtree(self.directory)
 
     def notices(self) -> str:
         """Returns all that the processes have written to standard error."""
-        return (self.directory / "errors").read_text(errors="replace")
+        self._read_errors()
+        return self._notices.decode(errors="replace")
+
+    def _read_errors(self) -> None:
+        with suppress(BlockingIOError):
+            self._notices += os.read(self._errors, 1 << 20)
 
     def _start(self) -> None:
         (self.directory / "weir.cfg").write_text("".join(f"{name}={value}\n" for name, value in self.settings.items()))
         environment = {name: str(value) for name, value in self.environment.items()}
         described = " ".join(f"{name}={value}" for name, value in (environment | self.settings).items())
         self.script.append(f"// start {described}".rstrip())
-        with (self.directory / "errors").open("a") as errors:
-            self._child = subprocess.Popen(
-                [BINARY, "--home", "home", "--config", "weir.cfg", *self.options, "--json", "-"],
-                cwd=self.directory,
-                env={**os.environ, "TZ": "UTC", **environment},
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                stderr=errors,
-            )
+        self._child = subprocess.Popen(
+            [BINARY, "--home", "home", "--config", "weir.cfg", *self.options, "--json", "-"],
+            cwd=self.directory,
+            env={**os.environ, "TZ": "UTC", **environment},
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=self._errors_end,
+        )
         self._child.stdin.write(NEXT_CELL.encode())
         self._readable = select.poll()
         self._readable.register(self._child.stdout, select.POLLIN)

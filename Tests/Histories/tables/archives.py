@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 
 from tables.model import Order, Place, Table
 from tables.schemes import Database
-from tables.values import CLOCKS, NUMBERS, STRINGS, Column, cast, null
+from tables.values import CLOCKS, NUMBERS, STRINGS, Column, cast, category, null
 from tables.verdicts import Exemption, Refusal
 
 
@@ -132,10 +132,11 @@ class Restoration:
         if len(set(sources) - {None}) == len(copied):
             return sources
         only_renamed = all(source in (None, index) for index, source in enumerate(sources))
-        if is_related or not only_renamed or [one.type for one in copied] != [one.type for one in columns]:
+        categories = [[category(one.type) for one in side] for side in (copied, columns[: len(copied)])]
+        if is_related or not only_renamed or categories[0] != categories[1]:
             raise Refusal("a column of the backup is not in the table")
         self.exemption = self.exemption if self.is_output else Exemption.OTHER_COLUMNS
-        return list(range(len(columns)))
+        return [index if index < len(copied) else None for index in range(len(columns))]
 
     def _converted(self, piece: Piece) -> list[tuple]:
         if piece.columns == self.live.columns:

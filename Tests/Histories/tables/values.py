@@ -121,3 +121,9 @@ def cast(value, source: str, target: str):
         if target in ("DOUBLE", "DECIMAL64(2)"):
             return number if target == "DOUBLE" else f"{number:.2f}"
     raise Refusal(f"{value!r} is no {target}")
+
+
+def category(name: str) -> str:
+    """Returns one type for all types of its category. A list has the category of its elements."""
+    element = name.removesuffix("[]")
+    return next((next(iter(family)) for family in (INTEGERS, STRINGS, CLOCKS) if element in family), element)
