@@ -163,8 +163,10 @@ let hotModules: Set = [
   "Weir",
 ]
 // These modules and the tests spend their time in the engine or in waiting, so they compile without optimisation. Code
-// of theirs that runs for each row or byte belongs into WeirCommandIO or WeirFlinkInput.
+// of theirs that runs for each row or byte belongs into WeirCommandIO or WeirFlinkInput. WeirTidyTests reads each
+// character of the repository, and stays optimised.
 let coldModules = Set(["WeirCommand", "WeirEditor", "WeirFlink"] + package.targets.filter(\.isTest).map(\.name))
+  .subtracting(["WeirTidyTests"])
 for (modules, flag) in [(hotModules, "-enforce-exclusivity=unchecked"), (coldModules, "-Onone")] {
   for target in package.targets where modules.contains(target.name) {
     target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags([flag], .when(configuration: .release))]

@@ -9,7 +9,8 @@ import WeirTables
   @Test(arguments: [false, true]) func randomLoopsRunAlikeBothWays(isInterrupted: Bool) {
     var endings: Set<ScriptError.Kind?> = []
     var typedStatementCount = 0
-    let roundCount = Scale.rounds(150)
+    // Fewer rounds would not reach each kind of ending.
+    let roundCount = 150 * Scale.factor
     for round in 0..<UInt64(roundCount) {
       var generator = RandomLoops(seed: Scale.seed &* 1_000_003 &+ round, isInterrupted: isInterrupted)
       let script = generator.script()
