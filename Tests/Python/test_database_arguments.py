@@ -88,7 +88,7 @@ def test_an_error_that_changes_nothing(tmp_path, script, words):
     assert run.returncode == 1 and words in run.stderr, run.stderr
     state = """[size(loadTable("dfs://d", `t)), existsTable("dfs://d", `p), existsTable("dfs://keys", `p),
         existsDatabase("dfs://new")]"""
-    assert weir(tmp_path, state).stdout == "(3,false,false,false)\n"
+    assert weir(tmp_path, state).stdout == "[3,0,0,0]\n"
 
 
 def test_hints_and_honoured_arguments_give_no_warning(tmp_path):

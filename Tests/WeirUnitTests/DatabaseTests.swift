@@ -353,11 +353,10 @@ import WeirTables
   @Test func partitionsComeAndGoOneByOne() throws {
     let memory = MemoryDisk()
     var model: [Int: [Int]] = [1: [10, 11], 2: [20, 21], 3: [30, 31]]
-    var order = [1, 2, 3]
     var random = SeededRandom(seed: 1)
     func check(_ table: DatabaseTable) throws {
       let view = try table.partitions()
-      let ids = order.filter { model[$0] != nil }
+      let ids = model.keys.sorted()
       #expect((0..<view.count).map(view.path) == ids.map(String.init))
       #expect((0..<view.count).map(view.rowCount) == ids.map { model[$0]?.count })
     }
@@ -371,7 +370,6 @@ import WeirTables
         } else {
           try table.append(Self.rows([id], [step]))
           model[id, default: []].append(step)
-          if !order.contains(id) { order.append(id) }
         }
         try check(table)
       }
@@ -379,7 +377,8 @@ import WeirTables
     let table = try Self.open(on: memory)
     try check(table)
     let values = try table.rows(in: nil).columns[1]
-    #expect((0..<values.count).map { Int(values.cell(at: $0).rawInteger) } == order.flatMap { model[$0] ?? [] })
+    let expected = model.keys.sorted().flatMap { model[$0] ?? [] }
+    #expect((0..<values.count).map { Int(values.cell(at: $0).rawInteger) } == expected)
   }
 
   // MARK: Configuration
