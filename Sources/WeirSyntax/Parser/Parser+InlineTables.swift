@@ -39,7 +39,8 @@ extension Parser {
     repeat {
       groups.append(try parseElements(closing: .rightParenthesis))
       // After a comma, parentheses may also hold a subquery as the next source.
-      if isAt(.comma), peek(1).kind == .leftParenthesis, !isNext(.select, 2) { advance() }
+      let startsQuery = isNext(.select, 2) || isNext(.exec, 2) || isNext(.with, 2)
+      if isAt(.comma), peek(1).kind == .leftParenthesis, !startsQuery { advance() }
     } while isAt(.leftParenthesis)
     return InlineTable(columns: columns, rows: .values(groups))
   }
