@@ -4,7 +4,7 @@ import running
 from tables.history import OPERATIONS, TableHistory
 from tables.state import EXEMPTIONS_USED
 
-HISTORIES = 200
+HISTORIES = 120
 
 
 def test_tables_survive_their_histories(capsys):

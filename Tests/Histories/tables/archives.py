@@ -132,8 +132,9 @@ class Restoration:
         if len(set(sources) - {None}) == len(copied):
             return sources
         only_renamed = all(source in (None, index) for index, source in enumerate(sources))
-        categories = [[category(one.type) for one in side] for side in (copied, columns[: len(copied)])]
-        if is_related or not only_renamed or categories[0] != categories[1]:
+        pairs = zip(copied, columns, strict=False)
+        fits = all(old.name == new.name or category(old.type) == category(new.type) for old, new in pairs)
+        if is_related or not only_renamed or not fits or len(copied) > len(columns):
             raise Refusal("a column of the backup is not in the table")
         self.exemption = self.exemption if self.is_output else Exemption.OTHER_COLUMNS
         return [index if index < len(copied) else None for index in range(len(columns))]

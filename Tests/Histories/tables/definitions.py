@@ -447,7 +447,9 @@ def drop_partition(state: State) -> bool:
         value = state.chance.choice(sorted(table.partitions))[0]
         argument, places = level.literal([value]), [place for place in table.partitions if place[0] == value]
     text = f'dropPartition(database("{path}"), {argument}, `{name}{", deleteSchema=true" * deletes_schema})'
-    is_doubtful = deletes_schema and (len(state.names_in(path)) > 1 or set(level.given) <= {value})
+    is_doubtful = deletes_schema and (
+        len(state.names_in(path)) > 1 or all(place[0] == value for place in table.partitions)
+    )
     done = state.change(
         address, text, lambda table: table.emptied(places), Exemption.DELETE_SCHEMA if is_doubtful else None
     )
