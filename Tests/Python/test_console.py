@@ -209,15 +209,16 @@ def test_no_part_runs_that_may_be_half_a_change(connect: Connect) -> None:
         "|update `w` set v = 7|\nwhere id = 1",
         "|timer delete from w| where id = 1",
         "// |delete from w| where id = 1",
-        "|update w set v = 5\n  - 1\nwhere id = 1",
     ]:
         assert "nothing has run" in page.refusal("choose", **choose(text)), text
+    assert "ambiguous" in page.refusal("choose", **choose("|update w set v = 5\n  -1\nwhere id = 1"))
 
 
 def test_the_cursor_chooses_its_own_statement(connect: Connect) -> None:
     page = connect()
     for text, lines in [
         ("delete from w\n|", [1, 1]),
+        ("|update w set v = 5\n  - 1\nwhere id = 1", [1, 3]),
         ("delete from w\n/*\n|select * from w\n*/", None),
         ("delete from w\n\n|// note\n\nx = 1", None),
         ("|// note\n\ndelete from w", None),

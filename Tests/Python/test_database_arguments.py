@@ -118,5 +118,5 @@ def test_a_later_backup_that_fails_leaves_the_earlier_one(tmp_path):
     assert weir(tmp_path, SETUP + LARGE + changes + GROWTH).stderr == ""
     assert "File too large" in weir(tmp_path, 'backupDB("copy", "dfs://d")', file_bytes=50_000).stderr
     restore = """x = restoreDB("copy", "dfs://d")
-        [exec sum(v) from loadTable("dfs://d", `t), size(loadTable("dfs://d", `u))]"""
+        [(exec sum(v) from loadTable("dfs://d", `t)), size(loadTable("dfs://d", `u))]"""
     assert weir(tmp_path, restore).stdout == "[60,0]\n"

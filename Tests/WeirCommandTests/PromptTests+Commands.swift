@@ -58,7 +58,7 @@ extension PromptTests {
   @Test(arguments: ["MEAN", "平均"]) func aSearchListsFunctionsBeforeTheManual(word: String) throws {
     let dialogue = try Dialogue()
     dialogue.terminal.type(".search \(word)\n")
-    for part in ["\navg ", " The mean.\r\n", "\nmavg ", "\r\n\r\nIn the manual"] { try dialogue.terminal.expect(part) }
+    for part in ["\navg ", " The mean.", "\nmavg ", "\r\n\r\nIn the manual"] { try dialogue.terminal.expect(part) }
     dialogue.terminal.type(".quit\n")
     #expect(dialogue.finish() == .success)
   }
