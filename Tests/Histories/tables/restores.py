@@ -6,6 +6,7 @@ from fnmatch import fnmatchcase
 from tables.archives import Archive, Copy, Restoration
 from tables.definitions import SEQUENTIAL, database_paths
 from tables.model import Table
+from tables.schemes import Database
 from tables.state import Address, State, pick
 from tables.verdicts import Exemption, Refusal, Verdict
 
@@ -82,9 +83,16 @@ def _restored(state: State, request: Request, copy: Copy) -> tuple[Table, Exempt
     return table, exemption
 
 
+def _new_database(archive: Archive, request: Request, copied: Table) -> Database:
+    """A new database has the latest scheme of the backup, unless the first restored table had another one."""
+    first = archive.copies.get(archive.names()[0]) if request.function == "restoreDB" else None
+    own, latest = (first.table if first else copied).database, archive.database
+    return latest if latest.engine == own.engine and latest.extends(own) else own
+
+
 def _created(state: State, request: Request, copied: Table) -> Table:
     """The empty table that a restore makes. Its columns keep their identities."""
-    database = state.databases.get(request.target[0], state.archives[request.key].database)
+    database = state.databases.get(request.target[0]) or _new_database(state.archives[request.key], request, copied)
     if copied.partitioning and len(copied.partitioning) != len(database.levels):
         raise Refusal("the scheme has another number of levels")
     table = replace(copied, identity=next(state.identities), database=database, partitions={})
@@ -95,11 +103,11 @@ def _created(state: State, request: Request, copied: Table) -> Table:
     return replace(table, keeps="LAST") if database.engine == "PKEY" else table
 
 
-def _install(state: State, archive: Archive, plan: Plan) -> None:
+def _install(state: State, plan: Plan) -> None:
     path = plan.target[0]
     state.expect(plan.target, plan.candidates)
     if plan.target in state.tables:
-        state.databases.setdefault(path, archive.database)
+        state.databases.setdefault(path, state.tables[plan.target].database)
 
 
 def _adopt_values(state: State, paths) -> None:
@@ -124,7 +132,7 @@ def _restore(state: State, text: str, requests: list[Request]) -> bool:
     path = requests[0].target[0]
     if state.judge(state.attempt(text, [path])[0].error, verdict):
         for plan in plans:
-            _install(state, state.archives[requests[0].key], plan)
+            _install(state, plan)
     _adopt_values(state, [path])
     return True
 
@@ -225,6 +233,6 @@ def migrate(state: State) -> bool:
         if plan.target not in errors and None not in archive.versions(request.name):
             raise state.mismatch("leaves out a table", f"expected {plan.target}, got {answer.data}")
         if plan.target in errors and state.judge(errors[plan.target], plan.verdict):
-            _install(state, archive, plan)
+            _install(state, plan)
     _adopt_values(state, paths)
     return True
