@@ -49,7 +49,7 @@ class Archive:
         return sorted({*self.copies, *(self.earlier or ())})
 
     def versions(self, name: str) -> list[Copy | None]:
-        return [self.copies.get(name), *([self.earlier.get(name)] if self.earlier else [])]
+        return [self.copies.get(name), *([self.earlier.get(name)] if self.earlier is not None else [])]
 
 
 class Restoration:

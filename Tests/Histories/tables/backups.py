@@ -55,7 +55,7 @@ def _back_up(state: State, key, text: str, copies: dict[str, Copy], is_complete=
     if not state.judge(answer.error, verdict):
         if state.file_size_limit is not None or old and old.is_damaged:
             state.archives[key] = replace(
-                new, earlier=old and old.copies, is_doubtful=True, is_damaged=bool(old and old.is_damaged)
+                new, earlier=old.copies if old else {}, is_doubtful=True, is_damaged=bool(old and old.is_damaged)
             )
         return True
     state.archives[key] = new
