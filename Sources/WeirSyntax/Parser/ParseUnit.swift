@@ -61,6 +61,12 @@ package func parseExpressionText(
 ) throws(SyntaxError) -> (item: SelectItem, ambiguity: Ambiguity?) {
   let (tokens, tightComments, errors) = Lexer.tokenize(source, options)
   if let error = errors.first { throw error }
+  // Words in a row are an expression too, whose error would hide what is wrong with the statement.
+  if tokens.first?.keyword == .update, tokens.contains(where: { $0.keyword == .set }),
+    let error = parseUnit(source, options: options).diagnostics.first
+  {
+    throw error
+  }
   var parser = Parser(source: source, tokens: tokens, tightComments, options: options)
   parser.mode.newlinesEnd = false
   parser.mode.equalsCompares = true
