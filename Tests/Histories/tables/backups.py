@@ -8,6 +8,7 @@ from tables.model import Table
 from tables.queries import random_condition
 from tables.restores import SPARE, restore_database
 from tables.state import Reading, State, pick, source
+from tables.values import Column
 from tables.verdicts import Exemption, Refusal
 
 # Backups by path and backups of queries need different folders.
@@ -28,13 +29,18 @@ def _with_pieces(state: State, key, name: str, table: Table, pieces: dict, is_wh
     return Copy(table, pieces, is_whole)
 
 
+def _is_same_key(one: Column, other: Column) -> bool:
+    """A partition column of a table that was dropped and created again is known only by its name."""
+    return one.role == other.role and (one.identity == other.identity or one.name == other.name)
+
+
 def _mixes_schemes(archive: Archive) -> bool:
     for copy in archive.copies.values():
-        roles = [column.role for column in copy.table.named(copy.table.partitioning)]
+        keys = copy.table.named(copy.table.partitioning)
         for table in [copy.table, *(piece.table for piece in copy.pieces.values())]:
-            if not archive.database.extends(table.database) or roles != [
-                one.role for one in table.named(table.partitioning)
-            ]:
+            others = table.named(table.partitioning)
+            has_same_keys = len(keys) == len(others) and all(map(_is_same_key, keys, others))
+            if not archive.database.extends(table.database) or not has_same_keys:
                 return True
     return False
 
