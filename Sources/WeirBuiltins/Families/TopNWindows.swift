@@ -7,7 +7,7 @@ import WeirTables
 extension StandardCatalog {
   static let topNWindows: [Builtin] = [topNMoving, topNTimed, topNCumulative].flatMap { $0 }
 
-  /// What the three series compute: the middle of the name, and the aggregate.
+  /// The aggregates of the three series, each with the middle of its name.
   private static let ofOne: [TopNEntry] = [
     TopNEntry("sum", .sum),
     TopNEntry("avg", .average),

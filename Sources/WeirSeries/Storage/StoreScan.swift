@@ -25,7 +25,7 @@ struct StoreScan {
   /// The stored times that are wanted, divided by expiry; nil for none.
   struct Times {
     let live: ClosedRange<Int64>?
-    /// Of these, only the rows in `RowStore.shownExpiredTimes` are read.
+    /// The expired times, of which only the rows in `RowStore.shownExpiredTimes` are read.
     let expired: ClosedRange<Int64>?
 
     init(_ wanted: ClosedRange<Int64>, expiredBefore first: Int64) {

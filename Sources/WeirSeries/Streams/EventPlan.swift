@@ -31,11 +31,11 @@ struct EventPlan {
   }
 
   let trigger: Trigger
-  /// What triggers the stream.
+  /// The source that triggers the stream.
   let source: StreamSource
   /// The indices of the columns that the trigger or the query names.
   let namedColumns: Set<Int>
-  /// Those that `partition by` names.
+  /// The columns that `partition by` names.
   let partitionColumns: Set<Int>
   let keys: [WindowScope.Key]
   let filter: VectorExpression?

@@ -18,7 +18,7 @@ extension SeriesChange {
     return joined
   }
 
-  /// What happened to all tables of the store.
+  /// The change to all tables of the store.
   var whole: StreamChange {
     StreamChange(inserted: RowNumbers(inserted), replaced: replaced, deleted: deleted)
   }
@@ -35,7 +35,7 @@ extension SeriesChange {
     return repeated
   }
 
-  /// What happened to single children of a super table, in the order in which they first occur.
+  /// The changes to single children of a super table, in the order in which they first occur.
   func parts(isWanted: (Int32) -> Bool) -> [(table: Int32, StreamChange)] {
     var parts: [(table: Int32, change: StreamChange)] = []
     var places: [Int32: Int] = [:]

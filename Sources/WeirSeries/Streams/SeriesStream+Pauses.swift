@@ -2,7 +2,7 @@ import WeirHost
 import WeirLog
 import WeirTables
 
-/// What `resume stream ignore untreated` needs to undo the time of a pause.
+/// The state that `resume stream ignore untreated` needs to undo the time of a pause.
 struct StreamPause {
   /// The saved core as it was at the start; nil until the core has taken the steps before that.
   var state: [UInt8]?

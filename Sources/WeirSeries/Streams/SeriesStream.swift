@@ -43,7 +43,7 @@ final class SeriesStream {
   var pause: StreamPause?
   /// The output that was computed during a pause, and is not written yet.
   var withheld = WithheldOutput()
-  /// What the last call of `publish` has done.
+  /// The outcome of the last call of `publish`.
   private(set) var publication = Publication.written
   /// Nil for a stream without `notify`.
   var outbox: NoticeOutbox?
