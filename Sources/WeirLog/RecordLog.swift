@@ -186,7 +186,14 @@ package final class RecordLog: @unchecked Sendable {
     let sector = LogFragment.sectorBytes
     try file.truncate(to: end.tailStart + (end.tail.isEmpty ? 0 : sector))
     if !end.tail.isEmpty {
-      try file.write(end.tail + [UInt8](repeating: 0, count: sector - end.tail.count), at: end.tailStart)
+      let wanted = end.tail + [UInt8](repeating: 0, count: sector - end.tail.count)
+      do { try file.write(wanted, at: end.tailStart) } catch {
+        // A size limit, or a full disk that copies on write, also refuses overwriting. The failed append cannot have
+        // changed the refused bytes either, so the sector may be right already.
+        let found = UnsafeMutableRawBufferPointer.allocate(byteCount: sector, alignment: 1)
+        defer { found.deallocate() }
+        guard try file.read(into: found, at: end.tailStart) == sector, found.elementsEqual(wanted) else { throw error }
+      }
     }
     try file.sync()
   }

@@ -48,9 +48,6 @@ WRITES = {
 
 def full_disk(state: State) -> bool:
     """Runs another operation while files cannot grow, so that it fails at one of its writes."""
-    # The limit also forbids overwriting, which a full disk allows. The log of a stream table needs that for its undo.
-    if any(table.is_stream for table in state.tables.values()):
-        return False
     chance = state.chance
     chosen = chance.choices(list(ON_FULL_DISK), list(ON_FULL_DISK.values()))[0]
     state.file_size_limit = chance.choice([1, 60, 100, 150, 200, 300, 500])
