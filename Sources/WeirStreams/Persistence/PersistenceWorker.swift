@@ -136,15 +136,17 @@ final class PersistenceWorker: @unchecked Sendable {
   }
 
   /// - Precondition: called under the monitor.
-  /// - Throws: `.io` when the rows before cannot be written. The worker tries them again.
+  /// - Throws: `.io` when the rows before cannot be written. Rows that were refused earlier are tried again first.
   private func wait(for queue: WriteQueue, until isOver: (Entry) -> Bool) throws {
+    var retried: Range<Int>?
+    if let place = place(of: queue), entries[place].failure != nil {
+      (retried, entries[place].failure) = (entries[place].blocks.waiting.first?.offsets, nil)
+      monitor.wakeAll()
+    }
     while let place = place(of: queue) {
-      if let failure = entries[place].failure {
-        entries[place].failure = nil
-        monitor.wakeAll()
-        throw failure
-      }
-      if isOver(entries[place]) { return }
+      if let failure = entries[place].failure { throw failure }
+      let isRetrying = retried != nil && entries[place].blocks.waiting.first?.offsets == retried
+      if !isRetrying, isOver(entries[place]) { return }
       try Interruption.explaining { () throws(WaitFailure) in try monitor.waitInterruptibly(for: "the disk") }
     }
     throw KernelError.value("the table \(queue.name) is not persisted any more")
