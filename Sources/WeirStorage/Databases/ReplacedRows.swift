@@ -80,8 +80,9 @@ struct ReplacedRows {
       try both.append(contentsOf: first)
       try both.append(contentsOf: second)
       guard both.storage == .array else { return both }
-      // Lists are no keys, so their stored bytes stand for them.
-      return try StringVector((0..<both.count).map { try both.gather([$0]).storedBytes().description })
+      // Lists are no keys, so their stored bytes stand for them. An empty list and one of a null are the same null.
+      return try StringVector(
+        (0..<both.count).map { both.isNull(at: $0) ? "" : try both.gather([$0]).storedBytes().description })
     }
     let batch = try BatchKeys(keys)
     var balance = [Int](repeating: 0, count: keys[0].count)
