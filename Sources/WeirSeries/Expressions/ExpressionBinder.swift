@@ -365,9 +365,8 @@ struct ExpressionBinder {
     try requireNoTicks(between: results.filter { !$0.isNull }.map(\.type))
     let values = SeriesFunctions.unified(worded(results), clock)
     guard let subject else { return .choice(tests.map(condition), values) }
-    return try .sharing([subject] + tests + values) { operands in
-      let conditions = try tests.indices.map { try comparison(.equal, operands[0], operands[$0 + 1]) }
-      return .choice(conditions, Array(operands.suffix(values.count)))
+    return try .sharing([subject] + tests) { operands in
+      .choice(try tests.indices.map { try comparison(.equal, operands[0], operands[$0 + 1]) }, values)
     }
   }
 

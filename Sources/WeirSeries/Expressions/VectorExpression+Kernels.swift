@@ -56,7 +56,13 @@ extension VectorExpression {
     }
     guard !conditions.isEmpty else { return results[0] }
     return VectorExpression(results[0].type, of: conditions + results) { batch in
-      let values = try results.map { try $0.compact(batch) }
+      let values = try results.indices.map { branch -> Vector in
+        do { return try results[branch].compact(batch) } catch let error as KernelError where error.kind == .value {
+          // A bad value is an error only in a row that takes the branch.
+          let taken = try chosen(results.indices.map { try FixedVector(words: [Word($0)]) }, batch).words
+          return try results[branch].values(of: (0..<batch.count).filter { Int(taken[$0]) == branch }, in: batch)
+        }
+      }
       guard values[0].storage == .string else { return try chosen(values, batch) }
       // Strings are chosen by their rows, so that each is copied once.
       var end = 0
@@ -68,7 +74,15 @@ extension VectorExpression {
     }
   }
 
-  /// An expression that names its operands several times, though each is computed once.
+  /// The values of some rows, and null for the others.
+  private func values(of rows: [Int], in batch: RowBatch) throws -> Vector {
+    var places = [Int](repeating: -1, count: batch.count)
+    for (place, row) in rows.enumerated() { places[row] = place }
+    let chosen = RowBatch(try batch.columns.map { try $0.gather(rows) }, count: rows.count, now: batch.now)
+    return try values(chosen).gather(places)
+  }
+
+  /// An expression that names its operands several times, though each is computed once. It may read columns too.
   static func sharing(_ operands: [Self], _ make: ([Self]) throws -> Self) rethrows -> VectorExpression {
     guard operands.contains(where: { $0.known == nil && $0.column == nil }) else { return try make(operands) }
     var shared: [VectorExpression] = []
@@ -79,14 +93,14 @@ extension VectorExpression {
         shared.append(operand)
         // The binder asks for the value of a constant without a batch.
         return VectorExpression(operand.type, isConstant: operand.isConstant) { batch in
-          batch.columns.isEmpty ? try operand.values(batch) : batch.columns[index]
+          batch.columns.isEmpty ? try operand.values(batch) : batch.columns[batch.columns.count - 1 - index]
         }
       })
     let computed = { [shared] (batch: RowBatch) in
-      RowBatch(try shared.map { try $0.values(batch) }, count: batch.count, now: batch.now)
+      RowBatch(batch.columns + (try shared.map { try $0.values(batch) }).reversed(), count: batch.count, now: batch.now)
     }
-    if inner.type == .bool { return .condition(of: operands) { try inner.flags(try computed($0)) } }
-    return VectorExpression(inner.type, of: operands) { try inner.values(try computed($0)) }
+    if inner.type == .bool { return .condition(of: operands + [inner]) { try inner.flags(try computed($0)) } }
+    return VectorExpression(inner.type, of: operands + [inner]) { try inner.values(try computed($0)) }
   }
 }
 
