@@ -69,9 +69,12 @@ struct SequenceCall {
     guard tag.type.form == .integer || tag.type.form == .text else {
       throw ScriptError(.type, "the unit of `derivative` is an integer or a string", at: argument.span)
     }
-    return .scalars([tag], .bigint) { values in
+    return .scalars([tag], .bigint) { [notify = binder.notify] values in
+      guard values[0] != .null else { return .null }
       let ticks = values[0].letters.map { (try? TickSpan(text: $0, precision))?.ticks ?? 0 } ?? values[0].tick
-      return ticks >= precision.ticksPerSecond ? .integer(ticks) : .null
+      if ticks >= precision.ticksPerSecond { return .integer(ticks) }
+      notify?("`derivative` gives null where the tag `\(name)` is no length of one second or more")
+      return .null
     }
   }
 
