@@ -72,7 +72,8 @@ struct InsertPart {
 
   /// - Parameter now: nanoseconds since 1970.
   func write(now: Int64) throws -> SeriesChange {
-    guard let family, !newChildren.isEmpty else { return try store.write(rows, to: tables) }
+    let firstKept = rows.omitted.isEmpty ? .min : database.firstTime(now: now)
+    guard let family, !newChildren.isEmpty else { return try store.write(rows, to: tables, firstKept: firstKept) }
     let made = newChildren.map { child -> Int32 in
       // An earlier part of the statement may have made it.
       if let known = family.database.table(child.name) { return Int32(known.ordinal) }
@@ -80,6 +81,6 @@ struct InsertPart {
       family.database.add(table)
       return Int32(table.ordinal)
     }
-    return try store.write(rows, to: tables.map { $0 < 0 ? made[Int(-1 - $0)] : $0 })
+    return try store.write(rows, to: tables.map { $0 < 0 ? made[Int(-1 - $0)] : $0 }, firstKept: firstKept)
   }
 }

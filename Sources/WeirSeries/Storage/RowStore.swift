@@ -81,15 +81,17 @@ final class RowStore {
   private static let rowsMax = Int(Int32.max) - 1
 
   /// Adds rows; one whose key is there replaces the row that has it.
-  /// - Parameter tables: for each row the ordinal of its table; one element for rows of the same table.
+  /// - Parameters:
+  ///   - tables: for each row the ordinal of its table; one element for rows of the same table.
+  ///   - firstKept: the first time that has not expired. A hidden row gives no values to the row that replaces it.
   /// - Precondition: the values are of the types of the columns, and no timestamp is null.
-  func write(_ new: NewRows, to tables: [Int32]) throws -> SeriesChange {
+  func write(_ new: NewRows, to tables: [Int32], firstKept: Int64 = .min) throws -> SeriesChange {
     let first = count
     guard first + new.count <= RowStore.rowsMax else {
       throw KernelError.memory(
         "a time-series table has \(RowStore.rowsMax) rows at most, with those that were replaced")
     }
-    let complete = new.omitted.isEmpty ? new.columns : try completed(new, tables)
+    let complete = new.omitted.isEmpty ? new.columns : try completed(new, tables, firstKept)
     try append(complete)
     count += new.count
     var replaced: [Int] = []
@@ -218,7 +220,7 @@ final class RowStore {
   }
 
   /// Gives columns that were not named the values that the row of the same key has.
-  private func completed(_ new: NewRows, _ tables: [Int32]) throws -> [Vector] {
+  private func completed(_ new: NewRows, _ tables: [Int32], _ firstKept: Int64) throws -> [Vector] {
     struct Place: Hashable {
       let table: Int32
       let key: RowKey
@@ -229,6 +231,7 @@ final class RowStore {
       let table = tables.count == 1 ? tables[0] : tables[index]
       let place = Place(table: table, key: keys[index])
       if let old = known[place] { return old }
+      if place.key.time < firstKept, shownExpiredTimes[Int(table)]?.contains(place.key.time) != true { return -1 }
       let old = row(of: Int(table), at: keys[index]) ?? -1
       known[place] = old
       return old
