@@ -10,6 +10,8 @@ struct StreamReferee {
   private let outputs: [StreamOutput]
   /// Earlier windows have lost rows to expiry, and are not compared.
   private let firstStart: Int64
+  /// The first tick of the target that has not expired there.
+  private let firstKeptInTarget: Int64
   /// The first tick that has not expired.
   private let expiry: Int64
   /// The times of the rows that the stream has written, where it knows them.
@@ -23,6 +25,7 @@ struct StreamReferee {
     let rows = try stream.source.storedRows(.min ... .max)
     expiry = stream.expiry(now: site.now)
     firstStart = stream.source.store.shownExpiredTimes.isEmpty ? expiry : .min
+    firstKeptInTarget = stream.target.database.firstTick(now: site.now)
     windows = stream.core as? WindowStreamCore
     switch stream.core {
     case let core as WindowStreamCore:
@@ -76,7 +79,7 @@ struct StreamReferee {
       let surplus = times.filter { starts[key]?.contains($0) != true }
       found += try surplus.compactMap { try difference(surplus: $0, key) }
     }
-    found.removeAll { $0.start < firstStart }
+    found.removeAll { $0.start < firstStart || target.tick($0.start) < firstKeptInTarget }
     for key in partitions.sorted(by: { StreamTarget.groupNumber($0) < StreamTarget.groupNumber($1) }) {
       guard let child = try target.knownChild(key) else { continue }
       for (index, whole) in try target.cutTags(of: key, in: child) {
