@@ -34,7 +34,7 @@ extension StandardCatalog {
       let weights = call.has(3) && !call[3].isVoid ? try numbers(call, 3) : Array(repeating: 1, count: left.count)
       guard weights.count == left.count else { throw call.invalid(3, "must have \(left.count) elements") }
       guard weights.allSatisfy({ $0 >= 0 }) else { throw call.invalid(3, "must not be negative") }
-      let differences = zip(left, right).map { abs($0 - $1) }
+      let differences = zip(left, right).map { $0.isNull || $1.isNull ? 0 : abs($0 - $1) }
       if call[2].isNull { return .double(zip(differences, weights).reduce(0) { $1.1 > 0 ? max($0, $1.0) : $0 }) }
       let power = try call.double(2)
       guard power > 0 else { throw call.invalid(2, "must be positive") }
@@ -44,8 +44,8 @@ extension StandardCatalog {
       let (left, right) = try pairOfVectors(call)
       let variances = try numbers(call, 2)
       guard variances.count == left.count else { throw call.invalid(2, "must have \(left.count) elements") }
-      return .double(
-        sqrt(zip(zip(left, right), variances).reduce(0) { $0 + ($1.0.0 - $1.0.1) * ($1.0.0 - $1.0.1) / $1.1 }))
+      let present = left.indices.filter { !left[$0].isNull && !right[$0].isNull && !variances[$0].isNull }
+      return .double(sqrt(present.reduce(0) { $0 + pow(left[$1] - right[$1], 2) / variances[$1] }))
     },
     Builtin("mahalanobis(X, Y, Z)") { call in
       let (left, right) = try pairOfVectors(call)
@@ -53,6 +53,7 @@ extension StandardCatalog {
       guard inverse.isSquare, inverse.rows == left.count else {
         throw call.invalid(2, "must be a matrix of \(left.count) rows and columns")
       }
+      if (left + right).contains(where: \.isNull) { return .double(.null) }
       let difference = DenseMatrix(rows: left.count, columns: 1, values: zip(left, right).map { $0 - $1 })
       return .double(sqrt(difference.transposed.multiplied(by: inverse).multiplied(by: difference)[0, 0]))
     },
