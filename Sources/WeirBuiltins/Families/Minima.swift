@@ -188,8 +188,10 @@ extension StandardCatalog {
     var settings = DifferentialEvolution.Settings()
     settings.roundsMax = try Minimization.limit(call, 3, default: 1000)
     settings.populationFactor = try call.positiveInt(4, default: 15)
-    if call.has(5), let pair = call[5].pair?.elements {
-      let (low, high) = (try pair.cell(at: 0).asDouble(), try pair.cell(at: 1).asDouble())
+    if call.has(5), !call[5].isNull {
+      let pair = call[5].pair?.elements
+      let low = try pair?.cell(at: 0).asDouble() ?? call.double(5)
+      let high = try pair?.cell(at: 1).asDouble() ?? low
       guard 0 <= low, low <= high, high < 2 else { throw call.invalid(5, "must lie between 0 and 2") }
       settings.mutation = low...high
     }
