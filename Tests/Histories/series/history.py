@@ -239,7 +239,8 @@ def check_status(step: Step, answers: dict, paused: frozenset) -> None:
     for stream in step.streams if statuses else ():
         status, message = statuses[stream.name]
         if stream.name in step.orphans:
-            is_reported = message and status.lower() == "failed" and answers.get(verification(stream), True)
+            has_stopped = status.lower() == "failed" or stream.name in paused
+            is_reported = message and has_stopped and answers.get(verification(stream), True)
             if not is_reported and "orphans" not in SWITCHED_OFF:
                 raise Mismatch("a dropped source is not reported", f"{STATUS}\n{stream.name} is {status}: {message}")
             continue

@@ -118,6 +118,9 @@ class NewerModel(StreamModel):
                 continue
             if self.is_interval and self._is_final(self._starts(row.time)[-1], limit):
                 continue
+            open_starts = [window.start for window in before.values() if not window.is_closed]
+            if not self.is_interval and self.is_expired_and_late(row, limit, open_starts):
+                self.doubt(partition)
             if stream.kind == "state" and row.s is None:
                 self.doubt(partition)
             group.latest = max(group.latest, row.time)
@@ -137,6 +140,8 @@ class NewerModel(StreamModel):
         first_time = min((row.time for row in group.counted.values()), default=END_OF_TIME)
         for window in group.windows.values():
             is_reached = any(window.times[0] <= time <= window.times[1] for time in times)
+            if window.start in group.unsettled and window.is_closed and (partition, window.start) not in self.shown:
+                allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
             if self._is_final(window.start, limit) if self.is_interval else window.end <= final_end:
                 continue
             if window.start < self.first_kept and not window.rows and (partition, window.start) in self.shown:
@@ -154,6 +159,10 @@ class NewerModel(StreamModel):
                 allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
             elif window.is_closed and is_reached and (stream.has_delete_recalc if deleted else not self.ignores_late):
                 allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
+        for start, window in before.items() if deleted and stream.has_delay and stream.has_delete_recalc else ():
+            # `max_delay` has computed this open window, and `delete_recalc` computes it again.
+            if not window.is_closed and (partition, start) in self.shown and self.is_interval:
+                allowed.setdefault((partition, start), (UNCHANGED, self._compute(partition, window, stored)))
         if self.is_interval and stream.has_ignore_empty:
             # A window that has lost its last row may be computed once more.
             for start in [start for start in before.keys() - group.windows.keys() if not self._is_final(start, limit)]:

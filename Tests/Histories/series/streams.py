@@ -67,6 +67,10 @@ class StreamModel:
         """The last time in a final window, which is one that is closed and starts before `first_kept`."""
         return max((w.end for w in windows if w.is_closed and w.start < self.first_kept), default=NEVER)
 
+    def is_expired_and_late(self, row: Row, limit: int, open_starts: list[int]) -> bool:
+        """Whether a row could only begin a window that is final at once, or move the start of one behind `keep`."""
+        return row.time < min(self.first_kept, limit, *open_starts)
+
     def final_keys(self) -> list[tuple]:
         """The results that are surely final. This needs no windows of the model, so it holds in spite of doubts."""
         stream, final = self.stream, []
