@@ -303,6 +303,7 @@ final class RowStore {
   private func collect(_ table: Int) {
     guard lines[table].newest >= 0 else { return }
     var rows: [Int32] = []
+    rows.reserveCapacity(32)
     var row = lines[table].newest
     while row >= 0 {
       rows.append(row)
