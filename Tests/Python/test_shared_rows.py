@@ -67,8 +67,7 @@ def test_streams_equal_their_queries(threads):
         assert rows(written, len(computed)) == rows(computed, len(computed))
 
 
-def test_a_partition_keeps_its_rows_while_the_others_give_theirs_away():
-    """Late rows take most rows out of `FrontRows`, which then moves those of `c0`."""
+def test_a_partition_keeps_its_rows_while_the_others_get_late_rows():
     written, computed = answers(
         """
         create stream s interval(10s) sliding(10s) from m partition by tbname into o as

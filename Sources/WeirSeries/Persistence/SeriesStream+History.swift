@@ -75,25 +75,43 @@ extension SeriesStream {
   }
 }
 
+// The selected partition of a trigger is saved as the only partition of a core.
 extension WindowStreamCore {
-  func saveHistory(_ encoder: inout ByteEncoder) {
-    for ticks in [floors, loadedTicks, horizons.mapValues(\.lowestTick)] {
-      encoder.add(words: ticks.sorted { $0.key < $1.key }.flatMap { [Int64($0.key), $0.value] })
+  /// The values of the partitions, ascending, under the numbers with which they are saved.
+  private func saved<Value>(_ values: [Int: Value]) -> [(partition: Int64, value: Value)] {
+    selection(of: values).sorted { $0.key < $1.key }.map { (selected == nil ? Int64($0.key) : 0, $0.value) }
+  }
+
+  func saveHorizons(_ encoder: inout ByteEncoder) {
+    encoder.add(words: saved(horizons).flatMap { [$0, $1.firstTick, $1.firstStart, $1.safeTick] })
+  }
+
+  func restoreHorizons(_ decoder: inout ByteDecoder) throws {
+    for words in try decoder.records(width: 4) {
+      horizons[selected ?? Int(words[0])] = WindowHorizon(firstTick: words[1], firstStart: words[2], safeTick: words[3])
     }
-    encoder.add(UInt64(keptEntries.count))
-    for (partition, entries) in keptEntries.sorted(by: { $0.key < $1.key }) {
+    findSafeTick()
+  }
+
+  func saveHistory(_ encoder: inout ByteEncoder) {
+    for ticks in [floors, loadedTicks, selection(of: horizons).mapValues(\.lowestTick)] {
+      encoder.add(words: saved(ticks).flatMap { [$0, $1] })
+    }
+    let kept = saved(keptEntries)
+    encoder.add(UInt64(kept.count))
+    for (partition, entries) in kept {
       encoder.add(UInt64(partition))
       encoder.add(words: entries)
     }
   }
 
   func restoreHistory(_ decoder: inout ByteDecoder) throws {
-    for words in try decoder.records(width: 2) { floors[Int(words[0])] = words[1] }
-    for words in try decoder.records(width: 2) { loadedTicks[Int(words[0])] = words[1] }
-    for words in try decoder.records(width: 2) { horizons[Int(words[0])]?.lowestTick = words[1] }
+    for words in try decoder.records(width: 2) { floors[selected ?? Int(words[0])] = words[1] }
+    for words in try decoder.records(width: 2) { loadedTicks[selected ?? Int(words[0])] = words[1] }
+    for words in try decoder.records(width: 2) { horizons[selected ?? Int(words[0])]?.lowestTick = words[1] }
     for _ in 0..<(try decoder.count()) {
       let partition = try decoder.count()
-      keptEntries[partition] = try decoder.words()
+      keptEntries[selected ?? partition] = try decoder.words()
     }
   }
 
@@ -113,18 +131,18 @@ extension RowStreamCore {
 extension EventStreamCore {
   func saveHistory(_ encoder: inout ByteEncoder) {
     encoder.add(words: removedTicks.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] })
-    for group in groups {
+    for (number, group) in groups.enumerated() {
       encoder.add(UInt64(group.formerKeys.count))
       for key in group.formerKeys { encoder.add(scalars: key) }
-      windows(of: group)?.saveHistory(&encoder)
+      withWindows(of: number) { $0.saveHistory(&encoder) }
     }
   }
 
   func restoreHistory(_ decoder: inout ByteDecoder) throws {
     for words in try decoder.records(width: 2) { removedTicks[words[0]] = words[1] }
-    for group in groups {
+    for (number, group) in groups.enumerated() {
       group.formerKeys = try (0..<decoder.count()).map { _ in try decoder.scalars() }
-      try windows(of: group)?.restoreHistory(&decoder)
+      try withWindows(of: number) { try $0.restoreHistory(&decoder) }
     }
   }
 }

@@ -5,32 +5,35 @@ import WeirTables
 // Books save their rows. The windows are found again when the rows are added.
 
 extension SequenceBook {
-  func save(_ encoder: inout ByteEncoder) {
-    numbers.save(&encoder)
+  func save(_ encoder: inout ByteEncoder, partition: Int?) {
+    (partition == nil ? numbers : PartitionNumbers(count: 1)).save(&encoder)
     encoder.add(isTrue: hasMovedRows)
-    encoder.add(UInt64(lines.count))
-    for line in lines { line.rows.save(&encoder) }
+    let saved = partition.map { lines[$0...$0] } ?? lines[...]
+    encoder.add(UInt64(saved.count))
+    for line in saved { line.rows.save(&encoder) }
   }
 
-  func restore(_ decoder: inout ByteDecoder) throws {
-    numbers = try PartitionNumbers(saved: &decoder)
-    hasMovedRows = try decoder.truth()
+  func restore(_ decoder: inout ByteDecoder, partition: Int?) throws {
+    let (saved, hasMoved) = (try PartitionNumbers(saved: &decoder), try decoder.truth())
+    if partition == nil { (numbers, hasMovedRows) = (saved, hasMoved) }
     let count = try decoder.count()
     for _ in 0..<count {
       try Interruption.check()
       var rows = TimeOrderedRows(inputCount: program.inputs.count)
       try rows.restore(&decoder)
-      lines.append(PartitionLine(rows, program) { _ in true })
+      let line = PartitionLine(rows, program) { _ in true }
+      if let partition { lines[partition] = line } else { lines.append(line) }
     }
   }
 }
 
 extension IntervalBook {
-  func save(_ encoder: inout ByteEncoder) {
-    finder.numbers.save(&encoder)
+  func save(_ encoder: inout ByteEncoder, partition: Int?) {
+    (partition == nil ? finder.numbers : PartitionNumbers(count: 1)).save(&encoder)
     for flag in [knowsAllRows, hasMovedRows] { encoder.add(isTrue: flag) }
-    encoder.add(UInt64(lines.count))
-    for line in lines {
+    let saved = partition.map { lines[$0...$0] } ?? lines[...]
+    encoder.add(UInt64(saved.count))
+    for line in saved {
       var words: [Word] = []
       for index in line.slices { for number in entries(of: index) { append(number, to: &words) } }
       encoder.add(words: words)
@@ -42,17 +45,22 @@ extension IntervalBook {
     words[words.count - IntervalBook.trailerWords] &= 1
   }
 
-  func restore(_ decoder: inout ByteDecoder) throws {
-    finder.restore(try PartitionNumbers(saved: &decoder))
-    (knowsAllRows, hasMovedRows) = (try decoder.truth(), try decoder.truth())
-    addLines()
-    for partition in 0..<(try decoder.count()) where partition < lines.count {
+  func restore(_ decoder: inout ByteDecoder, partition: Int?) throws {
+    let (saved, knowsAll, hasMoved) = (try PartitionNumbers(saved: &decoder), try decoder.truth(), try decoder.truth())
+    if partition == nil {
+      finder.restore(saved)
+      (knowsAllRows, hasMovedRows) = (knowsAll, hasMoved)
+      addLines()
+    } else if !knowsAll {
+      knowsAllRows = false
+    }
+    for number in 0..<(try decoder.count()) where number < saved.keys.count {
       try Interruption.check()
       let words = try decoder.words()
       words.withUnsafeBufferPointer { words in
         guard let start = words.baseAddress else { return }
         for place in stride(from: 0, to: words.count - words.count % width, by: width) {
-          restoreEntry(start + place, in: partition)
+          restoreEntry(start + place, in: partition ?? number)
         }
       }
     }
@@ -62,22 +70,26 @@ extension IntervalBook {
 
 // MARK: Cores
 
+// The selected partition of a trigger is saved as the only partition of a core.
 extension WindowStreamCore {
   func save(_ encoder: inout ByteEncoder) {
     collectChanges()
-    query.program.pool.save(&encoder)
-    book.save(&encoder)
+    // The partitions share their strings.
+    (selected ?? 0 == 0 ? query.program.pool : TextPool()).save(&encoder)
+    book.save(&encoder, partition: selected)
     encoder.add(word: latest)
     encoder.add(copyCount)
     let changed = Dictionary(grouping: changes.sorted(), by: \.partition)
     encoder.add(UInt64(changed.count))
     for (partition, windows) in changed.sorted(by: { $0.key < $1.key }) {
-      encoder.add(UInt64(partition))
+      encoder.add(UInt64(selected == nil ? partition : 0))
       encoder.add(words: windows.map(\.start))
     }
-    encoder.add(written)
+    encoder.add(selected.map { [written[$0]] } ?? written)
     closing.save(&encoder)
-    clockRule.save(&encoder)
+    var timers = clockRule
+    if selected != nil { timers.moveWindows(to: 0) }
+    timers.save(&encoder)
     lateRows.save(&encoder)
     encoder.add(word: historyEnd)
     recalled.save(&encoder)
@@ -86,16 +98,22 @@ extension WindowStreamCore {
 
   func restore(_ decoder: inout ByteDecoder) throws {
     try query.program.pool.restore(&decoder)
-    try book.restore(&decoder)
+    try book.restore(&decoder, partition: selected)
     latest = try decoder.word()
     copyCount = try decoder.number()
     for _ in 0..<(try decoder.count()) {
       let partition = try decoder.count()
-      for start in try decoder.words() { changes.insert(start, in: partition) }
+      for start in try decoder.words() { changes.insert(start, in: selected ?? partition) }
     }
-    written = try decoder.states()
-    closing = try MinHeap(saved: &decoder)
+    let (starts, open) = (try decoder.states(SortedTimes.self), try MinHeap<DueWindow>(saved: &decoder))
     try clockRule.restore(&decoder)
+    if let selected {
+      written[selected] = starts.first ?? SortedTimes()
+      clockRule.moveWindows(to: selected)
+      noteOpenWindows()
+    } else {
+      (written, closing) = (starts, open)
+    }
     lateRows = try LateRows(saved: &decoder)
     historyEnd = try decoder.word()
     recalled = try Set(saved: &decoder)
@@ -183,13 +201,13 @@ extension EventStreamCore {
     encoder.add(times.last)
     encoder.add(times.next)
     encoder.add(UInt64(groups.count))
-    for group in groups {
+    for (number, group) in groups.enumerated() {
       for value in group.key { encoder.add(value) }
-      encoder.add(words: group.opened.times)
+      encoder.add(words: windows?.opened[number].times ?? [])
       encoder.add(group.latest)
       encoder.add(isTrue: group.hasRows)
       encoder.add(group.rows)
-      windows(of: group)?.save(&encoder)
+      withWindows(of: number) { $0.save(&encoder) }
       group.nested?.save(&encoder)
     }
   }
@@ -198,13 +216,14 @@ extension EventStreamCore {
     times = (try decoder.number(), try decoder.number())
     for _ in 0..<(try decoder.count()) {
       let key = try plan.keys.map { _ in try decoder.scalar() }
-      let number = group(key, now: times.last)
+      let number = group(key)
       let group = groups[number]
-      group.opened = SortedTimes(try decoder.words())
+      let opened = SortedTimes(try decoder.words())
+      windows?.opened[number] = opened
       group.latest = try decoder.number()
       group.hasRows = try decoder.truth()
       group.rows = try decoder.states()
-      try windows(of: group)?.restore(&decoder)
+      try withWindows(of: number) { try $0.restore(&decoder) }
       try group.nested?.restore(&decoder)
     }
   }

@@ -1,3 +1,5 @@
+import WeirTables
+
 /// The windows of a stream that have changed since its last output.
 struct ChangedWindows {
   /// The first `sortedCount` are ascending and distinct.
@@ -27,6 +29,18 @@ struct ChangedWindows {
     }
     sortedCount = windows.count
     return windows
+  }
+
+  mutating func contains(_ start: Int64, in partition: Int) -> Bool {
+    let all = sorted()
+    let index = all.partitionPoint(where: { ($0.partition, $0.start) < (partition, start) })
+    return index < all.count && all[index] == WindowID(partition: partition, start: start)
+  }
+
+  mutating func removeAll() {
+    guard !isEmpty else { return }
+    windows.removeAll(keepingCapacity: windows.count < 1 << 10)
+    sortedCount = 0
   }
 
   /// Removes and returns some windows, in the order of `sorted`.

@@ -51,6 +51,25 @@ struct ClockRule {
         time: now.addingReportingOverflow(delay).partialValue, partition: window.partition, start: window.start))
   }
 
+  /// Whether a window waits for its `max_delay`, or is due.
+  var hasWindows: Bool { !waiting.isEmpty || !due.isEmpty }
+
+  mutating func removeWindows() {
+    delays = MinHeap()
+    waiting = []
+    due = []
+  }
+
+  /// Gives the windows, which belong to one partition, another number of that partition.
+  mutating func moveWindows(to partition: Int) {
+    guard hasWindows else { return }
+    let old = delays.elements
+    delays = MinHeap()
+    for entry in old { delays.insert(DueWindow(time: entry.time, partition: partition, start: entry.start)) }
+    waiting = Set(waiting.map { WindowID(partition: partition, start: $0.start) })
+    due = Set(due.map { WindowID(partition: partition, start: $0.start) })
+  }
+
   /// Windows passed while nobody looked are made up for, but not more than this.
   private static let passedMax = 1_000_000
 

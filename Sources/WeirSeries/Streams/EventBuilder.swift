@@ -229,7 +229,7 @@ final class EventBuilder {
       default: false
       }
     bound.program.outputsEqualStarts = !bound.program.rule.isInterval && !context.owner.isFormat4
-    bound.program.hasManyBooks = !event.partition.isEmpty || !event.layers.isEmpty
+    bound.program.hasManyBooks = !event.layers.isEmpty
     return bound
   }
 

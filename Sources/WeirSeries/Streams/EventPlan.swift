@@ -82,12 +82,7 @@ struct EventPlan {
     options.events.contains(event) || notice?.events.contains(event) == true
   }
 
-  /// Whether the query runs for an event. Otherwise the stream only tells of it.
-  func computes(_ event: StreamOccurrence) -> Bool {
-    event.occasion.event == .time || options.events.contains(event.occasion.event)
-  }
-
-  /// The windows of one partition; nil for the clock and for nested windows.
+  /// The windows of all partitions; nil for the clock and for nested windows.
   func makeWindows(now: Int64) -> WindowStreamCore? {
     layers.isEmpty ? trigger.windows.map { makeCore($0, options.windows, now: now) } : nil
   }
@@ -97,11 +92,15 @@ struct EventPlan {
     var inOrder = options.windows
     inOrder.watermark = 0
     inOrder.ignoresExpired = false
-    return makeCore(layers[level].windows, inOrder, now: now)
+    let layer = makeCore(layers[level].windows, inOrder, now: now)
+    layer.addPartition()
+    layer.selected = 0
+    return layer
   }
 
   private func makeCore(_ query: WindowedQuery, _ options: StreamOptions, now: Int64) -> WindowStreamCore {
-    let windows = WindowStreamCore(query, source, options, clock, readsClock: false, now: now)
+    let windows = WindowStreamCore(
+      query, source, options, clock, readsClock: false, eventRules: EventRules(self), now: now)
     windows.fillsTail = query.fill != nil
     windows.isTrigger = !isFormat4
     windows.keepsAllWindows = readsPrevious
@@ -254,6 +253,8 @@ final class StreamOccurrence {
   let rows: [SeriesSource.Rows]
   /// Nanoseconds since 1970.
   let now: Int64
+  /// Whether the query runs for it. Otherwise the stream only tells of it.
+  var isComputed = true
 
   init(occasion: StreamOccasion, number: Int, key: [Scalar], rows: [SeriesSource.Rows] = [], now: Int64) {
     self.occasion = occasion

@@ -28,6 +28,8 @@ struct EventRowReader {
   private var scanned = SeriesSource.Rows(columns: [], tables: [])
   /// The extents of the next events, as far as `scanned` has their rows.
   private var extents: ArraySlice<Extent> = []
+  /// By ordinal: whether `findExtents` has listed the table.
+  private var isScanned: [Bool] = []
   /// Adapts to the number of rows that events have.
   private var scanEventsMax = 64
 
@@ -57,7 +59,7 @@ struct EventRowReader {
       try Interruption.check(atRow: count)
       let (before, event) = (picked.count, events[events.startIndex + count])
       pick(extent, isOpening: event.occasion.event == .open, into: &picked)
-      if picked.count - before > Self.eventRowsMax || !plan.computes(event) {
+      if picked.count - before > Self.eventRowsMax || !event.isComputed {
         picked.removeSubrange(before...)
         leftOut.append(count)
       }
@@ -120,7 +122,9 @@ struct EventRowReader {
   /// Sets `extents` for as many events as one scan serves without reading many other rows.
   /// - Returns: the extent of that scan.
   private mutating func findExtents() throws -> Extent {
-    var (found, tables): ([Extent], Set<Int>) = ([], [])
+    var (found, tables): ([Extent], [Int]) = ([], [])
+    found.reserveCapacity(min(events.count, scanEventsMax))
+    defer { for table in tables { isScanned[table] = false } }
     var (first, last) = (Int64.max, Int64.min)
     // Tables times ticks stand for the number of rows.
     var wantedArea = 0.0
@@ -128,16 +132,20 @@ struct EventRowReader {
       Double(tableCount) * (Double(last.clampedDifference(first)) + 1)
     }
     for event in events.prefix(scanEventsMax) {
-      guard plan.computes(event), let ticks = plan.ticks(of: event.occasion) else {
+      guard event.isComputed, let ticks = plan.ticks(of: event.occasion) else {
         found.append(Extent(tables: [], ticks: 0...0))
         continue
       }
       let own = try plan.tables(of: event.key)
-      let new = own == found.last?.tables ? [] : own.filter { !tables.contains($0) }
+      if let last = own.last, last >= isScanned.count { isScanned += repeatElement(false, count: last + 1) }
+      let newCount = own.count { !isScanned[$0] }
       wantedArea += area(own.count, ticks.lowerBound, ticks.upperBound)
       let (low, high) = (min(first, ticks.lowerBound), max(last, ticks.upperBound))
-      if !found.isEmpty, area(tables.count + new.count, low, high) > 4 * wantedArea { break }
-      tables.formUnion(new)
+      if !found.isEmpty, area(tables.count + newCount, low, high) > 4 * wantedArea { break }
+      for table in own where !isScanned[table] {
+        isScanned[table] = true
+        tables.append(table)
+      }
       (first, last) = (low, high)
       found.append(Extent(tables: own, ticks: ticks))
     }

@@ -14,15 +14,15 @@ extension EventStreamCore {
     let (named, dropped) = (tables.filter { !$0.name.isEmpty }, Set(tables.map { Word($0.ordinal) }))
     let keys = try plan.keys(of: named)
     for (key, table) in zip(keys, named) { try removeGroupIfEmpty(key, after: table) }
-    var changed = Set(keys).compactMap(number(of:)).map { groups[$0] }
+    var changed = Set(keys).compactMap(number(of:))
     if named.count < tables.count {
       // An earlier release has kept the partitions of dropped tables, and those of former tags.
       for key in groups.map(\.key) where !key.isEmpty {
         if try plan.tables(of: key).isEmpty, let number = number(of: key) { removeGroup(number) }
       }
-      changed = groups
+      changed = Array(groups.indices)
     }
-    for group in changed { forgetRows(of: dropped, in: group) }
+    for number in changed { forgetRows(of: dropped, in: number) }
     plan.source.ledger.forget(dropped)
   }
 
@@ -32,9 +32,9 @@ extension EventStreamCore {
     if !others.contains(where: { $0 < table.memberCount && $0 != table.ordinal }) { removeGroup(number) }
   }
 
-  private func forgetRows(of tables: Set<Word>, in group: Group) {
-    windows(of: group)?.forgetRows(of: tables.contains)
-    group.nested?.forgetLayers()
+  private func forgetRows(of tables: Set<Word>, in number: Int) {
+    withWindows(of: number) { $0.forgetRows(of: tables.contains) }
+    groups[number].nested?.forgetLayers()
   }
 
   /// The open windows of a table go on under its new tags. Closed ones stay as they were written.
@@ -57,9 +57,9 @@ extension EventStreamCore {
   private func move(_ table: TableState, from key: [Scalar], now: Int64) throws {
     let (source, ledger) = (plan.source, plan.source.ledger)
     var first = Int64.max
-    if let group = number(of: key).map({ groups[$0] }) {
-      first = windows(of: group)?.firstOpenTick ?? group.nested?.firstOpenTick ?? .max
-      forgetRows(of: [Word(table.ordinal)], in: group)
+    if let number = number(of: key) {
+      first = withWindows(of: number, \.firstOpenTick) ?? groups[number].nested?.firstOpenTick ?? .max
+      forgetRows(of: [Word(table.ordinal)], in: number)
       try removeGroupIfEmpty(key, after: table)
     }
     // A flush retains no expired rows for the sake of a filter that they did not pass.
@@ -81,9 +81,9 @@ extension EventStreamCore {
   }
 
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) throws {
-    for group in groups {
+    for (number, group) in groups.enumerated() {
       let needed =
-        try windows(of: group)?.raiseFloors(before: tick, now: now).map(\.ticks)
+        try withWindows(of: number) { try $0.raiseFloors(before: tick, now: now).map(\.ticks) }
         ?? group.nested?.neededTicks(before: tick) ?? []
       for ticks in needed { retained.add(ticks, of: try plan.tables(of: group.key), plan.clock.precision) }
     }

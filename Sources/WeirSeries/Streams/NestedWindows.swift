@@ -75,12 +75,12 @@ final class NestedWindows {
   func wake(now: Int64) throws -> [StreamOccasion] {
     try root?.visitLeaf(at: limit) { leaf in
       leaf.core.wake(now: now)
-      return try leaf.takeOccasions(now: now)
+      return try leaf.core.takeOccasions()
     } ?? []
   }
 
-  func earlyClosings(now: Int64) throws -> [StreamOccasion] {
-    try root?.visitLeaf(at: limit) { try $0.core.earlyClosings(plan, now: now) } ?? []
+  func earlyClosings() throws -> [StreamOccasion] {
+    try root?.visitLeaf(at: limit) { $0.core.earlyClosings() } ?? []
   }
 
   /// Gives the layers the rows up to a new limit.
@@ -159,7 +159,6 @@ private final class LayerWindows {
   private(set) var inner: LayerWindows?
   /// The last window of an outer layer, with the number of its rows so far.
   private var window = SeriesWindow(start: .min, end: .min)
-  private var opened = SortedTimes()
 
   init(_ plan: EventPlan, level: Int, firstTick: Int64, now: Int64) {
     self.plan = plan
@@ -172,13 +171,11 @@ private final class LayerWindows {
   var byteCount: Int { core.byteCount + (inner?.byteCount ?? 0) }
   var wakeTime: Int64 { isLeaf ? core.wakeTime : inner?.wakeTime ?? .max }
 
-  func takeOccasions(now: Int64) throws -> [StreamOccasion] { try core.takeOccasions(plan, opened: &opened, now: now) }
-
   /// Takes the rows of one timestamp, which is after those of all earlier rows.
   func take(_ rows: SeriesSource.Rows, at tick: Int64, now: Int64) throws -> [StreamOccasion] {
     let input = StreamInput(deleted: nil, replaced: nil, inserted: rows, stored: rows)
     try core.apply(input, now: now)
-    if isLeaf { return try visitLeaf(at: tick) { try $0.takeOccasions(now: now) } }
+    if isLeaf { return try visitLeaf(at: tick) { try $0.core.takeOccasions() } }
     guard let last = core.lastWindow else { return [] }
     let program = core.query.program
     let holdsRows = program.lastTick(of: last) >= tick
@@ -205,8 +202,8 @@ private final class LayerWindows {
     if isLeaf {
       return try visitLeaf(at: tick) { _ in
         core.latest = tick
-        let closed = try takeOccasions(now: now)
-        return plan.options.flushesInner ? closed + (try core.earlyClosings(plan, now: now)) : closed
+        let closed = try core.takeOccasions()
+        return plan.options.flushesInner ? closed + core.earlyClosings() : closed
       }
     }
     defer { inner = nil }

@@ -20,7 +20,7 @@ extension SeriesSite {
   func lateRows(_ name: String, in session: SessionContext) throws -> Table {
     try withLock(on: .all) {
       let stream = try stream(named: name, in: session)
-      let late = stream.core.windowCores.flatMap(\.lateRows.newest) + Array(stream.untreated.newest)
+      let late = (stream.core.windows?.newestLateRows ?? []) + Array(stream.untreated.newest)
       let precision = stream.source.source.precision
       let clock = SeriesClock(precision: precision, zone: zone(of: session))
       let times = try ValueForm.time.vector(late.map(\.time), TextPool())

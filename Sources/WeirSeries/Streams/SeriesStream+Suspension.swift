@@ -105,17 +105,14 @@ extension SeriesStream {
   // MARK: Saving
 
   /// Whether the stream has state that `saveLimits` stores.
-  var hasLimits: Bool { suspension != nil || core.windowCores.contains { !$0.horizons.isEmpty } }
+  var hasLimits: Bool { suspension != nil || core.windows?.horizons.isEmpty == false }
 
   /// Saves the suspension and the horizons, which follow the state of the core.
   func saveLimits(_ encoder: inout ByteEncoder) {
     encoder.add(suspension ?? "")
     encoder.add(unwrittenFrom)
-    encoder.add(UInt64(core.windowCores.count))
-    for windows in core.windowCores {
-      let horizons = windows.horizons.sorted { $0.key < $1.key }
-      encoder.add(words: horizons.flatMap { [Int64($0), $1.firstTick, $1.firstStart, $1.safeTick] })
-    }
+    encoder.add(UInt64(core.windows?.timelines.count ?? 0))
+    core.windows?.forEachTimeline { core.windows?.saveHorizons(&encoder) }
   }
 
   func restoreLimits(_ decoder: inout ByteDecoder) throws {
@@ -123,16 +120,11 @@ extension SeriesStream {
     unwrittenFrom = min(unwrittenFrom, try decoder.number())
     if !reason.isEmpty { suspension = reason }
     guard suspension == nil else { return }
-    let (place, cores) = (decoder.next, core.windowCores)
-    guard try decoder.count() == cores.count else { throw place.damaged("horizons belong to another stream") }
-    for windows in cores {
-      let words = try decoder.words()
-      for first in stride(from: 0, to: words.count - words.count % 4, by: 4) {
-        windows.horizons[Int(words[first])] = WindowHorizon(
-          firstTick: words[first + 1], firstStart: words[first + 2], safeTick: words[first + 3])
-      }
-      windows.findSafeTick()
+    let place = decoder.next
+    guard try decoder.count() == core.windows?.timelines.count ?? 0 else {
+      throw place.damaged("horizons belong to another stream")
     }
+    try core.windows?.forEachTimeline { try core.windows?.restoreHorizons(&decoder) }
   }
 }
 

@@ -1,3 +1,5 @@
+import WeirHost
+
 /// Moments in ascending order. New ones mostly come at the end.
 struct SortedTimes {
   /// Ascending.
@@ -41,12 +43,31 @@ struct SortedTimes {
   mutating func replace(after low: Int64, before high: Int64, with new: [Int64]) -> [Int64] {
     let first = low == .max ? times.count : place(of: low + 1)
     let last = max(first, place(of: high))
+    guard first < times.count else {
+      // Most partitions close several windows between two flushes.
+      if times.isEmpty, !new.isEmpty { times.reserveCapacity(3) }
+      for time in new { times.append(time) }
+      return []
+    }
     let old = Array(times[first..<last])
     times.replaceSubrange(first..<last, with: new)
     var next = 0
     return old.filter { time in
       while next < new.count, new[next] < time { next += 1 }
       return next == new.count || new[next] != time
+    }
+  }
+}
+
+extension [Int64] {
+  /// Sorts the elements, and keeps one of those that are equal.
+  mutating func sortDistinct() throws {
+    guard indices.dropFirst().contains(where: { self[$0 - 1] >= self[$0] }) else { return }
+    self = try sortedRows(by: <)
+    var last: Int64?
+    removeAll { time in
+      defer { last = time }
+      return time == last
     }
   }
 }

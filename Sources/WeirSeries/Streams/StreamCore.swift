@@ -109,8 +109,8 @@ protocol StreamCore: AnyObject {
   /// Whether the output for a range of time can be computed again from the rows of the table.
   var followsTable: Bool { get }
 
-  /// The windows of the stream, or those of each partition of its trigger.
-  var windowCores: [WindowStreamCore] { get }
+  /// The windows of the stream or of its trigger; nil for nested windows.
+  var windows: WindowStreamCore? { get }
 
   /// The source from which it reads windows back; nil if it reads none.
   var rereadSource: StreamSource? { get }
@@ -178,7 +178,7 @@ extension StreamCore {
   var hasMoreOutput: Bool { false }
   var byteCount: Int { 0 }
   var followsTable: Bool { false }
-  var windowCores: [WindowStreamCore] { [] }
+  var windows: WindowStreamCore? { nil }
   var rereadSource: StreamSource? { nil }
   func evictClosedWindows() {}
   func expireRows(before tick: Int64, retaining retained: inout RetainedTimes, now: Int64) {}

@@ -6,6 +6,8 @@ struct TouchedPartitions {
 
   subscript(partition: Int) -> PartitionLine.Effect { effects[partition].effect }
 
+  func isPending(_ partition: Int) -> Bool { effects[partition].effect.isPending }
+
   mutating func change(_ partition: Int, _ body: (inout PartitionLine.Effect) throws -> Void) rethrows {
     while effects.count <= partition { effects.append((PartitionLine.Effect(), false)) }
     try body(&effects[partition].effect)
@@ -14,8 +16,17 @@ struct TouchedPartitions {
     numbers.append(partition)
   }
 
-  mutating func removeAll() {
-    for partition in numbers { effects[partition] = (PartitionLine.Effect(), false) }
-    numbers.removeAll(keepingCapacity: true)
+  mutating func removeAll(where isRemoved: (_ partition: Int, PartitionLine.Effect) -> Bool) {
+    var keptCount = 0
+    for index in numbers.indices {
+      let partition = numbers[index]
+      if isRemoved(partition, effects[partition].effect) {
+        effects[partition] = (PartitionLine.Effect(), false)
+      } else {
+        numbers[keptCount] = partition
+        keptCount += 1
+      }
+    }
+    numbers.removeLast(numbers.count - keptCount)
   }
 }

@@ -1,68 +1,61 @@
+import WeirHost
 import WeirTables
 
-/// The rows that a statement has added to the table of a trigger, filtered and encoded once for all partitions.
-final class TriggerRows {
-  /// The rows of one partition.
-  struct Part {
-    /// Indices of rows; at least one.
-    let rows: UnsafeBufferPointer<Int>
-    let ticks: ClosedRange<Int64>
-  }
+/// The rows that a statement has added to the table of a trigger, with the partition of each.
+struct TriggerRows {
+  private(set) var rows: SeriesSource.Rows
+  private(set) var ticks: [Int64]
+  private(set) var partitions: [Int32]
+  /// By row: whether it passes `pre_filter`. Nil without a filter, and before `applyFilter`.
+  private(set) var isCounted: [Bool]?
 
-  let ticks: [Int64]
-  /// The rows that pass `pre_filter`.
-  private let encoded: RowEncoder.Rows
-  /// For each row its index in `encoded`, or -1; nil without a filter.
-  private let indices: [Int]?
-
-  /// Larger statements are encoded partition by partition, which bounds the memory.
-  private static let rowsMax = 1 << 20
-
-  /// - Parameter now: nanoseconds since 1970.
-  /// - Returns: nil where each partition has to compute the expressions of the trigger for its own rows.
-  init?(_ rows: SeriesSource.Rows, _ plan: EventPlan, now: Int64) throws {
-    guard let query = plan.trigger.windows, plan.layers.isEmpty, plan.isTriggerRowWise, rows.count <= Self.rowsMax
-    else { return nil }
-    let tick = plan.clock.precision.ticks(ofNanoseconds: now)
-    var counted = rows
-    if let filter = query.filter, rows.count > 0 {
-      let kept = try filter.trueRows(in: rows.batch(now: tick))
-      var indices = [Int](repeating: -1, count: rows.count)
-      for (index, row) in kept.enumerated() { indices[row] = index }
-      self.indices = indices
-      try counted.keep(kept)
-    } else {
-      indices = nil
-    }
+  init(_ rows: SeriesSource.Rows, partitions: [Int32]) {
+    self.rows = rows
+    self.partitions = partitions
     ticks = rows.ticks
-    encoded = try query.encoder.encode(counted.batch(now: tick), tables: counted.tables)
   }
 
-  /// - Returns: nil without rows. A part lives no longer than their indices.
-  func part(_ rows: UnsafeBufferPointer<Int>) -> Part? {
-    var (first, last) = (Int64.max, Int64.min)
-    for row in rows {
-      first = min(first, ticks[row])
-      last = max(last, ticks[row])
+  /// - Parameter now: in ticks.
+  mutating func applyFilter(_ filter: VectorExpression, now: Int64) throws {
+    guard rows.count > 0 else { return }
+    var flags = [Bool](repeating: false, count: rows.count)
+    for row in try filter.trueRows(in: rows.batch(now: now)) { flags[row] = true }
+    isCounted = flags
+  }
+
+  /// The rows that pass the filter.
+  func counted() throws -> TriggerRows {
+    guard let isCounted else { return self }
+    return try subset(ticks.indices.filter { isCounted[$0] })
+  }
+
+  func excluding(_ others: Set<Int>) throws -> TriggerRows {
+    others.isEmpty ? self : try subset(ticks.indices.filter { !others.contains(Int(partitions[$0])) })
+  }
+
+  private func subset(_ indices: [Int]) throws -> TriggerRows {
+    guard indices.count < ticks.count else { return self }
+    var kept = self
+    try kept.rows.keep(indices)
+    kept.ticks = indices.map { ticks[$0] }
+    kept.partitions = indices.map { partitions[$0] }
+    kept.isCounted = isCounted.map { flags in indices.map { flags[$0] } }
+    return kept
+  }
+
+  /// The ascending indices of the rows, by partition.
+  /// - Parameter wanted: nil for all partitions.
+  func indices(of wanted: Set<Int>? = nil) throws -> [Int: ArraySlice<Int>] {
+    guard wanted?.isEmpty != true else { return [:] }
+    var order = ticks.indices.filter { wanted?.contains(Int(partitions[$0])) != false }
+    let numbers = try FixedVector(words: order.map { Word(partitions[$0]) })
+    if let sorted = try PartitionOrder.sorting(by: [numbers], SerialThreads()) { order = sorted.map { order[$0] } }
+    var (found, first): ([Int: ArraySlice<Int>], Int) = ([:], 0)
+    for (index, row) in order.enumerated()
+    where index + 1 == order.count || partitions[order[index + 1]] != partitions[row] {
+      found[Int(partitions[row])] = order[first...index]
+      first = index + 1
     }
-    return first <= last ? Part(rows: rows, ticks: first...last) : nil
-  }
-
-  func isCounted(_ row: Int) -> Bool { indices?[row] != -1 }
-
-  /// - Precondition: the row is counted.
-  func withWords(of row: Int, _ body: (UnsafePointer<Word>) -> Void) {
-    let first = (indices?[row] ?? row) * encoded.width
-    encoded.words.withUnsafeBufferPointer { if let start = $0.baseAddress { body(start + first) } }
-  }
-
-  /// The counted rows of a partition.
-  func words(of part: Part) -> [Word] {
-    var words: [Word] = []
-    words.reserveCapacity(part.rows.count * encoded.width)
-    for row in part.rows where isCounted(row) {
-      withWords(of: row) { words += UnsafeBufferPointer(start: $0, count: encoded.width) }
-    }
-    return words
+    return found
   }
 }

@@ -177,20 +177,15 @@ extension WindowStreamCore {
   /// - Returns: the times before `expiry` that have such rows.
   func raiseFloors(before expiry: Int64, now: Int64) throws -> [(partition: Int, ticks: ClosedRange<Int64>)] {
     guard let threshold, let latest else { return [] }
-    // Rows that do not pass the filter of a trigger may do so under other tags.
-    if readRows != nil, let intervals = book as? IntervalBook {
-      intervals.finder.addWhole()
-      intervals.addLines()
-    }
     collectChanges()
     var wanted: [Int: Range<Int64>] = [:]
-    for (partition, horizon) in horizons where !query.program.rule.isInterval || query.fill != nil {
+    for (partition, horizon) in selection(of: horizons) where !query.program.rule.isInterval || query.fill != nil {
       let (first, end) = (lowestTick(in: partition), min(expiry, horizon.firstTick))
       if first < end, horizon.firstStart >= expiry || query.fill != nil { wanted[partition] = first..<end }
     }
     let evicted = try countedEntries(wanted, now: clock.precision.ticks(ofNanoseconds: now))
     var needed: [(partition: Int, ticks: ClosedRange<Int64>)] = []
-    for partition in book.keys.indices {
+    for partition in partitions {
       let (limit, entries) = (finalLimit(in: partition, threshold), evicted[partition] ?? [])
       var (floor, ranges): (Int64, [ClosedRange<Int64>]) = (expiry, [])
       if let intervals = book as? IntervalBook {
@@ -268,7 +263,7 @@ extension WindowStreamCore {
   private func dropFinalWindows(expiry: Int64) {
     guard changes.isEmpty else { return }
     var firstTicks: [Int: Int64] = [:]
-    for partition in book.keys.indices {
+    for partition in partitions {
       var place = book.place(of: finalBounds(in: partition, expiry: expiry).start, in: partition) - 1
       while place > 0, !query.program.qualifies(book.window(place, of: partition)) { place -= 1 }
       guard place > 1, (book as? SequenceBook)?.lines[partition].beginsTimestamp(window: place - 1) != false else {

@@ -33,7 +33,7 @@ extension WindowStreamCore {
   /// Whether the start of a window follows from the window before it, as with `extend(2)`.
   var startsAfterPrevious: Bool { if case .state(let rule) = query.program.rule { rule.side == .next } else { false } }
 
-  func findSafeTick() { safeTick = horizons.values.lazy.map(\.safeTick).max() ?? .min }
+  func findSafeTick() { safeTick = selection(of: horizons).values.lazy.map(\.safeTick).max() ?? .min }
 
   /// The first tick whose rows can be read back.
   func lowestTick(in partition: Int) -> Int64 {
@@ -54,9 +54,10 @@ extension WindowStreamCore {
   /// Drops the rows before the last closed window of each partition.
   /// - Precondition: the output has been written.
   func raiseHorizons() {
-    guard allowsHorizons, let limit = threshold, changes.isEmpty else { return }
+    guard allowsHorizons, changes.isEmpty else { return }
     var firstTicks: [Int: Int64] = [:]
     for partition in book.keys.indices where partition < written.count {
+      guard let limit = threshold(in: partition), parked[partition]?.changedStarts.isEmpty != false else { continue }
       guard horizons[partition]?.safeTick != .max, var new = lastHorizon(in: partition, limit) else { continue }
       new.lowestTick = horizons[partition]?.lowestTick ?? book.firstTick(in: partition) ?? .min
       keepMarkedEntries(in: partition, before: new.firstTick)
@@ -66,7 +67,10 @@ extension WindowStreamCore {
     }
     guard !firstTicks.isEmpty else { return }
     keepRows(in: Set(firstTicks.keys), from: { firstTicks[$0] ?? .min })
-    findSafeTick()
+    forEachTimeline {
+      findSafeTick()
+      noteOpenWindows()
+    }
   }
 
   private func lastHorizon(in partition: Int, _ limit: Int64) -> WindowHorizon? {
@@ -101,7 +105,9 @@ extension WindowStreamCore {
   func keepRows(
     in partitions: Set<Int>, from firstTick: (Int) -> Int64, of isKept: (_ table: Word) -> Bool = { _ in true }
   ) {
-    if let intervals = book as? IntervalBook {
+    if let intervals = book as? IntervalBook, let selected {
+      intervals.keepRows(in: selected, from: firstTick(selected), of: isKept)
+    } else if let intervals = book as? IntervalBook {
       book = copy(of: intervals, from: firstTick, of: isKept)
     } else if let sequences = book as? SequenceBook {
       for partition in partitions {
@@ -111,6 +117,7 @@ extension WindowStreamCore {
         }
       }
     }
+    noteOpenWindows()
   }
 
   // MARK: Dropped tables
@@ -122,8 +129,8 @@ extension WindowStreamCore {
   }
 
   func forgetRows(of isDropped: (_ table: Word) -> Bool) {
-    for partition in Array(keptEntries.keys) { removeKeptEntries(in: partition) { isDropped($0[1]) } }
-    let partitions = book.keys.indices.filter { book.hasRow(in: $0, of: isDropped) }
+    for partition in Array(selection(of: keptEntries).keys) { removeKeptEntries(in: partition) { isDropped($0[1]) } }
+    let partitions = partitions.filter { book.hasRow(in: $0, of: isDropped) }
     guard !partitions.isEmpty else { return }
     collectChanges()
     let openStarts = partitions.map(firstOpenStart)
@@ -136,7 +143,7 @@ extension WindowStreamCore {
       let windows = (0..<book.windowCount(of: partition)).map { book.window($0, of: partition) }
       protectOutput(besides: windows, in: partition, open: open)
       doubtAnchor(in: partition)
-      guard options.trigger != .atOnce, let limit = threshold else { continue }
+      guard options.trigger != .atOnce, eventRules == nil, let limit = threshold else { continue }
       // An open window may have another start now.
       for (place, window) in windows.enumerated() where !isClosed(place, partition, limit) {
         closing.insert(
@@ -171,6 +178,7 @@ extension WindowStreamCore {
   /// - Parameter deletesSilently: whether deleted rows cause no output. Evicted ones then need no window.
   /// - Returns: whether a horizon has moved.
   func lowerHorizons(for input: StreamInput, deletesSilently: Bool, now: Int64) throws -> Bool {
+    let horizons = selection(of: horizons)
     guard !horizons.isEmpty, let limit = threshold else { return false }
     let tick = clock.precision.ticks(ofNanoseconds: now)
     var earliest: [Int: Int64] = [:]
@@ -234,6 +242,7 @@ extension WindowStreamCore {
     }
     for (partition, start) in oldStarts { try markWritten(before: start, in: partition) }
     findSafeTick()
+    noteOpenWindows()
   }
 
   /// Sets the horizon of a partition before a tick, if the book has a window for that.
@@ -309,6 +318,6 @@ extension WindowStreamCore {
     _ = written[partition].replace(after: .min, before: end, with: starts)
     // An earlier session, state or event may have its start only because the book lacks rows.
     let firstStart = query.program.rule.isInterval ? .min : horizons[partition]?.firstStart ?? .min
-    if readRows != nil { recalledStarts += starts.filter { $0 >= firstStart } }
+    if eventRules?.followsOpenings == true { opened[partition].formUnion(starts.filter { $0 >= firstStart }) }
   }
 }

@@ -52,7 +52,7 @@ extension WindowStreamCore {
     let rows = try filtered(try source.withFormerTags(try source.adding(query.keyColumns, to: stored)), now)
     let numbers = book.partitionNumbers
     try query.encoder.encode(rows.batch(now: now), tables: rows.tables).forEach { row, key in
-      if !ledger.isMarked(row), let partition = numbers.knownNumber(of: key) { body(row, partition) }
+      if !ledger.isMarked(row), let partition = selected ?? numbers.knownNumber(of: key) { body(row, partition) }
     }
   }
 
@@ -81,8 +81,13 @@ extension WindowStreamCore {
     guard let first = ticks.values.map(\.lowerBound).min(), let end = ticks.values.map(\.upperBound).max() else {
       return [:]
     }
-    let tables = try tablesOfPartitions().map { tables in ticks.keys.flatMap { tables[$0] ?? [] }.sorted() }
-    let batches = try readRows?(first...end - 1) ?? source.rowsBeforePendingSteps(first...end - 1, of: tables)
+    let batches: [SeriesSource.Rows]
+    if let selected, let readRows {
+      batches = try readRows(selected, first...end - 1)
+    } else {
+      let tables = try tablesOfPartitions().map { tables in ticks.keys.flatMap { tables[$0] ?? [] }.sorted() }
+      batches = try source.rowsBeforePendingSteps(first...end - 1, of: tables)
+    }
     try BufferPool.checkRoom(bytes: batches.reduce(0) { $0 + $1.count } * Self.readRowBytes)
     var entries: [Int: [Word]] = [:]
     for rows in batches {
@@ -116,6 +121,7 @@ extension WindowStreamCore {
   /// The partition of each row by its present values; -1 where the book has none.
   /// - Parameter now: nanoseconds since 1970.
   func knownPartitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int] {
+    if let selected { return [Int](repeating: selected, count: rows.count) }
     let finder = PartitionFinder(query.encoder, source.source)
     finder.restore(book.partitionNumbers)
     return try finder.knownPartitions(of: rows, now: clock.precision.ticks(ofNanoseconds: now))

@@ -1,13 +1,68 @@
+import WeirHost
 import WeirTables
 
-// The windows of one partition of a trigger, as the events that its query runs for.
+/// The parts of an `EventPlan` that decide which changes of windows are events.
+struct EventRules {
+  let followsOpenings: Bool
+  let followsClosings: Bool
+  /// Whether the query runs for such an event. Otherwise the stream only notifies.
+  let computesOpenings: Bool
+  let computesClosings: Bool
+  let readsPrevious: Bool
+  let isFormat4: Bool
+  /// Whether a row in an open window can cause an event, or start a timer.
+  let followsOpenWindows: Bool
+
+  init(_ plan: EventPlan) {
+    followsOpenings = plan.follows(.open)
+    followsClosings = plan.follows(.close)
+    computesOpenings = plan.options.events.contains(.open)
+    computesClosings = plan.options.events.contains(.close)
+    readsPrevious = plan.readsPrevious
+    isFormat4 = plan.isFormat4
+    followsOpenWindows = followsOpenings || readsPrevious || isFormat4 || plan.options.windows.trigger != .windowClose
+  }
+}
+
+/// An event, and the partition that has it.
+struct TriggerEvent {
+  let partition: Int
+  var occasion: StreamOccasion
+  /// The index of a closed window whose rows are still to be counted: see `WindowStreamCore.countRows`.
+  var place: Int?
+}
+
+/// The events of several partitions, and the buffers that their steps share.
+struct EventDraft {
+  var events: [TriggerEvent] = []
+  fileprivate var starts: [Int64] = []
+  fileprivate var output = WindowStreamCore.Draft()
+
+  mutating func append(_ occasions: [StreamOccasion], in partition: Int) {
+    for occasion in occasions { events.append(TriggerEvent(partition: partition, occasion: occasion)) }
+  }
+}
+
+// The windows of the selected partition of a trigger, as the events that its query runs for.
 extension WindowStreamCore {
-  private var windowCount: Int { book.keys.isEmpty ? 0 : book.windowCount(of: 0) }
+  private var partition: Int {
+    guard let selected else { preconditionFailure("no partition is selected") }
+    return selected
+  }
+
+  private var rules: EventRules {
+    guard let eventRules else { preconditionFailure("the windows belong to no trigger") }
+    return eventRules
+  }
+
+  private var windowCount: Int { book.windowCount(of: partition) }
+
+  private func window(_ place: Int) -> SeriesWindow { book.window(place, of: partition) }
 
   /// Ascending.
   private var changedStarts: [Int64] { changes.sorted().map(\.start) }
 
-  var lastWindow: SeriesWindow? { windowCount > 0 ? book.window(windowCount - 1, of: 0) : nil }
+  var lastWindow: SeriesWindow? { windowCount > 0 ? window(windowCount - 1) : nil }
 
   /// No row of an open window is earlier.
   var firstOpenTick: Int64 {
@@ -15,8 +70,8 @@ extension WindowStreamCore {
     if case .interval(let rule) = query.program.rule {
       return rule.firstStart(reaching: limit + (query.program.closesWithLastRow ? 1 : 0))
     }
-    let place = windowCount > 0 ? firstOpenPlace(in: 0, limit) : 0
-    return place < windowCount ? min(limit, book.window(place, of: 0).start) : limit
+    let place = firstOpenPlace(in: partition, limit)
+    return place < windowCount ? min(limit, window(place).start) : limit
   }
 
   /// The rule of the intervals, if those without rows are events too.
@@ -24,91 +79,111 @@ extension WindowStreamCore {
     if fillsTail, case .interval(let rule) = query.program.rule { rule } else { nil }
   }
 
-  /// The events that the input since the last call has caused: first the openings, then the closings.
-  /// - Parameter opened: the starts of the windows whose opening was an event.
-  func takeOccasions(_ plan: EventPlan, opened: inout SortedTimes, now: Int64) throws -> [StreamOccasion] {
+  /// Adds the events that the input since the last call has caused: first the openings, then the closings.
+  func findEvents(_ draft: inout EventDraft) throws {
     collectChanges()
     defer { finalWindows = nil }
-    if plan.follows(.open) { update(&opened) } else { recalledStarts = [] }
-    if plan.readsPrevious {
+    let (rules, partition, first) = (rules, partition, draft.events.count)
+    if rules.followsOpenings { updateOpened() }
+    if rules.readsPrevious {
       // An interval keeps its bounds when it gets more rows.
-      let moved = changedStarts.filter { !(query.program.rule.isInterval && opened.contains($0) && hasWindow($0)) }
+      let isInterval = query.program.rule.isInterval
+      let moved = changedStarts.filter { !(isInterval && opened[partition].contains($0) && hasWindow($0)) }
       for start in successors(of: moved) {
-        changes.insert(start, in: 0)
-        _ = opened.remove(start)
+        changes.insert(start, in: partition)
+        _ = opened[partition].remove(start)
       }
     }
-    let openings = plan.follows(.open) ? takeOpenings(plan, &opened) : []
-    if isTrigger { noteClosedGap() }
-    let closings = try takeClosings(now: now)
-    if plan.follows(.open), allowsHorizons { noteClosed(closings.map(\.start), in: &opened) }
-    return withPrevious(openings + (plan.follows(.close) ? closings : []), plan)
+    if rules.followsOpenings { draft.append(takeOpenings(), in: partition) }
+    let firstClosing = draft.events.count
+    try takeClosings(&draft, fillsGap: isTrigger)
+    timelines[partition].isSettled = !skipsGaps
+    if rules.followsOpenings, allowsHorizons { noteClosed(draft.events[firstClosing...].map(\.occasion.start)) }
+    if !rules.followsClosings { draft.events.removeSubrange(firstClosing...) }
+    guard rules.readsPrevious else { return }
+    for index in first..<draft.events.count { addPrevious(to: &draft.events[index].occasion) }
+  }
+
+  /// `findEvents` for a single partition.
+  func takeOccasions() throws -> [StreamOccasion] {
+    var draft = EventDraft()
+    try findEvents(&draft)
+    countRows(of: &draft.events)
+    return draft.events.map(\.occasion)
+  }
+
+  /// Sets `_twrownum` of the closings of any partitions.
+  /// - Precondition: their partitions have had no input since they were found.
+  func countRows(of events: inout [TriggerEvent]) {
+    var rows: [WindowedQuery.Row] = []
+    rows.reserveCapacity(events.count)
+    for index in events.indices where events[index].place != nil {
+      let (start, end) = (events[index].occasion.start, events[index].occasion.end)
+      rows.append(
+        WindowedQuery.Row(partition: events[index].partition, start: start, end: end, place: events[index].place))
+    }
+    var counts = book.rowCounts(of: rows).makeIterator()
+    for index in events.indices where events[index].place != nil {
+      events[index].occasion.rowCount = Int64(counts.next() ?? 0)
+      events[index].place = nil
+    }
   }
 
   /// Drops the events of the input since the last call.
-  func discardOccasions(_ plan: EventPlan, opened: inout SortedTimes, now: Int64) throws {
+  func discardEvents() throws {
     collectChanges()
-    guard plan.follows(.open), allowsHorizons else { return try discardOutput(now: now) }
-    update(&opened)
-    let changed = changedStarts
-    try discardOutput(now: now)
-    noteClosed(changed, in: &opened)
+    let notesOpenings = rules.followsOpenings && allowsHorizons
+    if notesOpenings { updateOpened() }
+    let changed = notesOpenings ? changedStarts : []
+    var draft = EventDraft()
+    try takeClosings(&draft, fillsGap: false)
+    noteClosed(changed)
   }
+
+  // MARK: Openings
 
   // Of the closed windows, exactly those that exist count as opened. So that is known when they are read back.
 
-  private func update(_ opened: inout SortedTimes) {
-    opened.formUnion(recalledStarts)
-    recalledStarts = []
+  private func updateOpened() {
     guard allowsHorizons, isTrigger, !changes.isEmpty else { return }
-    guard gaplessRule != nil else {
+    guard fillsTail else {
       for start in changedStarts {
-        let window = place(of: start, in: 0).map { book.window($0, of: 0) }
-        if window.map(query.program.qualifies) != true { _ = opened.remove(start) }
+        let window = place(of: start, in: partition).map(window)
+        if window.map(query.program.qualifies) != true { _ = opened[partition].remove(start) }
       }
       return
     }
-    let first = windowCount > 0 ? book.window(0, of: 0).start : .max
-    if horizons[0] == nil { _ = opened.replace(after: .min, before: first, with: []) }
+    let first = windowCount > 0 ? window(0).start : .max
+    if horizons[partition] == nil { _ = opened[partition].replace(after: .min, before: first, with: []) }
   }
 
-  private func noteClosed(_ starts: [Int64], in opened: inout SortedTimes) {
+  private func noteClosed(_ starts: [Int64]) {
     guard let limit = threshold else { return }
-    for start in starts where written[0].contains(start) {
-      if place(of: start, in: 0).map({ isClosed($0, 0, limit) }) != false { opened.insert(start) }
+    for start in starts where written[partition].contains(start) {
+      if place(of: start, in: partition).map({ isClosed($0, partition, limit) }) != false {
+        opened[partition].insert(start)
+      }
     }
   }
 
-  private func hasWindow(_ start: Int64) -> Bool {
-    let place = book.place(of: start, in: 0)
-    return place < windowCount && book.window(place, of: 0).start == start
-  }
+  private func hasWindow(_ start: Int64) -> Bool { place(of: start, in: partition) != nil }
 
-  /// Marks the next interval after all rows as changed when it closes. No row of a window tells of that.
-  private func noteClosedGap() {
-    guard let rule = gaplessRule, let last = lastWindow, let limit = threshold else { return }
-    let start = rule.next(after: max(last.start, written[0].times.last ?? .min))
-    if query.program.closingTick(of: SeriesWindow(start: start, end: rule.end(of: start))) < limit {
-      changes.insert(start, in: 0)
-    }
-  }
-
-  private func takeOpenings(_ plan: EventPlan, _ opened: inout SortedTimes) -> [StreamOccasion] {
+  private func takeOpenings() -> [StreamOccasion] {
     var found: [StreamOccasion] = []
-    let firstStart = max(horizons[0]?.firstStart ?? .min, firstWritableStart(in: 0))
-    for start in changedStarts where start >= firstStart && !opened.contains(start) {
-      guard hasWindow(start) else { continue }
-      let place = book.place(of: start, in: 0)
-      let window = book.window(place, of: 0)
-      guard plan.isFormat4 ? !window.isLeftOut : query.program.qualifies(window) else { continue }
-      guard !plan.isFormat4 else {
-        opened.insert(start)
+    let (partition, firstWritable) = (partition, firstWritableStart(in: partition))
+    let firstStart = max(horizons[partition]?.firstStart ?? .min, firstWritable)
+    for start in changedStarts where start >= firstStart && !opened[partition].contains(start) {
+      guard let place = place(of: start, in: partition) else { continue }
+      let window = window(place)
+      guard rules.isFormat4 ? !window.isLeftOut : query.program.qualifies(window) else { continue }
+      guard !rules.isFormat4 else {
+        opened[partition].insert(start)
         found.append(StreamOccasion(event: .open, start: start, end: window.end))
         continue
       }
       for window in emptyIntervals(around: place) + [window]
-      where !opened.contains(window.start) && window.start >= firstWritableStart(in: 0) {
-        opened.insert(window.start)
+      where !opened[partition].contains(window.start) && window.start >= firstWritable {
+        opened[partition].insert(window.start)
         // Later rows of the same statement must not show in the event.
         let end = query.program.rule.isInterval ? window.end : window.start
         let last = query.program.rule.isInterval ? window.end - 1 : window.end
@@ -122,8 +197,7 @@ extension WindowStreamCore {
   private func emptyIntervals(around place: Int) -> [SeriesWindow] {
     guard let rule = gaplessRule, !skipsGaps else { return [] }
     return [place, place + 1].filter { $0 > 0 && $0 < windowCount }.flatMap { place in
-      let (before, after) = (book.window(place - 1, of: 0).start, book.window(place, of: 0).start)
-      return intervals(from: rule.next(after: before), before: after, rule)
+      intervals(from: rule.next(after: window(place - 1).start), before: window(place).start, rule)
     }
   }
 
@@ -134,51 +208,73 @@ extension WindowStreamCore {
     return starts.map { SeriesWindow(start: $0, end: rule.end(of: $0)) }
   }
 
-  private func takeClosings(now: Int64) throws -> [StreamOccasion] {
-    var found: [StreamOccasion] = []
-    let (known, changed) = (written.first, SortedTimes(changedStarts))
-    var empties: Set<Int64> = []
-    for output in try output(now: now) {
-      for row in output.parts.flatMap(\.rows) {
-        let values = output.columns.map { Scalar($0, at: row).tick }
-        // Nothing has changed in a window that had no rows before.
-        let isEmpty = Scalar(output.columns[2], at: row).isNull
-        if isEmpty, known?.contains(values[0]) == true, !changed.contains(values[0]) { continue }
-        // A gap is filled once for each of its neighbours that has changed.
-        if isEmpty, !empties.insert(values[0]).inserted { continue }
-        found.append(StreamOccasion(event: .close, start: values[0], end: values[1], rowCount: values[2]))
-      }
-      // The first windows of a partition are not filled when they lose their rows.
-      guard let rule = gaplessRule else { continue }
-      for start in output.parts.flatMap(\.removed).map(\.time) where changed.contains(start) {
-        found.append(StreamOccasion(event: .close, start: start, end: rule.end(of: start)))
-      }
+  // MARK: Closings
+
+  /// - Parameter fillsGap: whether intervals without rows that the watermark has passed are closings, too.
+  private func takeClosings(_ draft: inout EventDraft, fillsGap: Bool) throws {
+    guard let limit = threshold else { return }
+    let (partition, due) = (partition, clockRule.takeDue())
+    draft.starts.removeAll(keepingCapacity: true)
+    appendClosedStarts(in: partition, limit, to: &draft.starts)
+    noteOpenWindows()
+    // The gap after a window that is written now is filled with it.
+    if fillsGap, fillsTail, draft.starts.last ?? .min <= firstWritableStart(in: partition) { noteClosedGap() }
+    defer { changes.removeAll() }
+    for window in changes.sorted() { draft.starts.append(window.start) }
+    for window in due { draft.starts.append(window.start) }
+    guard !draft.starts.isEmpty else { return }
+    try draft.starts.sortDistinct()
+    draft.output.begin(partition)
+    try add(&draft.starts, to: &draft.output, limit, due)
+    if draft.output.lines.count > StreamOutput.stepRowsMax {
+      try BufferPool.checkRoom(bytes: draft.output.lines.count * StreamOutput.draftRowBytes)
     }
-    return found
+    var lastEmpty = Int64.min
+    for line in draft.output.lines where line.isWritten {
+      let row = line.row
+      if row.place == nil {
+        // A gap is filled once for each of its neighbours that has changed.
+        guard row.start > lastEmpty else { continue }
+        // Nothing has changed in a window that had no rows before.
+        guard !line.wasWritten || changes.contains(row.start, in: partition) else { continue }
+        lastEmpty = row.start
+      }
+      let closing = StreamOccasion(event: .close, start: row.start, end: row.end)
+      draft.events.append(TriggerEvent(partition: partition, occasion: closing, place: row.place))
+    }
+    // The first windows of a partition are not filled when they lose their rows.
+    guard !draft.output.removed.isEmpty, let rule = gaplessRule else { return }
+    let removed = draft.output.removed.filter { changes.contains($0, in: partition) }
+    draft.append(removed.map { StreamOccasion(event: .close, start: $0, end: rule.end(of: $0)) }, in: partition)
+  }
+
+  /// Marks the first interval as changed that has closed after all others. No row of a window tells of that.
+  private func noteClosedGap() {
+    let closedStart = timelines[partition].closedStart
+    let closedCount = book.place(of: closedStart + 1, in: partition)
+    guard closedCount > 0, let rule = gaplessRule else { return }
+    let start = rule.next(after: max(window(closedCount - 1).start, written[partition].times.last ?? .min))
+    if start <= closedStart { changes.insert(start, in: partition) }
   }
 
   /// The closings that the open windows would have now. The windows stay open.
-  func earlyClosings(_ plan: EventPlan, now: Int64) throws -> [StreamOccasion] {
-    guard plan.options.events.contains(.close), let limit = threshold else { return [] }
-    let first = windowCount > 0 ? firstOpenPlace(in: 0, limit) : 0
-    var rows: [WindowedQuery.Row] = []
-    for place in first..<windowCount {
-      let window = book.window(place, of: 0)
-      guard query.program.qualifies(window) else { continue }
+  func earlyClosings() -> [StreamOccasion] {
+    guard rules.computesClosings, let limit = threshold else { return [] }
+    var events: [TriggerEvent] = []
+    func append(_ window: SeriesWindow, at place: Int?) {
+      var closing = StreamOccasion(event: .close, start: window.start, end: window.end)
+      if rules.readsPrevious { addPrevious(to: &closing) }
+      events.append(TriggerEvent(partition: partition, occasion: closing, place: place))
+    }
+    for place in firstOpenPlace(in: partition, limit)..<windowCount where query.program.qualifies(window(place)) {
       if let rule = gaplessRule, place > 0 {
-        let gap = intervals(from: rule.next(after: book.window(place - 1, of: 0).start), before: window.start, rule)
-        for empty in gap where query.program.closingTick(of: empty) >= limit {
-          rows.append(WindowedQuery.Row(partition: 0, start: empty.start, end: empty.end, place: nil))
-        }
+        let gap = intervals(from: rule.next(after: window(place - 1).start), before: window(place).start, rule)
+        for empty in gap where query.program.closingTick(of: empty) >= limit { append(empty, at: nil) }
       }
-      rows.append(WindowedQuery.Row(partition: 0, start: window.start, end: window.end, place: place))
+      append(window(place), at: place)
     }
-    guard !rows.isEmpty else { return [] }
-    let counts = try query.columns(of: rows, book, now: clock.precision.ticks(ofNanoseconds: now))[2]
-    let closings = rows.enumerated().map { index, row in
-      StreamOccasion(event: .close, start: row.start, end: row.end, rowCount: Scalar(counts, at: index).tick)
-    }
-    return withPrevious(closings, plan)
+    countRows(of: &events)
+    return events.map(\.occasion)
   }
 
   // MARK: The previous window
@@ -186,22 +282,17 @@ extension WindowStreamCore {
   /// The starts of the windows whose `_tpre_wstart` and `_tpre_wend` may change with some windows.
   private func successors(of starts: [Int64]) -> [Int64] {
     starts.compactMap { start in
-      let later = (book.place(of: start + 1, in: 0)..<windowCount).lazy.map { self.book.window($0, of: 0) }
+      let later = (book.place(of: start + 1, in: partition)..<windowCount).lazy.map(window)
       return later.first(where: query.program.qualifies)?.start
     }
   }
 
-  private func withPrevious(_ occasions: [StreamOccasion], _ plan: EventPlan) -> [StreamOccasion] {
-    guard plan.readsPrevious else { return occasions }
-    return occasions.map { occasion in
-      let earlier = (0..<book.place(of: occasion.start, in: 0)).reversed().lazy.map { self.book.window($0, of: 0) }
-      var occasion = occasion
-      occasion.previous = earlier.first(where: query.program.qualifies)
-      if let rule = gaplessRule, occasion.previous != nil {
-        let start = rule.previous(before: occasion.start)
-        occasion.previous = SeriesWindow(start: start, end: rule.end(of: start))
-      }
-      return occasion
+  private func addPrevious(to occasion: inout StreamOccasion) {
+    let earlier = (0..<book.place(of: occasion.start, in: partition)).reversed().lazy.map(window)
+    occasion.previous = earlier.first(where: query.program.qualifies)
+    if let rule = gaplessRule, occasion.previous != nil {
+      let start = rule.previous(before: occasion.start)
+      occasion.previous = SeriesWindow(start: start, end: rule.end(of: start))
     }
   }
 }

@@ -4,13 +4,15 @@ import WeirTables
 // Which windows are written, and which rows are no more.
 extension WindowStreamCore {
   /// A row of the output, or a neighbour that is only looked at.
-  private struct Line {
+  struct Line {
     let row: WindowedQuery.Row
     var isWritten: Bool
+    /// For an empty interval of a trigger: whether it was written before.
+    var wasWritten = false
   }
 
   /// One step of output, partition by partition.
-  private struct Draft {
+  struct Draft {
     /// The partition whose lines are being added.
     var partition = 0
     var lines: [Line] = []
@@ -21,6 +23,17 @@ extension WindowStreamCore {
     var parts: [StreamTarget.Part] = []
     /// The number of lines of the earlier partitions.
     var endedCount = 0
+    /// Buffers of `fill`: the indices of the windows around some gaps, and the starts of the lines that are written.
+    fileprivate var neighbours: [Int] = []
+    fileprivate var starts: [Int64] = []
+
+    /// Empties the draft for the only partition of a step.
+    mutating func begin(_ partition: Int) {
+      self.partition = partition
+      lines.removeAll(keepingCapacity: true)
+      runs.removeAll(keepingCapacity: true)
+      removed.removeAll(keepingCapacity: true)
+    }
   }
 
   private enum Visibility {
@@ -29,7 +42,9 @@ extension WindowStreamCore {
     case unchanged
   }
 
+  /// Starts the timers of `max_delay` for the open windows that have changed.
   func noteDelays(_ now: Int64) {
+    guard case .maxDelay = options.trigger else { return }
     collectChanges()
     guard let limit = threshold else { return }
     for window in changes.sorted() {
@@ -42,7 +57,9 @@ extension WindowStreamCore {
 
   /// Moves what the book has noted to `changes`.
   func collectChanges() {
-    changes.insert(book.takeChanges())
+    let changed = book.takeChanges()
+    if !changed.isEmpty { changes.insert(changed) }
+    guard eventRules == nil else { return }
     written += repeatElement(SortedTimes(), count: max(0, book.keys.count - written.count))
   }
 
@@ -139,17 +156,16 @@ extension WindowStreamCore {
   // MARK: Windows that changed
 
   /// - Parameter starts: the windows of the draft's partition that have changed, ascending.
-  private func add(_ starts: inout [Int64], to draft: inout Draft, _ limit: Int64, _ due: Set<WindowID>) throws {
+  func add(_ starts: inout [Int64], to draft: inout Draft, _ limit: Int64, _ due: Set<WindowID>) throws {
     let partition = draft.partition
     if query.program.rule.isState, options.trigger != .atOnce {
       // A new run closes the one before it.
-      var all = Set(starts)
-      for start in starts {
-        let place = book.place(of: start, in: partition)
+      for index in starts.indices {
+        let place = book.place(of: starts[index], in: partition)
         guard place > 0, !(isTrigger && isClosed(place - 1, partition, limit)) else { continue }
-        all.insert(book.window(place - 1, of: partition).start)
+        starts.append(book.window(place - 1, of: partition).start)
       }
-      starts = try all.sortedRows(by: <)
+      try starts.sortDistinct()
     }
     let firstStart = max(horizons[partition]?.firstStart ?? .min, firstWritableStart(in: partition))
     if firstStart > .min { starts.removeAll { $0 < firstStart } }
@@ -193,9 +209,12 @@ extension WindowStreamCore {
       let isUnfinished = isDue && !query.program.rule.isInterval && !isClosed(place, partition, limit)
       return isUnfinished && !window.isLeftOut ? .shown : .hidden
     }
-    if options.trigger == .atOnce || isClosed(place, partition, limit) { return .shown }
-    closing.insert(
-      DueWindow(time: query.program.closingTick(of: window), partition: partition, start: window.start))
+    if case .atOnce = options.trigger { return .shown }
+    let isLast = query.program.rule.isState && place == book.windowCount(of: partition) - 1
+    if query.program.isClosed(window, isLast: isLast, limit) { return .shown }
+    if eventRules == nil {
+      closing.insert(DueWindow(time: query.program.closingTick(of: window), partition: partition, start: window.start))
+    }
     switch options.trigger {
     case .maxDelay: return due.contains(WindowID(partition: partition, start: window.start)) ? .shown : .unchanged
     case .continuousWindowClose: return window.start <= lastHistoryStart ?? .min ? .shown : .hidden
@@ -208,7 +227,7 @@ extension WindowStreamCore {
   /// Makes the rows between the windows that are written anew, wherever one of them changed.
   private func fill(_ draft: inout Draft, _ starts: [Int64], _ limit: Int64, _ due: Set<WindowID>) throws {
     guard case .interval(let rule) = query.program.rule else { return }
-    let partition = draft.partition
+    let (partition, book) = (draft.partition, book)
     let count = book.windowCount(of: partition)
     func start(_ place: Int) -> Int64 { book.window(place, of: partition).start }
     func isShown(_ place: Int) -> Bool {
@@ -224,10 +243,11 @@ extension WindowStreamCore {
       var before = book.place(of: changed, in: partition) - 1
       while before >= 0, !isShown(before) { before -= 1 }
       var after = before + 1
-      var shown: [Int] = before >= 0 ? [before] : []
+      draft.neighbours.removeAll(keepingCapacity: true)
+      if before >= 0 { draft.neighbours.append(before) }
       while after < count {
         if isShown(after) {
-          shown.append(after)
+          draft.neighbours.append(after)
           if start(after) > changed { break }
         }
         after += 1
@@ -236,18 +256,22 @@ extension WindowStreamCore {
       let high = after < count ? start(after) : .max
       let first = draft.lines.count
       if let gap = unfilledGap, gap > low, gap < high { unfilledGap = nil }
-      try append(shown.map { row($0, partition) }, rule, &draft) { $0 > low && $0 < high }
-      if fillsTail, !skipsGaps, high == .max, let last = shown.last {
+      try appendNeighbours(rule, &draft) { $0 > low && $0 < high }
+      if fillsTail, !skipsGaps, high == .max, let last = draft.neighbours.last {
         fillTail(behind: last, partition, limit, rule, &draft)
       }
       draft.runs.append(first..<draft.lines.count)
       let firstWritable = firstWritableStart(in: partition)
-      for index in first..<draft.lines.count where draft.lines[index].row.start < firstWritable {
-        draft.lines[index].isWritten = false
+      draft.starts.removeAll(keepingCapacity: true)
+      for index in first..<draft.lines.count where draft.lines[index].isWritten {
+        let row = draft.lines[index].row
+        draft.lines[index].isWritten = row.start >= firstWritable
+        if row.start >= firstWritable { draft.starts.append(row.start) }
+        if fillsTail, row.place == nil { draft.lines[index].wasWritten = written[partition].contains(row.start) }
       }
-      let new = draft.lines[first...].filter(\.isWritten).map(\.row.start)
-      draft.removed += written[partition].replace(
-        after: low < firstWritable ? firstWritable - 1 : low, before: high, with: new)
+      let removed = written[partition].replace(
+        after: low < firstWritable ? firstWritable - 1 : low, before: high, with: draft.starts)
+      if !removed.isEmpty { draft.removed += removed }
       done = high == .max ? .max : high - 1
     }
   }
@@ -268,22 +292,25 @@ extension WindowStreamCore {
     }
   }
 
-  private func append(
-    _ rows: [WindowedQuery.Row], _ rule: IntervalRule, _ draft: inout Draft, isWritten: (Int64) -> Bool
-  ) throws {
-    for (index, row) in rows.enumerated() {
+  /// Adds the windows of `draft.neighbours`, and the gaps between them.
+  private func appendNeighbours(_ rule: IntervalRule, _ draft: inout Draft, isWritten: (Int64) -> Bool) throws {
+    let partition = draft.partition
+    for index in draft.neighbours.indices {
+      let row = row(draft.neighbours[index], partition)
       draft.lines.append(Line(row: row, isWritten: isWritten(row.start)))
-      guard index + 1 < rows.count else { break }
+      guard index + 1 < draft.neighbours.count else { break }
       var start = rule.next(after: row.start)
-      let count = rule.stepCount(from: row.start, to: rows[index + 1].start)
+      let end = book.window(draft.neighbours[index + 1], of: partition).start
+      guard start < end else { continue }
+      let count = rule.stepCount(from: row.start, to: end)
       if count > gapMax { unfilledGap = start }
       if count > gapMax || skipsGaps { continue }
       if count > StreamOutput.stepRowsMax {
         try BufferPool.checkRoom(bytes: (draft.lines.count + Int(count)) * StreamOutput.draftRowBytes)
       }
-      while start < rows[index + 1].start {
+      while start < end {
         try Interruption.check(atRow: draft.lines.count)
-        draft.lines.append(Line(row: emptyRow(start, row.partition, rule), isWritten: true))
+        draft.lines.append(Line(row: emptyRow(start, partition, rule), isWritten: true))
         start = rule.next(after: start)
       }
     }

@@ -12,8 +12,14 @@ final class WindowStreamCore: StreamCore {
   var evictedBefore: Int64?
   /// By partition: see `WindowStreamCore+Horizons`.
   var horizons: [Int: WindowHorizon] = [:]
-  /// The latest `safeTick` of all horizons.
-  var safeTick = Int64.min
+  /// One for all partitions, or one for each partition of a trigger.
+  var timelines: [Timeline]
+  /// Nil unless the windows are those of a trigger.
+  let eventRules: EventRules?
+  /// For a trigger: the partition of the present step. See `WindowStreamCore+Partitions`.
+  var selected: Int?
+  /// For a trigger: the state of the other partitions, as far as they have any.
+  var parked: [Int: ParkedState] = [:]
   /// By partition: the entries before its horizon whose keys are marked in the `RowLedger`.
   var keptEntries: [Int: [Word]] = [:]
   /// By partition: the table has lost the rows before this tick. See `WindowStreamCore+Expiry`.
@@ -26,23 +32,21 @@ final class WindowStreamCore: StreamCore {
   var firstDeletedTick = Int64.max
   /// Output that was computed around such a step.
   var earlyOutputs: [StreamOutput] = []
-  /// For the windows of a trigger: reads the stored rows of their partition in a range of ticks.
-  var readRows: ((ClosedRange<Int64>) throws -> [SeriesSource.Rows])?
-  /// For the windows of a trigger: the starts of those that were read back.
-  var recalledStarts: [Int64] = []
+  /// For a trigger: reads the stored rows of a partition in a range of ticks.
+  var readRows: ((_ partition: Int, ClosedRange<Int64>) throws -> [SeriesSource.Rows])?
+  /// For a trigger, by partition: the starts of the windows whose opening was an event.
+  var opened: [SortedTimes] = []
   var isReplaying = false
   var hasMoreOutput = false
   /// Open windows whose `max_delay` has passed, until all steps of the output are taken.
   var dueWindows: Set<WindowID> = []
   /// Whether output that is discarded leaves out the windows without rows.
   private(set) var skipsGaps = false
-  /// The latest time that any row had.
-  var latest: Int64?
   var copyCount: Word = 0
   var changes = ChangedWindows()
   /// The starts of the windows that are written, by partition.
   var written: [SortedTimes] = []
-  /// Windows that are not closed yet, by their last tick.
+  /// Windows that are not closed yet, by their last tick. A trigger has its `timelines` instead.
   var closing = MinHeap<DueWindow>()
   var clockRule: ClockRule
   var lateRows = LateRows()
@@ -65,8 +69,10 @@ final class WindowStreamCore: StreamCore {
 
   init(
     _ query: WindowedQuery, _ source: StreamSource, _ options: StreamOptions, _ clock: SeriesClock, readsClock: Bool,
-    now: Int64
+    eventRules: EventRules? = nil, now: Int64
   ) {
+    self.eventRules = eventRules
+    timelines = eventRules == nil ? [Timeline()] : []
     (self.query, self.source, self.options, self.clock, self.readsClock) = (query, source, options, clock, readsClock)
     book = query.program.makeBook(query.encoder, source.source)
     clockRule = ClockRule(options, query.program.rule, clock, now: now)
@@ -92,7 +98,7 @@ final class WindowStreamCore: StreamCore {
   var runsOnAnyThread: Bool { query.runsOnAnyThread && horizons.isEmpty && historyEnd == nil }
 
   var followsTable: Bool { !clockRule.isForced }
-  var windowCores: [WindowStreamCore] { [self] }
+  var windows: WindowStreamCore? { self }
   var rereadSource: StreamSource? { source }
   var byteCount: Int {
     written.reduce(book.byteCount) { $0 + $1.byteCount } + keptEntries.values.reduce(0) { $0 + 8 * $1.count }
@@ -127,10 +133,20 @@ final class WindowStreamCore: StreamCore {
   ///
   /// Where the clock closes windows, the times of rows do not matter.
   var threshold: Int64? {
-    clockRule.isForced ? clockRule.nextStart : latestThreshold
+    clockRule.isForced ? clockRule.nextStart : timelines[selected ?? 0].threshold(watermark: options.watermark)
   }
 
-  private var latestThreshold: Int64? { latest.map { $0.subtractingReportingOverflow(options.watermark).partialValue } }
+  /// The latest time that any row had.
+  var latest: Int64? {
+    get { timelines[selected ?? 0].threshold(watermark: 0) }
+    set { timelines[selected ?? 0].latest = newValue ?? .min }
+  }
+
+  /// The latest `safeTick` of all horizons.
+  var safeTick: Int64 {
+    get { timelines[selected ?? 0].safeTick }
+    set { timelines[selected ?? 0].safeTick = newValue }
+  }
 
   /// Whether a row in a range of times came too late for some of its windows.
   func mayHaveIgnoredRows(_ times: Range<Int64>) -> Bool {
@@ -178,6 +194,7 @@ final class WindowStreamCore: StreamCore {
     // Rows of one statement do not make each other late.
     var intake = Intake(limit: threshold, now: clock.precision.ticks(ofNanoseconds: now))
     intake.hasSpreadKeys = hasSpreadKeys
+    intake.partition = selected
     if let deleted = input.deleted { try remove(deleted, intake) }
     if clockRule.isForced { noteChanged([input.deleted, input.replaced], now) }
     intake.ignoresExpired = options.ignoresExpired
@@ -186,23 +203,8 @@ final class WindowStreamCore: StreamCore {
     let times = input.inserted.columns[query.encoder.timeColumn]
     let ticks = times.pointer(Int64.self)
     if let last = UnsafeBufferPointer(start: ticks, count: times.count).max() { latest = max(latest ?? .min, last) }
-    try settle(now: now)
-  }
-
-  /// `take` for the new rows of one partition of a trigger.
-  /// - Returns: false, and nothing has changed, where a row may be ignored or needs windows that are not in memory.
-  func take(_ rows: TriggerRows, _ part: TriggerRows.Part, now: Int64) throws -> Bool {
-    let checksLateRows = options.ignoresExpired || ledger.expiry > .min
-    guard part.ticks.lowerBound >= max(safeTick, checksLateRows ? threshold ?? .min : .min) else { return false }
-    try book.add(encoded: rows.words(of: part))
-    latest = max(latest ?? .min, part.ticks.upperBound)
-    try settle(now: now)
-    return true
-  }
-
-  private func settle(now: Int64) throws {
     try book.settle()
-    if case .maxDelay = options.trigger { noteDelays(now) }
+    noteDelays(now)
   }
 
   /// Notes rows that went after the clock had written their windows.
@@ -277,10 +279,11 @@ final class WindowStreamCore: StreamCore {
       try noteStoredWindows(of: rows, isRemoved: false, Intake(limit: threshold, now: tick))
     }
     let lowest = max(times.lowerBound, ledger.expiry)
-    try lowerHorizons(before: horizons.filter { $0.value.safeTick > lowest }.mapValues { _ in lowest }, now: tick)
+    let higher = selection(of: horizons).filter { $0.value.safeTick > lowest }
+    try lowerHorizons(before: higher.mapValues { _ in lowest }, now: tick)
     collectChanges()
     var final = FinalWindows()
-    for partition in book.keys.indices {
+    for partition in partitions {
       let firstStart = finalBounds(in: partition, expiry: ledger.expiry).start
       final.firstStarts[partition] = firstStart
       var place = book.place(of: first, in: partition)

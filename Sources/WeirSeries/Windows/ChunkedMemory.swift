@@ -34,9 +34,11 @@ final class ChunkedMemory<Element: BitwiseCopyable> {
   func extend(_ wanted: Int) -> Range<Int> {
     if count == chunkCount << shift { addChunk() }
     let first = count
-    count = min(first + wanted, chunkCount << shift)
+    count = min(first + wanted, (first | (chunkEntries - 1)) + 1)
     return first..<count
   }
+
+  func removeLast() { count -= 1 }
 
   private func addChunk() {
     if chunkCount == chunkCapacity {

@@ -6,7 +6,8 @@ extension IntervalBook {
   func remove(_ old: SeriesSource.Rows, _ intake: Intake) throws {
     guard old.count > 0 else { return }
     let columns = try WordColumns(old, encoder, intake, firstCopy: nil)
-    let partitions = try finder.partitions(of: old, now: intake.now)
+    let given = intake.partition.map { [Int](repeating: $0, count: old.count) }
+    let partitions = try given ?? finder.partitions(of: old, now: intake.now)
     addLines()
     writeEntries()
     var done = 0
@@ -27,7 +28,11 @@ extension IntervalBook {
         _ = lines.indices.first { $0 != partition && remove(number, from: $0) }
       }
     }
-    wasteCount += old.count
+    addWaste(old.count)
+  }
+
+  private func addWaste(_ count: Int) {
+    wasteCount += count
     if wasteCount > IntervalBook.wasteMin, wasteCount > rows.count / 2 { removeWaste() }
   }
 
@@ -88,6 +93,43 @@ extension IntervalBook {
       let hasRows = !slices(from: window, before: rule.end(of: window), in: partition).isEmpty
       if !hasRows { lines[partition].removeWindow(window) }
     }
+  }
+
+  // MARK: Partitions
+
+  func removePartition(_ partition: Int) {
+    removeSlices(of: partition)
+    let last = lines.count - 1
+    lines.swapAt(partition, last)
+    current[partition].pointee = current[last].pointee
+    for index in lines[partition].slices { slices[index].pointee.partition = Int32(partition) }
+    lines.removeLast()
+    current.removeLast()
+    finder.restore(PartitionNumbers(count: last))
+  }
+
+  /// Keeps the rows of some tables in a partition, from the start of a slice on. That counts as no change.
+  /// - Precondition: the changes have been taken.
+  func keepRows(in partition: Int, from firstTick: Int64, of isKept: (_ table: Word) -> Bool) {
+    var kept: [Word] = []
+    for slice in lines[partition].slices[slicePlace(of: firstTick, in: partition)...] {
+      for number in entries(of: slice) where isKept(rows[number][1]) {
+        kept += UnsafeBufferPointer(start: rows[number], count: width)
+      }
+    }
+    removeSlices(of: partition)
+    kept.forEachEntry(width: width) { restoreEntry($0, in: partition) }
+    ignoreChanges()
+  }
+
+  private func removeSlices(of partition: Int) {
+    precondition(touched.isEmpty, "a slice that has changed must not be used again")
+    writeEntries()
+    let removed = lines[partition].slices
+    lines[partition] = Line()
+    current[partition].pointee = Current()
+    free += removed
+    addWaste(removed.reduce(0) { $0 + slices[$1].pointee.rowCount })
   }
 
   // MARK: Reading rows again

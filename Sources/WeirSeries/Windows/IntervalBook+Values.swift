@@ -1,3 +1,4 @@
+import WeirHost
 import WeirTables
 
 extension IntervalBook {
@@ -9,7 +10,7 @@ extension IntervalBook {
 
   func window(_ place: Int, of partition: Int) -> SeriesWindow {
     let start = isTumbling ? slices[lines[partition].slices[place]].pointee.start : lines[partition].windowStarts[place]
-    let end = rule.end(of: start)
+    let end = regularLength.map { start.clampedSum($0) } ?? rule.end(of: start)
     return SeriesWindow(start: start, end: end, isMissing: hasFloors && !hasRows(start, end, in: partition))
   }
 
@@ -35,6 +36,28 @@ extension IntervalBook {
   }
 
   // MARK: Values
+
+  func rowCounts(of rows: [WindowedQuery.Row]) -> [Int] {
+    // The slices of the previous window, which the next one may share, and the number of their rows.
+    var (partition, known, count) = (-1, 0..<0, 0)
+    func rowCount(_ places: Range<Int>) -> Int {
+      places.reduce(0) { $0 + slices[lines[partition].slices[$1]].pointee.rowCount }
+    }
+    return rows.map { row in
+      let own = SliceMerger.slices(of: row, in: self)
+      if hasFloors, own.contains(where: { slices[$0].pointee.hasFloors }) {
+        return own.reduce(0) { $0 + liveRows(of: $1, for: row.end).count }
+      }
+      if row.partition == partition, known.contains(own.startIndex), own.endIndex >= known.upperBound {
+        count += rowCount(known.upperBound..<own.endIndex) - rowCount(known.lowerBound..<own.startIndex)
+      } else {
+        partition = row.partition
+        count = rowCount(own.indices)
+      }
+      known = own.indices
+      return count
+    }
+  }
 
   func values(of aggregate: Int, in rows: [WindowedQuery.Row]) throws -> [Scalar] {
     let wanted = program.aggregates[aggregate]

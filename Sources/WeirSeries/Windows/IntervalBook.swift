@@ -11,6 +11,8 @@ final class IntervalBook: WindowBook {
   /// Those of the slices: the same rule where windows do not overlap.
   let sliceRule: IntervalRule
   let isTumbling: Bool
+  /// The ticks of each window; nil where they follow the calendar or the zone.
+  let regularLength: Int64?
   let encoder: RowEncoder
   let finder: PartitionFinder
   var lines: [Line] = []
@@ -62,7 +64,7 @@ final class IntervalBook: WindowBook {
     var first = -1
     var firstTime = Int64.max
     var lastTime = Int64.min
-    let partition: Int32
+    var partition: Int32
     var isTouched = false
     /// A row went that an aggregate needs: its states have to be computed from the rows.
     var isStale = false
@@ -82,6 +84,7 @@ final class IntervalBook: WindowBook {
   init(_ program: PartitionProgram, _ rule: IntervalRule, _ encoder: RowEncoder, _ source: SeriesSource) {
     (self.program, self.rule, self.encoder) = (program, rule, encoder)
     isTumbling = rule.isTumbling
+    regularLength = rule.isRegular ? rule.length.ticks : nil
     sliceRule = isTumbling ? rule : rule.slices
     finder = PartitionFinder(encoder, source)
     linkIndex = RowStamp.wordCount + program.inputs.count
@@ -129,8 +132,18 @@ final class IntervalBook: WindowBook {
     if intake.ignoresExpired, let limit = intake.limit { late = try removeExpired(from: &new, limit) }
     guard new.count > 0 else { return late }
     let columns = try WordColumns(new, encoder, intake, firstCopy: intake.firstCopy)
+    let given = intake.partition.map { [Int32](repeating: Int32($0), count: new.count) }
+    try add(columns, to: try given ?? finder.narrowPartitions(of: new, now: intake.now))
+    return late
+  }
+
+  func add(_ new: SeriesSource.Rows, to partitions: [Int32], now: Int64) throws {
+    try add(try WordColumns(new, encoder, Intake(now: now), firstCopy: nil), to: partitions)
+  }
+
+  private func add(_ columns: WordColumns, to partitions: consuming [Int32]) throws {
     // The slice of each row replaces its partition.
-    var indices = try finder.narrowPartitions(of: new, now: intake.now)
+    var indices = consume partitions
     addLines()
     defer { mergeLateSlices() }
     let (times, floor) = (columns.times.pointer(Int64.self), columns.floor)
@@ -143,9 +156,8 @@ final class IntervalBook: WindowBook {
     }
     states.add(columns, number: rows.count + batchedRowCount, to: indices)
     batches.append((columns, indices))
-    batchedRowCount += new.count
-    if new.count < Self.batchRowsMin { writeEntries() }
-    return late
+    batchedRowCount += indices.count
+    if indices.count < Self.batchRowsMin { writeEntries() }
   }
 
   /// Fewer rows take less memory as entries.
@@ -176,23 +188,6 @@ final class IntervalBook: WindowBook {
     batchedRowCount = 0
   }
 
-  func add(encoded words: [Word]) {
-    guard !words.isEmpty else { return }
-    finder.addWhole()
-    addLines()
-    writeEntries()
-    words.withUnsafeBufferPointer { words in
-      guard let start = words.baseAddress else { return }
-      for first in stride(from: 0, to: words.count, by: linkIndex) {
-        let number = rows.extend(1).lowerBound
-        rows[number].update(from: start + first, count: linkIndex)
-        rows[number][floorIndex] = .min
-        add(number, to: 0)
-      }
-    }
-    mergeLateSlices()
-  }
-
   func prepend(_ entries: [Word], to partition: Int) throws {
     defer {
       mergeLateSlices()
@@ -204,6 +199,11 @@ final class IntervalBook: WindowBook {
       if entry[linkIndex] & 1 == 1 { mergeLateSlices() }
       restoreEntry(entry, in: partition)
     }
+  }
+
+  func addPartition() {
+    finder.restore(PartitionNumbers(count: lines.count + 1))
+    addLines()
   }
 
   /// Gives new partitions their lines.
@@ -313,7 +313,7 @@ final class IntervalBook: WindowBook {
     } else if place < lines[partition].slices.count {
       lines[partition].slices.insert(index, at: place)
     } else {
-      if place == 0 { lines[partition].slices.reserveCapacity(3) }
+      if place == 0 { lines[partition].slices.reserveCapacity(isTumbling ? 3 : 7) }
       lines[partition].slices.append(index)
     }
     guard !isTumbling else { return index }
@@ -340,6 +340,7 @@ final class IntervalBook: WindowBook {
   func noteMovedRows() { hasMovedRows = true }
 
   func takeChanges() -> [WindowID] {
+    guard !touched.isEmpty else { return [] }
     var changes = touched.map {
       WindowID(partition: Int(slices[$0].pointee.partition), start: slices[$0].pointee.start)
     }
@@ -356,6 +357,21 @@ final class IntervalBook: WindowBook {
     }
     ignoreChanges()
     return changes
+  }
+
+  func ignoreChanges(after start: (_ partition: Int) -> Int64) {
+    // Most slices of a batch have one start, and so one first window.
+    var (sliceStart, first) = (Int64.min, Int64.min)
+    touched.removeAll { index in
+      let slice = slices[index]
+      if slice.pointee.start != sliceStart {
+        sliceStart = slice.pointee.start
+        first = isTumbling ? sliceStart : rule.firstStart(reaching: sliceStart)
+      }
+      guard slice.pointee.rowCount > 0, first > start(Int(slice.pointee.partition)) else { return false }
+      slice.pointee.isTouched = false
+      return true
+    }
   }
 
   /// Forgets which slices have changed.
@@ -385,6 +401,8 @@ extension IntervalBook.Line {
   }
 
   mutating func addWindow(_ start: Int64) {
+    if windowStarts.isEmpty { windowStarts.reserveCapacity(7) }
+    guard start <= windowStarts.last ?? .min else { return windowStarts.append(start) }
     let place = windowStarts.partitionPoint(where: { $0 < start })
     if place == windowStarts.count || windowStarts[place] != start { windowStarts.insert(start, at: place) }
   }

@@ -21,9 +21,6 @@ final class PartitionFinder {
 
   func restore(_ numbers: PartitionNumbers) { self.numbers = numbers }
 
-  /// See `PartitionNumbers.addWhole`.
-  func addWhole() { numbers.addWhole() }
-
   func partitions(of rows: SeriesSource.Rows, now: Int64) throws -> [Int] {
     try narrowPartitions(of: rows, now: now).map { Int($0) }
   }

@@ -32,8 +32,11 @@ struct PartitionLine {
 
   /// The starts of windows that are new, have changed, or are no more.
   struct Effect {
-    private(set) var starts: Set<Int64> = []
+    /// Most rows change one window, which is then `last` and needs no set.
+    private var others: Set<Int64>?
     private var last: Int64?
+    /// `Int64.max` without starts.
+    private(set) var earliestStart = Int64.max
     /// Whether rows came or went whose windows are still to be found.
     var isPending = false
 
@@ -42,16 +45,24 @@ struct PartitionLine {
 
     init(isIgnored: Bool = false) { self.isIgnored = isIgnored }
 
-    var isNothing: Bool { starts.isEmpty && !isPending }
+    var isNothing: Bool { last == nil && !isPending }
 
     mutating func add(_ start: Int64) {
       guard start != last, !isIgnored else { return }
-      starts.insert(start)
+      if let last, others?.insert(last) == nil { others = [last] }
       last = start
+      earliestStart = min(earliestStart, start)
     }
 
-    mutating func formUnion(_ more: some Sequence<Int64>) { starts.formUnion(more) }
+    /// A start may come twice.
+    func forEachStart(_ body: (Int64) -> Void) {
+      others?.forEach(body)
+      if let last { body(last) }
+    }
   }
+
+  /// Whether the windows follow from all rows. Otherwise they need `settle`.
+  var isSettled: Bool { changes.isEmpty }
 
   mutating func add(_ row: UnsafePointer<Word>, _ program: PartitionProgram, _ effect: inout Effect) {
     let stamp = RowStamp(row)
@@ -87,8 +98,13 @@ struct PartitionLine {
 
   /// The place of the first window that starts at a moment or later.
   func index(of start: Int64) -> Int {
-    if let last = windows.last, last.start < start { return windows.count }
-    return windows.partitionPoint(where: { $0.start < start })
+    // Most callers ask for one of the last windows.
+    var index = windows.count
+    for _ in 0..<3 {
+      guard index > 0, windows[index - 1].start >= start else { return index }
+      index -= 1
+    }
+    return (0..<index).partitionPoint(where: { windows[$0].start < start })
   }
 
   // MARK: Windows that follow from the rows before
@@ -121,12 +137,13 @@ struct PartitionLine {
 
   /// Whether a row cannot belong to the window before it.
   private func begins(_ row: UnsafePointer<Word>, _ number: Int, _ program: PartitionProgram) -> Bool {
-    guard let last = windows.last else { return true }
+    guard let last = windows.indices.last else { return true }
     switch program.rule {
     case .whole, .interval: return false
-    case .session(let tolerance): return row[0] - last.end > tolerance
-    case .state(let rule): return rule.state(of: last.state, with: row[RowStamp.wordCount + rule.input], program) == nil
-    case .event: return !last.isOpen
+    case .session(let tolerance): return row[0] - windows[last].end > tolerance
+    case .state(let rule):
+      return rule.state(of: windows[last].state, with: row[RowStamp.wordCount + rule.input], program) == nil
+    case .event: return !windows[last].isOpen
     case .count(_, let step): return number % step == 0
     }
   }
@@ -366,7 +383,7 @@ struct PartitionLine {
       return true
     }
     let end = isSettled ? nextOld : all.count
-    effect.formUnion(all[kept..<end].lazy.map(\.start))
+    for index in kept..<end { effect.add(all[index].start) }
     // A window that is kept ends elsewhere when the one after it has gone.
     if kept > 0, windows.indices.contains(kept - 1 - base), windows[kept - 1 - base].end != all[kept - 1].end {
       effect.add(all[kept - 1].start)

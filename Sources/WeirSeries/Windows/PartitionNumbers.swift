@@ -19,6 +19,9 @@ struct PartitionNumbers {
   private var last = 0
   private(set) var keys = Keys()
 
+  /// - Parameter count: of partitions without keys, which their owner tells apart.
+  init(count: Int = 0) { keys.count = count }
+
   /// - Returns: the number, which is new when it was `keys.count` before.
   mutating func number(of key: UnsafeBufferPointer<Word>) -> Int {
     if key.isEmpty { addWhole() }

@@ -48,6 +48,29 @@ struct RowEncoder {
         }
       }
     }
+
+    /// Goes through the rows, within each partition in the order of their stamps.
+    /// - Parameter partitions: one for each row.
+    func forEach(
+      in partitions: [Int32], _ body: (_ row: UnsafePointer<Word>, _ partition: Int) throws -> Void
+    ) rethrows {
+      try words.withUnsafeBufferPointer { words in
+        guard let start = words.baseAddress else { return }
+        func precedes(_ left: Int, _ right: Int) -> Bool {
+          guard partitions[left] == partitions[right] else { return partitions[left] < partitions[right] }
+          return RowStamp(start + left * width) < RowStamp(start + right * width)
+        }
+        let later = partitions.indices.dropFirst()
+        let isOrdered =
+          later.allSatisfy { precedes($0 - 1, $0) }
+          || later.allSatisfy { RowStamp(start + ($0 - 1) * width) < RowStamp(start + $0 * width) }
+        let order = isOrdered ? [] : partitions.indices.sorted(by: precedes)
+        for place in partitions.indices {
+          let row = isOrdered ? place : order[place]
+          try body(start + row * width, Int(partitions[row]))
+        }
+      }
+    }
   }
 
   /// - Parameters:

@@ -20,6 +20,18 @@ final class SequenceBook: WindowBook {
     return lines.reduce(0) { $0 + $1.rows.byteCount + $1.windows.count * windowBytes }
   }
 
+  func addPartition() {
+    lines.append(PartitionLine(program))
+    numbers = PartitionNumbers(count: lines.count)
+  }
+
+  func removePartition(_ partition: Int) {
+    precondition(touched.numbers.isEmpty, "the changes would belong to another partition")
+    lines.swapAt(partition, lines.count - 1)
+    lines.removeLast()
+    numbers = PartitionNumbers(count: lines.count)
+  }
+
   func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool {
     lines[partition].rows.hasRow(of: isWanted)
   }
@@ -51,35 +63,41 @@ final class SequenceBook: WindowBook {
   func add(_ rows: SeriesSource.Rows, _ intake: Intake) throws -> [Int64] {
     let encoded = try encoder.encode(
       RowBatch(rows.columns, count: rows.count, now: intake.now), tables: rows.tables, firstCopy: intake.firstCopy)
-    return try add(encoded, intake)
-  }
-
-  func add(encoded words: [Word]) throws {
-    let width = RowStamp.wordCount + program.inputs.count
-    _ = try add(RowEncoder.Rows(words: words, width: width, keys: [], keyCount: 0), Intake())
-  }
-
-  private func add(_ encoded: RowEncoder.Rows, _ intake: Intake) throws -> [Int64] {
-    // Partitions have their numbers by the order in which rows come, whatever their times are.
-    encoded.forEachKey { key in
-      if numbers.number(of: key) == lines.count { lines.append(PartitionLine(program)) }
+    if let partition = intake.partition {
+      return try add(encoded, to: [Int32](repeating: Int32(partition), count: rows.count), intake)
     }
+    // Partitions have their numbers by the order in which rows come, whatever their times are.
+    var partitions: [Int32] = []
+    partitions.reserveCapacity(rows.count)
+    encoded.forEachKey { key in
+      let partition = numbers.number(of: key)
+      if partition == lines.count { lines.append(PartitionLine(program)) }
+      partitions.append(Int32(partition))
+    }
+    return try add(encoded, to: partitions, intake)
+  }
+
+  func add(_ rows: SeriesSource.Rows, to partitions: [Int32], now: Int64) throws {
+    _ = try add(try encoder.encode(rows.batch(now: now), tables: rows.tables), to: partitions, Intake())
+  }
+
+  private func add(_ encoded: RowEncoder.Rows, to partitions: [Int32], _ intake: Intake) throws -> [Int64] {
     var late: [Int64] = []
     var seen = 0
-    try encoded.forEach { row, key in
+    let program = program
+    try encoded.forEach(in: partitions) { row, partition in
       try Interruption.check(atRow: seen)
       seen += 1
-      let partition = numbers.number(of: key)
       if intake.ignoresExpired, let limit = intake.limit, isExpired(row[0], partition, limit) {
         late.append(row[0])
         return
       }
       touched.change(partition) { effect in
         lines[partition].add(row, program, &effect)
-        effect.isPending = true
+        effect.isPending = effect.isPending || !lines[partition].isSettled
       }
     }
-    return late
+    return late.sorted()
   }
 
   func prepend(_ entries: [Word], to partition: Int) throws {
@@ -117,7 +135,7 @@ final class SequenceBook: WindowBook {
         for partition in lines.indices { _ = remove(row, from: partition, intake) }
         return
       }
-      let known = numbers.knownNumber(of: key)
+      let known = intake.partition ?? numbers.knownNumber(of: key)
       if let known, remove(row, from: known, intake) || !hasMovedRows { return }
       guard hasMovedRows else { return }
       for partition in lines.indices where partition != known {
@@ -160,7 +178,7 @@ final class SequenceBook: WindowBook {
   }
 
   func settle() throws {
-    for partition in touched.numbers {
+    for partition in touched.numbers where touched.isPending(partition) {
       try touched.change(partition) { effect in
         try lines[partition].settle(program, &effect)
         effect.isPending = false
@@ -169,15 +187,24 @@ final class SequenceBook: WindowBook {
   }
 
   func takeChanges() -> [WindowID] {
+    guard !touched.numbers.isEmpty else { return [] }
     var changes: [WindowID] = []
     for partition in touched.numbers {
-      for start in touched[partition].starts { changes.append(WindowID(partition: partition, start: start)) }
+      touched[partition].forEachStart { changes.append(WindowID(partition: partition, start: $0)) }
     }
-    touched.removeAll()
+    touched.removeAll { _, _ in true }
     return changes
   }
 
+  func ignoreChanges(after start: (_ partition: Int) -> Int64) {
+    touched.removeAll { partition, effect in effect.earliestStart > start(partition) }
+  }
+
   // MARK: Values
+
+  func rowCounts(of rows: [WindowedQuery.Row]) -> [Int] {
+    rows.map { row in row.place.map { lines[row.partition].windows[$0].rowCount } ?? 0 }
+  }
 
   func values(of aggregate: Int, in rows: [WindowedQuery.Row]) throws -> [Scalar] {
     try rows.map { row in

@@ -78,7 +78,7 @@ struct TimeOrderedRows {
     let stamp = RowStamp(row)
     count += 1
     if last.map({ $0 < stamp }) ?? true {
-      if chunks.isEmpty || rowCount(chunks.count - 1) >= Self.chunkRowsMax { chunks.append([]) }
+      if chunks.isEmpty || chunks[chunks.count - 1].count >= Self.chunkRowsMax * width { chunks.append([]) }
       chunks[chunks.count - 1].append(contentsOf: UnsafeBufferPointer(start: row, count: width))
       last = stamp
       return

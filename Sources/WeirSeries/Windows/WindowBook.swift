@@ -26,6 +26,8 @@ struct Intake {
   var firstCopy: Word?
   /// Rows with one key may be in several partitions. One that is removed is looked for in all of them.
   var hasSpreadKeys = false
+  /// The partition of all rows; nil where their keys tell it.
+  var partition: Int?
   /// The instant of the statement, in ticks.
   var now: Int64 = 0
 }
@@ -38,6 +40,13 @@ protocol WindowBook: AnyObject {
   var partitionNumbers: PartitionNumbers { get }
   /// An estimate of the memory of its rows and windows.
   var byteCount: Int { get }
+
+  /// Adds a partition with the next number.
+  /// - Precondition: the query has no keys.
+  func addPartition()
+  /// Removes a partition with its rows. The last partition gets its number.
+  /// - Precondition: the query has no keys, and the changes have been taken.
+  func removePartition(_ partition: Int)
 
   func hasRow(in partition: Int, of isWanted: (_ table: Word) -> Bool) -> Bool
   /// No row of a partition is earlier; nil without rows.
@@ -64,9 +73,9 @@ protocol WindowBook: AnyObject {
   /// Adds rows that the conditions have left.
   /// - Returns: the times of those that came too late to count.
   func add(_ rows: SeriesSource.Rows, _ intake: Intake) throws -> [Int64]
-  /// Adds rows that the book's `RowEncoder` has encoded, and that count in all their windows.
-  /// - Precondition: the query has no keys.
-  func add(encoded words: [Word]) throws
+  /// Adds rows that count in all their windows, each to a given partition.
+  /// - Parameter now: in ticks.
+  func add(_ rows: SeriesSource.Rows, to partitions: [Int32], now: Int64) throws
   /// Adds entries that are earlier than all rows of their partition. `takeChanges` does not give their windows.
   /// - Precondition: the partition is known, and the changes have been taken.
   func prepend(_ entries: [Word], to partition: Int) throws
@@ -79,15 +88,22 @@ protocol WindowBook: AnyObject {
 
   /// The windows that are new, have changed, or are no more since the last call.
   func takeChanges() -> [WindowID]
+  /// Forgets changes that concern only the windows after a start.
+  /// - Precondition: the book is settled.
+  func ignoreChanges(after start: (_ partition: Int) -> Int64)
 
+  /// The number of rows in each of some windows that have rows.
+  func rowCounts(of rows: [WindowedQuery.Row]) -> [Int]
   /// The values of an aggregate in some windows; those without rows give null.
   func values(of aggregate: Int, in rows: [WindowedQuery.Row]) throws -> [Scalar]
   /// For each of some inputs its values in all rows of a window, in their order.
   func words(of inputs: [Int], in row: WindowedQuery.Row) -> [[Word]]
 
-  func save(_ encoder: inout ByteEncoder)
-  /// - Precondition: the book is empty.
-  func restore(_ decoder: inout ByteDecoder) throws
+  /// - Parameter partition: is saved as the only one of a book; nil for all.
+  func save(_ encoder: inout ByteEncoder, partition: Int?)
+  /// - Parameter partition: gets the rows of a saved book with one partition; nil for a whole book.
+  /// - Precondition: that partition or the book is empty.
+  func restore(_ decoder: inout ByteDecoder, partition: Int?) throws
 }
 
 extension PartitionProgram {

@@ -2,12 +2,13 @@
 enum WindowRule {
   /// All of them.
   case whole
-  case interval(IntervalRule)
+  /// The large rules are boxed, because a program is passed for each row.
+  indirect case interval(IntervalRule)
   /// Rows whose distance is at most `tolerance` ticks.
   case session(tolerance: Int64)
   case state(StateRule)
   /// From a row where the first condition holds to one where the second does.
-  case event(EventRule)
+  indirect case event(EventRule)
   /// `size` rows, from every `step`th row on.
   case count(size: Int, step: Int)
 
@@ -58,7 +59,7 @@ struct PartitionProgram {
   var closesWithLastRow = false
   /// Whether all windows with one start are output, as the events of a trigger are; otherwise only the first is.
   var outputsEqualStarts = false
-  /// Whether each partition has a book of its own, which should then be small.
+  /// Whether each outer window has a book of its own, which should then be small.
   var hasManyBooks = false
   /// Whether the query may take a column or tag from the row that an aggregate has picked.
   var readsPickedRows = true

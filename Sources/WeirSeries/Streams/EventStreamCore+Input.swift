@@ -1,0 +1,202 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+// The windows take the new rows of all partitions as one batch, and only the partitions that may have events get a
+// step. A partition with late, replaced or deleted rows takes its input within its step.
+extension EventStreamCore {
+  /// The input of the partitions that take it by themselves.
+  private struct SingleInputs {
+    let input: StreamInput
+    var partitions: Set<Int>
+    /// Indices of rows, by partition. `stored` is nil where it equals `inserted`.
+    var inserted: [Int: ArraySlice<Int>] = [:]
+    let stored: [Int: ArraySlice<Int>]?
+    let deleted: [Int: ArraySlice<Int>]
+    let replaced: [Int: ArraySlice<Int>]
+
+    func input(of number: Int) throws -> StreamInput {
+      let new = try input.inserted.subset(inserted[number] ?? [])
+      var own = StreamInput(
+        deleted: try deleted[number].flatMap { try input.deleted?.subset($0) },
+        replaced: try replaced[number].flatMap { try input.replaced?.subset($0) }, inserted: new,
+        stored: try stored.map { try input.stored.subset($0[number] ?? []) } ?? new)
+      own.expiry = input.expiry
+      return own
+    }
+  }
+
+  /// The events that are handled together.
+  private static let draftEventsMax = 256
+
+  func take(_ input: StreamInput, now: Int64) throws {
+    let (input, ledger) = (try input.since(plan.firstTick), plan.source.ledger)
+    if input.expiry > .min, plan.layers.isEmpty, input.inserted.earliestTick <= ledger.lastMarkedTick {
+      // These rows stay in `%%trows` when they expire, unlike those from before the stream.
+      ledger.mark(input.inserted.ledgerKeys(nil).filter { $0.time <= ledger.earlierTick(of: $0.table) })
+    }
+    var rows = try partitioned(input.inserted, now)
+    var singles = try singleInputs(of: input, rows, now)
+    var isBatched = windows != nil && plan.isTriggerRowWise
+    if isBatched, let filter = windows?.query.filter {
+      let tick = plan.clock.precision.ticks(ofNanoseconds: now)
+      isBatched = try isolatedError { try rows.applyFilter(filter, now: tick) } == nil
+    }
+    var batch: (partitions: [Int], changes: [WindowID]) = ([], [])
+    if isBatched {
+      isBatched = try isolatedError { batch = try takeBatch(rows, besides: &singles.partitions, now) } == nil
+    }
+    // After an error each partition computes its own rows, and the one that has the error reports it.
+    if !isBatched { singles.partitions.formUnion(rows.partitions.lazy.map { Int($0) }) }
+    singles.inserted = try rows.indices(of: singles.partitions)
+    try takeSteps(batch.partitions, changes: batch.changes[...], singles, now)
+    try finishStep()
+  }
+
+  /// Runs some work, and returns an error that leaves the other partitions able to go on.
+  /// - Throws: the errors that suspend the stream.
+  private func isolatedError(of work: () throws -> Void) throws -> (any Error)? {
+    do { try work() } catch {
+      let kind = ScriptError(error, at: .none).kind
+      if error is IncompleteState || kind == .memory || kind == .interrupted { throw error }
+      return error
+    }
+    return nil
+  }
+
+  /// Finds the partitions with deleted or replaced rows.
+  private func singleInputs(of input: StreamInput, _ rows: TriggerRows, _ now: Int64) throws -> SingleInputs {
+    let stored = input.stored.count == input.inserted.count ? nil : try partitioned(input.stored, now).indices()
+    let deleted = try input.deleted.map { try partitioned($0, now).indices() } ?? [:]
+    let replaced = try input.replaced.map { try partitioned($0, now).indices() } ?? [:]
+    var partitions = Set(deleted.keys)
+    partitions.formUnion(replaced.keys)
+    if let stored {
+      for (number, own) in try rows.indices() where stored[number]?.count != own.count { partitions.insert(number) }
+    }
+    return SingleInputs(input: input, partitions: partitions, stored: stored, deleted: deleted, replaced: replaced)
+  }
+
+  /// Gives the windows the rows of the timely partitions.
+  /// - Parameter singles: gets the other partitions.
+  private func takeBatch(
+    _ rows: TriggerRows, besides singles: inout Set<Int>, _ now: Int64
+  ) throws -> (partitions: [Int], changes: [WindowID]) {
+    guard let windows else { return ([], []) }
+    singles.formUnion(windows.untimelyPartitions(of: rows))
+    if let expiry = plan.options.expiry {
+      for (tick, number) in zip(rows.ticks, rows.partitions)
+      where tick < groups[Int(number)].latest.clampedDifference(expiry) { singles.insert(Int(number)) }
+    }
+    let timely = try rows.excluding(singles)
+    let batch = try windows.add(timely: timely, now: now)
+    if plan.options.expiry != nil {
+      for (tick, number) in zip(timely.ticks, timely.partitions) {
+        groups[Int(number)].latest = max(groups[Int(number)].latest, tick)
+      }
+    }
+    return batch
+  }
+
+  /// Finds and handles the events, partition by partition.
+  /// - Parameters:
+  ///   - batched: the partitions of the batch that may have events, ascending.
+  ///   - changes: their changed windows, ascending.
+  /// - Throws: the first error of a partition, after the steps of the others.
+  private func takeSteps(
+    _ batched: [Int], changes: ArraySlice<WindowID>, _ singles: SingleInputs, _ now: Int64
+  ) throws {
+    let numbers = singles.partitions.isEmpty ? batched : (batched + singles.partitions).sorted()
+    var (draft, changes) = (EventDraft(), changes)
+    var firstError: (any Error)?
+    func attempt(_ work: () throws -> Void) throws {
+      if let error = try isolatedError(of: work), firstError == nil { firstError = error }
+    }
+    for (index, number) in numbers.enumerated() {
+      try Interruption.check(atRow: index + 1)
+      if singles.partitions.contains(number) {
+        try attempt { try take(try singles.input(of: number), by: number, &draft, now) }
+      } else if let windows {
+        try windows.selecting(number) {
+          while let window = changes.first, window.partition == number {
+            windows.changes.insert(window.start, in: number)
+            changes = changes.dropFirst()
+          }
+          windows.noteDelays(now)
+          try windows.findEvents(&draft)
+        }
+      }
+      guard draft.events.count >= Self.draftEventsMax || index + 1 == numbers.count, !draft.events.isEmpty else { continue }
+      windows?.countRows(of: &draft.events)
+      for event in draft.events { try attempt { try handle(event.occasion, event.partition, now) } }
+      draft.events.removeAll(keepingCapacity: true)
+    }
+    if let firstError { throw firstError }
+  }
+
+  /// Takes in any input of one partition.
+  private func take(_ input: StreamInput, by number: Int, _ draft: inout EventDraft, _ now: Int64) throws {
+    let group = groups[number]
+    if let windows {
+      return try windows.selecting(number) {
+        try apply(try withoutExpired(input, group, now), to: windows, in: number, now)
+        try windows.findEvents(&draft)
+      }
+    }
+    let input = try withoutExpired(input, group, now)
+    if let nested = group.nested { return draft.append(try nested.take(input, now: now), in: number) }
+    let rows = try plan.counted(input.stored, now: now)
+    group.hasRows = group.hasRows || (plan.isFormat4 ? input.inserted : rows).count > 0
+    if plan.readsRows { group.rows.append(rows) }
+  }
+
+  /// Applies `expired_time`. Rows of one statement do not expire each other.
+  private func withoutExpired(_ input: StreamInput, _ group: Group, _ now: Int64) throws -> StreamInput {
+    guard let expiry = plan.options.expiry else { return input }
+    let (oldest, ticks) = (group.latest.clampedDifference(expiry), input.inserted.ticks)
+    if input.earliestTick < oldest {
+      var ignored = try input.selecting { rows in try rows.selecting { time, _ in time < oldest } }
+      ignored.deleted = nil
+      try windows?.markIgnored(ignored, now: now)
+      group.nested?.ignore(ignored)
+    }
+    var rest = try input.since(oldest)
+    rest.deleted = input.deleted
+    for tick in ticks where tick < oldest { windows?.lateRows.add(tick, by: oldest - tick, now: now) }
+    group.latest = max(group.latest, ticks.max() ?? .min)
+    return rest
+  }
+
+  private func apply(_ input: StreamInput, to windows: WindowStreamCore, in number: Int, _ now: Int64) throws {
+    let admitted = try windows.admit(input, deletesSilently: !plan.options.countsDeleted, now: now)
+    var input = admitted.input
+    if !plan.options.countsDeleted, let deleted = input.deleted.take() {
+      // The windows are told of removed rows, which are no event.
+      var none = input.inserted
+      try none.keep([])
+      let openStart = windows.firstOpenStart(in: number)
+      try windows.apply(StreamInput(deleted: deleted, replaced: nil, inserted: none, stored: none), now: now)
+      try windows.discardEvents()
+      if let openStart { windows.markClosedWindows(from: openStart, in: number) }
+    }
+    windows.finalWindows = admitted.final
+    try windows.apply(input, now: now)
+  }
+}
+
+extension StreamInput {
+  /// The part that concerns rows at or after a tick.
+  fileprivate func since(_ first: Int64) throws -> StreamInput {
+    guard first > .min else { return self }
+    return try selecting { try $0.since(first) }
+  }
+}
+
+extension SeriesSource.Rows {
+  /// - Parameter rows: ascending.
+  fileprivate func subset(_ rows: ArraySlice<Int>) throws -> SeriesSource.Rows {
+    var own = self
+    if rows.count < count { try own.keep(Array(rows)) }
+    return own
+  }
+}

@@ -1,0 +1,196 @@
+import WeirHost
+import WeirTables
+
+/// The state that few partitions of a trigger have between their steps.
+struct ParkedState {
+  var changedStarts: [Int64]
+  var lateRows: LateRows
+  var clockRule: ClockRule
+  var unfilledGap: Int64?
+}
+
+// The core of a trigger has all its partitions in one book, under the numbers that `EventStreamCore` gives them. Each
+// has its own watermark, so a step that needs a watermark first selects a partition. `threshold`, `partitions`,
+// `changes`, `lateRows` and `clockRule` then refer to that one. A stream of the 3.3 syntax never selects one.
+extension WindowStreamCore {
+  /// The partitions that the present step is about.
+  var partitions: Range<Int> { selected.map { $0..<$0 + 1 } ?? book.keys.indices }
+
+  /// The entries of `partitions`.
+  func selection<Value>(of values: [Int: Value]) -> [Int: Value] {
+    guard let selected else { return values }
+    return values[selected].map { [selected: $0] } ?? [:]
+  }
+
+  func threshold(in partition: Int) -> Int64? {
+    eventRules == nil ? threshold : timelines[partition].threshold(watermark: options.watermark)
+  }
+
+  func selecting<Result>(_ partition: Int, _ step: () throws -> Result) rethrows -> Result {
+    select(partition)
+    defer { deselect(partition) }
+    return try step()
+  }
+
+  /// Runs a step once for each partition of a trigger, or once for all partitions of another stream.
+  func forEachTimeline(_ step: () throws -> Void) rethrows {
+    guard eventRules != nil else { return try step() }
+    for partition in timelines.indices { try selecting(partition, step) }
+  }
+
+  private func select(_ partition: Int) {
+    precondition(selected == nil, "another partition is selected")
+    selected = partition
+    guard !parked.isEmpty, let state = parked.removeValue(forKey: partition) else { return }
+    for start in state.changedStarts { changes.insert(start, in: partition) }
+    lateRows = state.lateRows
+    clockRule = state.clockRule
+    unfilledGap = state.unfilledGap
+  }
+
+  private func deselect(_ partition: Int) {
+    collectChanges()
+    selected = nil
+    finalWindows = nil
+    guard !changes.isEmpty || lateRows.count > 0 || clockRule.hasWindows || unfilledGap != nil else { return }
+    if !changes.isEmpty { timelines[partition].isSettled = false }
+    parked[partition] = ParkedState(
+      changedStarts: changes.sorted().map(\.start), lateRows: lateRows, clockRule: clockRule, unfilledGap: unfilledGap)
+    changes.removeAll()
+    lateRows = LateRows()
+    clockRule.removeWindows()
+    unfilledGap = nil
+  }
+
+  /// The rows that came too late, partition by partition for a trigger.
+  var newestLateRows: [LateRows.Entry] {
+    lateRows.newest + parked.sorted { $0.key < $1.key }.flatMap(\.value.lateRows.newest)
+  }
+
+  // MARK: Adding and removing partitions
+
+  /// Adds a partition of a trigger, which gets the next number.
+  func addPartition() {
+    book.addPartition()
+    timelines.append(Timeline())
+    written.append(SortedTimes())
+    opened.append(SortedTimes())
+  }
+
+  /// Removes a partition of a trigger. The last partition gets its number.
+  func removePartition(_ partition: Int) {
+    precondition(selected == nil, "a partition is selected")
+    let last = timelines.count - 1
+    func move<Value>(_ values: inout [Value]) {
+      values.swapAt(partition, last)
+      values.removeLast()
+    }
+    func move<Value>(_ values: inout [Int: Value]) {
+      let moved = values.removeValue(forKey: last)
+      if partition < last { values[partition] = moved }
+    }
+    book.removePartition(partition)
+    move(&timelines)
+    move(&written)
+    move(&opened)
+    move(&horizons)
+    move(&keptEntries)
+    move(&floors)
+    move(&parked)
+    parked[partition]?.clockRule.moveWindows(to: partition)
+  }
+
+  // MARK: Rows of many partitions
+
+  /// The partitions with a row that may be ignored, or that needs windows which are not in memory. Each of them takes
+  /// its rows in a step of its own.
+  func untimelyPartitions(of rows: TriggerRows) -> Set<Int> {
+    let (checksLateRows, watermark) = (options.ignoresExpired || ledger.expiry > .min, options.watermark)
+    let (timelines, lastRetaggedTick) = (timelines, ledger.lastRetaggedTick)
+    var found: Set<Int> = []
+    for (tick, partition) in zip(rows.ticks, rows.partitions) {
+      let timeline = timelines[Int(partition)]
+      let isLate = tick < timeline.timelyTick && tick < timeline.threshold(watermark: watermark) ?? .min
+      if checksLateRows && isLate || tick < timeline.safeTick || tick <= lastRetaggedTick {
+        found.insert(Int(partition))
+      }
+    }
+    return found
+  }
+
+  /// Adds the rows of all timely partitions at once. An expression that fails leaves the state unchanged.
+  /// - Returns: the partitions that may have events, and the changes that their steps need, both ascending.
+  func add(timely rows: TriggerRows, now: Int64) throws -> (partitions: [Int], changes: [WindowID]) {
+    let counted = try rows.counted()
+    if counted.rows.count > 0 {
+      try book.add(counted.rows, to: counted.partitions, now: clock.precision.ticks(ofNanoseconds: now))
+      try book.settle()
+    }
+    var listed: [Int] = []
+    timelines.withUnsafeMutableBufferPointer { timelines in
+      for (tick, number) in zip(rows.ticks, rows.partitions) {
+        let partition = Int(number)
+        timelines[partition].latest = max(timelines[partition].latest, tick)
+        if !timelines[partition].isListed { listed.append(partition) }
+        timelines[partition].isListed = true
+      }
+    }
+    // `appendClosedStarts` finds these windows when they close.
+    if eventRules?.followsOpenWindows == false { book.ignoreChanges(after: { timelines[$0].closedStart }) }
+    var changed = ChangedWindows()
+    changed.insert(book.takeChanges())
+    let windows = changed.sorted()
+    for window in windows { timelines[window.partition].isSettled = false }
+    let isInterval = query.program.rule.isInterval
+    listed.removeAll { partition in
+      timelines[partition].isListed = false
+      let timeline = timelines[partition]
+      guard timeline.isSettled, let limit = timeline.threshold(watermark: options.watermark) else { return false }
+      if isInterval { return limit <= timeline.dueTick }
+      return timeline.openPlace == book.windowCount(of: partition) || !isClosed(timeline.openPlace, partition, limit)
+    }
+    listed.sort()
+    return (listed, windows)
+  }
+
+  // MARK: Open windows
+
+  /// Notes which windows of the selected partition are open.
+  /// - Precondition: the closed ones have had their events, or are in `changes`.
+  func noteOpenWindows() {
+    guard let partition = selected, let limit = threshold else { return }
+    timelines[partition].isSettled = false
+    guard case .interval(let rule) = query.program.rule else {
+      let open = firstOpenPlace(in: partition, limit)
+      let start = open > 0 ? book.window(open - 1, of: partition).start : .min
+      timelines[partition].closedStart = start
+      timelines[partition].closedCount = open - book.place(of: start, in: partition)
+      timelines[partition].openPlace = open
+      return
+    }
+    let start = rule.firstStart(reaching: limit + (query.program.closesWithLastRow ? 1 : 0))
+    timelines[partition].closedStart = start.clampedDifference(1)
+    timelines[partition].dueTick = query.program.closingTick(of: SeriesWindow(start: start, end: rule.end(of: start)))
+    if rule.isTumbling {
+      timelines[partition].timelyTick = start
+    } else if !options.ignoresExpired {
+      timelines[partition].timelyTick = max(start, rule.end(of: rule.previous(before: start)))
+    }
+  }
+
+  /// Adds the starts of the windows that have closed since `noteOpenWindows`.
+  func appendClosedStarts(in partition: Int, _ limit: Int64, to starts: inout [Int64]) {
+    let (timeline, book) = (timelines[partition], book)
+    var place = book.place(of: timeline.closedStart + 1, in: partition)
+    if timeline.closedCount > 0 {
+      place = min(place, book.place(of: timeline.closedStart, in: partition) + timeline.closedCount)
+    }
+    let count = book.windowCount(of: partition)
+    while place < count {
+      let window = book.window(place, of: partition)
+      guard query.program.closingTick(of: window) < limit else { return }
+      place += 1
+      if query.program.isClosed(window, isLast: place == count, limit) { starts.append(window.start) }
+    }
+  }
+}
