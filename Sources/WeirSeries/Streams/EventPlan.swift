@@ -234,6 +234,8 @@ struct StreamOccasion {
   var previous: SeriesWindow?
   /// The nested windows around this one, the outermost first.
   var outerWindows: [SeriesWindow] = []
+  /// For nested windows: the first row at or after this tick has caused the event.
+  var causeTick = Int64.min
 
   /// The window of a layer. The event that only shows the columns of the query has no outer ones.
   func window(at level: Int) -> StreamOccasion {

@@ -26,7 +26,7 @@ extension EventStreamCore {
     }
   }
 
-  /// The events that are handled together.
+  /// The events that are handled together, unless their order needs all events of the statement.
   private static let draftEventsMax = 256
 
   func take(_ input: StreamInput, now: Int64) throws {
@@ -42,6 +42,7 @@ extension EventStreamCore {
       let tick = plan.clock.precision.ticks(ofNanoseconds: now)
       isBatched = try isolatedError { try rows.applyFilter(filter, now: tick) } == nil
     }
+    var order = eventOrder(of: rows)
     var batch: (partitions: [Int], changes: [WindowID]) = ([], [])
     if isBatched {
       isBatched = try isolatedError { batch = try takeBatch(rows, besides: &singles.partitions, now) } == nil
@@ -49,7 +50,7 @@ extension EventStreamCore {
     // After an error each partition computes its own rows, and the one that has the error reports it.
     if !isBatched { singles.partitions.formUnion(rows.partitions.lazy.map { Int($0) }) }
     singles.inserted = try rows.indices(of: singles.partitions)
-    try takeSteps(batch.partitions, changes: batch.changes[...], singles, now)
+    try takeSteps(batch.partitions, changes: batch.changes[...], singles, &order, now)
     try finishStep()
   }
 
@@ -75,6 +76,12 @@ extension EventStreamCore {
       for (number, own) in try rows.indices() where stored[number]?.count != own.count { partitions.insert(number) }
     }
     return SingleInputs(input: input, partitions: partitions, stored: stored, deleted: deleted, replaced: replaced)
+  }
+
+  /// Nil where the order in which the events are found cannot show.
+  private func eventOrder(of rows: TriggerRows) -> EventOrder? {
+    guard plan.notice != nil || rules.followsOpenings && rules.followsClosings else { return nil }
+    return EventOrder(rows, windows, isAcrossPartitions: plan.notice != nil)
   }
 
   /// Gives the windows the rows of the timely partitions.
@@ -104,9 +111,10 @@ extension EventStreamCore {
   ///   - changes: their changed windows, ascending.
   /// - Throws: the first error of a partition, after the steps of the others.
   private func takeSteps(
-    _ batched: [Int], changes: ArraySlice<WindowID>, _ singles: SingleInputs, _ now: Int64
+    _ batched: [Int], changes: ArraySlice<WindowID>, _ singles: SingleInputs, _ order: inout EventOrder?, _ now: Int64
   ) throws {
     let numbers = singles.partitions.isEmpty ? batched : (batched + singles.partitions).sorted()
+    let eventsMax = order?.isAcrossPartitions == true ? .max : Self.draftEventsMax
     var (draft, changes) = (EventDraft(), changes)
     var firstError: (any Error)?
     func attempt(_ work: () throws -> Void) throws {
@@ -126,8 +134,9 @@ extension EventStreamCore {
           try windows.findEvents(&draft)
         }
       }
-      guard draft.events.count >= Self.draftEventsMax || index + 1 == numbers.count, !draft.events.isEmpty else { continue }
+      guard draft.events.count >= eventsMax || index + 1 == numbers.count, !draft.events.isEmpty else { continue }
       windows?.countRows(of: &draft.events)
+      try order?.sort(&draft.events)
       for event in draft.events { try attempt { try handle(event.occasion, event.partition, now) } }
       draft.events.removeAll(keepingCapacity: true)
     }

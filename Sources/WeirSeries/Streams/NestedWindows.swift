@@ -124,7 +124,8 @@ final class NestedWindows {
       try Interruption.check()
       var peers = rows
       try peers.keep(places)
-      let occasions = try layers.take(peers, at: tick, now: now)
+      var occasions = try layers.take(peers, at: tick, now: now)
+      for index in occasions.indices { occasions[index].causeTick = tick.clampedSum(plan.options.windows.watermark) }
       if tick > known {
         found += occasions
       } else if tick >= changed?.lowerBound ?? .max, laterWindows < 2 || movesAll, !beginsWithin || windowCount > 1 {
