@@ -18,9 +18,9 @@ final class LocalFileLock: FileLock {
       return .refused(holder: lock.writtenNumber())
     }
     let number = Array("\(getpid())\n".utf8)
-    guard ftruncate(descriptor, 0) == 0, pwrite(descriptor, number, number.count, 0) == number.count else {
-      throw .last("write", path)
-    }
+    guard ftruncate(descriptor, 0) == 0 else { throw .last("write", path) }
+    // The number only serves messages. A full disk must not keep a process from opening, or dropping, its tables.
+    if pwrite(descriptor, number, number.count, 0) != number.count { _ = ftruncate(descriptor, 0) }
     return .taken(lock)
   }
 
