@@ -135,6 +135,7 @@ extension EventStreamCore {
       encoder.add(UInt64(group.formerKeys.count))
       for key in group.formerKeys { encoder.add(scalars: key) }
       withWindows(of: number) { $0.saveHistory(&encoder) }
+      group.nested?.saveHistory(&encoder)
     }
   }
 
@@ -143,6 +144,7 @@ extension EventStreamCore {
     for (number, group) in groups.enumerated() {
       group.formerKeys = try (0..<decoder.count()).map { _ in try decoder.scalars() }
       try withWindows(of: number) { try $0.restoreHistory(&decoder) }
+      try group.nested?.restoreHistory(&decoder)
     }
   }
 }

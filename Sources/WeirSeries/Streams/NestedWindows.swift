@@ -17,6 +17,8 @@ final class NestedWindows {
   private var resumeTick = Int64.max
   /// The layers have got all rows up to this time.
   private var limit = Int64.min
+  /// The first `max_delay` timer of layers that have left memory, in nanoseconds since 1970.
+  private var carriedWakeTime = Int64.max
 
   init(_ plan: EventPlan, key: [Scalar]) {
     self.plan = plan
@@ -24,7 +26,7 @@ final class NestedWindows {
   }
 
   var byteCount: Int { root?.byteCount ?? 0 }
-  var wakeTime: Int64 { root?.wakeTime ?? .max }
+  var wakeTime: Int64 { min(root?.wakeTime ?? .max, carriedWakeTime) }
 
   /// No row of an open window is earlier.
   var firstOpenTick: Int64 { min(resumeTick, limit + 1) }
@@ -36,7 +38,7 @@ final class NestedWindows {
   }
 
   /// Makes the layers get the rows of the last outermost window again, because the table has others now.
-  func forgetLayers() { root = nil }
+  func forgetLayers() { (carriedWakeTime, root) = (wakeTime, nil) }
 
   /// Keeps new rows from ever entering the layers. A changed row cannot keep its old values, and counts with the new.
   func ignore(_ input: StreamInput) {
@@ -73,8 +75,15 @@ final class NestedWindows {
 
   /// The events whose `max_delay` has passed.
   func wake(now: Int64) throws -> [StreamOccasion] {
-    try root?.visitLeaf(at: limit) { leaf in
-      leaf.core.wake(now: now)
+    var due = now
+    if carriedWakeTime <= now, case .maxDelay(let delay) = plan.options.windows.trigger {
+      carriedWakeTime = .max
+      if root == nil { _ = try advance(to: limit, repeating: nil, now: now) }
+      // Rebuilding the layers has started the timers again.
+      due = now.clampedSum(delay)
+    }
+    return try root?.visitLeaf(at: limit) { leaf in
+      leaf.core.wake(now: due)
       return try leaf.core.takeOccasions()
     } ?? []
   }
@@ -145,6 +154,15 @@ final class NestedWindows {
     firstTick = try decoder.number()
     resumeTick = try decoder.number()
     limit = try decoder.number()
+  }
+
+  /// Saves the state that format 6 has added.
+  func saveHistory(_ encoder: inout ByteEncoder) {
+    if case .maxDelay = plan.options.windows.trigger { encoder.add(wakeTime) }
+  }
+
+  func restoreHistory(_ decoder: inout ByteDecoder) throws {
+    if case .maxDelay = plan.options.windows.trigger { carriedWakeTime = try decoder.number() }
   }
 }
 
