@@ -221,7 +221,10 @@ extension WindowStreamCore {
     if fillsGap, fillsTail, draft.starts.last ?? .min <= firstWritableStart(in: partition) { noteClosedGap() }
     defer { changes.removeAll() }
     for window in changes.sorted() { draft.starts.append(window.start) }
-    for window in due { draft.starts.append(window.start) }
+    // A window that has closed before its `max_delay` has had its event.
+    for window in due where !isTrigger || window.start > timelines[partition].closedStart {
+      draft.starts.append(window.start)
+    }
     guard !draft.starts.isEmpty else { return }
     try draft.starts.sortDistinct()
     draft.output.begin(partition)
