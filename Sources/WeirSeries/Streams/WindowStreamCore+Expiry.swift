@@ -69,8 +69,9 @@ extension WindowStreamCore {
       if let found = known[partition] { return found }
       var found = finalBounds(in: partition, expiry: expiry)
       if partition < 0, mayLoad(input) { found = (.min, .min) }
-      if input.isMove, firstDeletedTick < found.tick {
-        // Rows that have left an open window of their old partition must count in the new one.
+      if input.isMove, firstDeletedTick < found.tick, partition < 0 || !query.program.rule.isInterval {
+        // Rows that have left an open window of their old partition must count in the new one, except in an interval
+        // that is final there.
         found = (min(found.start, firstStart(ofWindowAt: firstDeletedTick)), firstDeletedTick)
       }
       known[partition] = found
