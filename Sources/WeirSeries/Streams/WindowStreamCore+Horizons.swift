@@ -152,15 +152,16 @@ extension WindowStreamCore {
     }
   }
 
-  /// Forgets that windows without rows were written, so that no later step removes their output.
+  /// Forgets that windows without rows were written, so that no later step removes their output. `fill` spares those
+  /// after the last window by itself, because it must not write all of them again.
   private func protectOutput(besides windows: [SeriesWindow], in partition: Int, open: Set<WindowID>) {
     let starts = Set(windows.map(\.start))
-    let (first, last) = (windows.first?.start ?? .max, windows.last?.start ?? .min)
+    let first = horizons[partition] == nil ? windows.first?.start ?? .max : .min
     // An interval that is computed from the table loses its output only by a change of its own rows.
     let keepsClosed = evictable != nil
     written[partition] = SortedTimes(
       written[partition].times.filter { start in
-        guard query.fill == nil else { return start >= first && start <= last }
+        guard query.fill == nil else { return start >= first }
         return starts.contains(start) || keepsClosed && !open.contains(WindowID(partition: partition, start: start))
       })
   }
@@ -197,7 +198,9 @@ extension WindowStreamCore {
         if isIgnored, !mayCountLateRows || time < horizon?.firstTick ?? .max { continue }
         if isRemoved, ledger.formerTags[key.table] != nil || hasSpreadKeys { earliestOfAll = min(earliestOfAll, time) }
         guard let horizon, time < horizon.safeTick else { continue }
-        if isDeleted, deletesSilently, time < horizon.firstTick, !movesLaterBorders, !ledger.isMarked(key) {
+        // Only its window tells whether the row is in a final one.
+        let isSilent = deletesSilently && !movesLaterBorders && (ledger.expiry == .min || query.program.rule.isInterval)
+        if isDeleted, isSilent, time < horizon.firstTick, !ledger.isMarked(key) {
           doubted.insert(partition)
         } else {
           earliest[partition] = min(earliest[partition] ?? .max, time)
@@ -314,6 +317,13 @@ extension WindowStreamCore {
       }
       guard window.start < end else { break }
       starts.append(window.start)
+    }
+    if query.fill != nil, case .interval(let rule) = query.program.rule {
+      if let last = starts.last, last < end, rule.stepCount(from: last, to: end) <= gapMax {
+        starts += sequence(first: rule.next(after: last), next: rule.next(after:)).prefix { $0 < end }
+      } else if starts.isEmpty, end > .min, horizons[partition] == nil {
+        end = max(end, book.windowCount(of: partition) > 0 ? book.window(0, of: partition).start : .max)
+      }
     }
     _ = written[partition].replace(after: .min, before: end, with: starts)
     // An earlier session, state or event may have its start only because the book lacks rows.

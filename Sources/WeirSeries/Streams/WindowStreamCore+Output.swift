@@ -262,16 +262,29 @@ extension WindowStreamCore {
       }
       draft.runs.append(first..<draft.lines.count)
       let firstWritable = firstWritableStart(in: partition)
+      // The results after the last window are those of dropped tables. They stay, and expired ones are final.
+      let lastWritten = written[partition].times.last ?? .min
+      let hasFinalTail = !fillsTail && ledger.expiry > low && place(of: lastWritten, in: partition) == nil
+      let finalEnd = hasFinalTail ? min(ledger.expiry, lastWritten + 1) : .min
       draft.starts.removeAll(keepingCapacity: true)
       for index in first..<draft.lines.count where draft.lines[index].isWritten {
         let row = draft.lines[index].row
-        draft.lines[index].isWritten = row.start >= firstWritable
+        draft.lines[index].isWritten = row.start >= firstWritable && (row.place != nil || row.start >= finalEnd)
         if row.start >= firstWritable { draft.starts.append(row.start) }
         if fillsTail, row.place == nil { draft.lines[index].wasWritten = written[partition].contains(row.start) }
       }
-      let removed = written[partition].replace(
-        after: low < firstWritable ? firstWritable - 1 : low, before: high, with: draft.starts)
-      if !removed.isEmpty { draft.removed += removed }
+      var end = high
+      if high == .max, lastWritten > draft.starts.last ?? low {
+        end = max(draft.starts.last ?? low, starts.last(where: written[partition].contains) ?? .min) + 1
+      }
+      if fillsTail, low == .min, horizons[partition] != nil {
+        // A silent delete has taken the anchor, and the gap goes on from an evicted window.
+        written[partition].formUnion(draft.starts)
+      } else {
+        let removed = written[partition].replace(
+          after: low < firstWritable ? firstWritable - 1 : low, before: end, with: draft.starts)
+        if !removed.isEmpty { draft.removed += removed }
+      }
       done = high == .max ? .max : high - 1
     }
   }
