@@ -13,6 +13,15 @@ def forbids_pause(stream: Definition, reader: Definition) -> bool:
     return reader.is_newer or not is_convergent or stream.has_delete_output
 
 
+def forbids_reader(reader: Definition, upstreams: list[Definition]) -> bool:
+    """A period does not read what the clock causes.
+
+    Timers that pass between two statements of a script are made up for stream by stream (`docs/triggers.md`).
+    """
+    is_timed = (each.kind == "period" or each.has_delay or each.trigger == "force_window_close" for each in upstreams)
+    return reader.kind == "period" and any(is_timed)
+
+
 def needs_flush_before_stream(database: Database) -> bool:
     """Rows older than `keep` are visible until a flush, so the history of a new stream would depend on flushes.
 

@@ -39,6 +39,11 @@ class NewerModel(StreamModel):
     def threshold(self, partition: tuple) -> int:
         return self.groups[partition].latest - self.stream.watermark * self.unit
 
+    def final_keys(self) -> list[tuple]:
+        """Leaves out the windows that a removal of rows had opened again before they expired."""
+        windows = {(part, start): one for part, group in self.groups.items() for start, one in group.windows.items()}
+        return [key for key in super().final_keys() if key not in windows or windows[key].is_closed]
+
     def start(self, stored: list[Row]) -> dict[tuple, tuple]:
         if not self.stream.has_history:
             return {}

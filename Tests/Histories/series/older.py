@@ -59,6 +59,7 @@ class OlderModel(StreamModel):
         if touched and min(touched) - stream.length * self.unit <= self.earlier_end:
             # A window that is computed again may also count the rows from before the stream.
             self.doubt(until=self.earlier_end)
+        known = set(self.known)
         self._note_loading(change.inserted + moved)
         limits = {partition: self.threshold(partition) for partition in self.loading}
         self._count(change, limit, bool(moved))
@@ -80,7 +81,11 @@ class OlderModel(StreamModel):
         if stream.has_delay and change.has_waited:
             allowed |= {key: (result,) for key, (result, _) in self.windows.items() if key not in self.stale}
         for key in [key for key in allowed if key[1] < self.first_kept]:
+            results = allowed[key]
             self._spare_if_final(key, allowed, before, limits.get(key[0], limit), change)
+            if stream.keys and key[0] not in known and key not in self.shown and results != allowed[key]:
+                # A new partition has lost no rows, so its first statement may write windows that start before `keep`.
+                allowed[key] += results
         return allowed
 
     def _spare_if_final(self, key: tuple, allowed: dict, before: dict, limit: int, change: Change) -> None:

@@ -396,6 +396,8 @@ class Plan:
             return
         if source == "m" and "m" not in self.database.families and self.is_served and "write_lines" in self.weights:
             return
+        if exemptions.forbids_reader(stream, self._upstreams(stream)):
+            return
         if not stream.is_chained:
             self._family(source)
         for other in self._upstreams(stream):
