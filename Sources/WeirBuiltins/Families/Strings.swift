@@ -231,8 +231,9 @@ enum StringArguments {
   }
 
   static func chars(_ text: String) throws -> Vector {
-    let result = try FixedVector(.char, count: text.utf8.count)
-    for (index, byte) in text.utf8.enumerated() { result.pointer(Int8.self)[index] = Int8(bitPattern: byte) }
+    let bytes = ForeignBytes.bytes(of: text)
+    let result = try FixedVector(.char, count: bytes.count)
+    for (index, byte) in bytes.enumerated() { result.pointer(Int8.self)[index] = Int8(bitPattern: byte) }
     return result
   }
 
