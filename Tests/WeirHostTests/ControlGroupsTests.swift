@@ -24,6 +24,11 @@ import WeirHost
     #expect(try Self.limits("0::/../a\n", files) == (4800, 8))
   }
 
+  @Test func theThrottlingLimitCounts() throws {
+    let files = ["/memory.max": "5000", "/memory.high": "900", "/memory.current": "200", "/a/memory.high": "max"]
+    #expect(try Self.limits("0::/a\n", files) == (700, .max))
+  }
+
   @Test func versionOneHasADirectoryForEachController() throws {
     let files = [
       "/memory/memory.limit_in_bytes": "9223372036854771712", "/memory/memory.usage_in_bytes": "1",

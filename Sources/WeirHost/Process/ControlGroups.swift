@@ -17,8 +17,9 @@ package struct ControlGroups: Sendable {
   ///   - membership: lines such as `0::/a/b` (version 2) and `4:cpu,cpuacct:/a/b` (version 1).
   package init(root: String, membership: String) {
     (self.root, self.membership) = (root, membership)
+    // Above `memory.high` the kernel throttles the process, so a query must spill before it gets there.
     let groups =
-      directories(of: "").map { ($0, "memory.max", "memory.current") }
+      directories(of: "").flatMap { [($0, "memory.max", "memory.current"), ($0, "memory.high", "memory.current")] }
       + directories(of: "memory").map { ($0, "memory.limit_in_bytes", "memory.usage_in_bytes") }
     // Without a limit, version 2 says `max` and version 1 gives a number close to 2^63.
     memory = groups.filter { Self.numbers(at: "\($0.0)/\($0.1)").first ?? .max < 1 << 62 }
