@@ -40,6 +40,7 @@ extension Disk {
   /// Expands a pattern with `*`, `?` or `[..]`, in ascending order. Gives the path itself when it has no such
   /// characters, or when a file with exactly this name exists.
   package func paths(matching pattern: String) throws(HostError) -> [String] {
+    if URLPath.matches(pattern), try !exists(pattern) { throw HostError("read", path: pattern, code: ENOENT) }
     guard pattern.utf8.contains(where: { "*?[".utf8.contains($0) }), try !exists(pattern) else { return [pattern] }
     var found = [pattern.hasPrefix("/") ? "/" : ""]
     for part in pattern.split(separator: "/").map(String.init) {

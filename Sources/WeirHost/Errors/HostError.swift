@@ -28,6 +28,7 @@ package struct HostError: Error, Equatable, CustomStringConvertible {
   /// The system's message for the code, such as `No such file or directory`.
   package var reason: String {
     if code == HostError.notAllowed { return "this session may use files only below a directory of --allow-files" }
+    if code == ENOENT, URLPath.matches(path) { return URLPath.explanation }
     var text = [CChar](repeating: 0, count: 256)
     guard strerror_r(code, &text, text.count) == 0 else { return "error \(code)" }
     return String(decoding: text.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
