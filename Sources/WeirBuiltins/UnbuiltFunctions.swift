@@ -10,7 +10,7 @@ extension StandardCatalog {
           encryptModule installModule listRemoteModules
           """),
       UnbuiltNames.Group(
-        advice: "there are no plug-ins",
+        advice: "\(UnbuiltFunction.noPlugIns); `help(loadPlugin)` lists the built-in ones",
         names: """
           createExternalTable getLoadedPlugins listPluginsByCluster listRemotePlugins
           """),
@@ -106,7 +106,7 @@ extension StandardCatalog {
           submitJobEx2
           """),
       UnbuiltNames.Group(
-        advice: "there is no MCP server",
+        advice: "scripts cannot define MCP tools or prompts; `weir mcp` serves a fixed set of tools",
         names: """
           addMCPPrompt addMCPTool callMCPTool dropMCPPrompt dropMCPTool getMCPPrompt listMCPPrompts listMCPTools
           publishMCPPrompts publishMCPTools updateMCPPrompt updateMCPTool withdrawMCPPrompts withdrawMCPTools

@@ -47,7 +47,7 @@ package enum ParquetCatalog {
     plugInFunction("installPlugin(pluginName, [pluginVersion], [pluginServerAddr])"),
   ]
 
-  private static let plugIns = "\"parquet\", \"Backtest\", \"mqtt\" and \"httpClient\""
+  private static let plugIns = "\"parquet\", \"feather\", \"Backtest\", \"mqtt\" and \"httpClient\""
 
   private static func plugInFunction(_ signature: String) -> Builtin {
     Builtin(signature) { call in
@@ -56,7 +56,7 @@ package enum ParquetCatalog {
       let builtIn = ["parquet", "feather", "backtest", "matchingenginesimulator", "mqtt", "mqttclient", "httpclient"]
       guard builtIn.contains(where: { file == $0 || file == "plugin\($0).txt" }) else {
         throw KernelError.unsupported(
-          "\(call.name): \(UnbuiltFunction.noPlugIns) but \(plugIns), got '\(name)'")
+          "\(call.name): \(UnbuiltFunction.noPlugIns); \(plugIns) are built in, got '\(name)'")
       }
       return .missing
     }.givingWay

@@ -14,7 +14,7 @@ package final class UnbuiltFunction: Function, @unchecked Sendable {
 
   private static let status = "documented and not built yet"
   /// The words of each error about a plug-in that Weir lacks.
-  package static let noPlugIns = "there are no plug-ins"
+  package static let noPlugIns = "external plug-ins cannot be loaded"
 
   /// Whether an error comes from a function or plug-in that Weir lacks, in whichever way it was called.
   static func isCause(of error: ScriptError) -> Bool {
@@ -80,7 +80,7 @@ package final class UnbuiltNames: Sendable {
     let advice =
       ["Backtest", "MatchingEngineSimulator"].contains(module)
       ? "backtests run on bars of stocks and futures, with `Backtest::createBacktester`"
-      : ["mqtt", "httpClient"].contains(module)
+      : ["feather", "httpclient", "mqtt", "parquet"].contains(module.lowercased())
         ? "`.search \(module)` lists the functions that are built"
         : "it belongs to a plug-in, and \(UnbuiltFunction.noPlugIns)"
     return UnbuiltFunction(name: "\(module)::\(name)", advice: advice)
