@@ -85,6 +85,26 @@ def test_columns_are_chosen_and_converted(tmp_path):
     assert run(tmp_path, script).stdout == '([2.5],["1"])\n'
 
 
+def test_a_query_reads_only_its_columns(tmp_path):
+    far = pa.array([dt.datetime(2024, 1, 1), dt.datetime(9999, 1, 1)], pa.timestamp("us"))
+    (tmp_path / "day=1").mkdir()
+    table = pa.table({"qty": [1, 2], "s": [{"b": "x"}] * 2, "far": far, "z": [2.5, 0.5]})
+    pa.feather.write_feather(table, tmp_path / "day=1/a.feather", chunksize=1)
+    script = """path = "day=1/a.feather"
+        print((exec qty from path where z > 1), (exec count(*) from path), (exec max(far) from path))
+        select * from path"""
+    result = run(tmp_path, script)
+    assert result.stdout.split() == ["[1]", "2", "9999.01.01T00:00:00.000"]
+    assert "column `s`: Weir has no type for a struct" in result.stderr
+
+
+def test_a_query_gets_the_index_of_a_frame(tmp_path):
+    for name, index in [("named", pd.RangeIndex(5, 7, name="id")), ("unnamed", pd.Index([9, 3]))]:
+        pa.feather.write_feather(pd.DataFrame({"a": [1, 2]}, index), tmp_path / f"{name}.arrow")
+    script = 't = select * from "named.arrow"; u = select * from "unnamed.arrow"; [t.values(), u.values()]'
+    assert run(tmp_path, script).stdout == "(([1,2],[5,6]),([1,2]))\n"
+
+
 def test_a_frame_without_rows_keeps_its_columns(tmp_path):
     pd.DataFrame({"a": [1], "b": ["x"]})[:0].to_feather(tmp_path / "a.feather")
     assert run(tmp_path, 't = feather::load("a.feather"); [t.colNames(), size(t)]').stdout == '(["a","b"],0)\n'
@@ -101,6 +121,7 @@ def test_a_damaged_file_never_ends_the_process(tmp_path, writer):
         (tmp_path / f"{number}.arrow").write_bytes(damaged)
     script = """refused = 0
         for (n in 0:1000) { try { t = feather::load(string(n) + ".arrow") } catch (ex) { refused += 1 } }
+        for (n in 0:200) { try { path = string(n) + ".arrow"; t = select * from path } catch (ex) {} }
         refused"""
     result = run(tmp_path, script)
     assert result.returncode == 0, result.stderr

@@ -9,7 +9,7 @@ package enum FeatherCatalog {
   package static let declarations: [Builtin] = [
     Builtin("feather::load(filePath, [columns], [schema])") { call in
       let names = call.has(1) && !call[1].isVoid ? try call.strings(1) : nil
-      guard let table = try load(try call.string(0), columns: names, in: call.session).table?.snapshot else {
+      guard let table = try load(try call.string(0), columns: names, in: call.session) else {
         throw KernelError.invalidArrow("it has no table")
       }
       let order = names?.compactMap { table.names.firstIndex(of: $0) } ?? Array(table.names.indices)
@@ -31,13 +31,11 @@ package enum FeatherCatalog {
   ]
 
   /// Reads a file through the session's disk, so that its rules hold.
-  static func load(_ path: String, columns: [String]?, in session: SessionContext) throws -> Cell {
+  private static func load(_ path: String, columns: [String]?, in session: SessionContext) throws -> TableSnapshot? {
     let file = try session.host.disk.map(path)
-    do {
-      // The disk of a remote session refuses the files of time zones.
-      return try IPCFile(file).read(columns: columns, times: session.arrowTimes, on: session.site.host)
-    } catch let error as KernelError where error.kind != .interrupted {
-      throw KernelError(error.kind, "'\(path)': \(error.text)", hint: error.hint)
+    // The disk of a remote session refuses the files of time zones.
+    return try KernelError.inFile(path) {
+      try IPCFile(file).read(columns: columns, times: session.arrowTimes, on: session.site.host).table?.snapshot
     }
   }
 }

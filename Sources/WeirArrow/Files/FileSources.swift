@@ -18,7 +18,7 @@ package enum FileSources {
       files = try ParquetParts(paths, in: session)
     } else if try isArrow(paths[0], on: disk) {
       guard paths.count == 1 else { throw KernelError.unsupported("'\(name)' matches several Arrow files; name one") }
-      return try FeatherCatalog.load(paths[0], columns: nil, in: session)
+      files = try ArrowParts(paths[0], in: session)
     } else if try isJSON(paths[0], on: disk) {
       return try loadWhole(name, in: session)
     } else {

@@ -7,6 +7,8 @@ import WeirTables
 protocol FileParts: Sendable {
   /// The columns, without rows.
   var shape: TableSnapshot { get }
+  /// Whether folders named `key=value` add columns.
+  var hasFolderKeys: Bool { get }
   /// The file of each part.
   var paths: [String] { get }
   func rowCount(of part: Int) throws -> Int
@@ -15,6 +17,10 @@ protocol FileParts: Sendable {
   func valueRanges(of column: Int) throws -> (low: Vector, high: Vector)?
   /// Tells the user how the values of a column are changed, when a query uses it.
   func giveNotices(of column: Int)
+}
+
+extension FileParts {
+  var hasFolderKeys: Bool { true }
 }
 
 /// Files as a source of the engine: their columns, then the keys of their folders.
@@ -70,7 +76,8 @@ final class FileTable: SegmentedTable, PartitionView {
     state = Mutex(State())
     query = QueryNeeds()
     // A column of the files hides a key of its name.
-    let own = try FolderKeys.columns(of: paths).filter { files.shape.columnIndex($0.name) == nil }
+    let found = files.hasFolderKeys ? try FolderKeys.columns(of: paths) : []
+    let own = found.filter { files.shape.columnIndex($0.name) == nil }
     keys = own.map(\.values)
     shape = try TableSnapshot(
       names: files.shape.names + own.map(\.name),

@@ -23,7 +23,7 @@ struct IPCFile {
 
   private let file: MappedFile
   private let fields: [IPCField]
-  private let pandasText: String?
+  let pandasText: String?
   /// The offsets of the dictionaries and batches, in the order in which they are read.
   private var offsets: [Int] = []
 
@@ -84,6 +84,26 @@ struct IPCFile {
     else { throw KernelError.invalidArrow("a message is damaged") }
     let body = try bytes.part(start + size, header.scalar(3, of: root, width: 8) ?? 0)
     return Message(kind: kind, header: header, content: content, body: body, end: start + size + body.count)
+  }
+
+  /// The names and types of the columns.
+  var columnFields: [ArrowField] { fields.map(\.field) }
+
+  /// Adds up the lengths of the batches, without reading a column.
+  /// - Throws: `.value` for damage; `.range` for more rows than a table can have.
+  func rowCount() throws -> Int {
+    var total = 0
+    for offset in offsets {
+      guard let message = try Self.message(at: offset, in: file.bytes), message.kind != .schema else {
+        throw KernelError.invalidArrow("a batch is missing")
+      }
+      guard message.kind == .batch else { continue }
+      let count = try IPCBatch(message.content, in: message.header, body: message.body).rowCount
+      guard count >= 0 else { throw KernelError.invalidArrow("a batch is damaged") }
+      guard count <= Table.rowsMax - total else { throw KernelError.range("a table has at most \(Table.rowsMax) rows") }
+      total += count
+    }
+    return total
   }
 
   /// - Parameter names: of the columns to read, which come in the order of the file; nil for all.

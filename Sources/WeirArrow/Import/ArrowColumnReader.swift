@@ -42,6 +42,9 @@ final class ArrowColumnReader {
     return format.hasPrefix("+w:") ? Int32(format.dropFirst(3)).map { .fixed(max(0, Int($0))) } : nil
   }
 
+  /// Whether a value may still change the type of `vector`.
+  var mayChangeType: Bool { wider != nil }
+
   /// The rows so far.
   var vector: Vector { lists == nil ? elements : ArrayVector(offsets: listEnds, values: elements) }
 
