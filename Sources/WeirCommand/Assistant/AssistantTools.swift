@@ -55,7 +55,9 @@ final class AssistantTools: @unchecked Sendable {
       let schema: JSONValue = [
         "type": "object", "properties": properties, "required": .array(required.map { [.string($0)] } ?? []),
       ]
-      let annotations: JSONValue = ["readOnlyHint": .bool(name != "run_script"), "openWorldHint": false]
+      let runs = name == "run_script"
+      let reachesHosts = runs && !session.site.settings.configuration.outboundHosts.isEmpty
+      let annotations: JSONValue = ["readOnlyHint": .bool(!runs), "openWorldHint": .bool(reachesHosts)]
       return [
         "name": .string(name), "description": .string(summary), "inputSchema": schema, "annotations": annotations,
       ]

@@ -21,6 +21,8 @@ package struct OutboundHosts: Sendable {
     }
   }
 
+  package var isEmpty: Bool { entries.isEmpty }
+
   /// - Throws: `.unsupported` for an address that is not listed.
   package func require(_ address: ServerAddress) throws {
     let host = address.host.lowercased()
