@@ -45,7 +45,7 @@ def listens(port):
 def weir(folder, script, *options, **variables):
     """Runs a script in a local session. No proxy of the machine is used."""
     environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
-    environment.update(TZ="UTC", LD_PRELOAD="", HOME=str(folder), **variables)
+    environment.update({"TZ": "UTC", "LD_PRELOAD": "", "HOME": str(folder), **variables})
     environment.pop("WEIR_HOME", None)
     command = [BINARY, *options, "-c", script]
     return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, timeout=120)
@@ -119,6 +119,8 @@ class WebServer(ThreadingHTTPServer):
             if "to" in query or url.path == "/ring":
                 self.send_header("Location", query.get("to", self.path))
             self.end_headers()
+            if url.path == "/bytes":
+                return self.wfile.write(bytes(range(256)))
             try:
                 self.wfile.write(b"x" * (65 << 20) if url.path == "/large" else "价格".encode())
             except ConnectionError:

@@ -1,7 +1,7 @@
 """`httpClient::`, and the hosts that remote sessions may reach with it."""
 
+import base64
 import json
-import re
 import signal
 import subprocess
 import time
@@ -27,11 +27,6 @@ def other():
         yield server
 
 
-def upper(path):
-    """Some versions of libcurl write the digits of an escape in small letters."""
-    return re.sub("%..", lambda escape: escape[0].upper(), path)
-
-
 def test_the_four_methods(web, tmp_path):
     script = f"""loadPlugin("httpClient")
         r = httpClient::httpGet("{HOST}:{web.port}/a b?status=404", {{"q": "x&y=1 #价"}}, 5000, {{"X-Id": "1:2"}})
@@ -41,7 +36,7 @@ def test_the_four_methods(web, tmp_path):
         r = httpClient::httpDelete("{web.url}", "id=1 HTTP/1.1\\r\\nX: #")
         r = httpClient::httpPost("{web.url}")"""
     assert printed(tmp_path, script) == ["404", "价格", "true", "DOUBLE"]
-    assert [(method, upper(path), body) for method, path, _, body in web.requests] == [
+    assert [(method, path, body) for method, path, _, body in web.requests] == [
         ("GET", "/a%20b?status=404&q=x%26y%3D1%20%23%E4%BB%B7", b""),
         ("POST", "/", b'{"a": 1}'),
         ("PUT", "/", b"a=1%202"),
@@ -49,6 +44,23 @@ def test_the_four_methods(web, tmp_path):
         ("POST", "/", b""),
     ]
     assert (web.requests[0][2]["X-Id"], web.requests[1][2]["Content-Type"]) == ("1:2", "application/json")
+
+
+def test_a_query_keeps_its_escapes(web, tmp_path):
+    calls = [("/a%2Fb?t=9%3A30", "s=A%2FB%2f"), ("/?", "a=1"), ("/p#part?x", "a=1"), ("", "a=1")]
+    printed(tmp_path, "\n".join(f'r = httpClient::httpGet("{web.url}{path}", "{query}")' for path, query in calls))
+    assert [request[1] for request in web.requests] == ["/a%2Fb?t=9%3A30&s=A%2FB%2f", "/?a=1", "/p?a=1", "/?a=1"]
+
+
+def test_a_proxy_gets_its_login(web, other, tmp_path):
+    config = f'{{proxy: "{other.url}", proxy_username: "ann", proxy_password: "s3:cret"}}'
+    printed(tmp_path, f'r = httpClient::httpGet("{web.url}/a", config={config})')
+    assert other.requests[0][2]["Proxy-Authorization"] == "Basic " + base64.b64encode(b"ann:s3:cret").decode()
+
+
+def test_a_download_keeps_its_bytes(web, tmp_path):
+    printed(tmp_path, f'n = file("copy", "w").writeBytes(toCharArray(httpClient::httpGet("{web.url}/bytes").text))')
+    assert (tmp_path / "copy").read_bytes() == bytes(range(256))
 
 
 @pytest.mark.parametrize(
@@ -180,3 +192,16 @@ def test_the_list_holds_for_an_assistant(other, tmp_path):
             print(json.dumps(request), file=mcp.stdin, flush=True)
             answer = mcp.stdout.readline()
     assert UNLISTED in answer and other.requests == []
+
+
+@pytest.mark.parametrize("has_hosts", [False, True])
+def test_an_assistant_learns_whether_scripts_reach_other_hosts(tmp_path, has_hosts):
+    start = {"protocolVersion": "2025-11-25", "capabilities": {}, "clientInfo": {"name": "test", "version": "1"}}
+    command = [BINARY, "mcp", *(allowing(tmp_path, 1) if has_hosts else [])]
+    with subprocess.Popen(command, cwd=tmp_path, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as mcp:
+        for number, (method, parameters) in enumerate([("initialize", start), ("tools/list", {})]):
+            request = {"jsonrpc": "2.0", "id": number, "method": method, "params": parameters}
+            print(json.dumps(request), file=mcp.stdin, flush=True)
+            answer = json.loads(mcp.stdout.readline())
+    reaching = [tool["name"] for tool in answer["result"]["tools"] if tool["annotations"]["openWorldHint"]]
+    assert reaching == ["run_script"] * has_hosts

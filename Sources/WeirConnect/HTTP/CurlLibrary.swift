@@ -1,5 +1,6 @@
 import Synchronization
 import WeirHost
+import WeirTables
 
 /// The functions of libcurl 7.66 or newer that `httpClient::` needs. The library is loaded at the first use.
 final class CurlLibrary: Sendable {
@@ -11,6 +12,7 @@ final class CurlLibrary: Sendable {
     case bodySize = 60, noSignal = 99, timeout = 155
     case writeData = 10001, proxy = 10004, errorBuffer = 10010, userAgent = 10018, headers = 10023
     case headerData = 10029, method = 10036, authorityFile = 10065, body = 10165, noProxy = 10177, url = 10282
+    case proxyUser = 10175, proxyPassword = 10176
     case writeFunction = 20011, headerFunction = 20079
   }
 
@@ -18,7 +20,7 @@ final class CurlLibrary: Sendable {
   enum Info: Int32 { case status = 0x20_0002, redirect = 0x10_001F }
 
   /// The numbers of `CURLUPART_…`.
-  enum Part: Int32 { case url, scheme, host = 5, port, path, query }
+  enum Part: Int32 { case url, scheme, host = 5, port, path }
 
   /// `CURLMsg`
   struct Message {
@@ -124,7 +126,7 @@ final class CurlURL {
   /// Percent-encodes the bytes that are not kept.
   static func escaped(_ text: String, keeping isKept: (UInt8) -> Bool) -> String {
     var escaped = ""
-    for byte in text.utf8 {
+    for byte in ForeignBytes.bytes(of: text) {
       escaped += isKept(byte) ? String(Unicode.Scalar(byte)) : (byte < 16 ? "%0" : "%") + hexadecimal(byte)
     }
     return escaped

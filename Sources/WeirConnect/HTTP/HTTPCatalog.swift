@@ -25,19 +25,18 @@ package enum HTTPCatalog {
     let (text, parameters, headers) = (try call.string(0), try Self.parameters(call), try Self.headers(call))
     let timeout = try call.int(2, default: 0)
     guard (0...Int(Int32.max)).contains(timeout) else { throw call.invalid(2, "must be from 0 to \(Int32.max)") }
-    let config = try ConnectionConfig(call, keys: ["proxy", "followRedirects", "caFile"])
+    let config = try ConnectionConfig(
+      call, keys: ["proxy", "proxy_username", "proxy_password", "followRedirects", "caFile"])
     let curl = try CurlLibrary.shared()
-    let url = try CurlURL(text, called: "`url`", curl)
+    let hasBody = method == "POST" || method == "PUT"
+    let url = try CurlURL(hasBody ? text : adding(query: parameters, to: text), called: "`url`", curl)
     var exchange = HTTPExchange(curl: curl, session: call.session, method: method, url: url, headers: headers)
     exchange.proxy = try config.string("proxy")
+    exchange.proxyUser = try config.string("proxy_username")
+    exchange.proxyPassword = try config.string("proxy_password")
     exchange.authorityFile = try config.file("caFile")
     exchange.followsRedirects = try config.flag("followRedirects") ?? false
-    if method == "POST" || method == "PUT" {
-      exchange.body = ForeignBytes.bytes(of: parameters)
-    } else if !parameters.isEmpty {
-      let query = CurlURL.escaped(parameters) { $0 > 0x20 && $0 < 0x7F && $0 != UInt8(ascii: "#") }
-      try url.set(.query, to: (url[.query].map { $0 + "&" } ?? "") + query)
-    }
+    if hasBody { exchange.body = ForeignBytes.bytes(of: parameters) }
     let start = call.session.host.clock.monotonicNanoseconds()
     let reply = try exchange.run(milliseconds: timeout == 0 ? usualMilliseconds : timeout)
     let elapsed = Double(call.session.host.clock.monotonicNanoseconds() - start) / 1e9
@@ -47,6 +46,17 @@ package enum HTTPCatalog {
     try result.set(.string("text"), .string(ForeignBytes.text(reply.body)))
     try result.set(.string("elapsed"), .double(elapsed))
     return .dictionary(result)
+  }
+
+  /// Appends parameters to the query of a URL, before libcurl parses it. Setting the query of a parsed URL would change
+  /// the case of its escapes, and so break a signature over it.
+  private static func adding(query: String, to url: String) -> String {
+    guard !query.isEmpty else { return url }
+    let head = url.utf8.prefix { $0 != UInt8(ascii: "#") }
+    let mark = head.firstIndex(of: UInt8(ascii: "?"))
+    let separator = mark.map { head[$0...].count > 1 ? "&" : "" } ?? "?"
+    return String(decoding: head, as: UTF8.self) + separator
+      + CurlURL.escaped(query) { $0 > 0x20 && $0 < 0x7F && $0 != UInt8(ascii: "#") }
   }
 
   /// The entries of a dictionary of scalars; nil for a string and for no argument.

@@ -30,6 +30,8 @@ struct HTTPExchange {
   /// Lines without their ends.
   var headers: [String] = []
   var proxy: String?
+  var proxyUser: String?
+  var proxyPassword: String?
   var authorityFile: String?
   var followsRedirects = false
 
@@ -109,6 +111,8 @@ struct HTTPExchange {
     try set(.headers, Int(bitPattern: list))
     try set(.userAgent, text: "weir")
     try set(.proxy, text: try allowedProxy())
+    try set(.proxyUser, text: proxyUser)
+    try set(.proxyPassword, text: proxyPassword)
     try set(.noProxy, text: proxy == nil ? nil : "")
     try set(.authorityFile, text: authorityFile)
     try set(.noSignal, 1)
