@@ -120,7 +120,7 @@ def test_a_broker_that_is_down_is_tried_again(session, broker):
         eventually(lambda: stat(session, "status") == "connected")
         # The connection for publishing outlasts the restart, too.
         if count == 1:
-            session.run(f"conn = mqtt::connect({broker.place}, 1)")
+            session.run(f"conn = mqtt::connect({broker.place}, 1, config={{publishTimeout: 500}})")
         session.run("""mqtt::publish(conn, "t", '{"id": 1}')""")
         eventually(lambda count=count: session.run("size(t)") == count)
         broker.stop()

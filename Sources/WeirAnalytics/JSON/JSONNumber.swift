@@ -18,6 +18,21 @@ enum JSONNumber {
     return endsInDigit && pointCount <= 1
   }
 
+  /// Whether a text is digits, perhaps after a minus.
+  static func isInteger(_ text: TextBytes) -> Bool {
+    let first = text.first == UInt8(ascii: "-") ? 1 : 0
+    for index in first..<text.count where text[index] &- 48 > 9 { return false }
+    return text.count > first
+  }
+
+  /// The whole number that a text has in any notation, such as `1.7e12`.
+  /// - Parameter isPlain: the result of `isInteger`.
+  /// - Returns: nil for a fraction, and where a double may have been rounded.
+  static func integer(_ text: TextBytes, isPlain: Bool) -> Int64? {
+    guard !isPlain else { return ScalarParser.leadingInteger(text) }
+    return NumberScan.slowDouble(text).flatMap { abs($0) < 0x1p53 ? Int64(exactly: $0) : nil }
+  }
+
   /// The nearest double.
   /// - Precondition: `digits` is a number that `JSONParser` accepts.
   static func double(_ digits: TextBytes) -> Double {

@@ -3,7 +3,7 @@ import WeirTables
 
 /// Collects the records of many small messages as columns of given types. A message is added whole or not at all.
 ///
-///     var records = try RecordColumns([.init(name: "v", type: .int, scale: 0)])
+///     var records = try RecordColumns([.init(name: "v", type: .int, scale: 0)], times: times)
 ///     try records.add(json: bytes)
 ///     let columns = try records.take()
 ///
@@ -23,6 +23,7 @@ package struct RecordColumns {
 
   private let fields: [Field]
   private let names: [[UInt8]]
+  private var times: RecordTimes
   private var columns: [Vector] = []
   package private(set) var rowCount = 0
 
@@ -36,11 +37,15 @@ package struct RecordColumns {
   private var expected = 0
   private var failure: (any Error)?
 
-  package init(_ fields: [Field]) throws {
+  package init(_ fields: [Field], times: RecordTimes) throws {
     self.fields = fields
+    self.times = times
     names = fields.map { Array($0.name.utf8) }
     _ = try take()
   }
+
+  /// Whether an instant has become a wall-clock time that stands for an earlier instant.
+  package var hasLostInstant: Bool { times.hasLostInstant }
 
   /// Returns the rows so far, and starts anew.
   package mutating func take() throws -> [Vector] {
@@ -89,13 +94,13 @@ package struct RecordColumns {
     }
   }
 
-  private func append(_ text: TextBytes, to index: Int) throws {
+  private mutating func append(_ text: TextBytes, to index: Int, isQuoted: Bool = false) throws {
     let column = columns[index]
     if text.isEmpty { return try column.append(.null(column.type, scale: column.scale)) }
     if column.type.isLiteral {
       return try ForeignBytes.withText(of: text) { try unsafeDowncast(column, to: StringVector.self).appendBytes($0) }
     }
-    let value = try Self.value(text, column.type, scale: column.scale)
+    let value = try self.value(text, column.type, scale: column.scale, isQuoted: isQuoted)
     guard !value.isNull else {
       let shown = ForeignBytes.text(TextBytes(rebasing: text.prefix(60)))
       throw KernelError.value("`\(fields[index].name)` must be \(column.type.name), got '\(shown)'")
@@ -104,29 +109,28 @@ package struct RecordColumns {
   }
 
   /// - Returns: null for a text that is no value of the type.
-  private static func value(_ text: TextBytes, _ type: ElementType, scale: Int) throws -> Cell {
+  private mutating func value(_ text: TextBytes, _ type: ElementType, scale: Int, isQuoted: Bool) throws -> Cell {
     switch type.category {
     case .floating:
       guard let number = JSONNumber.isPlain(text) ? JSONNumber.double(text) : NumberScan.slowDouble(text),
         type == .double ? number.isFinite : Float(number).isFinite
       else { return .null(type) }
       return type == .float ? .float(Float(number)) : .double(number)
-    case .temporal,
-      .integral where type != .char || text.count > 1:
-      // A whole number counts the units of a temporal type, as in `timestamp(0)`.
-      let number =
-        JSONNumber.isPlain(text) && !text.contains(UInt8(ascii: "."))
-        ? ScalarParser.leadingInteger(text)
-        : (type.isTemporal ? TemporalParser.parse(text, as: type) : nil)
-          ?? NumberScan.slowDouble(text).flatMap(exactInteger)
-      guard let number, Cell.wrapped(number, to: type.storage) == number else { return .null(type) }
-      return .integer(number, type)
+    case .temporal: return Self.integer(times.value(text, type, isQuoted: isQuoted), type)
+    case .integral:
+      let isPlain = JSONNumber.isInteger(text)
+      // A CHAR is a number, as in the vendor's plug-in. A single byte that is no digit stands for itself.
+      if type == .char, text.count == 1, !isPlain { return .integer(Int64(Int8(bitPattern: text[0])), type) }
+      return Self.integer(JSONNumber.integer(text, isPlain: isPlain), type)
     default: return try ScalarParser.parse(ForeignBytes.text(text), as: type, scale: scale)
     }
   }
 
-  /// Nil for a fraction, and where a double may have been rounded.
-  private static func exactInteger(_ number: Double) -> Int64? { abs(number) < 0x1p53 ? Int64(exactly: number) : nil }
+  /// - Returns: null for no number, and for one that the type cannot hold.
+  private static func integer(_ number: Int64?, _ type: ElementType) -> Cell {
+    guard let number, Cell.wrapped(number, to: type.storage) == number else { return .null(type) }
+    return .integer(number, type)
+  }
 }
 
 extension RecordColumns: JSONBuilder {
@@ -148,14 +152,15 @@ extension RecordColumns: JSONBuilder {
     if let column { expected = column + 1 }
   }
 
-  mutating func add(string bytes: TextBytes) {
+  private mutating func add(value bytes: TextBytes, isQuoted: Bool) {
     guard depth >= recordDepth else { return failAsNoRecord() }
     guard let index = column.take(), failure == nil else { return }
     guard columns[index].count == rowCount else { return fail("an object has `\(fields[index].name)` twice") }
-    do { try append(bytes, to: index) } catch { failure = error }
+    do { try append(bytes, to: index, isQuoted: isQuoted) } catch { failure = error }
   }
 
-  mutating func add(number digits: TextBytes) { add(string: digits) }
+  mutating func add(string bytes: TextBytes) { add(value: bytes, isQuoted: true) }
+  mutating func add(number digits: TextBytes) { add(value: digits, isQuoted: false) }
   mutating func addNull() { add(string: TextBytes(start: nil, count: 0)) }
 
   mutating func add(_ flag: Bool) {

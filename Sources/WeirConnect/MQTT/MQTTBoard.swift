@@ -12,15 +12,17 @@ package final class MQTTBoard: SiteService {
   private struct State {
     var clients: [MQTTClient] = []
     var subscriptions: [MQTTSubscription] = []
+    /// The subscriptions that their own handlers have ended, and whose queues may still have messages.
+    var ending: [MQTTSubscription] = []
     var publishers: [PublisherReference] = []
     var lastNumber = 0
   }
 
   private let state = Mutex(State())
 
-  /// Each client has a thread.
+  /// Each client has a thread, and each subscription a second one.
   private static let clientsMax = 256
-  /// The time that handlers get for the messages that were read, when their subscriptions end.
+  /// The time that handlers get for their queues when a run was stopped or has failed.
   private static let endingMilliseconds = 1000
 
   package static func of(_ session: SessionContext) -> MQTTBoard { session.site.services.service { MQTTBoard() } }
@@ -63,11 +65,16 @@ package final class MQTTBoard: SiteService {
     state.withLock { $0.subscriptions }.filter { session.controlsClients(of: $0.user) }
   }
 
-  func end(_ subscriptions: [MQTTSubscription]) {
-    state.withLock { $0.subscriptions.removeAll { known in subscriptions.contains { $0 === known } } }
-    for subscription in subscriptions { subscription.client.close() }
-    let deadline = Deadline(milliseconds: Self.endingMilliseconds)
-    for subscription in subscriptions { subscription.awaitEnd(until: deadline) }
+  /// Ends a subscription, and waits until its handler has finished the received messages.
+  func unsubscribe(_ subscription: MQTTSubscription) {
+    state.withLock { state in
+      state.subscriptions.removeAll { $0 === subscription }
+      state.ending.append(subscription)
+    }
+    subscription.beginEnding(.unsubscribe)
+    subscription.drain()
+    let ended = state.withLock { $0.ending }.filter(\.queue.hasEnded)
+    state.withLock { $0.ending.removeAll { known in ended.contains { $0 === known } } }
   }
 
   /// The subscriptions and publishers in the graph of streams.
@@ -80,16 +87,30 @@ package final class MQTTBoard: SiteService {
 
   package func checkRemoval(of name: String) {}
   package func settle() {}
-  package func stopSources() { end(state.withLock { $0.subscriptions }) }
   package func finish(isWanted: Bool) -> [ScriptError] { [] }
+
+  package func stopSources(isWanted: Bool) {
+    let (running, ending) = state.withLock { state in
+      defer {
+        state.subscriptions = []
+        state.ending = []
+      }
+      return (state.subscriptions, state.ending)
+    }
+    for subscription in running { subscription.beginEnding(.disconnect) }
+    let deadline = Deadline(milliseconds: Self.endingMilliseconds)
+    for subscription in running + ending {
+      if isWanted { subscription.drain() } else { subscription.drain(until: deadline) }
+    }
+  }
 
   /// Handlers of stream tables may publish until all services have finished.
   package func close() -> [ScriptError] {
-    stopSources()
+    stopSources(isWanted: false)
     let clients = state.withLock { $0.clients }
     for client in clients { client.close() }
     let deadline = Deadline(milliseconds: 200)
-    for client in clients { _ = client.awaitEnd(until: deadline) }
+    for client in clients { client.awaitEnd(until: deadline) }
     return []
   }
 }

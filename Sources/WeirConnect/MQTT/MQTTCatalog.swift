@@ -15,7 +15,7 @@ package enum MQTTCatalog {
     .connecting("mqtt::publish(conn, topic, obj)") { call in
       let (connection, topic) = try connectionAndTopic(call)
       if call[2].isScalar || call[2].vector != nil {
-        try connection.publish(try call.strings(2), to: topic)
+        try connection.publish(try call.strings(2), to: topic, in: call.session)
       } else {
         try connection.publish(try call.table(2).snapshot, to: topic, in: call.session)
       }
@@ -39,9 +39,9 @@ package enum MQTTCatalog {
       let board = MQTTBoard.of(call.session)
       let given = call[0].heapKind == .resource ? call[0].object as? MQTTSubscription : nil
       let id = if let given { given.id } else { try call.string(0) }
-      let found = board.subscriptions(for: call.session).filter { $0.id == id && (given ?? $0) === $0 }
-      guard !found.isEmpty else { throw KernelError(.name, "there is no subscription '\(id)'") }
-      board.end(found)
+      guard let found = board.subscriptions(for: call.session).first(where: { $0.id == id && (given ?? $0) === $0 })
+      else { throw KernelError(.name, "there is no subscription '\(id)'") }
+      board.unsubscribe(found)
       return .missing
     },
     Builtin("mqtt::getSubscriberStat()") { try subscriberTable($0.session) },
@@ -59,7 +59,7 @@ package enum MQTTCatalog {
     },
   ]
 
-  private static let tlsKeys = ["tls", "caFile", "certFile", "keyFile"]
+  private static let commonKeys = ["keepAlive", "tls", "caFile", "certFile", "keyFile"]
 
   /// Reads the arguments that `connect` and `subscribe` have in common. The sizes of buffers have no effect.
   private static func options(_ call: borrowing Call, _ config: ConnectionConfig) throws -> MQTTClient.Options {
@@ -73,15 +73,23 @@ package enum MQTTCatalog {
     guard (certificate == nil) == (key == nil) else { throw call.invalid(8, "needs both certFile and keyFile") }
     address.authorityFile = try config.file("caFile")
     address.usesTLS = try config.flag("tls") == true || address.authorityFile != nil || certificate != nil
-    return MQTTClient.Options(
-      address: address, account: user.isEmpty ? nil : ServerAccount(user: user, password: password),
+    // A broker may refuse an empty id, but must accept up to 23 letters and digits (MQTT 3.1.1, 3.1.3.1).
+    let id = "weir" + String(call.session.host.entropy.nextSeed(for: "mqtt client"), radix: 16)
+    var options = MQTTClient.Options(
+      address: address, account: user.isEmpty ? nil : ServerAccount(user: user, password: password), clientID: id,
       certificateFile: certificate, keyFile: key)
+    // libmosquitto takes no shorter time.
+    if let seconds = try config.number("keepAlive", in: 5...65_535) { options.keepAliveSeconds = seconds }
+    return options
   }
 
   private static func connect(_ call: borrowing Call) throws -> Cell {
-    let config = try ConnectionConfig(call, keys: ["clientID", "recvBufSize"] + tlsKeys)
+    let config = try ConnectionConfig(call, keys: ["clientID", "recvBufSize", "publishTimeout"] + commonKeys)
     var options = try Self.options(call, config)
-    options.clientID = try config.string("clientID")
+    if let id = try config.string("clientID") { options.clientID = id }
+    if let timeout = try config.number("publishTimeout", in: 1...Int(Int32.max)) {
+      options.publishMilliseconds = timeout
+    }
     let (qos, batchRows) = (try call.int(2, default: 0), try call.int(4, default: 0))
     guard (0...2).contains(qos) else { throw call.invalid(2, "must be 0, 1 or 2") }
     guard batchRows >= 0 else { throw call.invalid(4, "must not be negative") }
@@ -90,7 +98,7 @@ package enum MQTTCatalog {
       throw call.invalid(3, "must come from `mqtt::createJsonFormatter` or `mqtt::createCsvFormatter`")
     }
     let client = try MQTTBoard.of(call.session).makeClient(options, in: call.session)
-    try client.start(for: nil)
+    try client.start(reader: nil)
     return MQTTConnection(client, qos: qos, formatter: formatter, batchRows: batchRows).copiedForAssignment()
   }
 
@@ -113,11 +121,12 @@ package enum MQTTCatalog {
 
   private static func subscribe(_ call: borrowing Call) throws -> Cell {
     let config = try ConnectionConfig(
-      call, keys: ["subscribeID", "sendBufSize", "asyncFlag", "qos", "cleanSession"] + tlsKeys)
+      call, keys: ["subscribeID", "sendBufSize", "asyncFlag", "qos", "cleanSession"] + commonKeys)
     var options = try Self.options(call, config)
-    options.clientID = try config.string("subscribeID")
+    let givenID = try config.string("subscribeID")
+    if let givenID { options.clientID = givenID }
     options.keepsSession = try config.flag("cleanSession") == false
-    guard options.clientID != nil || !options.keepsSession else {
+    guard givenID != nil || !options.keepsSession else {
       throw call.invalid(8, "needs a subscribeID where cleanSession is false")
     }
     let (topic, qos) = (try call.string(2), try config.number("qos", in: 0...1) ?? 1)
@@ -125,10 +134,10 @@ package enum MQTTCatalog {
       throw call.invalid(2, "must be a topic of MQTT, such as \"fans/+/speed\" or \"fans/#\"")
     }
     let (board, handler) = (MQTTBoard.of(call.session), try MQTTHandler(call))
-    let id = try board.subscriptionID(options.clientID)
+    let id = try board.subscriptionID(givenID)
     let client = try board.makeClient(options, in: call.session)
     let subscription = MQTTSubscription(id: id, topic: topic, qos: qos, client, handler)
-    try client.start(for: subscription)
+    try subscription.start()
     board.add(subscription)
     if case let status = client.status, !status.isConnected {
       call.session.site.notifyOnce(["the broker `\(options.address)` is tried again and again: \(status.failure)"])
@@ -144,15 +153,19 @@ package enum MQTTCatalog {
     try columns.number("port", .int) { $0.client.options.address.port }
     try columns.text("topic") { $0.topic }
     try columns.number("createTimestamp", .timestamp) { Int($0.created / 1_000_000) }
-    try columns.number("receivedPackets") { $0.counts.received }
-    try columns.number("failedPackets") { $0.counts.failed }
+    try columns.number("receivedPackets") { $0.log.counts.received }
+    try columns.number("failedPackets") { $0.log.counts.failed }
     try columns.text("status") { $0.status }
+    try columns.number("queuedPackets") { $0.queue.count }
+    try columns.number("droppedPackets") { $0.log.counts.dropped }
+    try columns.number("lostConnections") { $0.client.status.lostCount }
+    try columns.number("stalls") { $0.log.counts.stalls }
     return .table(try columns.table())
   }
 
   private static func badMessageTable(_ session: SessionContext) throws -> Cell {
     let rows = MQTTBoard.of(session).subscriptions(for: session).flatMap { subscription in
-      subscription.counts.badMessages.map { (id: subscription.id, message: $0) }
+      subscription.log.counts.badMessages.map { (id: subscription.id, message: $0) }
     }
     var columns = StatusColumns(rows)
     try columns.text("subscriptionId") { $0.id }

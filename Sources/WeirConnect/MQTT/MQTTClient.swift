@@ -2,32 +2,43 @@ import WeirHost
 import WeirRuntime
 import WeirTables
 
-/// A connection to a broker. A thread of its own moves the bytes, and connects again after a loss.
+/// A client of a broker. Its network thread moves the bytes, and connects again after a loss. It runs no script code.
 ///
 ///     let client = try MQTTClient(options, on: host)
-///     try client.start(for: nil)
-///     try client.publish([payload], to: "fans/1", qos: 1)
+///     try client.start(reader: nil)
+///     try client.publish(["on"], to: "fans/1", qos: 1)
 final class MQTTClient: @unchecked Sendable {
-  // Unchecked: `monitor` guards the state and every call on a published handle. Callbacks run inside those calls.
+  // Unchecked: `monitor` guards all variables, and every use of `link`. No other lock is taken under it.
   struct Options {
     let address: ServerAddress
     var account: ServerAccount?
-    /// Nil lets the broker choose one.
-    var clientID: String?
+    var clientID: String
     var keepsSession = false
     var certificateFile: String?
     var keyFile: String?
+    var keepAliveSeconds = 60
+    /// The time that `publish` waits for an acknowledgement, and for a broker that is down.
+    var publishMilliseconds = MQTTLink.answerMilliseconds
+  }
+
+  /// The orderly ends of a subscriber.
+  enum Ending {
+    /// Removes the topic from the session at the broker.
+    case unsubscribe
+    /// Leaves the topic in a session that the broker keeps.
+    case disconnect
   }
 
   struct Status {
     var isConnected = false
     var isClosed = false
-    /// The number of connections that were made.
-    var connectionCount = 0
+    var ending: Ending?
     /// The number of attempts and connections that have failed.
     var failureCount = 0
+    /// The number of established connections that have failed.
+    var lostCount = 0
     var failure = ""
-    /// Whether the last failure was about the login, a certificate or the topic, so that waiting will not help.
+    /// Whether the last failure was an `MQTTRefusal`.
     var isRefused = false
     /// The pause before the next attempt.
     var pauseMilliseconds = 0
@@ -38,24 +49,16 @@ final class MQTTClient: @unchecked Sendable {
   private let host: Host
   private let monitor = Monitor()
   private var state = Status()
-  /// The handle of the present connection; nil while there is none.
-  private var handle: MosquittoLibrary.Handle = nil
+  /// The established connection of a publisher. A subscriber's link stays with its network thread.
+  private var link: MQTTLink?
   private var isRunning = false
+  /// Whether the thread has a socket. Without one it may be blocked in connecting, so nobody waits for it.
+  private var hasSocket = false
   private var skipsPause = false
-  private var publishedCount = 0
-  private var confirmedCount = 0
-  /// Grows with each callback.
-  private var eventCount = 0
+  /// The time after which `publish` no longer waits for the end of the current outage.
+  private var outageDeadline = Deadline.never
 
-  // Only the thread of the client uses these.
-  private var subscription: MQTTSubscription?
-  /// The answer to the login or to the subscription; nil before it has come.
-  private var answer: Int32?
-  private var tlsFailure: String?
-
-  private static let patienceMilliseconds = 10_000
   private static let pauses = 100...30_000
-  private static let keepAliveSeconds: Int32 = 60
   private static let unconfirmedMax = 1000
 
   init(_ options: Options, on host: Host) throws {
@@ -68,15 +71,15 @@ final class MQTTClient: @unchecked Sendable {
   var hasEnded: Bool { monitor.withLock { state.isClosed && !isRunning } }
 
   /// Starts the thread, and waits for the end of its first attempt.
-  /// - Throws: `.io`, `.interrupted`; the client is closed then. A subscription outlasts a broker that is down.
-  func start(for subscription: MQTTSubscription?) throws {
-    self.subscription = subscription
+  /// - Parameter reader: nil for a publisher.
+  /// - Throws: `.io`, `.interrupted`; the client is closed then. A subscriber outlasts a broker that is down.
+  func start(reader: MQTTReader?) throws {
     do {
       try monitor.withLock { () throws in
-        _ = try host.threads.start(name: "weir mqtt", stackBytes: sessionStackBytes) { self.run() }
+        _ = try host.threads.start(name: "weir mqtt", stackBytes: 1 << 20) { self.run(reader) }
         isRunning = true
         try awaitAttempt()
-        if !state.isConnected, subscription == nil || state.isRefused { throw failure }
+        if !state.isConnected, reader == nil || state.isRefused { throw failure }
       }
     } catch {
       close()
@@ -84,7 +87,7 @@ final class MQTTClient: @unchecked Sendable {
     }
   }
 
-  /// Lets the thread end. It hands over the messages that it has read.
+  /// Makes the thread disconnect at once.
   func close() {
     monitor.withLock {
       state.isClosed = true
@@ -92,43 +95,83 @@ final class MQTTClient: @unchecked Sendable {
     }
   }
 
-  /// - Returns: whether the thread has ended in time, or has no connection.
-  func awaitEnd(until deadline: Deadline) -> Bool {
+  /// Makes the thread of a subscriber read the last messages, and then disconnect.
+  /// - Returns: false when there is no connection; the client is closed then.
+  func finish(_ ending: Ending) -> Bool {
     monitor.withLock {
-      while handle != nil, !deadline.isOver { monitor.wait(until: deadline) }
-      return handle == nil
+      state.ending = state.ending ?? ending
+      if !state.isConnected { state.isClosed = true }
+      monitor.wakeAll()
+      return !state.isClosed
     }
+  }
+
+  /// Waits until the thread has released its socket.
+  /// - Precondition: the client is closed.
+  func awaitEnd(until deadline: Deadline) {
+    monitor.withLock { while hasSocket, !deadline.isOver { monitor.wait(until: deadline) } }
   }
 
   // MARK: Publishing
 
   /// Returns when the broker has confirmed the messages; with `qos` 0 when they are written.
+  ///
+  /// With `qos` 1, unconfirmed messages are sent again over the next connection. With `qos` 2 they are not, because the
+  /// new session could not recognise duplicates.
   /// - Throws: `.io`, `.interrupted`. Some of the messages may have arrived then.
-  func publish(_ payloads: some Sequence<[UInt8]>, to topic: String, qos: Int) throws {
+  func publish(_ messages: [String], to topic: String, qos: Int) throws {
     try monitor.withLock {
-      if !state.isConnected { try awaitAttempt() }
-      let failureCount = state.failureCount
-      func awaitConfirmation(of count: Int) throws {
-        repeat {
-          let seen = confirmedCount
-          let isInTime = try wait { seen >= count || confirmedCount > seen || state.failureCount > failureCount }
-          guard isInTime else { throw KernelError(.io, "the broker `\(options.address)` does not answer") }
-          guard state.isConnected, state.failureCount == failureCount, !state.isClosed else { throw failure }
-        } while confirmedCount < count
+      var rest = messages[...]
+      var deadline = Deadline(milliseconds: qos == 0 ? 0 : options.publishMilliseconds)
+      while true {
+        let confirmed = try send(rest, to: topic, qos: qos, over: try awaitLink(until: deadline))
+        rest = rest.dropFirst(confirmed)
+        if rest.isEmpty { return }
+        if confirmed > 0 { deadline = Deadline(milliseconds: options.publishMilliseconds) }
+        // A broker may hang up at each attempt to send a message that it does not accept.
+        guard qos == 1, !deadline.isOver else { throw failure }
       }
-      for payload in payloads {
-        try awaitConfirmation(of: publishedCount - Self.unconfirmedMax)
-        let size = Int32(clamping: payload.count)
-        try library.check(library.publish(handle, nil, topic, size, payload, Int32(qos), false))
-        publishedCount += 1
-      }
-      try awaitConfirmation(of: publishedCount)
     }
+  }
+
+  /// - Returns: the number of confirmed messages, which is less than all only if the link has failed.
+  private func send(_ messages: ArraySlice<String>, to topic: String, qos: Int, over link: MQTTLink) throws -> Int {
+    func awaitConfirmation(of count: Int) throws {
+      while link.confirmedCount < count, link.failure == nil, !state.isClosed {
+        let seen = link.confirmedCount
+        guard try wait(options.publishMilliseconds, until: { link.confirmedCount > seen || link.failure != nil }) else {
+          throw KernelError(.io, "the broker `\(options.address)` does not answer")
+        }
+      }
+    }
+    // Other tasks may publish during a wait, so the numbers can have gaps.
+    var numbers: [Int] = []
+    for message in messages {
+      try awaitConfirmation(of: link.publishedCount - Self.unconfirmedMax)
+      guard link.failure == nil, !state.isClosed else { break }
+      numbers.append(try link.publish(ForeignBytes.bytes(of: message), to: topic, qos: qos))
+    }
+    try awaitConfirmation(of: numbers.last ?? 0)
+    return numbers.count { $0 <= link.confirmedCount }
+  }
+
+  private var isUsable: Bool { state.isConnected && link?.failure == nil }
+
+  /// Without a connection it makes one attempt, and more until `deadline` or the deadline of the outage.
+  private func awaitLink(until deadline: Deadline) throws -> MQTTLink {
+    while !isUsable, !state.isClosed {
+      try awaitAttempt()
+      guard !min(deadline, outageDeadline).isOver else { break }
+      _ = try wait(Self.pauses.lowerBound, until: { isUsable })
+    }
+    guard let link, isUsable, !state.isClosed else { throw failure }
+    return link
   }
 
   private var failure: KernelError {
     guard !state.isClosed else { return .value("the connection to `\(options.address)` is closed") }
-    return KernelError(.io, "there is no connection to the broker `\(options.address)`: \(state.failure)")
+    let reason = link?.failure.map { "\($0)" } ?? state.failure
+    return KernelError(.io, "there is no connection to the broker `\(options.address)`: \(reason)")
   }
 
   /// Cuts the pause short, and waits for the end of an attempt.
@@ -136,14 +179,14 @@ final class MQTTClient: @unchecked Sendable {
     let failureCount = state.failureCount
     skipsPause = true
     monitor.wakeAll()
-    if try !wait(until: { state.isConnected || state.failureCount > failureCount }) { state.failure = Self.silence }
+    if try !wait(MQTTLink.answerMilliseconds, until: { isUsable || state.failureCount > failureCount }) {
+      state.failure = MQTTLink.silence.text
+    }
   }
 
-  private static let silence = "it does not answer"
-
   /// - Returns: false when the time is over.
-  private func wait(until isReady: () -> Bool) throws -> Bool {
-    let deadline = Deadline(milliseconds: Self.patienceMilliseconds)
+  private func wait(_ milliseconds: Int, until isReady: () -> Bool) throws -> Bool {
+    let deadline = Deadline(milliseconds: milliseconds)
     while !isReady(), !state.isClosed {
       guard !deadline.isOver else { return false }
       try Interruption.explaining { () throws(WaitFailure) in
@@ -153,141 +196,87 @@ final class MQTTClient: @unchecked Sendable {
     return true
   }
 
-  // MARK: The thread
+  // MARK: The network thread
 
-  private func run() {
-    var pause = 0
+  /// Called when the broker has accepted the login, and the topic of a subscriber.
+  func markConnected(sharing link: MQTTLink? = nil) {
+    monitor.withLock {
+      self.link = link
+      state.isConnected = true
+      state.isRefused = false
+      monitor.wakeAll()
+    }
+  }
+
+  private func run(_ reader: MQTTReader?) {
     while !status.isClosed {
+      let link = MQTTLink(options, library)
       // A broker that drops each connection at once gets growing pauses, too.
-      let (steady, connectionCount) = (Deadline(milliseconds: 5000), status.connectionCount)
-      do { try serve() } catch {
-        if steady.isOver, status.connectionCount > connectionCount { pause = 0 }
-        pause = min(max(2 * pause, Self.pauses.lowerBound), Self.pauses.upperBound)
-        rest(after: error, milliseconds: pause)
+      let steady = Deadline(milliseconds: 5000)
+      do {
+        try serve(link, reader)
+        monitor.withLock { release(link, isOrderly: true) }
+      } catch {
+        let lost = monitor.withLock { fail(link, with: error, wasSteady: steady.isOver) }
+        if let lost { reader?.reportLostConnection(lost) }
+        rest()
       }
     }
-    subscription = nil
+    reader?.queue.close()
     monitor.withLock { isRunning = false }
   }
 
-  private func rest(after error: any Error, milliseconds: Int) {
+  /// Makes one connection, and serves it until the client ends.
+  private func serve(_ link: MQTTLink, _ reader: MQTTReader?) throws {
+    link.filter = reader?.filter
+    try link.open()
+    monitor.withLock { hasSocket = true }
+    try link.logIn { status.isClosed }
+    if let reader { return try reader.serve(link, of: self) }
+    markConnected(sharing: link)
+    while let socket = try monitor.withLock({ state.isClosed ? nil : try link.socket() }) {
+      socket.wait()
+      try monitor.withLock {
+        defer { monitor.wakeAll() }
+        _ = try link.read()
+        try link.flush()
+        try link.keepAlive()
+      }
+    }
+  }
+
+  /// - Precondition: called under the monitor.
+  private func release(_ link: MQTTLink, isOrderly: Bool) {
+    link.close(isOrderly: isOrderly)
+    self.link = nil
+    hasSocket = false
+    state.isConnected = false
+    if state.ending != nil { state.isClosed = true }
+    monitor.wakeAll()
+  }
+
+  /// Records a failed attempt or connection.
+  /// - Returns: the reason, if an established connection was lost.
+  /// - Precondition: called under the monitor.
+  private func fail(_ link: MQTTLink, with error: any Error, wasSteady: Bool) -> String? {
+    let wasConnected = state.isConnected
+    release(link, isOrderly: false)
+    state.failure = "\(error)"
+    state.isRefused = error is MQTTRefusal
+    state.failureCount += 1
+    let pause = wasConnected && wasSteady ? 0 : 2 * state.pauseMilliseconds
+    state.pauseMilliseconds = min(max(pause, Self.pauses.lowerBound), Self.pauses.upperBound)
+    skipsPause = false
+    guard wasConnected else { return nil }
+    state.lostCount += 1
+    outageDeadline = Deadline(milliseconds: options.publishMilliseconds)
+    return state.failure
+  }
+
+  private func rest() {
     monitor.withLock {
-      state.failure = tlsFailure ?? "\(error)"
-      state.isRefused = state.isRefused || tlsFailure != nil
-      state.failureCount += 1
-      state.pauseMilliseconds = milliseconds
-      skipsPause = false
-      monitor.wakeAll()
-      let end = Deadline(milliseconds: milliseconds)
+      let end = Deadline(milliseconds: state.pauseMilliseconds)
       while !end.isOver, !skipsPause, !state.isClosed { monitor.wait(until: end) }
     }
-  }
-
-  /// Makes one connection, and serves it until the client is closed.
-  private func serve() throws {
-    let context = UnsafeRawPointer(Unmanaged.passUnretained(self).toOpaque())
-    guard let own = library.new(options.clientID, !options.keepsSession, context) else {
-      throw KernelError(.io, "libmosquitto makes no client: \(ForeignSocket.lastFailure)")
-    }
-    defer {
-      monitor.withLock { state.isConnected = false }
-      subscription?.deliver()
-      monitor.withLock {
-        library.destroy(own)
-        handle = nil
-        monitor.wakeAll()
-      }
-    }
-    tlsFailure = nil
-    try configure(own)
-    // This call blocks, and no other task has the handle yet.
-    try library.check(library.connect(own, options.address.host, Int32(options.address.port), Self.keepAliveSeconds))
-    monitor.withLock { handle = own }
-    try awaitAnswer { $0 == 0 ? nil : String(cString: library.refusalText($0)) }
-    // Formatting a line for each message would take longer than reading it.
-    library.onLog(own, nil)
-    if let subscription {
-      try library.check(library.subscribe(own, nil, subscription.topic, Int32(subscription.qos)))
-      try awaitAnswer { $0 < 0x80 ? nil : "the broker refuses the topic" }
-    }
-    monitor.withLock {
-      state.isConnected = true
-      state.isRefused = false
-      state.connectionCount += 1
-      confirmedCount = publishedCount
-      monitor.wakeAll()
-    }
-    while try step() {}
-    // The socket is closed in any case.
-    monitor.withLock { _ = library.disconnect(own) }
-  }
-
-  private static func of(_ context: UnsafeRawPointer) -> MQTTClient {
-    let client = Unmanaged<MQTTClient>.fromOpaque(context).takeUnretainedValue()
-    client.eventCount &+= 1
-    return client
-  }
-
-  private func configure(_ own: OpaquePointer) throws {
-    library.onConnect(own) { _, context, code in MQTTClient.of(context).answer = code }
-    library.onSubscribe(own) { _, context, _, _, granted in MQTTClient.of(context).answer = granted?.pointee ?? 0x80 }
-    library.onPublish(own) { _, context, _ in MQTTClient.of(context).confirmedCount += 1 }
-    library.onMessage(own) { _, context, message in
-      MQTTClient.of(context).subscription?.add(message.assumingMemoryBound(to: MosquittoLibrary.Message.self).pointee)
-    }
-    try library.check(library.setOption(own, MosquittoLibrary.noDelayOption, 1))
-    if let account = options.account {
-      let password: String? = account.password.isEmpty ? nil : account.password
-      try library.check(library.setAccount(own, account.user, password))
-    }
-    guard options.address.usesTLS else { return }
-    library.onLog(own) { _, context, level, text in
-      let client = Unmanaged<MQTTClient>.fromOpaque(context).takeUnretainedValue()
-      if level == MosquittoLibrary.errorLevel { client.tlsFailure = client.tlsFailure ?? String(cString: text) }
-    }
-    let authorities = options.address.authorityFile
-    if authorities == nil { try library.check(library.setOption(own, MosquittoLibrary.systemCertificatesOption, 1)) }
-    // Without a callback, OpenSSL would ask at the terminal for the passphrase of a key.
-    let noPassphrase: MosquittoLibrary.KeyCallback = { _, _, _, _ in 0 }
-    let folder: String? = authorities == nil ? "/etc/ssl/certs" : nil
-    try library.check(library.setTLS(own, authorities, folder, options.certificateFile, options.keyFile, noPassphrase))
-  }
-
-  /// - Parameter refusal: gives the reason for an answer that is no success.
-  private func awaitAnswer(refusal: (Int32) -> String?) throws {
-    let deadline = Deadline(milliseconds: Self.patienceMilliseconds)
-    answer = nil
-    while answer == nil {
-      // The library reports a refusal as an error, too.
-      let outcome = Result { try step() }
-      if let reason = answer.flatMap(refusal) {
-        monitor.withLock { state.isRefused = true }
-        throw KernelError(.io, reason)
-      }
-      guard try outcome.get(), answer != nil || !deadline.isOver else { throw KernelError(.io, Self.silence) }
-    }
-  }
-
-  /// Waits for the socket, reads and writes what it can, and hands over the messages.
-  /// - Returns: false when the client is closed.
-  private func step() throws -> Bool {
-    let (socket, writes) = monitor.withLock { (library.socket(handle), library.wantsWrite(handle)) }
-    guard socket >= 0 else { throw KernelError(.io, Self.silence) }
-    ForeignSocket.wait(socket, writes: writes, milliseconds: 50)
-    let isOpen = try monitor.withLock {
-      guard !state.isClosed else { return false }
-      defer { monitor.wakeAll() }
-      var seen: Int
-      repeat {
-        seen = eventCount
-        try library.check(library.read(handle, 1))
-      } while eventCount != seen && subscription?.isFull != true
-      if library.wantsWrite(handle) { try library.check(library.write(handle, 1)) }
-      try library.check(library.keepAlive(handle))
-      return true
-    }
-    // Messages gather during this pause. To wake for each one would take most of the processor time.
-    if isOpen, subscription?.deliver() == true { host.clock.sleep(nanoseconds: 1_000_000) }
-    return isOpen
   }
 }

@@ -12,6 +12,7 @@ final class MQTTConnection: SessionlessObject, TextRepresentable {
   private let formatter: MessageFormatter?
   /// The most rows of a table in one message; 0 for all.
   private let batchRows: Int
+  private let hasReportedLoss = Atomic(false)
 
   init(_ client: MQTTClient, qos: Int, formatter: MessageFormatter?, batchRows: Int) {
     self.client = client
@@ -30,8 +31,12 @@ final class MQTTConnection: SessionlessObject, TextRepresentable {
     return formatter
   }
 
-  func publish(_ messages: [String], to topic: String) throws {
-    try client.publish(messages.lazy.map { ForeignBytes.bytes(of: $0) }, to: topic, qos: qos)
+  func publish(_ messages: [String], to topic: String, in session: SessionContext) throws {
+    try client.publish(messages, to: topic, qos: qos)
+    guard qos == 0, client.status.lostCount > 0, !hasReportedLoss.exchange(true, ordering: .relaxed) else { return }
+    session.notify(
+      "weir: the connection to the MQTT broker `\(client.options.address)` was lost, so messages with QoS 0 may be "
+        + "missing; with QoS 1 they are sent again")
   }
 
   func publish(_ rows: TableSnapshot, to topic: String, in session: SessionContext) throws {
@@ -41,7 +46,7 @@ final class MQTTConnection: SessionlessObject, TextRepresentable {
       let batch = try Table(names: rows.names, columns: columns)
       return try FunctionCall.apply(formatter, session, .table(batch)).text
     }
-    try publish(messages, to: topic)
+    try publish(messages, to: topic, in: session)
   }
 }
 

@@ -22,6 +22,8 @@ final class MQTTHandler {
   private var batchParser: MessageParser?
   private let receiver: Receiver
   private var target: AnyObject?
+  /// `target`, if it is a time-series table.
+  private var instantTarget: (any InstantTarget)?
   /// Whether `target` is a table in memory, whose rows are lost when nothing else holds it.
   private var isInMemory = false
   private let parser: Function?
@@ -41,21 +43,24 @@ final class MQTTHandler {
     if let parser { try author.checkArgumentCount(parser, 1) }
     self.parser = parser
     let builtIn = (parser as? ObjectFunction)?.object as? MessageParser
-    var values = [EmbeddedValue(call[handlerIndex].copy())]
-    if let function = call[handlerIndex].function {
+    let table = builtIn == nil ? nil : Self.instantTable(appendedBy: call[handlerIndex].function)
+    let handler = table ?? EmbeddedValue(call[handlerIndex].copy())
+    var values = [handler]
+    if let function = handler.cell.function {
       let takesTexts = parser == nil || function.parameters.required > 1
       try author.checkArgumentCount(function, takesTexts ? 2 : 1)
       receiver = takesTexts ? .texts(try own(function)) : .tables(try own(function))
       values = (function as? PartialFunction)?.boundValues() ?? []
     } else {
-      guard let rows = call[handlerIndex].rowTarget else { throw call.expected(handlerIndex, "a function or a table") }
+      guard let rows = handler.cell.rowTarget else { throw call.expected(handlerIndex, "a function or a table") }
       guard parser != nil else { throw call.invalid(parserIndex, "is needed for a table") }
       if let count = builtIn?.fields.count, try !rows.acceptsRows(of: count, rows.columnShape()) {
         throw call.invalid(parserIndex, "gives \(count) columns, which is not the number that the handler has")
       }
-      call[handlerIndex].allowConcurrentUse()
+      handler.cell.allowConcurrentUse()
       receiver = .rows
       target = rows
+      instantTarget = rows as? any InstantTarget
       isInMemory = (rows as? Table)?.isOnDisk == false
       if !(rows is any NamedEngine || rows is MQTTPublisher) { batchParser = builtIn }
     }
@@ -68,6 +73,16 @@ final class MQTTHandler {
         dependencies.append(("the shared table '\(name)'", { shared.name(of: value.cell) != nil }))
       }
     }
+  }
+
+  /// The time-series table of `append!{table}` or `tableInsert{table}`. It gets its rows directly, because they would
+  /// pass through the function with wall-clock times, which lose the instants of a repeated hour.
+  private static func instantTable(appendedBy function: Function?) -> EmbeddedValue? {
+    guard let partial = function as? PartialFunction, partial.target is BuiltinFunction,
+      ["append!", "tableInsert"].contains(partial.target.name), case let values = partial.boundValues(),
+      values.count == 1, values[0].cell.rowTarget is any InstantTarget
+    else { return nil }
+    return values[0]
   }
 
   var takesBatches: Bool { batchParser != nil }
@@ -84,20 +99,36 @@ final class MQTTHandler {
   /// - Returns: the number of rows.
   /// - Precondition: `takesBatches`.
   func handle(_ batch: MessageBatch, refuse: (Int, any Error) -> Void) throws -> Int {
+    try appendRecords { parser, records in
+      for index in 0..<batch.count {
+        do { try batch.withPayload(index) { try parser.add($0, to: &records) } } catch { refuse(index, error) }
+      }
+    }
+  }
+
+  /// Appends the records that `add` parses to the target.
+  private func appendRecords(_ add: (MessageParser, inout RecordColumns) throws -> Void) throws -> Int {
     guard let parser = batchParser, let target = target as? any RowTarget else {
       preconditionFailure("the handler takes no batches")
     }
-    var records = try RecordColumns(parser.fields)
-    batch.forEachPayload { index, payload in
-      do { try parser.add(payload, to: &records) } catch { refuse(index, error) }
-    }
-    return records.rowCount == 0 ? 0 : try target.append(try records.take())
+    let times = RecordTimes(zone: instantTarget?.zone ?? session.messageZone, givesUTC: instantTarget != nil)
+    var records = try RecordColumns(parser.fields, times: times)
+    try add(parser, &records)
+    guard records.rowCount > 0 else { return 0 }
+    let columns = try parser.columns(of: &records, in: session)
+    return try instantTarget?.append(inUTC: columns) ?? target.append(columns)
   }
 
+  /// Handles one message of a batch.
   /// - Returns: the number of rows; 1 for a message that is not parsed.
-  func handle(topic: String, message: String) throws -> Int {
+  func handle(_ index: Int, of batch: MessageBatch) throws -> Int {
+    try Interruption.check()
+    if takesBatches {
+      return try appendRecords { parser, records in try batch.withPayload(index) { try parser.add($0, to: &records) } }
+    }
+    let message = try batch.withPayload(index) { ForeignBytes.text($0) }
     if case .texts(let function) = receiver {
-      _ = try FunctionCall.apply(function, session, .string(topic), .string(message))
+      _ = try FunctionCall.apply(function, session, .string(batch.topic(index)), .string(message))
       return 1
     }
     guard let parser, let table = try FunctionCall.apply(parser, session, .string(message)).table else {
@@ -116,37 +147,4 @@ final class MQTTHandler {
 private final class BackgroundOutput: OutputSink {
   func show(_ value: borrowing Cell, in session: SessionContext) {}
   func print(_ text: String, value: borrowing Cell, in session: SessionContext) { session.printInBackground(text) }
-}
-
-/// The topics and payloads of some messages, in one buffer.
-struct MessageBatch {
-  private var bytes: [UInt8] = []
-  private var ranges: [(topic: Range<Int>, payload: Range<Int>)] = []
-
-  var count: Int { ranges.count }
-  var byteCount: Int { bytes.count }
-
-  mutating func add(topic: TextBytes, payload: TextBytes) {
-    let middle = bytes.count + topic.count
-    ranges.append((bytes.count..<middle, middle..<middle + payload.count))
-    bytes.append(contentsOf: topic)
-    bytes.append(contentsOf: payload)
-  }
-
-  mutating func removeAll() {
-    bytes.removeAll(keepingCapacity: bytes.count < 4 << 20)
-    ranges.removeAll(keepingCapacity: true)
-  }
-
-  func topic(_ index: Int) -> String { ForeignBytes.text(Array(bytes[ranges[index].topic])) }
-
-  func payload(_ index: Int, bytesMax: Int = .max) -> String {
-    ForeignBytes.text(Array(bytes[ranges[index].payload].prefix(bytesMax)))
-  }
-
-  func forEachPayload(_ body: (Int, TextBytes) -> Void) {
-    bytes.withUnsafeBufferPointer { bytes in
-      for index in ranges.indices { body(index, TextBytes(rebasing: bytes[ranges[index].payload])) }
-    }
-  }
 }

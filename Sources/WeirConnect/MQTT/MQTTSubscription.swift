@@ -1,176 +1,178 @@
-import Synchronization
 import WeirHost
 import WeirRuntime
 import WeirStreams
 import WeirTables
 
-/// A subscription to a broker. The thread of its client reads some messages, hands them to the handler, and only then
-/// reads on. So a slow handler holds back the broker, and few acknowledged messages wait in this process.
+/// A subscription to a broker. The network thread of its client fills a bounded queue, and its handler thread empties
+/// that queue. So the connection stays alive however long the handler takes.
 final class MQTTSubscription: SessionlessObject, TextRepresentable, @unchecked Sendable {
-  // Unchecked: the counts are behind a mutex, and only the thread of the client uses the batch and the handler.
-  struct BadMessage {
-    /// Nanoseconds of the local clock.
-    let time: Int64
-    let topic: String
-    let start: String
-    let error: String
-  }
-
-  struct Counts {
-    var received = 0
-    var rows = 0
-    var failed = 0
-    var badMessages: [BadMessage] = []
-    /// The number of failed messages before the last delivery.
-    var failedEarlier = 0
-    /// The reason why the subscription has ended by itself; nil while it runs.
-    var ending: String?
-  }
-
+  // Unchecked: all properties are constants, and only the handler thread calls the handler.
   let id: String
   let user: String
   let topic: String
-  let qos: Int
   /// Nanoseconds of the local clock.
   let created: Int64
   let client: MQTTClient
+  let log: MQTTLog
   private let handler: MQTTHandler
-  private var batch = MessageBatch()
-  /// Whether the broker waits for the acknowledgement of the last message.
-  private var isAwaited = false
-  private let state = Mutex(Counts())
+  private let reader: MQTTReader
 
-  private static let batchCountMax = 4096
-  private static let batchBytesMax = 1 << 20
-  private static let messageBytesMax = 16 << 20
-  private static let badCountMax = 100
-  private static let badBytesMax = 4096
+  /// The time that a thread gets to notice that it must stop.
+  private static let stopMilliseconds = 200
+  /// The time after which a notice explains why the end of a subscription waits.
+  private static let quietMilliseconds = 3000
 
   init(id: String, topic: String, qos: Int, _ client: MQTTClient, _ handler: MQTTHandler) {
     self.id = id
     self.topic = topic
-    self.qos = qos
     self.client = client
     self.handler = handler
     user = handler.session.user
     created = handler.session.host.clock.localNanoseconds()
+    log = MQTTLog(name: "\(client.options.address)/\(topic)", session: handler.session)
+    reader = MQTTReader(topic: topic, qos: qos, client.options, handler, log)
   }
 
-  var counts: Counts { state.withLock { $0 } }
-  var name: String { "\(client.options.address)/\(topic)" }
+  var queue: MessageQueue { reader.queue }
   var displayText: String { "<mqtt subscription \(id)>" }
   func copiedForAssignment() -> Cell { Cell(object: self, kind: .resource) }
 
   /// `connected`, or the reason why no messages come.
   var status: String {
-    if let ending = counts.ending { return "ended: \(ending)" }
+    if let ending = log.counts.ending { return "ended: \(ending)" }
     let status = client.status
     if status.isConnected { return "connected" }
     return "reconnecting after \(status.pauseMilliseconds) ms: \(status.failure)"
   }
 
   var node: StreamNode {
-    var node = StreamNode(.source, "\(name) (\(id))", detail: "mqtt")
-    let (counts, status) = (self.counts, self.status)
+    var node = StreamNode(.source, "\(log.name) (\(id))", detail: "mqtt")
+    let (counts, status) = (log.counts, self.status)
     node.targets = handler.targetIDs
     node.rows = counts.rows
-    node.failedRows = counts.failed
+    node.failedRows = counts.failed + counts.dropped
     let failure = counts.failed > counts.failedEarlier ? counts.badMessages.last?.error : nil
     node.error = status == "connected" ? failure ?? "" : status
     return node
   }
 
-  /// Waits for the messages that were read, and stops a handler that takes longer.
-  /// - Precondition: the client is closed.
-  func awaitEnd(until deadline: Deadline) {
-    guard SessionContext.ofTask.value !== handler.session, !client.awaitEnd(until: deadline) else { return }
-    handler.session.cancellation.request()
-    notify("has ended before its handler: the last messages may be lost")
-    _ = client.awaitEnd(until: Deadline(milliseconds: 200))
-  }
-
-  private func notify(_ text: String) {
-    handler.session.notify(ControlCharacters.escaped("weir: the MQTT subscription to \(name) \(text)"))
-  }
-
-  // MARK: Called by the thread of the client
-
-  var isFull: Bool {
-    batch.count >= (handler.takesBatches ? Self.batchCountMax : 1) || batch.byteCount >= Self.batchBytesMax
-  }
-
-  func add(_ message: MosquittoLibrary.Message) {
-    var length = 0
-    while message.topic[length] != 0 { length += 1 }
-    let topic = TextBytes(start: message.topic, count: length)
-    let payload = TextBytes(start: message.payload, count: Int(message.byteCount))
-    isAwaited = message.qos > 0
-    guard payload.count > Self.messageBytesMax else { return batch.add(topic: topic, payload: payload) }
-    var alone = MessageBatch()
-    alone.add(topic: topic, payload: TextBytes(rebasing: payload.prefix(Self.badBytesMax)))
-    state.withLock { $0.received += 1 }
-    refuse(0, of: alone, KernelError.value("the message is larger than \(Self.messageBytesMax >> 20) MiB"))
-  }
-
-  /// Hands over the messages that were read.
-  /// - Returns: whether the next messages should get time to gather.
-  @discardableResult
-  func deliver() -> Bool {
-    if let lost = handler.lostTarget() { end(because: "\(lost) is gone") }
-    guard batch.count > 0 else { return false }
-    defer { batch.removeAll() }
-    let ending = state.withLock { counts in
-      counts.received += batch.count
-      counts.failedEarlier = counts.failed
-      return counts.ending
+  /// Starts both threads, and waits for the first attempt to connect.
+  /// - Throws: as `MQTTClient.start`.
+  func start() throws {
+    do {
+      _ = try handler.session.host.threads.start(name: "weir mqtt calls", stackBytes: sessionStackBytes) { self.run() }
+      try client.start(reader: reader)
+    } catch {
+      disconnect()
+      queue.close()
+      throw error
     }
-    if let ending {
-      for index in 0..<batch.count { refuse(index, of: batch, KernelError.value(ending)) }
-      return false
+  }
+
+  // MARK: Ending
+
+  /// Stops the flow of new messages. The handler still gets those that were received.
+  func beginEnding(_ ending: MQTTClient.Ending) {
+    guard !client.finish(ending) else { return }
+    if ending == .unsubscribe, client.options.keepsSession { log.reportKeptTopic() }
+    disconnect()
+    queue.close()
+  }
+
+  /// Waits for the handler to finish the queue. After an interruption, or `closeWaitSeconds` without progress, it stops
+  /// the handler and reports the lost messages.
+  func drain() {
+    // A handler that ends its own subscription cannot wait for itself.
+    guard SessionContext.ofTask.value !== handler.session else { return }
+    let patience = handler.session.site.settings.configuration.closeWaitMilliseconds
+    let quietEnd = Deadline(milliseconds: Self.quietMilliseconds)
+    var deadline = Deadline(milliseconds: patience)
+    var lastProgress: Int?
+    while let progress = queue.awaitEnd(until: Deadline(milliseconds: MQTTLink.stepMilliseconds)) {
+      if StopFlag.isRaised { return abort(because: "the wait for its handler was interrupted") }
+      if progress != lastProgress {
+        lastProgress = progress
+        deadline = Deadline(milliseconds: patience)
+      } else if deadline.isOver {
+        return abort(because: "its handler makes no progress; see the setting closeWaitSeconds")
+      }
+      guard quietEnd.isOver else { continue }
+      log.notifyOnce(.waiting, "is ending, and waits for its handler; queued messages: \(queue.count)")
     }
-    let rowCount = handler.session.enterFromOutside { handleTogether() ?? handleEach() }
-    state.withLock { $0.rows += rowCount }
-    return !isFull && !isAwaited
   }
 
-  /// - Returns: nil when the messages must go one by one. The table may refuse a single row among them.
-  private func handleTogether() -> Int? {
-    guard handler.takesBatches else { return nil }
-    var refused: [(index: Int, error: any Error)] = []
-    guard case .success(let count) = Result(catching: { try handler.handle(batch) { refused.append(($0, $1)) } })
-    else { return nil }
-    for (index, error) in refused { refuse(index, of: batch, error) }
-    return count
+  /// Waits for the handler until a fixed time, and then stops it and reports the lost messages.
+  func drain(until deadline: Deadline) {
+    guard SessionContext.ofTask.value !== handler.session, queue.awaitEnd(until: deadline) != nil else { return }
+    abort(because: "the run was stopped or has failed")
   }
 
-  private func handleEach() -> Int {
-    var rowCount = 0
-    for index in 0..<batch.count {
-      do {
-        try Interruption.check()
-        rowCount += try handler.handle(topic: batch.topic(index), message: batch.payload(index))
-      } catch { refuse(index, of: batch, error) }
-    }
-    return rowCount
-  }
-
-  private func refuse(_ index: Int, of batch: MessageBatch, _ error: any Error) {
-    let message = BadMessage(
-      time: handler.session.host.clock.localNanoseconds(), topic: batch.topic(index),
-      start: batch.payload(index, bytesMax: Self.badBytesMax), error: ScriptError(error, at: .none).text)
-    let isFirst = state.withLock { counts in
-      counts.failed += 1
-      if counts.badMessages.count == Self.badCountMax { counts.badMessages.removeFirst() }
-      counts.badMessages.append(message)
-      return counts.failed == 1
-    }
-    if isFirst { notify("skips a message: \(message.error); `mqtt::getBadMessages()` has this and later ones") }
-  }
-
-  private func end(because reason: String) {
-    guard counts.ending == nil else { return }
-    state.withLock { $0.ending = reason }
+  private func disconnect() {
     client.close()
-    notify("has ended: \(reason)")
+    client.awaitEnd(until: Deadline(milliseconds: Self.stopMilliseconds))
+  }
+
+  private func abort(because reason: String) {
+    disconnect()
+    log.reportUnhandled(queue.discard(), because: reason)
+    handler.session.cancellation.request()
+    _ = queue.awaitEnd(until: Deadline(milliseconds: Self.stopMilliseconds))
+  }
+
+  // MARK: The handler thread
+
+  private func run() {
+    var batch = MessageBatch()
+    while queue.take(into: &batch, milliseconds: MQTTLink.stepMilliseconds) {
+      guard hasTarget(), batch.count > 0 else { continue }
+      if !handleTogether(batch) { handleEach(batch) }
+    }
+  }
+
+  /// Ends the subscription if nobody would see its rows.
+  private func hasTarget() -> Bool {
+    guard let lost = handler.lostTarget() else { return true }
+    let reason = "\(lost) is gone"
+    log.update { $0.ending = reason }
+    log.notifyOnce(.ended, "has ended: \(reason)")
+    disconnect()
+    log.reportUnhandled(queue.discard(), because: reason)
+    return false
+  }
+
+  /// - Returns: false when the messages must go one by one. The table may refuse a single row among them.
+  private func handleTogether(_ batch: MessageBatch) -> Bool {
+    guard handler.takesBatches else { return false }
+    var refused: [(index: Int, error: any Error)] = []
+    let outcome = Result {
+      try handler.session.enterFromOutside { try handler.handle(batch) { refused.append(($0, $1)) } }
+    }
+    guard case .success(let rowCount) = outcome else { return false }
+    recordDelivery(rowCount: rowCount)
+    for (index, error) in refused { log.reportBadMessage(index, of: batch, error) }
+    _ = queue.complete(batch.count)
+    return true
+  }
+
+  private func handleEach(_ batch: MessageBatch) {
+    let clock = handler.session.host.clock
+    for index in 0..<batch.count {
+      guard index == 0 || hasTarget() else { return }
+      let start = queue.followsHandler ? clock.monotonicNanoseconds() : nil
+      do {
+        recordDelivery(rowCount: try handler.session.enterFromOutside { try handler.handle(index, of: batch) })
+      } catch {
+        // A message whose handler was stopped is counted as dropped already.
+        if !queue.wasDiscarded { log.reportBadMessage(index, of: batch, error) }
+      }
+      guard queue.complete(1, nanoseconds: start.map { clock.monotonicNanoseconds() - $0 }) else { return }
+    }
+  }
+
+  private func recordDelivery(rowCount: Int) {
+    log.update { counts in
+      counts.rows += rowCount
+      counts.failedEarlier = counts.failed
+    }
   }
 }

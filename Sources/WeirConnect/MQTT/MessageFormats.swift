@@ -43,11 +43,22 @@ struct MessageParser: FunctionObject {
     try records.add(delimited: message, by: delimiters.cell, rowDelimiter: delimiters.row)
   }
 
+  /// Takes the columns of the records, with a notice if a time has lost its instant.
+  func columns(of records: inout RecordColumns, in session: SessionContext) throws -> [Vector] {
+    if records.hasLostInstant {
+      session.site.notifyOnce([
+        "an MQTT message has a time in the hour that \(session.messageZone.name) repeats, and its local time also "
+          + "stands for the hour before; run `set timezone 'UTC'`, or subscribe a time-series table directly"
+      ])
+    }
+    return try records.take()
+  }
+
   func invoke(_ call: borrowing Call) throws -> Cell {
-    var records = try RecordColumns(fields)
+    var records = try RecordColumns(fields, times: RecordTimes(zone: call.session.messageZone, givesUTC: false))
     let message = ForeignBytes.bytes(of: try call.string(0))
     try message.withUnsafeBufferPointer { try add($0, to: &records) }
-    return .table(try Table(names: fields.map(\.name), columns: try records.take()))
+    return .table(try Table(names: fields.map(\.name), columns: try columns(of: &records, in: call.session)))
   }
 }
 
@@ -72,9 +83,12 @@ struct MessageFormatter: FunctionObject {
       guard let function = session.catalog.function(name) else { throw KernelError(.name, "`\(name)` is missing") }
       return function
     }
-    let table = try call.table(0)
-    guard let delimiters else { return try FunctionCall.apply(try builtin("toStdJson"), session, .table(table)) }
-    let rows = table.snapshot
+    let given = try call.table(0).snapshot
+    try Self.reportRepeatedTimes(in: given, session)
+    // A CHAR is written as a number, as the vendor's plug-in does.
+    let rows = try TableSnapshot(
+      names: given.names, columns: try given.columns.map { $0.rowType == .char ? try $0.cast(to: .short) : $0 })
+    guard let delimiters else { return try FunctionCall.apply(try builtin("toStdJson"), session, .table(Table(rows))) }
     guard patterns.isEmpty || patterns.count == rows.columns.count else {
       throw KernelError.shape(
         "the formatter has \(patterns.count) formats, and the table \(rows.columns.count) columns")
@@ -98,6 +112,30 @@ struct MessageFormatter: FunctionObject {
     }
     return .string(String(decoding: message, as: UTF8.self))
   }
+
+  /// Gives a notice for a time that stands for two instants, because a message has its times without an offset.
+  private static func reportRepeatedTimes(in rows: TableSnapshot, _ session: SessionContext) throws {
+    let zone = session.messageZone
+    for (name, column) in zip(rows.names, rows.columns) where column.rowType.isDateTime {
+      let units = 1_000_000_000 / column.type.nanosecondsPerUnit
+      for row in 0..<column.count where !column.isNull(at: row) {
+        try Interruption.check(atRow: row)
+        guard zone.repeats(local: TemporalConversion.floorDivide(column.cell(at: row).rawInteger, units)) else {
+          continue
+        }
+        session.site.notifyOnce([
+          "the column `\(name)` has a time in the hour that \(zone.name) repeats, and an MQTT message does not say "
+            + "which of the two it is; run `set timezone 'UTC'`, or publish integers"
+        ])
+        break
+      }
+    }
+  }
+}
+
+extension SessionContext {
+  /// The zone of the wall-clock times that messages become. Time-series tables read such times in the same zone.
+  var messageZone: TimeZone { timeSeriesZone ?? host.clock.localZone }
 }
 
 extension Call {

@@ -8,6 +8,7 @@ final class MosquittoLibrary: Sendable {
   /// The pointer that `new` was given.
   typealias Context = UnsafeRawPointer
   typealias CodeCallback = @convention(c) (Handle, Context, Int32) -> Void
+  typealias ConnectCallback = @convention(c) (Handle, Context, Int32, Int32) -> Void
   typealias MessageCallback = @convention(c) (Handle, Context, UnsafeRawPointer) -> Void
   typealias SubscribeCallback = @convention(c) (Handle, Context, Int32, Int32, UnsafePointer<Int32>?) -> Void
   typealias LogCallback = @convention(c) (Handle, Context, Int32, UnsafePointer<CChar>) -> Void
@@ -26,6 +27,8 @@ final class MosquittoLibrary: Sendable {
   static let noDelayOption: Int32 = 11
   static let systemCertificatesOption: Int32 = 13
   static let errorLevel: Int32 = 8
+  /// `MOSQ_ERR_NO_CONN`, `MOSQ_ERR_CONN_LOST`, `MOSQ_ERR_TLS`, `MOSQ_ERR_ERRNO`
+  static let networkErrors: [Int32] = [4, 7, 8, 14]
 
   // Functions that return `Int32` give 0 for success, except `socket`.
   let new: @convention(c) (Text, Bool, Context) -> Handle
@@ -39,9 +42,12 @@ final class MosquittoLibrary: Sendable {
   let wantsWrite: @convention(c) (Handle) -> Bool
   let publish: @convention(c) (Handle, Handle, Text, Int32, UnsafeRawPointer?, Int32, Bool) -> Int32
   let subscribe: @convention(c) (Handle, Handle, Text, Int32) -> Int32
+  let unsubscribe: @convention(c) (Handle, Handle, Text) -> Int32
+  private let matchTopic: @convention(c) (Text, UnsafePointer<UInt8>, UnsafeMutablePointer<Bool>) -> Int32
   let checkTopic, checkFilter: @convention(c) (Text) -> Int32
   let checkUTF8: @convention(c) (Text, Int32) -> Int32
-  let onConnect, onPublish: @convention(c) (Handle, CodeCallback) -> Void
+  let onConnect: @convention(c) (Handle, ConnectCallback) -> Void
+  let onPublish, onUnsubscribe: @convention(c) (Handle, CodeCallback) -> Void
   let onMessage: @convention(c) (Handle, MessageCallback) -> Void
   let onSubscribe: @convention(c) (Handle, SubscribeCallback) -> Void
   let onLog: @convention(c) (Handle, LogCallback?) -> Void
@@ -64,10 +70,13 @@ final class MosquittoLibrary: Sendable {
     wantsWrite = try load("want_write")
     publish = try load("publish")
     subscribe = try load("subscribe")
+    unsubscribe = try load("unsubscribe")
+    matchTopic = try load("topic_matches_sub")
     checkTopic = try load("pub_topic_check")
     checkFilter = try load("sub_topic_check")
     checkUTF8 = try load("validate_utf8")
-    onConnect = try load("connect_callback_set")
+    onConnect = try load("connect_with_flags_callback_set")
+    onUnsubscribe = try load("unsubscribe_callback_set")
     onPublish = try load("publish_callback_set")
     onMessage = try load("message_callback_set")
     onSubscribe = try load("subscribe_callback_set")
@@ -93,6 +102,12 @@ final class MosquittoLibrary: Sendable {
     guard code != 0 else { return }
     let text = String(cString: errorText(code))
     throw KernelError(.io, text.hasSuffix(".") ? String(text.dropLast()) : text)
+  }
+
+  /// Whether a filter covers a topic. Both end with a zero byte; an invalid topic matches no filter.
+  func matches(_ topic: UnsafePointer<UInt8>, filter: [CChar]) -> Bool {
+    var isMatch = false
+    return matchTopic(filter, topic, &isMatch) == 0 && isMatch
   }
 
   /// - Parameter isFilter: allows the wildcards `+` and `#`.

@@ -24,7 +24,8 @@ package protocol SiteService: AnyObject, Sendable {
 
   /// Called before `drain` and `finish` of any service: ends what brings rows from outside, so that the other services
   /// still get its last rows.
-  func stopSources()
+  /// - Parameter isWanted: the rows that were received are delivered first, however many there are.
+  func stopSources(isWanted: Bool)
 
   /// Called at the end of a workspace, before `finish`: delivers queued rows for as long as that makes progress.
   /// - Parameter patienceMilliseconds: the longest time without progress.
@@ -45,7 +46,7 @@ extension SiteService {
   package func willReplace(_ name: String) throws {}
   package func didRemove(_ name: String) {}
   package func writeQueuedRows() throws {}
-  package func stopSources() {}
+  package func stopSources(isWanted: Bool) {}
   package func drain(patienceMilliseconds: Int) -> [String] { [] }
   package func close() -> [ScriptError] { [] }
 }
@@ -76,12 +77,12 @@ package struct SiteServices: ~Copyable, Sendable {
   package func writeQueuedRows() throws { for service in all { try service.writeQueuedRows() } }
 
   func drain(patienceMilliseconds: Int) -> [String] {
-    for service in all { service.stopSources() }
+    for service in all { service.stopSources(isWanted: true) }
     return all.flatMap { $0.drain(patienceMilliseconds: patienceMilliseconds) }
   }
 
   package func finish(isWanted: Bool) -> [ScriptError] {
-    for service in all { service.stopSources() }
+    for service in all { service.stopSources(isWanted: isWanted) }
     let services = all
     return services.flatMap { $0.finish(isWanted: isWanted) } + services.flatMap { $0.close() }
   }

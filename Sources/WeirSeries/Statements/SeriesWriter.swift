@@ -1,3 +1,5 @@
+import WeirAnalytics
+import WeirHost
 import WeirRuntime
 import WeirSyntax
 import WeirTables
@@ -132,3 +134,24 @@ package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepre
 }
 
 extension SeriesWriter: StreamEndpoint {}
+
+extension SeriesWriter: InstantTarget {
+  package var zone: TimeZone { session.timeSeriesZone ?? session.host.clock.localZone }
+
+  package func append(inUTC columns: [Vector]) throws -> Int {
+    let zone = zone
+    guard !zone.isUTC else { return try append(columns) }
+    let precision = try site.lock.withLock(on: scope) {
+      try findTarget()
+      return target.database.precision
+    }
+    let (shape, clock) = (try columnShape().columns, SeriesClock(precision: precision, zone: .utc))
+    return try append(
+      try columns.enumerated().map { index, values in
+        guard values.rowType.isDateTime, index < shape.count else { return values }
+        // A timestamp column takes integers as ticks. A column of another type gets the time that a script would see.
+        return shape[index].type.isDateTime
+          ? try clock.ticks(ofShown: values) : try ZoneConversion.convert(values, from: .utc, to: zone)
+      })
+  }
+}

@@ -1,0 +1,202 @@
+import WeirHost
+import WeirTables
+
+/// The bounded queue between the network thread and the handler thread of a subscription.
+///
+///     // The network thread adds at most `room.count` messages.
+///     let room = queue.awaitRoom(milliseconds: 50)
+///     _ = queue.add(&received)
+///     // The handler thread:
+///     while queue.take(into: &batch, milliseconds: 50) { _ = queue.complete(batch.count) }
+///
+/// A message counts against the limits until its handler has returned.
+final class MessageQueue: @unchecked Sendable {
+  // Unchecked: `monitor` guards all variables. No other lock is taken under it.
+  static let countMax = 10_000
+  private static let bytesMax = 16 << 20
+  /// The work that a queue which follows its handler holds.
+  private static let workNanoseconds: Int64 = 100_000_000
+  /// One message in the handler, and the next one.
+  private static let countMin = 2
+
+  /// Whether the queue holds only the messages that its handler can finish in a moment.
+  let followsHandler: Bool
+  private let monitor = Monitor()
+  private var waiting = MessageBatch()
+  /// The size of the batch that the handler has.
+  private var takenBytes = 0
+  private var added = 0
+  private var completed = 0
+  private var limit: Int
+  private var isClosed = false
+  private var isDiscarded = false
+  private var isFinished = false
+
+  init(followsHandler: Bool) {
+    self.followsHandler = followsHandler
+    limit = followsHandler ? Self.countMin : Self.countMax
+  }
+
+  /// The number of messages that are not completed.
+  var count: Int { monitor.withLock { added - completed } }
+  var addedCount: Int { monitor.withLock { added } }
+  var wasDiscarded: Bool { monitor.withLock { isDiscarded } }
+  /// Whether the handler has taken and completed the last message.
+  var hasEnded: Bool { monitor.withLock { isFinished } }
+
+  // MARK: The network thread
+
+  private var room: (count: Int, bytes: Int) {
+    (limit - (added - completed), Self.bytesMax - waiting.byteCount - takenBytes)
+  }
+
+  /// Returns the number of messages and bytes that may be added. If there are none, it first waits for the handler.
+  func awaitRoom(milliseconds: Int) -> (count: Int, bytes: Int) {
+    monitor.withLock {
+      if room.count <= 0 || room.bytes <= 0 { monitor.wait(milliseconds: milliseconds) }
+      return room
+    }
+  }
+
+  /// Moves the messages of a batch into the queue, and leaves the batch empty.
+  /// - Returns: false when the queue is closed, and has not taken them.
+  func add(_ batch: inout MessageBatch) -> Bool {
+    defer { batch.removeAll() }
+    let isAdded = monitor.withLock {
+      guard !isClosed else { return false }
+      added += batch.count
+      if waiting.count == 0 { swap(&waiting, &batch) } else { waiting.add(contentsOf: batch) }
+      return true
+    }
+    // Outside the lock, the woken thread does not have to wait for it again.
+    monitor.wakeAll()
+    return isAdded
+  }
+
+  /// Ends the input. The handler still gets the queued messages.
+  func close() {
+    monitor.withLock {
+      isClosed = true
+      monitor.wakeAll()
+    }
+  }
+
+  // MARK: The handler thread
+
+  /// Replaces a completed batch by all waiting messages. If there are none, it first waits for some.
+  /// - Returns: false at the end of the queue.
+  func take(into batch: inout MessageBatch, milliseconds: Int) -> Bool {
+    batch.removeAll()
+    return monitor.withLock {
+      if room.bytes <= 0 { monitor.wakeAll() }
+      takenBytes = 0
+      if waiting.count == 0, !isClosed { monitor.wait(milliseconds: milliseconds) }
+      swap(&waiting, &batch)
+      takenBytes = batch.byteCount
+      guard batch.count == 0, isClosed else { return true }
+      isFinished = true
+      monitor.wakeAll()
+      return false
+    }
+  }
+
+  /// Frees the room of messages that were handled.
+  /// - Parameter nanoseconds: the time that one message took, for a queue that follows its handler.
+  /// - Returns: false when the queue was discarded, so that the handler must skip the rest of its batch.
+  func complete(_ count: Int, nanoseconds: Int64? = nil) -> Bool {
+    monitor.withLock {
+      guard !isDiscarded else { return false }
+      completed += count
+      if let nanoseconds {
+        limit = max(Self.countMin, min(Int(Self.workNanoseconds / max(1, nanoseconds)), limit + 1, Self.countMax))
+      }
+      // The network thread resumes at half the limit, so that it does not wake for each message.
+      if added - completed <= limit / 2 { monitor.wakeAll() }
+      return true
+    }
+  }
+
+  // MARK: Ending
+
+  /// Closes the queue, and drops its messages.
+  /// - Returns: their number, with those that the handler has not completed.
+  func discard() -> Int {
+    monitor.withLock {
+      defer { completed = added }
+      isClosed = true
+      isDiscarded = true
+      waiting = MessageBatch()
+      monitor.wakeAll()
+      return added - completed
+    }
+  }
+
+  /// Waits for the end of the queue.
+  /// - Returns: the number of messages that were added or completed so far, as a measure of progress; nil at the end.
+  func awaitEnd(until deadline: Deadline) -> Int? {
+    monitor.withLock {
+      while !isFinished, !deadline.isOver { monitor.wait(until: deadline) }
+      return isFinished ? nil : added + completed
+    }
+  }
+}
+
+/// The topics and payloads of some messages, in one buffer.
+struct MessageBatch {
+  /// The offsets of a message in `bytes`.
+  private struct Entry {
+    var topic: Int
+    var payload: Int
+    var end: Int
+    /// Whether the message is too large, so that only its start is kept.
+    let isTruncated: Bool
+  }
+
+  private var bytes: [UInt8] = []
+  private var entries: [Entry] = []
+
+  private static let payloadBytesMax = 16 << 20
+  private static let excerptBytes = 4096
+
+  var count: Int { entries.count }
+  var byteCount: Int { bytes.count }
+
+  mutating func add(topic: TextBytes, payload: TextBytes) {
+    let isTruncated = payload.count > Self.payloadBytesMax
+    let start = bytes.count
+    bytes.append(contentsOf: topic)
+    bytes.append(contentsOf: isTruncated ? TextBytes(rebasing: payload.prefix(Self.excerptBytes)) : payload)
+    entries.append(Entry(topic: start, payload: start + topic.count, end: bytes.count, isTruncated: isTruncated))
+  }
+
+  mutating func add(contentsOf other: MessageBatch) {
+    for var entry in other.entries {
+      entry.topic += bytes.count
+      entry.payload += bytes.count
+      entry.end += bytes.count
+      entries.append(entry)
+    }
+    bytes += other.bytes
+  }
+
+  mutating func removeAll() {
+    bytes.removeAll(keepingCapacity: bytes.count < 4 << 20)
+    entries.removeAll(keepingCapacity: true)
+  }
+
+  func topic(_ index: Int) -> String { ForeignBytes.text(Array(bytes[entries[index].topic..<entries[index].payload])) }
+
+  /// The start of a payload, for the list of bad messages.
+  func excerpt(_ index: Int) -> String {
+    ForeignBytes.text(Array(bytes[entries[index].payload..<entries[index].end].prefix(Self.excerptBytes)))
+  }
+
+  /// - Throws: `.value` for a message that is too large.
+  func withPayload<Value>(_ index: Int, _ body: (TextBytes) throws -> Value) throws -> Value {
+    let entry = entries[index]
+    guard !entry.isTruncated else {
+      throw KernelError.value("the message is larger than \(Self.payloadBytesMax >> 20) MiB")
+    }
+    return try bytes.withUnsafeBufferPointer { try body(TextBytes(rebasing: $0[entry.payload..<entry.end])) }
+  }
+}
