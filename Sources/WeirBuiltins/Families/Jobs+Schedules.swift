@@ -101,7 +101,7 @@ extension StandardCatalog {
     return try Table(
       names: ["userId", "jobId", "jobDesc", "startDate", "endDate", "frequency", "scheduleTime", "days"],
       columns: [
-        try texts { _ in "admin" }, try texts(\.id), try texts(\.request.description), starts, ends,
+        try texts(\.user), try texts(\.id), try texts(\.request.description), starts, ends,
         try texts { frequency($0).name }, times, try texts { frequency($0).days },
       ])
   }

@@ -8,6 +8,9 @@ package struct ScheduledJob: Sendable {
   package let schedule: Schedule
   /// Local minutes since 1970.01.01T00:00; nil when it will not start any more.
   fileprivate var next: Int?
+
+  /// The user who has scheduled the job.
+  package var user: String { request.call.factory.identity.user }
 }
 
 /// The scheduled jobs of a process. They end with the process.
