@@ -409,9 +409,10 @@ package final class JobBoard: @unchecked Sendable {
         switch job.state {
         case .done(let parcel): return parcel
         case .failed(var error):
-          error.span = .none
-          error.notes = []
-          throw KernelError(.value, error.text)
+          // The interruption of a job must not stop its reader.
+          if error.kind == .interrupted { throw KernelError.value(error.text) }
+          (error.isPassing, error.missing) = (false, nil)
+          throw error.leaving("getJobReturn")
         case .waiting, .running:
           guard waits else { throw KernelError.value("The job [\(id)] is not complete yet.") }
           try Interruption.explaining { () throws(WaitFailure) in try monitor.waitInterruptibly(for: "the job [\(id)]")
