@@ -15,6 +15,21 @@ package enum Secrets {
     ["mqtt::", "httpClient::"].contains { name.hasPrefix($0) && functions.contains(String(name.dropFirst($0.count))) }
   }
 
+  /// Whether the name of a parameter says that it takes a secret, as `password`, `newPwd` and `apiKey` do.
+  static func areNamed(by parameter: FunctionParameter) -> Bool {
+    let name = parameter.name.lowercased().utf8.filter { $0 != UInt8(ascii: "_") }
+    return parameterEndings.contains { name.reversed().starts(with: $0.utf8.reversed()) }
+  }
+
+  /// A plain `token` is often no secret, such as the symbol of a coin or a word of a text.
+  private static let parameterEndings = [
+    "password", "passwd", "passphrase", "pwd", "secret", "apikey", "accesskey", "secretkey", "privatekey", "apitoken",
+    "accesstoken", "authtoken", "authorization",
+  ]
+
+  /// Hides the secrets of the URLs in a text.
+  static func maskedURLs(_ text: String) -> String { masked(text, hideURLs) }
+
   /// Whether a name or a query suggests a secret, as `userPassword` does.
   static func areSuggested(by text: some Collection<UInt8>) -> Bool {
     let lower = text.map { $0 | 0x20 }
@@ -24,11 +39,17 @@ package enum Secrets {
   /// Hides the secrets of URLs, and the strings in calls of these functions. A script with such a call also loses the
   /// strings that follow a word like `password` on their line.
   package static func masked(_ script: String) -> String {
-    let bytes = Array(script.utf8)
+    masked(script) { bytes, isHidden in
+      hideURLs(bytes, &isHidden)
+      if hideStrings(bytes, &isHidden, afterWords: false) { _ = hideStrings(bytes, &isHidden, afterWords: true) }
+    }
+  }
+
+  private static func masked(_ text: String, _ hide: ([UInt8], inout [Bool]) -> Void) -> String {
+    let bytes = Array(text.utf8)
     var isHidden = [Bool](repeating: false, count: bytes.count)
-    hideURLs(bytes, &isHidden)
-    if hideStrings(bytes, &isHidden, afterWords: false) { _ = hideStrings(bytes, &isHidden, afterWords: true) }
-    guard isHidden.contains(true) else { return script }
+    hide(bytes, &isHidden)
+    guard isHidden.contains(true) else { return text }
     let starts = bytes.indices.filter { !isHidden[$0] || !UTF8.isContinuation(bytes[$0]) }
     let shown = starts.map { isHidden[$0] ? star : bytes[$0] }
     return String(decoding: shown, as: UTF8.self)

@@ -20,6 +20,16 @@ struct NestedText {
     nest { function.write(to: &$0) }
   }
 
+  /// Adds an argument of a partial application, without the secrets that it may have.
+  /// - Parameter parameter: nil for a further argument of a variadic function.
+  mutating func add(_ value: borrowing Cell, for parameter: FunctionParameter?) {
+    if let parameter, Secrets.areNamed(by: parameter), value.stringValue != nil { return add("\"***\"") }
+    if let string = value.stringValue, !hidesStrings { return add("\"\(Secrets.maskedURLs(string))\"") }
+    add(value)
+    // The next arguments may be those of this function, as in `call{login, "ann", "secret"}`.
+    if value.function?.parameters.list.contains(where: Secrets.areNamed) == true { hidesStrings = true }
+  }
+
   /// A fixed argument as it prints inside of a function.
   mutating func add(_ value: borrowing Cell) {
     if value.isMissing { return }

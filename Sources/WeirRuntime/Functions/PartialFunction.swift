@@ -39,9 +39,10 @@ package final class PartialFunction: Function, @unchecked Sendable {
   override func write(to text: inout NestedText) {
     text.add(target: target)
     text.add("{")
+    let parameters = target.parameters.list
     for index in 0..<bound.count {
       if index > 0 { text.add(", ") }
-      text.add(bound[index])
+      text.add(bound[index], for: index < parameters.count ? parameters[index] : nil)
     }
     text.add("}")
   }
