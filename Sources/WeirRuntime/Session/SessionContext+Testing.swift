@@ -55,8 +55,7 @@ extension SessionContext {
       for (index, part) in TestCaseSplitter.parts(of: text).enumerated() where index == 0 || isSelected(index - 1) {
         let source = addSource(part.text, name: name, linesBefore: part.linesBefore)
         let (statements, errors) = UnitReader(self).readSound(source)
-        let own = statements.filter { !$0.isGo }
-        report(try runCase(own, errors, isCase: index > 0, line: part.linesBefore + 1, within: limit))
+        report(try runCase(statements, errors, isCase: index > 0, line: part.linesBefore + 1, within: limit))
       }
     }
   }
@@ -75,7 +74,8 @@ extension SessionContext {
     var errors = syntaxErrors + statements.compactMap(\.misspeltMarker)
     var expected = ExpectedError(annotation, session: self)
     expected.stage = errors.count > syntaxErrors.count ? .marking : errors.isEmpty ? .running : .parsing
-    do { if errors.isEmpty { try limit { try run(statements) } } } catch {
+    let units = statements.split(whereSeparator: \.isGo)
+    do { if errors.isEmpty { try limit { for unit in units { try run(Array(unit)) } } } } catch {
       guard !cancellation.isRequested else { throw error }
       errors = ScriptError.list(error)
       if error is UnitErrors { expected.stage = .lowering }
