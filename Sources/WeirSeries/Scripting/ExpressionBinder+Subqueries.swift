@@ -104,9 +104,13 @@ extension ExpressionBinder {
     let query = try outer.rewritten(query)
     let columns = outer.columns
     guard !columns.isEmpty else { return try body(self, query, operand) }
+    // The scope may keep the result, so the result must not refer to the scope.
+    let (names, clock) = (columns.indices.map(outer.variable), clock)
+    var unscoped = self
+    unscoped.scope = NoColumns.shared
     func bound(_ operand: VectorExpression, _ value: (Int) throws -> Cell) throws -> VectorExpression {
-      var binder = self
-      for index in columns.indices { binder.variables[outer.variable(index)] = EmbeddedValue(try value(index)) }
+      var binder = unscoped
+      for index in columns.indices { binder.variables[names[index]] = EmbeddedValue(try value(index)) }
       return try body(binder, query, operand)
     }
     let type = try bound(operand) { index in
