@@ -49,6 +49,8 @@ public final class Session {
       .makeSession(at: workspace.site, output: collector)
   }
 
+  deinit { workspace?.didRelease(context) }
+
   /// Runs a script and gives the value of its last expression statement; nil when there is none.
   ///
   /// A script with syntax errors does not run at all. Variables and functions stay defined for later scripts, which do
@@ -122,8 +124,7 @@ public final class Session {
   /// Gives up what the functions of the host program may hold, which may be the session itself.
   private func release() {
     guard runCount == 0 else { return }
-    context.functions = [:]
-    context.globals.forgetAll()
+    context.forgetDefinitions()
   }
 
   /// Stops the running script, which throws a `WeirError` of kind `interrupted`. Call it from this session's thread

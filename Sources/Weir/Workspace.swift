@@ -19,6 +19,13 @@ public final class Workspace: Sendable {
   package let site: Site
   let moduleDirectories: [String]
   private let isDrained = Atomic(false)
+  private let releasedSessions = Mutex<[ReleasedSession]>([])
+
+  /// A session that was released without `close`. An engine in one of its variables may keep it.
+  private struct ReleasedSession: @unchecked Sendable {
+    // Unchecked: only the end of the workspace uses the session, when its engines have stopped.
+    weak var context: SessionContext?
+  }
 
   /// - Parameters:
   ///   - home: the directory of databases; nil for that of the command, `$WEIR_HOME` or `~/.local/share/weir`.
@@ -33,6 +40,7 @@ public final class Workspace: Sendable {
     home: String? = nil, isReadOnly: Bool = false, moduleDirectories: [String] = ["modules"],
     configuration: String = "", messages: @escaping @Sendable (String) -> Void = { print($0) }
   ) throws {
+    if let home { PendingReleases.shared.wait(for: home) }
     try self.init(
       on: .system, home: home, isReadOnly: isReadOnly, moduleDirectories: moduleDirectories,
       configuration: configuration, messages: messages)
@@ -64,8 +72,15 @@ public final class Workspace: Sendable {
     site.drain(waitsForJobs: waitsForJobs, until: cancellation)
   }
 
+  /// Has the definitions of a session removed when the workspace ends, if the session is still there then.
+  func didRelease(_ context: SessionContext) {
+    let session = ReleasedSession(context: context)
+    releasedSessions.withLock { $0 = $0.filter { $0.context != nil } + [session] }
+  }
+
   deinit {
     drain(waitsForJobs: false)
     site.close()
+    for session in releasedSessions.withLock({ $0 }) { session.context?.forgetDefinitions() }
   }
 }

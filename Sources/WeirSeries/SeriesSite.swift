@@ -363,4 +363,16 @@ extension SeriesSite: SiteService {
     defer { JournalOwners.release(self) }
     return errors + lock.withLock(on: .all) { closeJournal() }
   }
+
+  package func release(_ check: LeakCheck) {
+    lock.withLock(on: .all) {
+      check.expect(network.streams, "a stream")
+      for database in listedDatabases {
+        check.expect(database.stores, "a time-series table")
+        database.removeAll()
+      }
+      listedDatabases = []
+      journal = nil
+    }
+  }
 }

@@ -20,6 +20,20 @@ import WeirRuntime
     """,
     "submitJob(`endless, `endless, def(){ do { 1 } while(true) })", "peach(x->x + 1, 1..4)",
     "scheduleJob(`later, `later, def(){ 1 }, 00:00m, 2020.01.01, 2090.01.01, 'D')",
+    """
+    share streamTable(1:0, [`x], [INT]) as ticks
+    def twice(x) { return 2 * x }
+    engine = createReactiveStateEngine("e", <cumsum(twice(x))>, ticks, table(1:0, [`n], [LONG]))
+    engine.append!(table(1 2 as x))
+    """,
+    """
+    create database d; use d; create table t (ts timestamp, v int)
+    create stream s into o as select _wstart, sum(signum(v)) from t interval(1s)
+    create view w as select signum(v) from t
+    insert into t values (1000, 1) (3000, 2)
+    select * from w
+    select signum((select max(v) from t b where b.ts <= t.ts)) from t
+    """,
   ]) func nothingIsLeftOfASession(script: String) throws {
     weak var site: Site?
     do {
@@ -47,6 +61,19 @@ import WeirRuntime
         insert into kept values(1)
         """)
       #expect(try session.evaluate("exec count(*) from kept")?.integer == Int64(rows))
+    }
+  }
+
+  @Test func aHomeIsFreeWhenItsAsyncSessionIsReleased() async throws {
+    let home = "/tmp/weir-ends-\(Host.system.entropy.nextSeed(for: "test"))"
+    defer {
+      do { try Host.system.disk.removeTree(home) } catch { Issue.record("\(home) stays: \(error)") }
+    }
+    for round in 1...10 {
+      let session = AsyncSession(in: try Workspace(home: home, messages: { _ in }))
+      try await session.execute("create database if not exists d; create table if not exists d.t (ts timestamp, v int)")
+      try await session.execute("insert into d.t values (\(round), 1)")
+      #expect(try await session.query("select * from d.t").count == round)
     }
   }
 

@@ -7,6 +7,7 @@ import WeirTables
 final class RowFeed: Sendable {
   private let reader: StreamReader
   private let workspace: Mutex<Workspace?>
+  private let home: String?
   private let closed = Atomic(false)
   /// The task that reads the rows; before the loop, the one that has subscribed.
   private let readingTask = Mutex<Int?>(nil)
@@ -26,6 +27,7 @@ final class RowFeed: Sendable {
   init(_ reader: StreamReader, in workspace: Workspace?) {
     self.reader = reader
     self.workspace = Mutex(workspace)
+    home = workspace?.site.settings.home
   }
 
   var isClosed: Bool { closed.load(ordering: .acquiring) }
@@ -88,7 +90,11 @@ final class RowFeed: Sendable {
     guard !closed.exchange(true, ordering: .acquiringAndReleasing) else { return }
     reader.close()
     Self.read.withLock { $0[ObjectIdentifier(self)] = nil }
-    BlockingWork.startOrRun { self.release() }
+    PendingReleases.shared.begin(home)
+    BlockingWork.startOrRun {
+      self.release()
+      PendingReleases.shared.end(self.home)
+    }
   }
 
   /// Under the lock, so that no caller returns before the workspace is released.

@@ -15,7 +15,7 @@ final class SessionQueue: @unchecked Sendable {
 
   private struct State {
     var waiting: [Turn] = []
-    /// The turns that end the session. They are never refused.
+    /// The turns that end the session. They are never refused, and the last one runs first.
     var endings: [Turn] = []
     var running: Turn?
     var isServed = false
@@ -24,6 +24,7 @@ final class SessionQueue: @unchecked Sendable {
 
   private var session: Session?
   private let cancellation: Cancellation
+  private let home: String?
   private let state = Mutex(State())
 
   private static var closed: WeirError { WeirError(.runtime, "the session is closed") }
@@ -31,6 +32,7 @@ final class SessionQueue: @unchecked Sendable {
   init(_ session: Session) {
     self.session = session
     cancellation = session.context.cancellation
+    home = session.context.site.settings.home
   }
 
   func perform<Output: Sendable>(_ body: @escaping @Sendable (Session) throws -> Output) async throws -> Output {
@@ -66,9 +68,16 @@ final class SessionQueue: @unchecked Sendable {
 
   /// Lets go of the session on another thread, because the end of its workspace may wait.
   func release() {
-    let turn = Turn()
+    // A turn holds the session while it runs, so the next one reports the release.
+    let (turn, report) = (Turn(), Turn())
     turn.work = { [self] _ in session = nil }
-    if state.withLock({ add(turn, to: &$0, isLast: true) }) { BlockingWork.startOrRun { self.serve() } }
+    report.work = { [home] _ in PendingReleases.shared.end(home) }
+    PendingReleases.shared.begin(home)
+    let needsThread = state.withLock { state in
+      state.endings.append(report)
+      return add(turn, to: &state, isLast: true)
+    }
+    if needsThread { BlockingWork.startOrRun { self.serve() } }
   }
 
   private func run<Output>(_ body: (Session) throws -> Output, in session: Session, _ turn: Turn) throws -> Output {

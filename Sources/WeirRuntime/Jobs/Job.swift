@@ -483,6 +483,18 @@ package final class JobBoard: @unchecked Sendable {
 
   /// Asks all jobs to stop.
   package func cancelAll() { for job in monitor.withLock({ jobs.filter { !$0.isOver } }) { job.cancel() } }
+
+  /// Frees the arguments and results of the jobs that are over.
+  func removeFinished() {
+    // Released after the lock, because a result may free much memory.
+    let finished = monitor.withLock {
+      let finished = jobs.filter(\.isOver)
+      jobs.removeAll(where: \.isOver)
+      for job in finished { byID[job.id] = nil }
+      return finished
+    }
+    withExtendedLifetime(finished) {}
+  }
 }
 
 /// Tells whether a wait takes longer than a person may expect.

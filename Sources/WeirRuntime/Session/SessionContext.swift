@@ -144,6 +144,14 @@ package final class SessionContext: TableReader {
   /// Takes over what functions beside this session have made of its vectors.
   func synchronizeVectors() { exchangedVectors.synchronize(isOwner: ownsVectors) }
 
+  /// Removes the variables, the functions and the helper sessions, which may refer back to this session.
+  package func forgetDefinitions() {
+    functions = [:]
+    globals.forgetAll()
+    annotations = [:]
+    workers = []
+  }
+
   deinit {
     state.pointee.deallocate()
     state.deallocate()

@@ -37,6 +37,9 @@ package final class Site: Sendable {
   private let sessionCount = Atomic(0)
   private let catalog = Mutex<DatabaseCatalog?>(nil)
   private let reachable = Mutex<(any SiteNetwork)?>(nil)
+  private let closed = Atomic(false)
+  /// The last stored property, because it has to be released after the others.
+  private let leakCheck = LeakCheck()
 
   package init(
     on host: Host, alias: String = "local8848", addresses: Set<String> = ["localhost:8848", "127.0.0.1:8848"],
@@ -78,14 +81,21 @@ package final class Site: Sendable {
   func makeSessionNumber() -> Int { sessionCount.add(1, ordering: .relaxed).newValue }
 
   /// Stops what runs beside the sessions, writes what waits for the disk, and lets go of files and shared objects.
-  /// Called when the last session has ended.
+  /// Called when the last session has ended. The memory and the lock of the home are released here, because a closed
+  /// session, or a job that has not stopped yet, may keep the site itself.
   package func close() {
     schedules.removeAll()
     jobs.cancelAll()
     let failures = host.threads.asTask { services.finish(isWanted: false) }
     for failure in failures { settings.notify("weir: \(failure.text)") }
+    closed.store(true, ordering: .releasing)
     shared.removeAll()
+    host.threads.asTask { services.removeAll(leakCheck) }
+    jobs.removeFinished()
+    withExtendedLifetime(catalog.withLock { $0.take() }) {}
   }
+
+  package var isClosed: Bool { closed.load(ordering: .acquiring) }
 
   /// The databases on disk. Opened when a script first uses a database.
   package var databases: DatabaseCatalog {

@@ -40,6 +40,10 @@ package protocol SiteService: AnyObject, Sendable {
   /// Called when all services have finished: ends what they may have used until then.
   /// - Returns: errors that no script has asked for.
   func close() -> [ScriptError]
+
+  /// Called when a closed site has removed the service: ends the reference cycles among its objects.
+  /// - Parameter check: gets the objects that have to be freed with the site.
+  func release(_ check: LeakCheck)
 }
 
 extension SiteService {
@@ -49,6 +53,7 @@ extension SiteService {
   package func stopSources(isWanted: Bool) {}
   package func drain(patienceMilliseconds: Int) -> [String] { [] }
   package func close() -> [ScriptError] { [] }
+  package func release(_ check: LeakCheck) {}
 }
 
 /// The services of a site, by type. Each is created at its first use.
@@ -85,5 +90,10 @@ package struct SiteServices: ~Copyable, Sendable {
     for service in all { service.stopSources(isWanted: isWanted) }
     let services = all
     return services.flatMap { $0.finish(isWanted: isWanted) } + services.flatMap { $0.close() }
+  }
+
+  /// Removes all services. They hold sessions, which hold the site, so neither would be freed otherwise.
+  func removeAll(_ check: LeakCheck) {
+    for service in services.withLock({ exchange(&$0, with: []) }) { service.release(check) }
   }
 }

@@ -13,6 +13,7 @@ extension SeriesSite {
   ///   unchanged then, and the next call tries again.
   func openJournal() throws {
     if hasRefusedDatabases { retryRefusedDatabases() }
+    guard !site.isClosed else { throw KernelError(.runtime, "the time-series databases are closed") }
     guard journal == nil, let home else { return }
     if home.isReadOnly { return try followJournal(home) }
     guard !isRead, try SeriesJournal.exists(in: directory(home), on: home.disk) else { return }

@@ -10,12 +10,13 @@ import WeirTables
 /// the session's clocks.
 package final class SeriesWriter: HeapObject, RowTarget, ReadableRows, TextRepresentable, @unchecked Sendable {
   // Unchecked: the lock of the site guards what changes.
+  /// The first stored property, because `LeakCheck` wants a table to be released before its site.
+  private var target: SeriesSite.Found
   private let site: SeriesSite
   private let session: SessionContext
   private let name: QualifiedName
   package let nodeID: String
   private let scope: SeriesLock.Scope
-  private var target: SeriesSite.Found
   /// The value of `SeriesSite.dropCount` at which `target` was looked up.
   private var dropCount = -1
   private var showsUTC = false

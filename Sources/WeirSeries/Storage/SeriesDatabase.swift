@@ -121,11 +121,11 @@ final class SeriesDatabase {
     family.forgetChildren()
   }
 
-  /// Lets all tables go when the database is dropped: they refer to it, and would keep each other.
+  /// Lets all tables go when the database is dropped or closed: they refer to it, and would keep each other.
   func removeAll() {
     for family in superTables { family.forgetChildren() }
-    superTables = []
-    forget(members.map(\.name))
+    (superTables, viewsByName) = ([], [:])
+    (order, gapCount, slots, normalIndices) = ([], 0, HashSlots(), [])
   }
 
   private func forget(_ names: [String]) {
