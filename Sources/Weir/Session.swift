@@ -112,8 +112,9 @@ public final class Session {
   }
 
   /// Ends the session: a running script stops, and variables and functions are gone. Later calls throw a `WeirError` of
-  /// kind `runtime`. A sequence of `subscribe` ends after the rows that the session has written; as before a statement,
-  /// a call of a handler on their way gets one second. It keeps the workspace until its loop ends or it is released.
+  /// kind `runtime`. A sequence of `subscribe` ends after the rows that the session has written, also those that wait
+  /// for the batch of a handler. If a handler makes no progress with them for `closeWaitSeconds`, the sequence ends
+  /// with an error. It keeps the workspace until its loop ends or it is released.
   public func close() {
     finishFeeds()
     workspace = nil

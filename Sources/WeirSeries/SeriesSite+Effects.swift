@@ -204,6 +204,7 @@ extension SeriesSite {
 
   private func drop(_ found: Found) throws {
     dropCount += 1
+    defer { endFeedsOfDroppedTables() }
     switch found {
     case .table(let table):
       try network.announceDrop(of: table, now: now)

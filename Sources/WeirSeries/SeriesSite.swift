@@ -123,7 +123,7 @@ package final class SeriesSite: @unchecked Sendable {
       lock.holder.statementDepth += 1
       defer {
         lock.holder.statementDepth -= 1
-        hasFeeds = depth == 0 && !network.feeds.isEmpty
+        hasFeeds = depth == 0 && network.hasHadFeeds
       }
       if isCalling { return try body() }
       try openJournal()
@@ -331,11 +331,13 @@ package final class SeriesSite: @unchecked Sendable {
     removeTopics { $0.database == database.name }
     listedDatabases.removeAll { $0 === database }
     database.removeAll()
+    endFeedsOfDroppedTables()
     (dropCount, schemaVersion) = (dropCount + 1, schemaVersion + 1)
   }
 
   func removeAll() {
     closeOutboxes(waits: false)
+    network.endFeeds(at: site) { _ in "the time-series databases were read from the disk again" }
     for database in databases { remove(database) }
     lostStreams = []
     segments.forgetAll()

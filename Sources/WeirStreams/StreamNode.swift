@@ -109,7 +109,7 @@ extension StreamHub {
     node.rows = subscription.counts.processed
     node.backlogRows = subscription.queueDepth()
     node.failedRows = subscription.counts.failed
-    node.error = subscription.counts.lastError?.text ?? ""
+    node.error = subscription.lastErrorText
     return node
   }
 }

@@ -114,3 +114,44 @@ def test_the_steps_of_the_example(tmp_path: Path) -> None:
     steps = re.findall(r"run: weir (.*)", (project / "workflow.yml").read_text())
     runs = [weir(project, *step.split()) for step in steps]
     assert [(run.returncode, run.stderr) for run in runs] == [(0, "")] * 2 and "2 passed" in runs[1].stdout
+
+
+def test_go_separates_the_units_of_a_case(tmp_path: Path) -> None:
+    script = '@testing: case="a"\nrunScript("def made() { return 1 }")\ngo\nassert 1, made() == 1'
+    assert statuses(weir(tmp_path, "test", "--json", "a.dos", a=script)) == {"a": "passed"}
+
+
+FAILING = """share streamTable(1:0, [`x], [INT]) as s
+subscribeTable(tableName="s", handler=def(m) { throw "no" })
+"""
+FAIL = "insert into s values (1)\n"
+LEAVE = 'unsubscribeTable(tableName="s")\n'
+
+
+@pytest.mark.parametrize(
+    ("script", "status"),
+    [
+        (FAIL + LEAVE, 1),
+        (FAIL + LEAVE + "getStreamingStat()", 1),
+        (FAIL + "share streamTable(1:0, [`x], [INT]) as s", 1),
+        ("getStreamingStat()\n" + FAIL, 1),
+        (FAIL + "getStreamingStat().subWorkers\n" + FAIL, 1),
+        (FAIL + "select * from getStreamingStat().pubTables\ngetStreamingStat()[`pubConns]\n" + LEAVE, 1),
+        (FAIL + "getStreamingStat().subWorkers\n" + LEAVE, 0),
+        (FAIL + "all = getStreamingStat()", 0),
+    ],
+)
+def test_a_failed_handler_counts_until_it_is_read(tmp_path: Path, script: str, status: int) -> None:
+    assert weir(tmp_path, "a.dos", a=FAILING + script).returncode == status
+    assert weir(tmp_path, "test", "a.dos", a='@testing: case="a"\n' + FAILING + script).returncode == status
+
+
+@pytest.mark.parametrize("handler", ["t", "append!{t}", "tableInsert{t}"])
+@pytest.mark.parametrize(("made", "undone"), [("t = {}", "undef(`t)"), ("share {} as t", "undef(`t, SHARED)")])
+def test_a_handler_reports_its_undefined_table(tmp_path: Path, handler: str, made: str, undone: str) -> None:
+    script = f"""share streamTable(1:0, [`x], [INT]) as s
+        {made.format("table(1:0, [`x], [INT])")}
+        subscribeTable(tableName="s", handler={handler}, msgAsTable=true)
+        {FAIL}{FAIL}"""
+    assert weir(tmp_path, "a.dos", a=script).stderr == ""
+    assert weir(tmp_path, "a.dos", a=f"{script}{undone}\n{FAIL}{FAIL}").stderr.count("nobody can read") == 1

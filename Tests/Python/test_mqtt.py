@@ -135,6 +135,7 @@ def test_a_broker_that_is_down_is_tried_again(session, broker):
         ("t", "undef(`t, SHARED)"),
         ("append!{t}", "share streamTable(1:0, `id`v, [INT, DOUBLE]) as t"),
         ("own", "undef(`own)"),
+        ("append!{own}", "undef(`own)"),
         ("getStreamEngine(`e)", "dropStreamEngine(`e)"),
     ],
 )

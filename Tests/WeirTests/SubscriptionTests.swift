@@ -114,6 +114,55 @@ import Weir
     #expect(try await first(100, of: copies) == [1, 2, 3, 4])
   }
 
+  @Test func closingDeliversAWaitingBatch() async throws {
+    try await session.execute(
+      """
+      share streamTable(1:0, [`x], [INT]) as copy
+      subscribeTable(tableName=`t, handler=copy, msgAsTable=true, batchSize=100, throttle=1000)
+      """)
+    let copies = try await session.subscribe(to: "copy")
+    try await session.execute("insert into t values (1 2 3)")
+    await session.close()
+    #expect(try await first(100, of: copies) == [1, 2, 3])
+  }
+
+  @Test func closingBehindAStuckHandlerEndsWithAnError() async throws {
+    let session = AsyncSession(in: try Workspace(configuration: "closeWaitSeconds=0.1", messages: { _ in }))
+    try await session.execute(
+      """
+      share streamTable(1:0, [`x], [INT]) as t
+      subscribeTable(tableName=`t, handler=def(m) { sleep(600000) }, batchSize=100, throttle=1000)
+      """)
+    var batches = try await session.subscribe(to: "t").makeAsyncIterator()
+    try await session.execute("insert into t values (1 2)")
+    await session.close()
+    #expect(try await batches.next()?.count == 2)
+    let error = await #expect(throws: WeirError.self) { try await batches.next() }
+    #expect(error?.message.contains("may lack its last rows") == true)
+  }
+
+  @Test func aDroppedTableEndsTheLoopAfterItsRows() async throws {
+    try await session.execute("create database d; create table d.m (ts timestamp, x int)")
+    var batches = try await session.subscribe(to: "d.m").makeAsyncIterator()
+    try await session.execute("insert into d.m values (1, 1) (2, 2); drop table d.m")
+    #expect(try await batches.next()?.count == 2)
+    let error = await #expect(throws: WeirError.self) { try await batches.next() }
+    #expect(error?.message == "the subscription to `d.m` has ended: the table `d.m` was dropped")
+  }
+
+  @Test func aChildTaskOfTheLoopMayUseTheSessionThatWrites() async throws {
+    let own = try await session.subscribe(to: "t", capacity: 2)
+    try await session.execute("insert into t values (0)")
+    var seen: [Int] = []
+    for try await tick in own.decoding(Tick.self).prefix(11) {
+      seen.append(tick.x)
+      guard tick.x == 0 else { continue }
+      async let written = session.execute("for (i in 1..10) insert into t values (i)")
+      _ = try await written
+    }
+    #expect(seen == Array(0...10))
+  }
+
   @Test func theReadingTaskMayAwaitTheSessionThatWrites() async throws {
     let own = try await session.subscribe(to: "t", capacity: 2)
     try await session.execute("for (i in 1..5) insert into t values (i)")
@@ -185,6 +234,17 @@ import Weir
     #expect(try await batches.next()?.decode(Int.self) == [2, 3])
     try await session.execute("onLeader('dropStreamTable(`ha)'); advanceSimTime(5s)")
     await #expect(throws: WeirError.self) { try await batches.next() }
+  }
+
+  @Test func closingBeforeANodeHasSentItsRowsEndsWithAnError() async throws {
+    try await session.execute(
+      """
+      cluster = createSimCluster(1)
+      runScriptOnNode("NODE1", "share streamTable(1 2 as x) as far")
+      """)
+    let batches = try await session.subscribe(to: "far", from: .first, node: "NODE1")
+    await session.close()
+    await #expect(throws: WeirError.self) { try await first(100, of: batches) }
   }
 
   @Test func failuresAreThrown() async throws {

@@ -8,7 +8,7 @@
 /// ```
 ///
 /// One loop reads the sequence. Leaving it, or cancelling its task, unsubscribes and lets the writers go on. After the
-/// session is closed, the loop gets the unread rows and ends.
+/// session is closed, the loop gets the unread rows and ends. A sequence that may lack rows ends with an error.
 public struct RowBatches: AsyncSequence, Sendable {
   /// The first row of a subscription.
   public enum Start: Sendable, Hashable {
@@ -25,7 +25,8 @@ public struct RowBatches: AsyncSequence, Sendable {
     /// The lease of the sequence, which may be gone before the loop ends.
     fileprivate let outer: RowFeed.Lease
 
-    /// - Throws: `CancellationError`; `WeirError` of kind `runtime` when a script has ended the subscription.
+    /// - Throws: `CancellationError`; `WeirError` of kind `runtime` when a script has ended the subscription or
+    ///   dropped the table, and when the session was closed before all its rows had come.
     public mutating func next() async throws -> Rows? { try await lease.feed.next() }
   }
 

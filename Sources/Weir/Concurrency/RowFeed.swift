@@ -33,17 +33,25 @@ final class RowFeed: Sendable {
   var isClosed: Bool { closed.load(ordering: .acquiring) }
 
   /// Runs `body`, in which the calling task waits for a session. Meanwhile that session's statements do not wait for
-  /// the feeds that the task reads.
+  /// the feeds that the task reads, and only for a limited time for those that its parent may read.
   static func waiting<Output>(for origin: RowOrigin, _ body: () async throws -> Output) async rethrows -> Output {
     let task = currentTask
     let feeds = read.withLock { Array($0.values) }
-    for feed in feeds { feed.setAwaited([origin], by: task) }
-    defer { for feed in feeds { feed.setAwaited([], by: task) } }
+    let calls = feeds.map { $0.setAwaited([origin], by: task) ? nil : $0.reader.beginCall(of: origin) }
+    defer {
+      for (feed, call) in zip(feeds, calls) {
+        if let call { feed.reader.endCall(call) } else { _ = feed.setAwaited([], by: task) }
+      }
+    }
     return try await body()
   }
 
-  private func setAwaited(_ origins: [RowOrigin], by task: Int?) {
-    readingTask.withLock { if $0 == task { reader.setAwaited(origins) } }
+  /// - Returns: false, with nothing done, when another task reads the feed.
+  private func setAwaited(_ origins: [RowOrigin], by task: Int?) -> Bool {
+    readingTask.withLock { reading in
+      if reading == task { reader.setAwaited(origins) }
+      return reading == task
+    }
   }
 
   /// Makes the calling task the one that reads.
@@ -58,8 +66,13 @@ final class RowFeed: Sendable {
 
   func next() async throws -> Rows? {
     adopt()
-    let rows = try await withTaskCancellationHandler {
-      try await BlockingWork.run { try self.take() }
+    let rows = try await withTaskCancellationHandler { () -> Rows? in
+      await withCheckedContinuation { (ready: CheckedContinuation<Void, Never>) in reader.whenReady { ready.resume() } }
+      do { if let queued = try reader.takeQueuedRows() { return Rows(queued) } } catch {
+        close()
+        throw WeirError(withoutScript: error)
+      }
+      return try await BlockingWork.run { try self.take() }
     } onCancel: {
       close()
     }
@@ -75,15 +88,13 @@ final class RowFeed: Sendable {
         release()
       }
     }
-    do { rows = try reader.next().map { Rows($0) } } catch {
-      let error = ScriptError(error, at: .none)
-      throw WeirError(kind: error.kind.rawValue, message: error.text)
-    }
+    do { rows = try reader.next().map { Rows($0) } } catch { throw WeirError(withoutScript: error) }
     return rows
   }
 
   /// Takes no more rows; the queued ones can still be read. It may block.
-  func finish() { if isClosed { release() } else { reader.finish() } }
+  /// - Parameter gap: the reason why rows may be missing.
+  func finish(gap: String?) { if isClosed { release() } else { reader.finish(gap: gap) } }
 
   /// Unsubscribes at once. All that may block is left to another thread.
   func close() {
@@ -113,8 +124,8 @@ extension Session {
   /// - Parameters:
   ///   - start: a time-series table gives only its next rows.
   ///   - capacity: a writer waits, after its rows are stored, while so many rows are unread. A session does not wait
-  ///     while the loop's own task awaits it; a child task has to use another session than the writer's. The rows of a
-  ///     replicated table wait on its nodes.
+  ///     while the loop's own task awaits it. If another task calls it during a turn of the loop, it waits for two
+  ///     seconds at most. The rows of a replicated table wait on its nodes.
   ///   - node: a node of the session's cluster that has the table; the subscription follows the leader.
   /// - Throws: `WeirError` of kind `value` when there is no such table, node or row; `range` for a capacity below 1.
   public func subscribe(
@@ -143,11 +154,34 @@ extension Session {
   /// Ends the subscriptions, when the session's rows have passed the handlers and engines on their way to them.
   func finishFeeds() {
     let feeds = exchange(&feeds, with: [])
-    defer { for feed in feeds { feed.finish() } }
+    var gap: String?
+    defer { for feed in feeds { feed.finish(gap: gap) } }
     guard feeds.contains(where: { !$0.isClosed }) else { return }
     for feed in feeds { feed.liftLimit() }
-    do { try run { try context.enterFromOutside { try context.site.services.settle() } } } catch {
-      context.site.settings.notify("weir: the subscriptions of a closed session may lack its last rows: \(error)")
+    do { try deliverLastRows(of: context.rowOrigin) } catch { gap = (error as? WeirError)?.message ?? "\(error)" }
+  }
+
+  /// See `StreamHub.deliverLastRows`.
+  package func deliverLastRows(of origin: RowOrigin) throws {
+    let patience = context.site.settings.configuration.closeWaitMilliseconds
+    try run {
+      try context.enterFromOutside {
+        try StreamHub.of(context).deliverLastRows(of: origin, patienceMilliseconds: patience)
+      }
     }
+  }
+
+  /// See `StreamHub.observeEnd`.
+  package func observeEnd(of topic: String, with function: Function) throws {
+    try run {
+      try context.enterFromOutside { try StreamHub.of(context).observeEnd(of: topic, with: function, in: context) }
+    }
+  }
+}
+
+extension WeirError {
+  fileprivate init(withoutScript error: any Error) {
+    let error = ScriptError(error, at: .none)
+    self.init(kind: error.kind.rawValue, message: error.text)
   }
 }

@@ -84,6 +84,12 @@ final class StreamFeed: RemoteStream, @unchecked Sendable {
 
   var serverAlias: String { loop.perform { cluster.nodes[server].alias } }
 
+  var isBehind: Bool {
+    loop.perform {
+      source.members.contains { (source.table(name, on: $0, in: cluster)?.endOffset ?? 0) > nextOffset }
+    }
+  }
+
   /// The subscription as a node knows it; nil where it does not get its rows there.
   func subscriber(at node: NodeID) -> TableSubscriber? {
     guard isActive, server == node, source.publisher(knownTo: node) == node,

@@ -90,6 +90,9 @@ final class MQTTHandler {
   /// The table or engine that was dropped, so that nobody would see the rows; nil while all are there.
   func lostTarget() -> String? {
     if let lost = dependencies.first(where: { !$0.exists() }) { return lost.name }
+    if case .tables(let function) = receiver, (function as? PartialFunction)?.writesToUnreachableTable == true {
+      return "the table of its handler"
+    }
     guard isInMemory, isKnownUniquelyReferenced(&target) else { return nil }
     return "the table of its handler"
   }

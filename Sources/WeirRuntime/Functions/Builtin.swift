@@ -141,6 +141,9 @@ package final class Builtin: @unchecked Sendable {
   /// The argument that may be a `SpilledResult`, when a query is written there.
   private(set) var partedArgument: Int?
 
+  /// The names for which `f().name` is run as `f("name")`, so that the function knows which part the script reads.
+  private(set) var selectableMembers: [String] = []
+
   package init(
     _ signature: String, aliases: [String] = [], axis: AxisRule = .whole, isAggregate: Bool? = nil,
     grouped: GroupedKernel? = nil, windowed: WindowedKernel? = nil, merge: MergeForm? = nil, chain: ChainRole? = nil,
@@ -190,6 +193,12 @@ package final class Builtin: @unchecked Sendable {
   /// Sets `givesWay`.
   package var givingWay: Builtin {
     givesWay = true
+    return self
+  }
+
+  /// Sets `selectableMembers`.
+  package func selecting(_ members: [String]) -> Builtin {
+    selectableMembers = members
     return self
   }
 

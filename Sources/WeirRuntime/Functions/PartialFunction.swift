@@ -59,6 +59,11 @@ package final class PartialFunction: Function, @unchecked Sendable {
   /// The fixed arguments and the holes, in the order of the parameters of `target`.
   package func boundValues() -> [EmbeddedValue] { (0..<bound.count).map { EmbeddedValue(bound[$0].copy()) } }
 
+  /// Whether the function is one like `append!{t}`, and nothing else refers to `t`, so that nobody can read the rows.
+  package var writesToUnreachableTable: Bool {
+    target is BuiltinFunction && bound.count > 0 && mayChange(0) && bound[0].isUnreachableTable
+  }
+
   /// Whether several threads may call the target at once with these fixed arguments.
   var isTargetConcurrent: Bool {
     guard exchanged.isEmpty else { return false }
@@ -175,5 +180,13 @@ extension Function {
         return (function as? ScriptFunction)?.definition.name?.text ?? function.name
       }
     }
+  }
+}
+
+extension Cell {
+  /// Whether the cell has the only reference to a table whose rows are only in memory.
+  package var isUnreachableTable: Bool {
+    guard heapKind == .table, !isSharedObject, let table else { return false }
+    return table.sink == nil && table.replicator == nil
   }
 }

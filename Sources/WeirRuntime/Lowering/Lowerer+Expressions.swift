@@ -51,6 +51,8 @@ extension Lowerer {
         lower(condition, scope), then: lower(then, scope), otherwise: lower(otherwise, scope), elementwise: elementwise,
         span: span)
     case .index(let target, let indices):
+      let name = indices.count == 1 ? Argument(value: indices[0]).constantText : nil
+      if let call = lowerSelectingCall(target, member: name, scope) { return call }
       return IndexNode.make(lower(target, scope), indices.map { $0.map { lower($0, scope) } }, span: span)
     case .arrayType(let element): return ArrayTypeNode(lower(element, scope), span: span)
     case .template(let function, let template): return TemplateNode(lower(function, scope), template, span: span)
@@ -126,6 +128,7 @@ extension Lowerer {
     }
     let whole = Expression(.member(target, member), span: span)
     if let table = lowerTimeSeriesTable(whole, scope) ?? lowerSchemaTable(whole, scope) { return table }
+    if let call = lowerSelectingCall(target, member: member.columnName, scope) { return call }
     let object = lower(target, scope)
     switch member {
     case .name(let name): return MemberNode(object, name.text, span: span)
@@ -133,5 +136,15 @@ extension Lowerer {
     case .number(let constant): return ElementNode(object, lowerConstant(constant, at: span), span: span)
     case .expression(let index): return ElementNode(object, lower(index, scope), span: span)
     }
+  }
+
+  /// Lowers `f().member` as `f("member")`; nil unless that is one of the `Builtin.selectableMembers` of `f`.
+  private func lowerSelectingCall(_ target: Expression, member: String?, _ scope: Scope) -> Node? {
+    guard let member, case .call(let callee, let arguments) = target.kind, arguments.isEmpty,
+      let name = callee.plainName, let builtin = function(named: name) as? BuiltinFunction,
+      builtin.declaration.selectableMembers.contains(member), columnOrVariable(name, scope, at: callee.span) == nil
+    else { return nil }
+    let text = Expression(.constant(.string(StringLiteral(member, style: .double))), span: target.span)
+    return lower(Expression(.call(callee, [Argument(value: text)]), span: target.span), scope)
   }
 }

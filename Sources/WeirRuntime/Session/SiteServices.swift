@@ -1,4 +1,5 @@
 import Synchronization
+import WeirTables
 
 /// State that a module above the runtime keeps for a site, such as its subscriptions.
 package protocol SiteService: AnyObject, Sendable {
@@ -12,6 +13,10 @@ package protocol SiteService: AnyObject, Sendable {
 
   /// Called when a shared object has lost its name.
   func didRemove(_ name: String)
+
+  /// Called when a stream table that follows another table has got its last rows. The caller holds no table's lock.
+  /// - Parameter reason: a clause, such as "the table `d.t` was dropped".
+  func didEndFeed(_ feed: Table, because reason: String)
 
   /// Called before each statement at the top level of a script: waits until the rows of `RowOrigin.current` have had
   /// their effects.
@@ -49,6 +54,7 @@ package protocol SiteService: AnyObject, Sendable {
 extension SiteService {
   package func willReplace(_ name: String) throws {}
   package func didRemove(_ name: String) {}
+  package func didEndFeed(_ feed: Table, because reason: String) {}
   package func writeQueuedRows() throws {}
   package func stopSources(isWanted: Bool) {}
   package func drain(patienceMilliseconds: Int) -> [String] { [] }
@@ -80,6 +86,10 @@ package struct SiteServices: ~Copyable, Sendable {
   func didRemove(_ name: String) { for service in all { service.didRemove(name) } }
   package func settle() throws { for service in all { try service.settle() } }
   package func writeQueuedRows() throws { for service in all { try service.writeQueuedRows() } }
+
+  package func didEndFeed(_ feed: Table, because reason: String) {
+    for service in all { service.didEndFeed(feed, because: reason) }
+  }
 
   func drain(patienceMilliseconds: Int) -> [String] {
     for service in all { service.stopSources(isWanted: true) }

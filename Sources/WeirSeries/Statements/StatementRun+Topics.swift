@@ -123,7 +123,9 @@ extension SeriesSite {
   }
 
   func removeTopics(where isDropped: (SeriesTopic) -> Bool) {
-    for topic in topics where isDropped(topic) { network.removeFeeds(ofTopic: topic.name) }
+    for topic in topics where isDropped(topic) {
+      network.endFeeds(at: site) { $0.topic == topic.name ? "the topic `\(topic.name)` was dropped" : nil }
+    }
     topics.removeAll(where: isDropped)
   }
 }

@@ -1,4 +1,5 @@
 import WeirHost
+import WeirRuntime
 import WeirTables
 
 /// Hands what happens to a time-series table on to a stream table, which can be subscribed to.
@@ -59,29 +60,37 @@ final class SeriesFeed {
 /// Rows on their way to the stream tables of feeds. They are handed on when no statement has the databases, because the
 /// handlers of subscriptions may run statements of their own.
 final class FeedDeliveries: @unchecked Sendable {
-  // Unchecked: `rows` is used under the lock of the site or `lock`, which is taken behind it.
+  // Unchecked: `steps` is used under the lock of the site or `lock`, which is taken behind it.
   private let monitor = Monitor()
   private let order = RecursiveLock()
-  /// An error stands for rows that the query of a topic could not compute.
-  private var rows: [(table: Table, columns: Result<[Vector], any Error>)] = []
+  private var steps: [() throws -> Void] = []
 
+  /// - Parameter columns: an error stands for rows that the query of a topic could not compute.
   func add(_ columns: Result<[Vector], any Error>, to table: Table) {
-    monitor.withLock { rows.append((table, columns)) }
+    monitor.withLock { steps.append { _ = try table.append(try columns.get()) } }
+  }
+
+  func addEnd(of table: Table, at site: Site, because reason: String) {
+    monitor.withLock { steps.append { [weak site] in site?.services.didEndFeed(table, because: reason) } }
   }
 
   /// Hands on everything in its order.
   /// - Precondition: the task does not hold the lock of the site.
   func deliver() throws {
-    guard monitor.withLock({ !rows.isEmpty }) else { return }
+    guard monitor.withLock({ !steps.isEmpty }) else { return }
     try order.withLock {
-      while let next = monitor.withLock({ rows.isEmpty ? nil : rows.removeFirst() }) {
-        try next.table.append(try next.columns.get())
-      }
+      while let step = monitor.withLock({ steps.isEmpty ? nil : steps.removeFirst() }) { try step() }
     }
   }
 }
 
 extension SeriesSite {
+  func endFeedsOfDroppedTables() {
+    network.endFeeds(at: site) { feed in
+      feed.source.isAttached ? nil : "the table `\(feed.source.database).\(feed.source.name)` was dropped"
+    }
+  }
+
   /// The stream table that follows a table; made when it is first asked for.
   func feedTable(_ source: SeriesSource, hasRemoved: Bool, _ zone: TimeZone) throws -> Table {
     let wanted = try StreamSource(source, used: [])

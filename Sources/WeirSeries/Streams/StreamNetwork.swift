@@ -1,5 +1,6 @@
 import WeirAnalytics
 import WeirHost
+import WeirRuntime
 import WeirTables
 
 /// The streams of a site, and which of them reads what.
@@ -17,6 +18,8 @@ final class StreamNetwork {
   /// By the store that they read.
   private var readers: [ObjectIdentifier: StoreReaders] = [:]
   private(set) var feeds: [SeriesFeed] = []
+  /// Whether `deliveries` may have work, which it still has when the last feed has ended.
+  private(set) var hasHadFeeds = false
   let deliveries = FeedDeliveries()
   let virtualReaders = VirtualReaders()
   let topicLogs = TopicLogs()
@@ -161,16 +164,23 @@ final class StreamNetwork {
     try announceRows(of: store, now: now)
     store.announcedCount = store.count
     feeds.append(feed)
+    hasHadFeeds = true
     selfContained = [:]
     update(ObjectIdentifier(store)) { $0.feeds.append(feed) }
     noteNeed(of: ObjectIdentifier(store))
   }
 
-  func removeFeeds(ofTopic name: String) {
-    for feed in feeds where feed.topic == name {
+  /// Removes some feeds. Their subscriptions end after the rows that are on their way.
+  /// - Parameter reason: returns why a feed ends; nil for one that stays.
+  func endFeeds(at site: Site, because reason: (SeriesFeed) -> String?) {
+    let count = feeds.count
+    for feed in feeds {
+      guard let reason = reason(feed) else { continue }
       update(ObjectIdentifier(feed.source.store)) { $0.feeds.removeAll { $0 === feed } }
+      feeds.removeAll { $0 === feed }
+      deliveries.addEnd(of: feed.table, at: site, because: reason)
     }
-    feeds.removeAll { $0.topic == name }
+    guard feeds.count < count else { return }
     selfContained = [:]
     findNeeds()
   }

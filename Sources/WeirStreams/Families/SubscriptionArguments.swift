@@ -31,8 +31,10 @@ enum SubscriptionArguments {
     let name = try call.publisherName(Place.tableName)
     let remote = try remoteStream(name, call)
     let hasRemoved = try call.bool(Place.changes, default: false)
+    // The hub exists before the table is looked up, so that it hears of a drop in between.
+    let hub = try StreamHub.of(call.session)
     let table = try remote?.table ?? streamTable(name, call.session, hasRemoved: hasRemoved)
-    let filterColumn = try remote.map { $0.filterColumn } ?? StreamHub.of(call.session).filterColumn(of: table)
+    let filterColumn = remote.map { $0.filterColumn } ?? hub.filterColumn(of: table)
     var options = try options(call)
     options.targets = StreamNode.ids(fedBy: call[Place.handler], in: call.session)
     let offset = try offset(call)

@@ -114,12 +114,14 @@ extension StreamCatalog {
       return .missing
     },
     Builtin("getStreamingStat([stat])") { call in
-      let status = try StreamHub.of(call.session).status(of: call.session)
-      guard call.has(0) else { return .dictionary(try status.dictionary(StreamingStatus.names)) }
-      if let name = call[0].stringValue { return .table(try status.table(name, call)) }
-      let names = try call.strings(0)
+      let single = call.has(0) ? call[0].stringValue : nil
+      var names = StreamingStatus.names
+      if let single { names = [single] } else if call.has(0) { names = try call.strings(0) }
+      let hub = try StreamHub.of(call.session)
+      let status = try hub.status(of: call.session, readsFailures: names.contains("subWorkers"))
+      if let single { return .table(try status.table(single, call)) }
       for name in names { _ = try status.table(name, call) }
       return .dictionary(try status.dictionary(names))
-    },
+    }.selecting(StreamingStatus.names),
   ]
 }

@@ -15,19 +15,23 @@ enum MessageHandler: Sendable {
 final class HandlerRunner: @unchecked Sendable {
   // Unchecked: the worker of the subscription uses it, and nobody else but for the cancellation, which is atomic.
   let cancellation = Cancellation()
-  private let handler: MessageHandler
+  private let topic: String
+  /// Nil when `handlerFunction` has taken its place.
+  private var handler: MessageHandler?
   private let filter: FilterRunner?
   private let options: SubscriptionOptions
   private let session: SessionContext
   private let source: Table
   private var handlerFunction: Function?
+  private var hasReportedLostTable = false
   /// Whether the handler is an engine that may run scripts, which `cancellation` has to stop.
   private let feedsScripts: Bool
 
   init(_ request: SubscriptionRequest, topic: String, for session: SessionContext) {
     (handler, filter, options) = (request.handler, request.filter.map(FilterRunner.init), request.options)
-    source = request.table
-    feedsScripts = if case .target(let value) = handler { value.cell.rowTarget is any ReportingEngine } else { false }
+    (self.topic, source) = (topic, request.table)
+    feedsScripts =
+      if case .target(let value) = request.handler { value.cell.rowTarget is any ReportingEngine } else { false }
     self.session = SessionFactory(inheriting: session).makeSession(
       at: session.site, output: HandlerOutput(topic, subscriber: session), cancellation: cancellation)
   }
@@ -54,9 +58,10 @@ final class HandlerRunner: @unchecked Sendable {
   }
 
   private func deliver(_ block: MessageBlock) throws {
-    switch handler {
-    case .reader: break
-    case .target(let value):
+    // The call refers to the fixed arguments too, which would hide that a table is lost.
+    if case .function(let call) = handler { (handlerFunction, handler) = (try call.makeFunction(in: session), nil) }
+    if case .target(let value) = handler {
+      if value.cell.isUnreachableTable { reportLostTable() }
       if options.needsOffset, let engine = value.cell.engine {
         _ = try engine.append(block.columns, message: Int64(block.offsets.upperBound - 1))
       } else if feedsScripts {
@@ -64,9 +69,8 @@ final class HandlerRunner: @unchecked Sendable {
       } else {
         _ = try value.cell.rowTarget?.append(block.columns)
       }
-    case .function(let call):
-      let function = try handlerFunction ?? call.makeFunction(in: session)
-      handlerFunction = function
+    } else if let function = handlerFunction {
+      if (function as? PartialFunction)?.writesToUnreachableTable == true { reportLostTable() }
       let slab = ArgumentSlab(count: options.needsOffset ? 2 : 1)
       slab[0] = try block.message(asTable: options.messageAsTable)
       if options.needsOffset { slab[1] = .integer(Int64(block.offsets.upperBound - 1), .long) }
@@ -74,8 +78,13 @@ final class HandlerRunner: @unchecked Sendable {
     }
   }
 
+  private func reportLostTable() {
+    guard !exchange(&hasReportedLostTable, with: true) else { return }
+    session.notify("weir: the handler of \(topic) writes to a table that nobody can read, because it has no name")
+  }
+
   /// Tells the subscriber of an error.
-  func report(_ error: ScriptError, topic: String) {
+  func report(_ error: ScriptError) {
     session.notify("weir: the handler of \(topic) failed:\n\(DiagnosticRenderer.render(error, in: session.sources))")
   }
 }

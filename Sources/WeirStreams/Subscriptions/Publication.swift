@@ -28,6 +28,8 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
   private var kept: ArraySlice<MessageBlock> = []
   private var isWaiting = false
   private var endReason: String?
+  /// The reason why no rows come after `endOffset`; nil while the table lives.
+  private var sourceEndReason: String?
   private var isSilent = false
 
   private static let messageRowsMax = 8192
@@ -59,6 +61,7 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
       }
     }
     hub.monitor.withLock { hub.publications.append(self) }
+    hub.checkFeed(table)
   }
 
   /// The address that `getStreamingStat` lists.
@@ -79,6 +82,14 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
     hub.monitor.withLock { hub.publications.removeAll { $0 === self } }
     monitor.withLock {
       (endReason, kept) = (endReason ?? reason, [])
+      monitor.wakeAll()
+    }
+  }
+
+  /// Lets `nextRows` throw after the rows that the table has now.
+  func endSource(because reason: String) {
+    monitor.withLock {
+      sourceEndReason = reason
       monitor.wakeAll()
     }
   }
@@ -114,7 +125,7 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
   /// - Returns: false when the deadline has come first.
   package func awaitRows(until deadline: Deadline) -> Bool {
     monitor.withLock {
-      while endReason == nil, offset >= endOffset {
+      while endReason == nil, sourceEndReason == nil, offset >= endOffset {
         if deadline.isOver { return false }
         isWaiting = true
         monitor.wait(until: deadline)
@@ -128,6 +139,7 @@ package final class Publication: ChangeObserver, @unchecked Sendable {
   package func nextRows() throws -> MessageBlock {
     let (wanted, oldest) = try monitor.withLock {
       while endReason == nil, offset >= endOffset {
+        if let sourceEndReason { throw KernelError.value(sourceEndReason) }
         isWaiting = true
         monitor.wait()
       }

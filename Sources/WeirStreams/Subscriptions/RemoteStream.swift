@@ -73,6 +73,8 @@ package protocol RemoteStream: AnyObject, Sendable {
   var filterColumn: String? { get }
   /// Whether the publisher's rows outlive a power failure.
   var areRowsSynced: Bool { get }
+  /// Whether a publisher has rows that have not come to `table`. It may wait for the cluster.
+  var isBehind: Bool { get }
   /// Whether a subscription may be named by this server.
   func isServed(by server: String) -> Bool
 

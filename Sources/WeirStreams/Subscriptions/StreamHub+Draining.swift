@@ -1,20 +1,12 @@
 import WeirHost
+import WeirRuntime
+import WeirTables
 
-// The delivery of queued rows at the end of a workspace.
+// The delivery of queued rows at the end of a session or workspace.
 extension StreamHub {
   package func drain(patienceMilliseconds: Int) -> [String] {
-    var depths = monitor.withLock { queueDepths() }
-    var deadline = Deadline(milliseconds: patienceMilliseconds)
-    // Progress is a shorter queue, not a handled row: a handler that feeds itself would never end.
-    func isStuck() -> Bool {
-      guard deadline.isOver else { return false }
-      let earlier = depths
-      depths = queueDepths()
-      deadline = Deadline(milliseconds: patienceMilliseconds)
-      return !earlier.contains { depths[$0.key, default: 0] < $0.value }
-    }
     // After an interruption the notices tell which rows are left.
-    try? flush(nil, givesUp: isStuck)
+    _ = try? deliver(patienceMilliseconds, to: { _ in true }, lanes: { !$0.isIdle })
     return monitor.withLock {
       let handlers = subscriptions.map { ($0.unhandledRowCount(), "the handler of \($0.topic)") }
       let engines = lanes.map { ($0.rowCount, "an output of a dispatch engine") }
@@ -25,11 +17,51 @@ extension StreamHub {
     }
   }
 
-  /// - Precondition: called under the monitor.
-  private func queueDepths() -> [ObjectIdentifier: Int] {
-    var depths: [ObjectIdentifier: Int] = [:]
-    for subscription in subscriptions { depths[ObjectIdentifier(subscription)] = subscription.unhandledRowCount() }
-    for lane in lanes { depths[ObjectIdentifier(lane)] = lane.rowCount }
-    return depths
+  /// Waits until the rows of a session have passed all handlers, also those that wait for a batch. Then it waits for
+  /// the rows that are queued for the subscriptions that the session observes.
+  /// - Parameter patienceMilliseconds: the longest time without progress.
+  /// - Throws: `.runtime` when a handler makes no progress; `.value` within a handler; `.interrupted`.
+  package func deliverLastRows(of owner: RowOrigin, patienceMilliseconds: Int) throws {
+    var stuck = try deliver(patienceMilliseconds, to: { $0.hasRows(of: owner) }, lanes: { $0.hasRows(of: owner) })
+    if stuck == nil {
+      let end = monitor.withLock { nextArrival() }
+      stuck = try deliver(
+        patienceMilliseconds, to: { $0.endObserver?.owner === owner && $0.hasRows(before: end) }, lanes: { _ in false })
+    }
+    if let stuck { throw KernelError(.runtime, "\(stuck) made no progress; see the setting closeWaitSeconds") }
+  }
+
+  /// Flushes for as long as some queues have rows that are owed, and one of these queues gets shorter.
+  /// - Returns: the name of a receiver that has not got its rows; nil when all have.
+  /// - Throws: as `flush`.
+  private func deliver(
+    _ patienceMilliseconds: Int, to isOwed: @escaping (Subscription) -> Bool,
+    lanes isLaneOwed: @escaping (DispatchLane) -> Bool
+  ) throws -> String? {
+    func queueDepths() -> [ObjectIdentifier: Int] {
+      var depths: [ObjectIdentifier: Int] = [:]
+      for subscription in topics.values where !subscription.hasReader && isOwed(subscription) {
+        depths[ObjectIdentifier(subscription)] = subscription.unhandledRowCount()
+      }
+      for lane in lanes where isLaneOwed(lane) { depths[ObjectIdentifier(lane)] = lane.rowCount }
+      return depths
+    }
+    var depths = monitor.withLock { queueDepths() }
+    guard !depths.isEmpty else { return nil }
+    var deadline = Deadline(milliseconds: patienceMilliseconds)
+    var stuck: String?
+    func isOver() -> Bool {
+      guard schedule.contains(where: isOwed) || lanes.contains(where: isLaneOwed) else { return true }
+      guard deadline.isOver else { return false }
+      // Progress is a shorter queue, not a handled row: a handler that feeds itself would never end.
+      let earlier = exchange(&depths, with: queueDepths())
+      deadline = Deadline(milliseconds: patienceMilliseconds)
+      if earlier.contains(where: { depths[$0.key, default: 0] < $0.value }) { return false }
+      let handler = subscriptions.first { !$0.hasReader && isOwed($0) }
+      stuck = handler.map { "the handler of \($0.topic)" } ?? "an output of a dispatch engine"
+      return true
+    }
+    try flush(nil, givesUp: isOver)
+    return stuck
   }
 }

@@ -25,8 +25,9 @@ struct StreamingStatus {
 }
 
 extension StreamHub {
-  /// How the subscriptions are doing. From here on the script knows of errors in handlers.
-  func status(of session: SessionContext) throws -> StreamingStatus {
+  /// How the subscriptions are doing.
+  /// - Parameter readsFailures: whether the script gets `subWorkers`, and so the failures that it lists.
+  func status(of session: SessionContext, readsFailures: Bool) throws -> StreamingStatus {
     let address = "\(session.site.address.host):\(session.site.address.port)"
     let board = try PersistenceBoard.of(session)
     // A cluster must not be asked under the monitor: it takes the monitor itself to deliver rows.
@@ -37,7 +38,7 @@ extension StreamHub {
         tableName: $0.tableName, actionName: $0.actionName, address: $0.address, lastOffset: $0.table.endOffset - 1)
     }
     return try monitor.withLock {
-      isStatusSeen = true
+      if readsFailures { for subscription in topics.values { unreadFailures[subscription.number] = nil } }
       let subscribers = ownSubscribers(address) + clients + others
       return StreamingStatus([
         "pubTables": try publishedTables(subscribers), "subWorkers": try subscriptionWorkers(),
@@ -84,7 +85,7 @@ extension StreamHub {
     try status.number("failedMsgCount") { $0.counts.failed }
     try status.number("lastFailedMsgId") { $0.counts.lastFailedOffset }
     try status.number("lastFailedTimestamp", .timestamp) { $0.counts.lastFailure.map { Int($0 / 1_000_000) } }
-    try status.text("lastErrMsg") { $0.counts.lastError?.text ?? "" }
+    try status.text("lastErrMsg", \.lastErrorText)
     try status.flag("msgAsTable", \.options.messageAsTable)
     try status.number("batchSize", .int) { $0.options.batchRows }
     try status.number("throttle", .int) { Int($0.options.throttleNanoseconds / 1_000_000) }

@@ -86,7 +86,7 @@ extension StreamHub {
       // Ctrl-C ends the waiting, and with it the subscriptions.
       do { try flush(nil, isAnnounced: true) } catch { return [ScriptError(error, at: .none)] }
     }
-    return monitor.withLock { isStatusSeen ? [] : subscriptions.compactMap(\.failureSummary) }
+    return monitor.withLock { exchange(&unreadFailures, with: [:]) }.sorted { $0.key < $1.key }.map(\.value)
   }
 
   /// Ends the subscriptions of a table whose name another one takes: a script that is run again subscribes again.
@@ -94,7 +94,9 @@ extension StreamHub {
     endPublications(of: name, because: "Another table is shared as '\(name)'.")
     let ended = monitor.withLock { (actions[name] ?? [:]).values.joined().sorted { $0.number < $1.number } }
     guard !ended.isEmpty else { return }
-    for topic in ended.map(\.topic) where try unsubscribe(topic) { _ = try removeOffset(of: topic) }
+    for topic in ended.map(\.topic) where try unsubscribe(topic, because: "another table is shared as '\(name)'") {
+      _ = try removeOffset(of: topic)
+    }
     notify("weir: another table is shared as '\(name)': the subscriptions to the former one have ended")
   }
 

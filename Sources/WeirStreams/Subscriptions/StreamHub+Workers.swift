@@ -29,20 +29,35 @@ extension StreamHub {
   /// worker it is, or whose worker waits for it: there the queue grows.
   func waitForRoom(of subscription: Subscription) {
     guard subscription.isCrowded.load(ordering: .relaxed) else { return }
-    monitor.withLock {
+    let isFirstOverflow = monitor.withLock { () -> Bool in
       guard subscription.queueDepth() >= subscription.queueRowsMax else {
-        return subscription.isCrowded.store(false, ordering: .relaxed)
+        subscription.isCrowded.store(false, ordering: .relaxed)
+        return false
       }
       let own = StreamWorker.current.value
       own?.awaited = subscription.worker
       defer { own?.awaited = nil }
       while subscription.queueDepth() >= subscription.queueRowsMax {
-        if let own, subscription.worker.waits(for: own) { return }
-        if let origin = RowOrigin.current, subscription.awaitedOrigins.contains(where: origin.belongs) { return }
+        if let own, subscription.worker.waits(for: own) { break }
+        var deadline = Deadline.never
+        if let origin = RowOrigin.current {
+          if subscription.reader.awaitedOrigins.contains(where: origin.belongs) { break }
+          if let time = subscription.reader.deadline(for: origin) {
+            guard time > now else { return !exchange(&subscription.reader.hasReportedOverflow, with: true) }
+            deadline = Deadline(after: max(0, time - now))
+          }
+        }
         // The rows are there already: a statement that is to stop hears of it at its next step.
-        do { try monitor.waitInterruptibly(for: "the handler of \(subscription.topic)") } catch { return }
+        do { try monitor.waitInterruptibly(for: "the handler of \(subscription.topic)", until: deadline) } catch {
+          break
+        }
       }
+      return false
     }
+    guard isFirstOverflow else { return }
+    notify(
+      "weir: the subscription to `\(subscription.tableName)` exceeds its capacity, because its loop may be waiting for "
+        + "the session that writes; give the tasks of the loop another session")
   }
 
   // MARK: Workers
@@ -84,11 +99,26 @@ extension StreamHub {
   private static let restNanoseconds: Int64 = 50_000
 
   private func end(step outcome: Subscription.Outcome, of subscription: Subscription, _ worker: StreamWorker) {
-    monitor.withLock {
+    let hasEnded = monitor.withLock {
+      let failedCalls = subscription.counts.failedCalls
       schedule.endStep(of: subscription, with: outcome)
+      if subscription.counts.failedCalls > failedCalls { noteFailure(of: subscription) }
       worker.busySince = nil
       monitor.wakeAll()
+      return subscription.sourceFailure != nil
     }
+    if hasEnded { announceEnd(of: subscription) }
+  }
+
+  /// A server that runs for months keeps no more failures of subscriptions that have ended.
+  private static let unreadFailuresMax = 4096
+
+  /// - Precondition: called under the monitor.
+  private func noteFailure(of subscription: Subscription) {
+    guard unreadFailures.count < StreamHub.unreadFailuresMax || unreadFailures[subscription.number] != nil else {
+      return
+    }
+    unreadFailures[subscription.number] = subscription.failureSummary
   }
 
   /// Waits until a subscription of the worker has something to do.
@@ -200,7 +230,7 @@ extension StreamHub {
 
   /// The first error of a subscription is shown at once.
   private func report(_ error: ScriptError, of subscription: Subscription) {
-    guard monitor.withLock({ subscription.isActive && subscription.counts.failedCalls == 0 }) else { return }
-    subscription.runner.report(error, topic: subscription.topic)
+    guard monitor.withLock({ !subscription.isStopped && subscription.counts.failedCalls == 0 }) else { return }
+    subscription.runner.report(error)
   }
 }

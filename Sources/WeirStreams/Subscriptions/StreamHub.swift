@@ -29,8 +29,10 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   var isSynchronous: Bool { schedule.isSynchronous }
   /// Where the offsets of subscriptions are kept.
   private let offsetDirectory: String
-  /// Whether a script has asked how the subscriptions are.
-  var isStatusSeen = false
+  /// The failures of handlers that no script has read, by the number of the subscription, which may have ended.
+  var unreadFailures: [Int: ScriptError] = [:]
+  /// The feeds of dropped tables, for subscriptions that were being made during the drop.
+  var endedFeeds: [EndedFeed] = []
   private var filterColumns: [ObjectIdentifier: FilterColumn] = [:]
   /// The number of entries from which those of tables that are gone are removed.
   private var filterColumnsMax = 0
@@ -118,12 +120,10 @@ package final class StreamHub: SiteService, @unchecked Sendable {
       var firstOffset = 0
       try request.table.observe(with: subscription) { firstOffset = try begin(subscription, at: start, $0) }
       try store?.begin(at: firstOffset)
-      request.remote?.begin { [monitor, weak subscription] error in
-        monitor.withLock {
-          subscription?.remoteFailure = error
-          monitor.wakeAll()
-        }
+      request.remote?.begin { [self, weak subscription] error in
+        if let subscription { endSource(of: subscription, with: error) }
       }
+      checkFeed(request.table)
     } catch {
       monitor.withLock { forget(subscription) }
       request.table.remove(subscription)
@@ -259,15 +259,18 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   func hasSubscription(_ topic: String) -> Bool { monitor.withLock { topics[topic] != nil } }
 
   /// Ends a subscription: rows that wait are dropped. A handler that runs has a second to finish, then it is stopped.
+  /// - Parameter reason: for a host program that has subscribed.
   /// - Returns: false when there is no such subscription.
   /// - Throws: `.interrupted` while it waits for the handler.
-  func unsubscribe(_ topic: String) throws -> Bool {
+  func unsubscribe(_ topic: String, because reason: String = "a script has unsubscribed it") throws -> Bool {
     let found: Subscription? = monitor.withLock {
-      let found = topics[topic]
-      if let found { forget(found) }
+      guard let found = topics[topic] else { return nil }
+      found.endSource(with: StreamHub.ended(found.tableName, because: reason))
+      forget(found)
       return found
     }
     guard let subscription = found else { return false }
+    defer { announceEnd(of: subscription) }
     subscription.table.remove(subscription)
     subscription.remote?.end()
     let deadline = now + StreamHub.patienceNanoseconds

@@ -9,11 +9,13 @@ import WeirTables
 ///
 /// No worker serves it, so a slow reader delays no other subscription. Writers wait while its queue is full.
 package final class StreamReader: @unchecked Sendable {
-  // Unchecked: `isEnding` is read and written under the monitor of the hub.
+  // Unchecked: `isClosed` is read and written under the monitor of the hub.
   private let hub: StreamHub
   private let subscription: Subscription
-  /// Whether `finish` or `close` was called.
-  private var isEnding = false
+  private var isClosed = false
+
+  /// The time for which a call waits before the reader is assumed to be waiting for it.
+  private static let stallNanoseconds: Int64 = 2_000_000_000
 
   /// - Parameters:
   ///   - server: the node that publishes the table; nil for the session's own site.
@@ -46,13 +48,39 @@ package final class StreamReader: @unchecked Sendable {
   /// Waits for rows, and takes all that are queued.
   /// - Returns: nil after `close`, and after the last rows that came before `finish`.
   /// - Throws: `.runtime` when something else has ended the subscription; `.io` when stored rows cannot be read;
-  ///   after the last rows of another node, the reason why it gives no more.
-  package func next() throws -> TableSnapshot? {
+  ///   after the last rows, the reason why the table gives no more or why rows may be missing.
+  package func next() throws -> TableSnapshot? { try take { try nextStep() } }
+
+  /// Takes the queued rows, if that needs no waiting and no disk.
+  /// - Returns: nil otherwise.
+  package func takeQueuedRows() throws -> TableSnapshot? {
+    try take {
+      hub.monitor.withLock {
+        guard !subscription.isBusy, !subscription.hasHistory else { return nil }
+        return subscription.nextStep(for: subscription.worker, at: hub.now, isFlushing: true)
+      }
+    }
+  }
+
+  /// Has a function called as soon as `next` would not wait for rows. The function must not block.
+  package func whenReady(_ wake: @escaping @Sendable () -> Void) {
+    let isReady = hub.monitor.withLock {
+      (subscription.reader.isProcessing, subscription.reader.calls) = (false, [])
+      let hasEnded = !subscription.isActive || subscription.reader.isFinished || subscription.sourceFailure != nil
+      if hasEnded || subscription.hasWork(isFlushing: true) { return true }
+      subscription.reader.wakers.append(wake)
+      return false
+    }
+    if isReady { wake() }
+  }
+
+  private func take(_ nextStep: () throws -> Subscription.Step?) throws -> TableSnapshot? {
     while let step = try nextStep() {
       var outcome = Subscription.Outcome.handled(Subscription.HandledRows())
       defer {
         hub.monitor.withLock {
           subscription.endStep(with: outcome)
+          if case .handle = step { subscription.reader.isProcessing = true }
           hub.monitor.wakeAll()
         }
       }
@@ -74,22 +102,42 @@ package final class StreamReader: @unchecked Sendable {
       while subscription.isActive {
         if !subscription.isBusy {
           let step = subscription.nextStep(for: subscription.worker, at: hub.now, isFlushing: true)
-          if step != nil || isEnding { return step }
-          if let failure = subscription.remoteFailure { throw failure }
+          if step != nil { return step }
+          if let failure = subscription.sourceFailure { throw failure }
+          if subscription.reader.isFinished { return nil }
         }
         hub.monitor.wait()
       }
-      guard isEnding else { throw KernelError(.runtime, "the subscription to `\(subscription.tableName)` was ended") }
-      return nil
+      if isClosed { return nil }
+      if let failure = subscription.sourceFailure { throw failure }
+      if subscription.reader.isFinished, !subscription.hasDroppedRows { return nil }
+      throw KernelError(.runtime, "the subscription to `\(subscription.tableName)` was ended")
     }
   }
 
   /// Names the sessions that the reader waits for. Their statements do not wait for room, or neither would go on.
   package func setAwaited(_ origins: [RowOrigin]) {
     hub.monitor.withLock {
-      subscription.awaitedOrigins = origins
+      subscription.reader.awaitedOrigins = origins
       if subscription.isCrowded.load(ordering: .relaxed) { hub.monitor.wakeAll() }
     }
+  }
+
+  /// Records a call of a session by another task than the reader. If the reader is processing a batch, that may be its
+  /// child task. So the session stops waiting for room when the reader has not come back in two seconds.
+  /// - Returns: the number for `endCall`; nil when the reader is not processing a batch.
+  package func beginCall(of origin: RowOrigin) -> Int? {
+    hub.monitor.withLock {
+      guard subscription.reader.isProcessing else { return nil }
+      let call = ReaderState.Call(number: hub.nextArrival(), origin: origin, deadline: hub.now + Self.stallNanoseconds)
+      subscription.reader.calls.append(call)
+      if subscription.isCrowded.load(ordering: .relaxed) { hub.monitor.wakeAll() }
+      return call.number
+    }
+  }
+
+  package func endCall(_ number: Int) {
+    hub.monitor.withLock { subscription.reader.calls.removeAll { $0.number == number } }
   }
 
   /// Lets the writers go on, however full the queue is.
@@ -100,11 +148,18 @@ package final class StreamReader: @unchecked Sendable {
     }
   }
 
-  /// Takes no more rows. The queued rows can still be read.
-  package func finish() {
+  /// Takes no more rows. The queued rows can still be read. It may wait for the cluster.
+  /// - Parameter gap: the reason why rows may be missing, which becomes an error after the queued rows.
+  package func finish(gap: String?) {
+    let gap = gap ?? (subscription.remote?.isBehind == true ? "a node has rows that it has not sent" : nil)
     subscription.table.remove(subscription)
     hub.monitor.withLock {
-      isEnding = true
+      if let gap {
+        let text = "the subscription to `\(subscription.tableName)` may lack its last rows: \(gap)"
+        subscription.endSource(with: KernelError(.runtime, text))
+      }
+      subscription.reader.isFinished = true
+      subscription.reader.wake()
       hub.monitor.wakeAll()
     }
   }
@@ -113,7 +168,7 @@ package final class StreamReader: @unchecked Sendable {
   package func close() {
     subscription.table.remove(subscription)
     hub.monitor.withLock {
-      isEnding = true
+      isClosed = true
       hub.forget(subscription)
     }
   }

@@ -97,10 +97,13 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   var queueRowsMax: Int
   /// Whether a `StreamReader` takes the rows. Its `worker` has no thread.
   var hasReader: Bool { options.readerRowsMax != nil }
-  /// The sessions that the reader waits for. Their rows do not wait for the reader.
-  var awaitedOrigins: [RowOrigin] = []
-  /// The reason why `remote` brings no more rows.
-  var remoteFailure: KernelError?
+  var reader = ReaderState()
+  /// The reason why no rows come after the queued ones; nil while the source lives.
+  private(set) var sourceFailure: KernelError?
+  /// Nil unless a host program wants to hear of the end, and after it has heard.
+  var endObserver: EndObserver?
+  /// Whether `close` has dropped rows.
+  private(set) var hasDroppedRows = false
   private(set) var isActive = true
   /// Who is at work for this subscription.
   private(set) var server: StreamWorker?
@@ -206,6 +209,14 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     rows.arrival = hub.nextArrival()
     origins.add(origin, at: rows.arrival)
     if history != nil { later.append(rows) } else { receive(rows) }
+    reader.wake()
+  }
+
+  /// Records that no more rows come. The queued ones are due at once.
+  func endSource(with failure: KernelError) {
+    guard !reader.isFinished else { return }
+    sourceFailure = sourceFailure ?? failure
+    reader.wake()
   }
 
   private func receive(_ rows: WaitingRows) {
@@ -231,7 +242,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   /// Drops the rows that wait, and takes no more.
   func close() {
     isActive = false
-    closeRows()
+    hasDroppedRows = queueDepth() > 0 || history != nil
+    reader.wake()
     history = nil
     (later, arrived, ready) = (BlockQueue(), BlockQueue(), BlockQueue())
   }
@@ -262,6 +274,17 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
     if isBusy, stepArrivals.overlaps(own) { return true }
     return history != nil || isDue(isLate: false) || (arrived.firstArrival ?? .max) <= own.upperBound
   }
+
+  /// Whether rows of `owner` are being handled or wait, also for a batch.
+  func hasRows(of owner: RowOrigin) -> Bool { origins.positions(of: owner) != nil }
+
+  /// Whether rows with a lower arrival number are being handled or wait.
+  func hasRows(before arrival: Int) -> Bool {
+    firstWaiting < arrival || isBusy && stepArrivals.overlaps(0..<arrival)
+  }
+
+  /// Whether the next step reads the disk.
+  var hasHistory: Bool { history != nil }
 
   /// Whether no rows that the filter has let pass wait for the handler.
   var hasNoFilteredRows: Bool { ready.isEmpty }
@@ -294,7 +317,8 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
   /// Whether the handler gets rows now: with `batchSize` when there are so many.
   /// - Parameter isLate: rows have waited long enough for others.
   private func isDue(isLate: Bool) -> Bool {
-    !ready.isEmpty && (isLate || options.batchRows == 0 || ready.rowCount >= options.batchRows)
+    guard !ready.isEmpty else { return false }
+    return isLate || options.batchRows == 0 || ready.rowCount >= options.batchRows || sourceFailure != nil
   }
 
   /// How many blocks the handler gets together: one, or with `batchSize` all.
@@ -324,8 +348,7 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
       counts.processed += rows.count
       counts.lastOffset = rows.lastOffset ?? counts.lastOffset
     case .failed(let rows, let error, let time):
-      // A handler that was stopped because its subscription ended did not fail.
-      guard isActive else { return }
+      guard !isStopped else { return }
       counts.processed += rows.count
       counts.failed += rows.count
       counts.failedCalls += 1
@@ -333,6 +356,12 @@ final class Subscription: ChangeObserver, @unchecked Sendable {
       (counts.lastFailure, counts.lastError) = (time, error)
     }
   }
+
+  /// Whether the handler was stopped because its subscription ended. Its error is no failure then.
+  var isStopped: Bool { !isActive && runner.cancellation.isRequested }
+
+  /// The error for the status tables; empty for none.
+  var lastErrorText: String { sourceFailure?.text ?? counts.lastError?.text ?? "" }
 
   /// For the end of the script; nil when the handler never failed.
   var failureSummary: ScriptError? {

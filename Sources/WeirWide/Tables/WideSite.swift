@@ -9,6 +9,8 @@ package final class WideSite: SiteService {
   let store: WideStore
   let host: Host
   let notify: @Sendable (String) -> Void
+  /// The site that has the subscriptions.
+  private weak let site: Site?
   private let syncing: AlarmThread
   private let written = Mutex<[WideTable]>([])
   /// A little less than the 4 MiB that a `SharedLog` reserves at a time, so that a file needs one reservation.
@@ -19,6 +21,7 @@ package final class WideSite: SiteService {
 
   private init(_ site: Site) {
     (store, host, notify) = (.shared(site.databases.home), site.host, site.settings.notify)
+    self.site = site
     syncing = AlarmThread(site.host, name: "weir journal")
   }
 
@@ -73,6 +76,8 @@ package final class WideSite: SiteService {
     }
     return nil
   }
+
+  func endSubscriptions(to feed: Table, because reason: String) { site?.services.didEndFeed(feed, because: reason) }
 
   // MARK: Syncing
 

@@ -72,7 +72,11 @@ final class WideStore: @unchecked Sendable {
     }
   }
 
-  func drop(_ table: WideTable) throws { try lock.withLock { try table.drop() } }
+  func drop(_ table: WideTable) throws {
+    // A drop that fails late has taken place.
+    defer { table.endFeedIfDropped() }
+    try lock.withLock { try table.drop() }
+  }
 
   /// The schemas of all tables.
   /// - Throws: `.io` when a manifest is damaged.

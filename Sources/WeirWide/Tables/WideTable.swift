@@ -219,6 +219,13 @@ final class WideTable: @unchecked Sendable {
     }
   }
 
+  /// Ends the subscriptions to a dropped table in all sites. The caller holds no lock.
+  func endFeedIfDropped() {
+    let (ended, users) = lock.withLock { (isDropped ? feed.take()?.table : nil, sites.compactMap(\.site)) }
+    guard let ended else { return }
+    for site in users { site.endSubscriptions(to: ended, because: dropped.text) }
+  }
+
   var exists: Bool { lock.withLock { !isDropped } }
 
   // MARK: Change log

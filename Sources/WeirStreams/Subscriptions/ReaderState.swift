@@ -1,0 +1,32 @@
+import WeirRuntime
+
+/// The state of the `StreamReader` of a subscription. It is read and written under the monitor of the hub.
+struct ReaderState {
+  /// A call of a session that began while the reader was processing its last batch. The reader may be waiting for it.
+  struct Call {
+    let number: Int
+    let origin: RowOrigin
+    /// The time from which the session does not wait for room, in nanoseconds of the monotonic clock.
+    let deadline: Int64
+  }
+
+  /// The sessions that the reader waits for. Their rows do not wait for the reader.
+  var awaitedOrigins: [RowOrigin] = []
+  /// Whether the reader has got a batch, and has not asked for the next one.
+  var isProcessing = false
+  var calls: [Call] = []
+  var hasReportedOverflow = false
+  /// Whether the reader takes no rows besides the queued ones.
+  var isFinished = false
+  /// The functions to call when there are rows, or when the subscription ends.
+  var wakers: [@Sendable () -> Void] = []
+
+  /// The earliest deadline among the calls that wait for the rows of an origin; nil without such a call.
+  func deadline(for origin: RowOrigin) -> Int64? {
+    calls.lazy.filter { origin.belongs(to: $0.origin) }.map(\.deadline).min()
+  }
+
+  mutating func wake() {
+    if !wakers.isEmpty { for waker in exchange(&wakers, with: []) { waker() } }
+  }
+}
