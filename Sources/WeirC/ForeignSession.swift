@@ -36,6 +36,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   /// Marks the values that come from this session.
   let origin = ForeignOrigin()
   let drain: WorkspaceDrain
+  let rowOrigin: RowOrigin
   /// The name of the session's zone, as the last task has left it.
   private let zone = Mutex<String?>(nil)
   private let processID = SystemProcess.id
@@ -59,6 +60,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
     let session = Session(in: shared, output: workspace.print)
     (self.session, self.workspace, cancellation) = (session, workspace, session.context.cancellation)
     notices = session.context.notices
+    rowOrigin = session.context.rowOrigin
     drain = workspace.drain
     _ = try Host.system.threads.start(name: "weir session", stackBytes: sessionStackBytes) { self.serve() }
   }

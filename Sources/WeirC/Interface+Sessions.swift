@@ -137,6 +137,32 @@ package func weir_start_get(_ session: OpaquePointer?, _ name: UnsafePointer<CCh
 }
 
 @c @implementation
+package func weir_start_watch(
+  _ session: OpaquePointer?, _ topic: UnsafePointer<CChar>?, _ function: OpaquePointer?
+) -> OpaquePointer? {
+  start(session) { origin in
+    let topic = try requiredText(topic, "topic")
+    let value = try ForeignValue.required(function).value(for: origin)
+    return { session in
+      guard let function = value.cell.function else { throw KernelError.type("`function` must be a function") }
+      try session.observeEnd(of: topic, with: function)
+      return nil
+    }
+  }
+}
+
+@c @implementation
+package func weir_start_flush(_ session: OpaquePointer?, _ subscriber: OpaquePointer?) -> OpaquePointer? {
+  start(session) { _ in
+    let origin = try required(ForeignSession.of(subscriber), "subscriber").rowOrigin
+    return { session in
+      try session.deliverLastRows(of: origin)
+      return nil
+    }
+  }
+}
+
+@c @implementation
 package func weir_wait(_ task: OpaquePointer?, _ milliseconds: Int32) -> Bool {
   ForeignTask.of(task)?.wait(until: Deadline(milliseconds: Int(milliseconds))) ?? true
 }

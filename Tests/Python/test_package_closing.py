@@ -1,11 +1,14 @@
-"""The end of a workspace delivers the rows that it has accepted, and tells what it drops."""
+"""The end of a workspace delivers the rows that it has accepted, tells what it drops, and releases all."""
 
+import os
+import subprocess
 import time
 from pathlib import Path
 
 import pytest
 
 import weir
+from conftest import BINARY
 from test_package_sessions import FOREVER, run_python
 
 SETUP = """
@@ -84,3 +87,134 @@ def test_ctrl_c_ends_the_wait() -> None:
             print("interrupted")
     """
     assert run_python(program, "weir: the job `j` is stopped, because its workspace ends\n") == "interrupted\n"
+
+
+def test_close_delivers_to_python_handlers() -> None:
+    direct: list[int] = []
+    copied: list[int] = []
+    with weir.connect() as s:
+        s.run("share streamTable(1:0, [`id], [INT]) as feed; share streamTable(1:0, [`id], [INT]) as clean")
+        s.run(subscribed("clean", ", batchSize=1000, throttle=1000"))
+        batched = s.subscribe("feed", lambda rows: direct.append(len(rows)), batch_size=1000, throttle=1000)
+        calling = s.subscribe("clean", lambda rows: copied.append(s.run(f"{len(rows)}")))
+        s.run(ROWS)
+        with s.session() as other:
+            other.run(ROWS)
+    assert (sum(direct), sum(copied), batched.error, calling.error) == (6, 6, None, None)
+
+
+def test_close_reports_rows_behind_a_stuck_handler() -> None:
+    with weir.connect(config={"closeWaitSeconds": 0.1}) as s:
+        s.run("share streamTable(1:0, [`id], [INT]) as feed; share streamTable(1:0, [`id], [INT]) as clean")
+        s.run(subscribed(f"def (m) {{ {FOREVER} }}", ", batchSize=1000, throttle=1000"))
+        subscription = s.subscribe("clean", len)
+        s.run(ROWS)
+    assert "may lack its last rows" in str(subscription.error)
+
+
+SERIES = """create database d; use d; create table t (ts timestamp, v int)
+create stable m (ts timestamp, v int) tags (k int); create table c using m tags (1)
+"""
+WIDE = 'w = createWideTable("i", "w", "k", LONG, logHours=1)'
+ENDINGS = [
+    (SERIES, "d.t", "insert into t values (1000, 1)", "drop table t"),
+    (SERIES, "d.t", "insert into t values (1000, 1)", "drop database d"),
+    (SERIES, "d.c", "insert into c values (1000, 1)", "drop table c"),
+    (SERIES, "d.c", "insert into c values (1000, 1)", "drop stable m"),
+    (SERIES, "d.m", "insert into c values (1000, 1)", "drop stable m"),
+    (SERIES + "create topic p as select * from t", "p", "insert into t values (1000, 1)", "drop topic p"),
+    (WIDE, "i.w", "putRow(w, 1, {v: 1})", 'dropWideTable("i", "w")'),
+]
+
+
+@pytest.mark.parametrize(("setup", "table", "write", "drop"), ENDINGS)
+def test_a_drop_ends_a_subscription_after_its_rows(setup: str, table: str, write: str, drop: str) -> None:
+    counts: list[int] = []
+    with weir.connect() as s:
+        s.run(setup)
+        subscription = s.subscribe(table, lambda rows: counts.append(len(rows)), batch_size=1000, throttle=1000)
+        s.run(f"{write}\n{drop}")
+        deadline = time.monotonic() + 30
+        while subscription.error is None and time.monotonic() < deadline:
+            time.sleep(0.01)
+        assert counts == [1] and "was dropped" in str(subscription.error)
+
+
+def test_a_script_hears_of_a_drop(capsys: pytest.CaptureFixture[str]) -> None:
+    with weir.connect() as s:
+        s.run(SERIES + 'subscribeTable(tableName="d.m", handler=size)\ndrop table c')
+        assert capsys.readouterr().err == ""
+        s.run("drop stable m")
+        assert "gets no more rows: the table `d.m` was dropped" in capsys.readouterr().err
+        assert "was dropped" in s.run("getStreamingStat().subWorkers.lastErrMsg[0]")
+        s.run('unsubscribeTable(tableName="d.m")')
+
+
+def test_a_replaced_table_ends_a_subscription() -> None:
+    with weir.connect() as s:
+        s.run("share streamTable(1:0, [`id], [INT]) as feed")
+        subscription = s.subscribe("feed", len)
+        s.run("share streamTable(1:0, [`id], [INT]) as feed")
+        assert "another table is shared as 'feed'" in str(subscription.error)
+
+
+ROWS_OF_T = "r = table(timestamp(1700000000000 + 1..2000) as ts, 1..2000 as v); insert into t select * from r"
+FEED = "share streamTable(1:0, [`id], [INT]) as feed\n"
+BURST = "\nfeed.append!(table(1..2000 as id))"
+KINDS = {
+    "time-series table": SERIES + ROWS_OF_T,
+    "view": SERIES + "create view w as select signum(v) from t\n" + ROWS_OF_T + "\nselect * from w",
+    "stream": SERIES + "create stream s into o as select _wstart, sum(signum(v)) from t interval(1s)\n" + ROWS_OF_T,
+    "trigger": SERIES
+    + "create stream s interval(1s) sliding(1s) from t into o as select _twstart, sum(signum(v)) from %%trows\n"
+    + ROWS_OF_T,
+    "topic": SERIES + 'create topic p as select * from t\nsubscribeTable(tableName="p", handler=size)\n' + ROWS_OF_T,
+    "partitioned table": SETUP + "stored.append!(table(take(1..3, 2000) as id))",
+    "persisted stream table": "enableTableShareAndPersistence(streamTable(1:0, [`id], [INT]), `feed)" + BURST,
+    "engine": FEED
+    + "def twice(x) { return 2 * x }\nout = table(1:0, [`n], [LONG])\n"
+    + 'e = createReactiveStateEngine("e", <cumsum(twice(id))>, feed, out)\n'
+    + subscribed("e")
+    + BURST,
+    "job": "getJobReturn(submitJob(`j, `j, seq, 1, 20000), true).size()\n"
+    + "scheduleJob(`later, `later, now, 00:00m, 2020.01.01, 2090.01.01, 'D')",
+    "wide table": WIDE + '\nsubscribeTable(tableName="i.w", handler=size)\nputRow(w, 1, {v: 1})',
+    "cluster": 'cluster = createSimCluster(1)\nrunScriptOnNode("NODE1", "create database d; '
+    + 'create table d.t (ts timestamp, v int); insert into d.t values (1000, 1)")',
+}
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_close_frees_the_home(tmp_path: Path, kind: str) -> None:
+    with weir.connect(tmp_path) as s:
+        s.run(KINDS[kind])
+    other = subprocess.run([BINARY, "--home", tmp_path, "-c", "create database other"], capture_output=True, text=True)
+    assert (other.returncode, other.stderr) == (0, "")
+
+
+@pytest.mark.skipif("LD_PRELOAD" in os.environ, reason="a sanitizer keeps freed memory")
+@pytest.mark.parametrize("kind", KINDS)
+def test_closed_workspaces_leave_nothing(kind: str) -> None:
+    """A workspace may leave 20 KB. The measure is the allocator's, because free pages stay in the process."""
+    count = 1000 if int(os.environ.get("WEIR_TEST_SCALE", "0")) > 1 else 10
+    program = f"""
+        import ctypes, gc, os, time
+
+        class Statistics(ctypes.Structure):
+            _fields_ = [(name, ctypes.c_size_t) for name in "a b c d mapped f g used i j".split()]
+
+        def held(count):
+            for _ in range(count):
+                with weir.connect() as s:
+                    s.run({KINDS[kind]!r})
+            gc.collect()
+            time.sleep(0.05)
+            statistics = ctypes.CDLL(None).mallinfo2
+            statistics.restype = Statistics
+            memory = statistics()
+            return memory.used + memory.mapped, len(os.listdir("/proc/self/fd"))
+
+        print(*(late - early for early, late in zip(held(3), held({count}))))
+    """
+    memory, descriptors = map(int, run_python(program).split())
+    assert memory < 20_000 * count and descriptors == 0

@@ -131,6 +131,12 @@ weir_task *weir_start(weir_session *session, const char *script);
 weir_task *weir_start_call(weir_session *session, const char *function, weir_value *const *arguments, size_t count);
 weir_task *weir_start_set(weir_session *session, const char *name, weir_value *value);
 weir_task *weir_start_get(weir_session *session, const char *name);
+/* Has `function` called once, on any thread, when the subscription `topic` of subscribeTable ends: after its last rows
+ * if its table was dropped, or when a script ends it. The argument is a STRING with the reason. */
+weir_task *weir_start_watch(weir_session *session, const char *topic, weir_value *function);
+/* Delivers the rows that `subscriber`, a session of the same workspace, has written, and the queued rows of the
+ * subscriptions that it watches. The task fails when a handler makes no progress for closeWaitSeconds. */
+weir_task *weir_start_flush(weir_session *session, weir_session *subscriber);
 /* Gets a borrowed value, on the session's thread. */
 typedef void (*weir_show)(void *context, weir_value *value);
 /* weir_start with `count` variables that exist only while the script runs. `show` may be NULL; it gets the values of

@@ -73,6 +73,8 @@ _PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "start_call": (Task, _P, c_char_p, _P, c_size_t),
     "start_set": (Task, _P, c_char_p, _P),
     "start_get": (Task, _P, c_char_p),
+    "start_watch": (Task, _P, c_char_p, _P),
+    "start_flush": (Task, _P, _P),
     "prepare": (c_int, _P, c_char_p, _P),
     "start_execute": (Task, _P, _P, _P, c_size_t),
     "finalize": (None, _P),

@@ -168,6 +168,9 @@ class Session:
         subscription._start(offset, batch_size, throttle)
         return subscription
 
+    def _watch(self, topic: str, observer: Callable[[str], None]) -> None:
+        self._perform(lib.weir_start_watch, c_string(topic, "a topic"), self._functions.make(observer))
+
     def session(self) -> Session:
         """Another session of this workspace. They share databases, shared tables, subscriptions and jobs."""
         handle = SessionHandle()
@@ -180,15 +183,20 @@ class Session:
         self._functions.stop()
 
     def close(self) -> None:
-        """Stops the running script and the subscriptions of `subscribe`.
+        """Stops the running script, and ends the subscriptions of `subscribe` after their queued rows.
 
         The workspace ends with its last session, which first waits for jobs and for the queued rows of handlers.
         """
         if self._has_ended or self._workspace.process != os.getpid():
             return
         subscriptions = list(self._subscriptions)
-        for subscription in subscriptions:
-            subscription._stop()
+        try:
+            # A handler or function that closes its session would wait for itself.
+            if subscriptions and not (_subscription.is_in_handler() or _callbacks.is_in_function()):
+                self._deliver_last_rows(subscriptions)
+        finally:
+            for subscription in subscriptions:
+                subscription._stop()
         try:
             self._has_ended = self._shut_down()
         except KeyboardInterrupt:
@@ -198,6 +206,18 @@ class Session:
             subscription._join()
         if self._has_ended:
             self._leave_workspace()
+
+    def _deliver_last_rows(self, subscriptions: list[Subscription]) -> None:
+        self.interrupt()
+        gap = None
+        try:
+            # This session stays free for the handlers that call it.
+            with self.session() as helper:
+                helper._perform(lib.weir_start_flush, self._handle)
+        except Error as error:
+            gap = error.message
+        for subscription in subscriptions:
+            subscription._finish(gap)
 
     def _shut_down(self) -> bool:
         """Waits for the end of the session, unless a Python function keeps it from ending."""

@@ -15,7 +15,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any, Protocol
 
-from ._errors import Error
+from ._errors import Error, refusal
 from ._values import Table
 
 _SUBSCRIBE = """def (name, action, first, f, rows, seconds) {
@@ -42,6 +42,7 @@ class _Session(Protocol):
 
     def run(self, script: str, *arguments: object) -> Any: ...
     def session(self) -> contextlib.AbstractContextManager[_Session]: ...
+    def _watch(self, topic: str, observer: Callable[[str], None]) -> None: ...
 
 
 def handler_waits() -> contextlib.AbstractContextManager[None]:
@@ -50,8 +51,16 @@ def handler_waits() -> contextlib.AbstractContextManager[None]:
     return _NO_HANDLER if subscription is None else subscription._waiting()
 
 
+def is_in_handler() -> bool:
+    return threading.get_ident() in _of_thread
+
+
 class Subscription:
-    """The result of `Session.subscribe`. An exception of the handler ends it, is logged, and is kept in `error`."""
+    """The result of `Session.subscribe`.
+
+    An exception of the handler ends it, is logged, and is kept in `error`. So is the reason when its table is dropped
+    or replaced, and when its session is closed before the handler has got all rows.
+    """
 
     __module__ = "weir"
 
@@ -64,7 +73,7 @@ class Subscription:
         self._condition = threading.Condition()
         # A batch stays here until it is handled.
         self._batches: deque[Table] = deque()
-        self._is_closed = self._is_waiting = False
+        self._is_closed = self._is_waiting = self._has_source_ended = False
 
     def _start(self, offset: int, batch_size: int, throttle: float) -> None:
         self._thread.start()
@@ -76,6 +85,7 @@ class Subscription:
             raise
         self._table = topic.split("/")[-2]
         self._session._subscriptions.add(self)
+        self._session._watch(topic, self._end_source)
         # The handler may have failed already.
         if self._is_closed:
             self._stop()
@@ -127,6 +137,23 @@ class Subscription:
                 # The timeout lets an interruption of the script arrive.
                 self._condition.wait(0.1)
 
+    def _end_source(self, reason: str) -> None:
+        """Runs on any thread, after the last batch has come. The handler still gets the batches that wait."""
+        if not self._is_closed:
+            self._report(refusal("runtime", reason))
+        with self._condition:
+            self._has_source_ended = True
+            self._condition.notify_all()
+
+    def _finish(self, gap: str | None) -> None:
+        """Lets the handler take the batches that wait, and reports a `gap`: the reason why rows may be missing."""
+        with self._condition:
+            while gap is None and self._batches and not self._is_closed:
+                if not self._condition.wait(_GRACE_SECONDS):
+                    gap = "its handler made no progress"
+        if gap is not None and not self._is_closed:
+            self._report(refusal("runtime", f"the subscription to `{self._table}` may lack its last rows: {gap}"))
+
     @contextlib.contextmanager
     def _waiting(self) -> Iterator[None]:
         with self._condition:
@@ -146,20 +173,21 @@ class Subscription:
                     self._batches.popleft()
                     self._condition.notify_all()
         except BaseException as exception:
-            self._fail(exception)
+            # A handler that calls a session while that is being closed has done nothing wrong.
+            if not (self._is_closed and isinstance(exception, Error)):
+                self._report(exception)
         finally:
             del _of_thread[threading.get_ident()]
+        if not self._is_closed:
+            self._stop()
 
     def _next_batch(self) -> Table | None:
         with self._condition:
-            self._condition.wait_for(lambda: self._batches or self._is_closed)
-            return None if self._is_closed else self._batches[0]
+            self._condition.wait_for(lambda: self._batches or self._is_closed or self._has_source_ended)
+            return None if self._is_closed or not self._batches else self._batches[0]
 
-    def _fail(self, exception: BaseException) -> None:
+    def _report(self, exception: BaseException) -> None:
         import logging
 
-        # A handler that calls a session while that is being closed has done nothing wrong.
-        if not (self._is_closed and isinstance(exception, Error)):
-            logging.getLogger("weir").error("the subscription to %s has ended", self._table, exc_info=exception)
-            self.error = exception
-        self._stop()
+        logging.getLogger("weir").error("the subscription to %s has ended", self._table, exc_info=exception)
+        self.error = exception
