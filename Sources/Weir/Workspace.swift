@@ -21,10 +21,11 @@ public final class Workspace: Sendable {
   private let isDrained = Atomic(false)
   private let releasedSessions = Mutex<[ReleasedSession]>([])
 
-  /// A session that was released without `close`. An engine in one of its variables may keep it.
+  /// A session that was closed or released. Its engines may keep it, and they share its cancellation.
   private struct ReleasedSession: @unchecked Sendable {
     // Unchecked: only the end of the workspace uses the session, when its engines have stopped.
     weak var context: SessionContext?
+    weak var cancellation: Cancellation?
   }
 
   /// - Parameters:
@@ -72,15 +73,18 @@ public final class Workspace: Sendable {
     site.drain(waitsForJobs: waitsForJobs, until: cancellation)
   }
 
-  /// Has the definitions of a session removed when the workspace ends, if the session is still there then.
-  func didRelease(_ context: SessionContext) {
-    let session = ReleasedSession(context: context)
-    releasedSessions.withLock { $0 = $0.filter { $0.context != nil } + [session] }
+  /// Has the engines of a session stopped, and its definitions removed, when the workspace ends.
+  /// - Parameter isRunning: whether a script still uses the definitions. The session then removes them itself.
+  func didRelease(_ context: SessionContext, isRunning: Bool = false) {
+    let session = ReleasedSession(context: isRunning ? nil : context, cancellation: context.cancellation)
+    releasedSessions.withLock { $0 = $0.filter { $0.cancellation != nil } + [session] }
   }
 
   deinit {
     drain(waitsForJobs: false)
+    let sessions = releasedSessions.withLock { $0 }
+    for session in sessions { session.cancellation?.request() }
     site.close()
-    for session in releasedSessions.withLock({ $0 }) { session.context?.forgetDefinitions() }
+    for session in sessions { session.context?.forgetDefinitions() }
   }
 }

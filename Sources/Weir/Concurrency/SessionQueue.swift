@@ -52,7 +52,7 @@ final class SessionQueue: @unchecked Sendable {
   func close() async {
     let refused = state.withLock { state in
       state.isClosed = true
-      cancellation.request()
+      if state.running != nil { cancellation.request() }
       return exchange(&state.waiting, with: [])
     }
     for turn in refused { turn.work.take()?(.failure(Self.closed)) }
