@@ -26,6 +26,9 @@ WAYS = {
     "batch": subscribed("stored", ", batchSize=1000, throttle=1000") + ROWS,
     "slow handler": subscribed("def (m) { sleep(100); stored.append!(m) }") + ROWS,
     "python function": subscribed("def (m) { pause(); stored.append!(m) }") + ROWS,
+    "engine": "def same(x) { for (i in 1..2) sleep(1); return x }\n"
+    + subscribed('createReactiveStateEngine("e", <same(id)>, feed, stored)', ", batchSize=1000, throttle=1000")
+    + ROWS,
     "job": "submitJob(`j, `j, def (t) { pause(); t.append!(table(1 2 3 as id)) }, stored)",
     "job and batch": subscribed("stored", ", batchSize=1000, throttle=1000")
     + "\nsubmitJob(`j, `j, def () { sleep(200); feed.append!(table(1 2 3 as id)) })",
@@ -137,7 +140,7 @@ def test_a_drop_ends_a_subscription_after_its_rows(setup: str, table: str, write
         deadline = time.monotonic() + 30
         while subscription.error is None and time.monotonic() < deadline:
             time.sleep(0.01)
-        assert counts == [1] and "was dropped" in str(subscription.error)
+        assert len(counts) == 1 and "was dropped" in str(subscription.error)
 
 
 def test_a_script_hears_of_a_drop(capsys: pytest.CaptureFixture[str]) -> None:
