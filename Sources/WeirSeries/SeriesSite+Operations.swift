@@ -19,6 +19,7 @@ extension SeriesSite {
   package func verifyFiles(_ check: HomeCheck) throws {
     guard let home, try home.disk.exists(directory(home)) else { return }
     try TopicLogs.verify(in: home, check)
+    try OutboxFile.verify(in: home, check)
     var named: [Segment] = []
     try check.attempt {
       let hasSegments = try home.disk.list(directory(home)).contains { $0.hasSuffix(".segment") }

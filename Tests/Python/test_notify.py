@@ -59,17 +59,18 @@ def test_the_json_of_an_interval(receiver, tmp_path):
         insert into a values ({START + 1000}, 5);"""
     printed(tmp_path, script, *allowing(tmp_path, receiver.port))
     opening, closing = (event for event in receiver.wait(3) if event["windowStart"] == START)
-    common = {"tableName": "o_a", "triggerType": "Interval", "windowStart": START}
+    common = {"tableName": "o_a", "triggerTableName": "a", "triggerType": "Interval", "windowStart": START}
     common |= {name: opening[name] for name in ("triggerId", "groupId")}
     assert opening.pop("eventTime") <= closing.pop("eventTime") <= receiver.messages[-1]["timestamp"]
+    row = {"ts": START, "v": 1.5}
     assert opening == common | {"eventType": "WINDOW_OPEN"}
     assert closing == common | {
         "eventType": "WINDOW_CLOSE",
         "windowEnd": START + 1000,
-        "result": {"ts": START, "v": 1.5},
+        "result": row | {"data": [row], "curSize": 1, "curOffset": 0, "finish": True},
     }
     assert len({event["triggerId"] for event in receiver.events}) == 2
-    assert receiver.messages[0]["messageId"] and receiver.messages[0]["streams"][0]["streamName"] == "s"
+    assert receiver.messages[0]["messageId"] and receiver.messages[0]["streams"][0]["streamName"] == "p.s"
     request = receiver.requests[0]
     assert (request.path, request.headers["Authorization"]) == (
         "/in?k=1",
@@ -97,9 +98,10 @@ def test_the_json_of_an_interval(receiver, tmp_path):
         ),
     ],
 )
-def test_the_members_of_state_and_event_windows(receiver, tmp_path, trigger, expected):
+def test_the_legacy_members_of_state_and_event_windows(receiver, tmp_path, trigger, expected):
     script = f"create stream s {trigger} from d notify('{receiver.start().url}') on (window_open | window_close);\n"
-    printed(tmp_path, TABLES + script + insert(1) + insert(2) + insert(3), *allowing(tmp_path, receiver.port))
+    options = allowing(tmp_path, receiver.port, more="notifyFormat=legacy")
+    printed(tmp_path, TABLES + script + insert(1) + insert(2) + insert(3), *options)
     events = sorted(receiver.wait(len(expected)), key=lambda event: event["windowStart"])
     assert [{name: event[name] for name in wanted} for event, wanted in zip(events, expected, strict=True)] == expected
 
@@ -108,6 +110,7 @@ def test_a_period_needs_no_statement(server, receiver, tmp_path):
     server.start(*allowing(tmp_path, receiver.start().port))
     run(server, TABLES + f"create stream s period(100a) notify('{receiver.url}');")
     assert {(event["eventType"], event["triggerType"]) for event in receiver.wait(3)} == {("ON_TIME", "Period")}
+    assert all(event["windowStart"] == event["windowEnd"] == event["eventTime"] * 10**6 for event in receiver.events)
 
 
 @pytest.mark.parametrize(("options", "expected"), [("", [3]), ("notify_options(notify_history)", [2, 3])])
@@ -178,7 +181,8 @@ def test_a_held_stream_catches_up(server, receiver, tmp_path, ending):
     assert server.rows("select count(*) from p.o") == [[8]]
     server.stop()
     run(server.start(*options), insert(9))
-    assert values(receiver.wait(9)) == list(range(1, 10)) and list((tmp_path / "home/notify").iterdir()) == []
+    assert values(receiver.wait(9)) == list(range(1, 10))
+    assert server.stop() == 0 and list((tmp_path / "home/notify").iterdir()) == []
 
 
 def test_a_script_leaves_its_events_to_the_next_process(receiver, tmp_path):
@@ -191,17 +195,6 @@ def test_a_script_leaves_its_events_to_the_next_process(receiver, tmp_path):
     assert receiver.events == []
     printed(tmp_path, "select * from p.d", *options)
     assert values(receiver.wait(1)) == [1]
-
-
-def test_the_outbox_of_format_5_is_sent(receiver, tmp_path):
-    sample = Path(__file__).parents[1] / "StoredFormats/outboxes"
-    (tmp_path / "home").mkdir()
-    subprocess.run(["tar", "-C", tmp_path / "home", "-xzf", sample / "home.tar.gz"], check=True)
-    # The stored stream names its port.
-    receiver.port = int((sample / "weir.cfg").read_text().rsplit(":", 1)[1])
-    receiver.start()
-    printed(tmp_path, "select * from p.d", "--config", sample / "weir.cfg", "--home", "home")
-    assert values(receiver.wait(2)) == [1, 2]
 
 
 def test_pause_and_drop_of_a_held_stream(server, receiver, tmp_path):

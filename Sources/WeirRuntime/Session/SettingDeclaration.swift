@@ -70,6 +70,12 @@ package struct SettingDeclaration: Sendable {
 
   private static let series = [
     Self("notifyQueueDepth", "100000", "How many events of a stream may wait for one receiver of `notify`."),
+    Self(
+      "notifyTimeout", "60000",
+      "The milliseconds after which `notify` repeats a message that the receiver has not confirmed."),
+    Self(
+      "notifyFormat", "tdengine",
+      "With `legacy`, new streams send [the JSON of release 0.4.0](connections.md#the-legacy-format)."),
     Self("lateRowsMax", "100000", "How many ignored rows of a stream `lateRows` keeps."),
     Self(
       "timeSeriesJournalSize", "67108864",

@@ -3,68 +3,77 @@ import WeirRuntime
 
 /// The events of one stream on their way to its receivers. The lock of the site guards it.
 ///
-/// With `on_failure_pause`, the events that wait are kept in a file while the stream is held, and at the end of the
-/// process. Its first line says whether the stream is held; each other line has the index of a route and an event.
+/// With `on_failure_pause` and a home, an `OutboxFile` keeps the events until the receivers have confirmed them.
 final class NoticeOutbox {
   let routes: [NoticeRoute]
   let pausesOnFailure: Bool
   /// Whether a receiver is the reason for the pause of the stream, which then resumes by itself.
   var isHolding = false
-  /// Nil without a home, and for a stream that does not pause.
-  private let path: String?
-  private let disk: any Disk
-  private(set) var isStored = false
+  /// The reason why some of the last events could not be made; nil if all could.
+  var loss: String?
+  /// Guards the queues of all routes and the file, so that the file has their changes in order.
+  private let monitor: Monitor
+  private let file: OutboxFile?
 
-  private static let holdMark = "held"
-
-  /// - Parameter reportChange: called on any thread when the stream may have to be held, or may go on.
+  /// - Parameter reportChange: called on any thread when the stream may have to be held or may go on, and when the file
+  ///   may have to be replaced.
   init(
     _ notice: EventNotice, of stream: SeriesStream, at site: SeriesSite, reportChange: @escaping @Sendable () -> Void
   ) throws {
     pausesOnFailure = notice.pausesOnFailure
-    var report: (@Sendable () -> Void)?
-    if notice.pausesOnFailure { report = reportChange }
-    routes = try notice.addresses.map { try NoticeRoute($0, stream: stream.name, at: site.site, reportChange: report) }
     let home = notice.pausesOnFailure && !site.site.settings.isReadOnly ? site.home : nil
-    path = home.map { FilePath.join($0.directory, "notify/\(stream.created)-\(stream.number)") }
-    disk = home?.disk ?? site.site.host.disk
-    guard let path, try disk.exists(path) else { return }
-    let lines = try disk.contents(of: path).split(separator: 0x0A).map { String(decoding: $0, as: UTF8.self) }
-    isStored = true
-    isHolding = lines.first == Self.holdMark
-    for (index, route) in routes.enumerated() {
-      let prefix = "\(index) "
-      route.add(lines.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) })
+    var shared = NoticeRoute.Shared(
+      streamName: notice.format == .tdengine ? "\(stream.database).\(stream.name)" : stream.name,
+      file: home.map { OutboxFile(of: stream, in: $0) })
+    if notice.pausesOnFailure { shared.reportChange = reportChange }
+    monitor = shared.monitor
+    file = shared.file
+    let stored = try shared.file?.load()
+    routes = try notice.addresses.enumerated().map { index, url in
+      try NoticeRoute(url, index: index, queue: stored?.queues[index] ?? NoticeQueue(), shared, at: site.site)
     }
+    guard let stored, let file else { return }
+    isHolding = stored.isHolding
+    if let damage = stored.damage {
+      site.tell(
+        "the stream `\(stream.name)` may have lost events: \(damage); \(queuedCount) readable events will be sent, "
+          + "and the file is kept as '\(file.damagedPath)'")
+    }
+    do { try store() } catch { site.tell("\(error)") }
+    for route in routes { route.start() }
     reportChange()
   }
 
   /// Whether a receiver may be reached.
   var sends: Bool { routes.contains { $0.refusal == nil } }
   var queuedCount: Int { routes.reduce(0) { $0 + $1.state.events.count } }
+  var droppedCount: Int { routes.reduce(0) { $0 + $1.state.droppedCount } }
 
-  /// The reason why a receiver does not get its events; nil when all do.
+  /// The reason why a receiver does not get its events, or may lose some; nil when all is well.
   var failure: String? {
-    routes.compactMap { route in (route.refusal ?? route.state.failure).map { "\(route.name): \($0)" } }.first
+    let failures = routes.compactMap { route in (route.refusal ?? route.state.failure).map { "\(route.name): \($0)" } }
+    return failures.first ?? monitor.withLock { file?.failure } ?? loss
   }
 
   /// Whether `store` keeps the events for the next process.
-  var isDurable: Bool { path != nil }
+  var isDurable: Bool { file != nil }
+  var needsStoring: Bool { monitor.withLock { file?.needsReplacing == true } }
 
   /// Replaces the file by the events that wait now.
   func store() throws {
-    guard let path else { return }
-    let lines = routes.enumerated().flatMap { index, route in route.state.events.map { "\(index) \($0)\n" } }
-    guard isHolding || !lines.isEmpty else { return try removeFile() }
-    try disk.makeDurableDirectories(FilePath.parent(of: path))
-    try disk.replace(path, with: Array(((isHolding ? Self.holdMark : "ready") + "\n" + lines.joined()).utf8))
-    isStored = true
+    try monitor.withLock { try file?.replace(with: routes.map(\.queueUnderMonitor), isHolding: isHolding) }
   }
 
-  func removeFile() throws {
-    if let path, isStored { try disk.remove(path) }
-    isStored = false
+  /// Ends the sending, and stores the events that have not left.
+  func close() throws {
+    for route in routes { route.close() }
+    defer { monitor.withLock { file?.close() } }
+    try store()
   }
 
-  func close() { for route in routes { route.close() } }
+  /// Ends the sending, and removes the file.
+  func discard() throws {
+    for route in routes { route.close() }
+    try monitor.withLock { try file?.remove() }
+  }
 }

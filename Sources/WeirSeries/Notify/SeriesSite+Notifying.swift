@@ -34,21 +34,23 @@ extension SeriesSite {
       requestSupervision(within: stream.wakeTime.clampedDifference(site.host.clock.wallNanoseconds()), at: site)
     }
     guard !messages.isEmpty else { return }
-    let routes = outbox.routes.filter { $0.refusal == nil }
-    do {
-      let events = try Self.whole { try messages.map { try core.plan.json(of: $0, in: stream) } }
-      for route in routes { route.add(events) }
-    } catch {
-      for route in routes { route.drop(messages.count) }
-      stream.fail(error)
+    var events: [String] = []
+    outbox.loss = nil
+    for message in messages {
+      do { events.append(try Self.whole { try core.plan.json(of: try message.get(), in: stream) }) } catch {
+        outbox.loss = outbox.loss ?? ScriptError(error, at: .none).text
+      }
     }
+    for route in outbox.routes where route.refusal == nil {
+      if !events.isEmpty { route.add(events) }
+      if events.count < messages.count { route.drop(messages.count - events.count) }
+    }
+    if let loss = outbox.loss { site.notifyOnce(["`notify` of the stream `\(stream.name)` drops events: \(loss)"]) }
   }
 
   /// Ends the sending of a stream that is dropped.
   func discardOutbox(of stream: SeriesStream) {
-    guard let outbox = stream.outbox.take() else { return }
-    outbox.close()
-    do { try outbox.removeFile() } catch { tell("\(error)") }
+    do { try stream.outbox.take()?.discard() } catch { tell("\(error)") }
   }
 
   /// Called for `pause stream` and `resume stream`, which take a held stream from its receiver.
@@ -64,9 +66,9 @@ extension SeriesSite {
     let deadline = Deadline(milliseconds: Self.endingMilliseconds)
     if waits { for wait in outboxes.flatMap({ $0.1.routes }).map({ $0.hurry() }) { wait(deadline) } }
     for (name, outbox) in outboxes {
-      outbox.close()
+      if outbox.droppedCount > 0 { tell("\(outbox.droppedCount) events of the stream `\(name)` were dropped") }
       do {
-        try outbox.store()
+        try outbox.close()
         if outbox.isDurable { continue }
       } catch { tell("\(error)") }
       guard case let count = outbox.queuedCount, count > 0 else { continue }
@@ -95,6 +97,7 @@ extension SeriesSite {
         do {
           try withLock(on: .all) {
             for stream in streams where stream.outbox != nil {
+              replaceFileIfDue(of: stream)
               try holdOrResume(stream)
               network.note(stream)
             }
@@ -105,17 +108,24 @@ extension SeriesSite {
     }
   }
 
+  private func replaceFileIfDue(of stream: SeriesStream) {
+    guard let outbox = stream.outbox, outbox.needsStoring else { return }
+    do { try outbox.store() } catch {
+      site.notifyOnce(["the unsent events of the stream `\(stream.name)` cannot be stored: \(error)"])
+    }
+  }
+
   private func holdOrResume(_ stream: SeriesStream) throws {
     guard let outbox = stream.outbox, outbox.pausesOnFailure else { return }
     if outbox.routes.contains(where: \.isBehind) {
       guard !stream.isPaused else { return }
-      // The events are stored first: the journal says already that they were made.
+      // The flag is stored first: without it, the next process would take the pause for a `stop stream`.
       outbox.isHolding = true
       try outbox.store()
       try commit([.stream(stream.number, .pause)])
       tell("the stream `\(stream.name)` is held: \(outbox.failure ?? "its receiver is too slow")")
-    } else if outbox.queuedCount == 0, outbox.isHolding || outbox.isStored {
-      if outbox.isHolding { try commit([.stream(stream.number, .resume(ignoresUntreated: false))]) }
+    } else if outbox.queuedCount == 0, outbox.isHolding {
+      try commit([.stream(stream.number, .resume(ignoresUntreated: false))])
       outbox.isHolding = false
       try outbox.store()
     }

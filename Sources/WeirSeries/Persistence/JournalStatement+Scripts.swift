@@ -4,8 +4,10 @@ import WeirTables
 
 // What a statement takes from the script is kept as vectors of one element: a variable under its name, the members of
 // a vector under `name[]`, the type of an empty one under `name[0]`, and the text of a function under `name()`.
+// A setting of the configuration that the statement depends on is kept under `name=`.
 extension JournalStatement {
   private static let (memberMark, emptyMark, functionMark) = ("[]", "[0]", "()")
+  private static let settingMark = "="
   /// Longer vectors are no lists that a statement compares with: a column may have the name of any variable.
   private static let membersMax = 10_000
 
@@ -46,6 +48,7 @@ extension JournalStatement {
     var values: CapturedVariables = [:]
     var lists: [String: Vector] = [:]
     for (name, value) in variables where !name.hasSuffix(JournalStatement.functionMark) {
+      if name.hasSuffix(JournalStatement.settingMark) { continue }
       if name.hasSuffix(JournalStatement.emptyMark) {
         lists[String(name.dropLast(JournalStatement.emptyMark.count))] = try value.emptyLike(capacity: 0)
       } else if name.hasSuffix(JournalStatement.memberMark) {
@@ -57,6 +60,15 @@ extension JournalStatement {
     }
     for (name, list) in lists { values[name] = EmbeddedValue(.vector(list), name: name) }
     return values
+  }
+
+  /// The value that a setting had when the statement ran; nil if it was not kept.
+  func setting(_ name: String) -> String? {
+    variables.first { $0.name == name + JournalStatement.settingMark }?.value.text(at: 0)
+  }
+
+  mutating func keep(setting name: String, _ value: String) throws {
+    variables.append((name + JournalStatement.settingMark, try JournalStatement.single(.string(value))))
   }
 
   /// Makes the functions of the statement known to a session.

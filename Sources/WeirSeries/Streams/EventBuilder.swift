@@ -17,7 +17,9 @@ final class EventBuilder {
 
   func build() throws -> SeriesStream {
     let source = try source()
-    let plan = try plan(source)
+    let format = event.notice == nil ? .tdengine : try NoticeFormat(site.site.settings.configuration)
+    let plan = try plan(source, format)
+    try checkNotice(of: plan)
     if plan.query != nil, create.target == nil, !plan.options.notifiesOnly {
       throw ScriptError(.value, "a query needs `into` and a table for its rows", at: create.name.span)
     }
@@ -27,14 +29,15 @@ final class EventBuilder {
       try site.requireFree(target, for: plan.source, hasTrigger: true)
       try requireOthers(target)
     }
-    let definition = try site.definition(run.session.text(of: create.span), run.variables, run.session)
+    var definition = try site.definition(run.session.text(of: create.span), run.variables, run.session)
+    if plan.notice != nil { try format.store(in: &definition) }
     return SeriesStream(
       create.name.seriesText, definition, options(plan), plan.source, core, target, created: site.now)
   }
 
   /// Makes a stream of an image again, which was checked when it was first made.
   func rebuild(_ saved: SavedStream) throws -> SeriesStream {
-    let plan = try plan(try saved.source(in: site, alias: nil))
+    let plan = try plan(try saved.source(in: site, alias: nil), try NoticeFormat(storedIn: saved.definition))
     let destination = try saved.destination(in: site)
     let target =
       saved.targetName.isEmpty
@@ -52,6 +55,20 @@ final class EventBuilder {
     return options
   }
 
+  /// Rejects a `notify` that could never send. Stored streams are not checked, so that they still open.
+  private func checkNotice(of plan: EventPlan) throws {
+    guard let notice = plan.notice else { return }
+    try notice.filter?.requireValid()
+    guard !plan.trigger.isTimed else { return }
+    if notice.events == [.time], let written = event.notice?.events {
+      throw ScriptError(
+        .value, "only `sliding` and `period` have the event `on_time`", at: written.span,
+        hint: "the events of a window are `window_open` and `window_close`")
+    }
+    guard notice.filter != nil, notice.events.isDisjoint(with: plan.options.events) else { return }
+    site.site.notifyOnce(["the `where` of `notify` gets no result to test: `event_type` lists none of its events"])
+  }
+
   // MARK: The trigger
 
   private func source() throws -> SeriesSource {
@@ -63,7 +80,7 @@ final class EventBuilder {
     return try site.streamSource(name, alias: nil, at: name.span, in: run.session)
   }
 
-  private func plan(_ source: SeriesSource) throws -> EventPlan {
+  private func plan(_ source: SeriesSource, _ format: NoticeFormat) throws -> EventPlan {
     let context = run.streamContext(source.precision)
     let options = try EventOptions(event.options, context)
     let (keys, keyColumns) = try keys(source, context)
@@ -89,10 +106,11 @@ final class EventBuilder {
     }
     var settled = options
     settled.windows = windows
-    let isTimed = if case .windows = trigger { false } else { true }
-    if isTimed { settled.events = [.close] }
-    let notice = try event.notice.map {
-      try EventNotice($0, isTimed: isTimed, try TriggerDetails(event.kind, over: source, context), context)
+    if trigger.isTimed { settled.events = [.close] }
+    let targetNames = create.columns.map(\.name.seriesText)
+    let notice = try event.notice.map { written in
+      let details = try TriggerDetails(event.kind, over: source, format, context)
+      return try EventNotice(written, trigger, details, format, targetNames: targetNames, context)
     }
     let rows = RowScope(source, hasWindow: false)
     let filter = try options.filter.map { expression in
@@ -114,6 +132,10 @@ final class EventBuilder {
     func plan(_ query: EventQuery?, _ columns: [SeriesColumn]) throws -> EventPlan {
       let names = query.map { $0.columnNames(of: all.name) } ?? []
       let named = source.columns.indices.filter { names?.contains(source.columns[$0].name.lowercased()) != false }
+      var notice = notice
+      notice?.filter = event.notice?.condition.map {
+        NoticeFilter($0, of: query, columns: columns, targetNames: targetNames, variables: context.variables)
+      }
       return EventPlan(
         trigger: trigger, source: all, namedColumns: triggerColumns.union(named), partitionColumns: keyColumns,
         keys: keys, filter: filter, options: settled,

@@ -119,18 +119,6 @@ extension EventPlan {
         RowBatch([], count: result.count, now: 0))
     }
   }
-
-  /// Whether a condition holds for a row of a result.
-  func holds(_ condition: Expression, for result: SeriesResult, now: Int64) throws -> Bool {
-    let clock = resultClock
-    let source = SeriesSource(
-      result.columns.map { SeriesSource.Column(name: $0.name, table: nil, type: $0.type) }, result.values,
-      count: result.count, clock.precision)
-    let binder = ExpressionBinder(clock: clock, variables: [:], scope: RowScope(source, hasWindow: false))
-    let mask = try binder.condition(try binder.bind(condition)).values(
-      RowBatch(result.values, count: result.count, now: clock.precision.ticks(ofNanoseconds: now)))
-    return (0..<result.count).contains { mask.pointer(Int64.self)[$0] == 1 }
-  }
 }
 
 extension SeriesSource.Rows {

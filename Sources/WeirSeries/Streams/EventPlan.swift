@@ -18,6 +18,9 @@ struct EventPlan {
       }
     }
 
+    /// Whether the events are moments, not the openings and closings of windows.
+    var isTimed: Bool { if case .windows = self { false } else { true } }
+
     /// Ticks by which the windows of `sliding` lie after its moments, so that each includes its end.
     var shift: Int64 { if case .steps(let steps) = self, steps.program.closesWithLastRow { 1 } else { 0 } }
   }

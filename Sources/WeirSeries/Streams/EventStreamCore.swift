@@ -417,17 +417,8 @@ final class EventStreamCore: StreamCore {
   }
 
   private func notify(_ occasion: StreamOccasion, _ key: [Scalar], _ result: SeriesResult?, _ now: Int64) throws {
-    guard let notice = plan.notice, notice.events.contains(occasion.event) || occasion.event == .time,
-      !isHistory || notice.tellsHistory
-    else { return }
-    if let condition = notice.condition {
-      guard let result, try plan.holds(condition, for: result, now: now) else { return }
-    }
-    messages.add(
-      StreamMessages.Message(
-        time: now, event: occasion.event, key: key, table: plan.tableName(key),
-        start: occasion.start - plan.trigger.shift, end: occasion.end - plan.trigger.shift,
-        result: result?.json(plan.resultClock) ?? ""), isNew: !isReplaying)
+    guard !isHistory || plan.notice?.tellsHistory == true else { return }
+    try messages.add(occasion, key, result, of: plan, isNew: !isReplaying, now: now)
   }
 
   func output(now: Int64) throws -> [StreamOutput] {

@@ -41,6 +41,7 @@ extension SeriesSite {
       let precision = stream.source.source.precision
       let clock = SeriesClock(precision: precision, zone: zone(of: session))
       // The clock's events have no start and end among the times of rows.
+      let isOfClock = (stream.core as? EventStreamCore)?.plan.trigger.windows == nil
       func times(_ ticks: [Int64?]) throws -> Vector {
         try clock.shown(try ValueForm.time.vector(ticks.map { $0 ?? .null }, TextPool()))
       }
@@ -49,8 +50,8 @@ extension SeriesSite {
         columns: [
           try times(messages.map { precision.ticks(ofNanoseconds: $0.time) }),
           try StringVector(messages.map(\.event.rawValue)), try StringVector(messages.map(\.table)),
-          try times(messages.map { $0.event == .time ? nil : $0.start }),
-          try times(messages.map { $0.event == .time ? nil : $0.end }), try StringVector(messages.map(\.result)),
+          try times(messages.map { isOfClock ? nil : $0.start }),
+          try times(messages.map { isOfClock ? nil : $0.end }), try StringVector(messages.map(\.result)),
         ])
     }
   }

@@ -8,6 +8,7 @@ import struct NIOCore.ByteBuffer
 /// The client side of a WebSocket (RFC 6455), for `notify`.
 ///
 /// The protocol has no acknowledgement. So a ping follows each message, and its pong shows that the message was read.
+/// A pong has no time limit: the caller ends the wait with the stop flag of its task.
 final class WebSocketClient: WebSocketLink {
   private let socket: ClientSocket
   private var reader = WebSocketReader(readsServer: true)
@@ -15,7 +16,7 @@ final class WebSocketClient: WebSocketLink {
 
   /// The code 1000.
   private static let normalClosure: [UInt8] = [0x03, 0xE8]
-  private static let patienceMilliseconds = 10_000
+  private static let handshakeMilliseconds = 10_000
   /// The limit of the handshake's answer, and of each message of the receiver.
   private static let inputBytesMax = 1 << 20
 
@@ -24,7 +25,7 @@ final class WebSocketClient: WebSocketLink {
     func base64(_ bytes: [UInt8]) throws -> String {
       String(decoding: try bytes.withUnsafeBufferPointer(Base64.encoded), as: UTF8.self)
     }
-    socket = try ClientSocket(to: address, until: Deadline(milliseconds: Self.patienceMilliseconds))
+    socket = try ClientSocket(to: address, until: Deadline(milliseconds: Self.handshakeMilliseconds))
     let key = try base64(Self.randomBytes(16))
     var lines = [
       "GET \(target) HTTP/1.1", "Host: \(address)", "Upgrade: websocket", "Connection: Upgrade",
@@ -44,6 +45,7 @@ final class WebSocketClient: WebSocketLink {
     guard head.contains(where: { $0.lowercased().hasPrefix("sec-websocket-accept:") && $0.hasSuffix(proof) }) else {
       throw KernelError(.io, "the receiver's handshake is not that of a WebSocket")
     }
+    socket.deadline = .never
   }
 
   deinit { socket.close(after: ByteBuffer(bytes: Self.frame(.close, Self.normalClosure))) }
@@ -65,7 +67,6 @@ final class WebSocketClient: WebSocketLink {
   }
 
   func send(_ text: String) throws {
-    socket.deadline = Deadline(milliseconds: Self.patienceMilliseconds)
     let mark = Self.randomBytes(8)
     try (Self.frame(.text, Array(text.utf8)) + Self.frame(.ping, mark)).withUnsafeBytes(socket.send)
     while true {
@@ -73,13 +74,12 @@ final class WebSocketClient: WebSocketLink {
       do throws(WebSocketFailure) {
         event = try reader.next(from: &input) { RequestBudget(bytesMax: Self.inputBytesMax) }
       } catch { throw KernelError(.io, "the receiver has sent a wrong frame: \(error.message)") }
+      if case .ping(let payload) = event { try Self.frame(.pong, payload).withUnsafeBytes(socket.send) }
       if reader.lastPong == mark { return }
-      switch event {
-      case .ping(let payload): try Self.frame(.pong, payload).withUnsafeBytes(socket.send)
-      case .close: throw KernelError(.io, "the receiver has closed the connection")
-      case .message: continue
-      case nil: input = ByteBuffer(bytes: try socket.nextChunk())
-      }
+      if case .close = event { throw KernelError(.io, "the receiver has closed the connection") }
+      guard event == nil else { continue }
+      try socket.awaitInput()
+      input = ByteBuffer(bytes: try socket.nextChunk())
     }
   }
 
