@@ -55,7 +55,7 @@ extension Session {
   ) throws -> Value? {
     try valueOfLastStatement {
       try unit.check(count: count, names: names)
-      try unit.run(in: context) { try value($0).cell.deepCopy() }
+      try unit.run(in: context) { index, _ in try value(index).cell.deepCopy() }
     }
   }
 

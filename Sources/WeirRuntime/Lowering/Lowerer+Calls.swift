@@ -80,6 +80,7 @@ extension Lowerer {
       let name = function.parameters.list[index].name
       for (position, argument) in nodes.enumerated() where argument.keyword.map({ $0 == name }) ?? (position == index) {
         (argument.node as? any SpillingNode)?.allowSpilledResult()
+        if function.name == "saveText" { (argument.node as? TimeSeriesQueryNode)?.noteExport() }
       }
     }
     guard function.parameters.list.first?.name == "func" else { return nodes }

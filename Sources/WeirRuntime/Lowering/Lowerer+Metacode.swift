@@ -9,7 +9,7 @@ extension Lowerer {
     if case .statement(let statement) = written { content = .statement(resolved(statement, scope)) }
     var collector = NameCollector()
     collector.visit(content)
-    let captured = collector.names.sorted().compactMap { name in
+    let captured = ExactForm.withVariables(of: collector.names).compactMap { name in
       localPlace(name, scope, at: span).map { (name: name, place: $0) }
     }
     let functions =

@@ -314,7 +314,7 @@ extension Lowerer {
   /// Captures all variables that a closure's queries may need. Which names are columns is known only when the query
   /// runs.
   private func capture(_ collector: NameCollector, _ scope: Scope, at span: SourceSpan) {
-    for name in collector.names.sorted() { _ = variable(name, scope, at: span) }
+    for name in ExactForm.withVariables(of: collector.names) { _ = variable(name, scope, at: span) }
   }
 
   private func hasTimeSeriesClause(_ statement: SelectStatement) -> Bool {
@@ -329,14 +329,15 @@ extension Lowerer {
     return "write `group by interval(time, \(NumberLiteralParser.duration(meantBy: text) ?? text), \"none\")`"
   }
 
-  /// `top` takes whole numbers only as literals.
+  /// `top` takes whole numbers only as literals and parameters.
   private func topError(_ statement: SelectStatement) -> String? {
     guard let top = statement.top else { return nil }
-    if case .pair(let first?, let last?) = top.count.kind, first.integerLiteral != nil, last.integerLiteral != nil {
+    func isCount(_ count: Expression) -> Bool { count.integerLiteral != nil || count.parameterName != nil }
+    if case .pair(let first?, let last?) = top.count.kind, isCount(first), isCount(last) {
       guard statement.grouping.contains(where: { $0.kind == .context }) else { return nil }
       return "When top clause uses together with context clause in SQL query, can't specify a range in top clause"
     }
-    return top.count.integerLiteral != nil ? nil : "integer constant expected after keyword top"
+    return isCount(top.count) ? nil : "integer constant expected after keyword top"
   }
 
   // MARK: Changes
@@ -394,7 +395,9 @@ extension Lowerer {
       return InsertAction(table: table, columns: columns, values: [], query: lowerTable(rows, scope), span: span)
     case .values(let groups):
       let nodes = groups.map { $0.map { $0.map { lower($0, scope) } } }
-      return InsertAction(table: table, columns: columns, values: nodes, query: nil, span: span)
+      let hasParameters = groups.contains { $0.contains { $0?.parameterName != nil } }
+      let parameters: [[ColumnParameter?]] = hasParameters ? groups.map { $0.map { ColumnParameter($0, scope) } } : []
+      return InsertAction(table: table, columns: columns, values: nodes, parameters: parameters, query: nil, span: span)
     case .file(let name):
       return failedAction(
         .unsupported, "`file` belongs to tables of time-series databases", at: name.span,

@@ -337,7 +337,7 @@ extension Lowerer {
   private func capturedNodes(_ scope: Scope, _ visit: (inout NameCollector) -> Void) -> CapturedNodes {
     var collector = NameCollector()
     visit(&collector)
-    let names = collector.names.sorted().filter { isVariable($0, scope) }
+    let names = collector.names.sorted().filter { isVariable($0, scope) }.flatMap { [$0, ExactForm.variable(of: $0)] }
     return CapturedNodes(nodes: names.compactMap { name in variable(name, scope, at: .none).map { (name, $0) } })
   }
 
@@ -380,7 +380,11 @@ struct CapturedNodes {
 
   func values(_ frame: Frame) throws -> CapturedVariables {
     var values: CapturedVariables = [:]
-    for (name, node) in nodes { values[name] = EmbeddedValue(try node.eval(frame), name: name) }
+    for (name, node) in nodes {
+      let value = try node.eval(frame)
+      if value.isVoid, ExactForm.isVariable(name) { continue }
+      values[name] = EmbeddedValue(value, name: name)
+    }
     return values
   }
 }
@@ -494,7 +498,7 @@ extension TimeSeriesInsertAction {
 
 /// A query on tables of time-series databases.
 final class TimeSeriesQueryNode: Node, SpillingNode {
-  let query: SelectStatement
+  private(set) var query: SelectStatement
   let series: any TimeSeriesStatements
   let variables: CapturedNodes
   private var maySpill = false
@@ -507,6 +511,9 @@ final class TimeSeriesQueryNode: Node, SpillingNode {
   }
 
   func allowSpilledResult() { maySpill = !query.isExec }
+
+  /// Tells the query that its rows go straight into a text file.
+  func noteExport() { query.hints.append(SelectStatement.exportHint) }
 
   override func eval(_ frame: Frame) throws -> Cell {
     do {

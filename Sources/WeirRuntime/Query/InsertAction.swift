@@ -7,11 +7,17 @@ final class InsertAction: Action {
   let columns: [String]
   /// The groups of values as written, or a query.
   let values: [[Node?]]
+  /// The parameters among `values`; empty without any.
+  private let parameters: [[ColumnParameter?]]
   let query: Node?
   /// The only group, where it has a value for each column; empty for the other forms.
   private let row: [Node?]
 
-  init(table: Node, columns: [String], values: [[Node?]], query: Node?, span: SourceSpan) {
+  init(
+    table: Node, columns: [String], values: [[Node?]], parameters: [[ColumnParameter?]] = [], query: Node?,
+    span: SourceSpan
+  ) {
+    self.parameters = parameters
     self.table = table
     self.columns = columns
     self.values = values
@@ -41,8 +47,8 @@ final class InsertAction: Action {
       if let spilled = value.spilledResult { return try spilled.append(to: table) { try prepared($0, table) } }
       return try insert(try QuerySource.snapshot(value, at: query.span).columns, table)
     }
-    if values.count > 1 { return try insert(try rowGroups(frame), table) }
-    return try table.appendValues(try completed(try group(frame), table))
+    if values.count > 1 { return try insert(try rowGroups(frame, table), table) }
+    return try table.appendValues(try completed(try group(frame, table), table))
   }
 
   /// - Returns: how many rows came in.
@@ -72,35 +78,63 @@ final class InsertAction: Action {
       (cells + count).initialize(to: Cell(owning: value ?? Cell.void.intoRaw()))
       count += 1
     }
-    return try table.appendRow(cells, count: count) ?? insert(cells, count: count, table)
+    return try table.appendRow(cells, count: count) ?? insert(cells, count: count, frame, table)
   }
 
   /// Inserts values that are vectors, or need a conversion.
   @inline(never)
-  private func insert(_ cells: UnsafePointer<Cell>, count: Int, _ table: any RowTarget) throws -> Int {
-    let all = AnyVector(capacity: count)
-    for index in 0..<count { all.push(cells[index].copy()) }
+  private func insert(_ cells: UnsafePointer<Cell>, count: Int, _ frame: Frame, _ table: any RowTarget) throws -> Int {
+    let (all, targets) = (AnyVector(capacity: count), try self.targets(in: table))
+    for index in 0..<count { all.push(try bound(0, index, targets, frame) ?? cells[index].copy()) }
     return try table.appendColumns(of: all)
   }
 
+  /// The name and type of the column for each value of a group; empty without parameters.
+  private func targets(in table: any RowTarget) throws -> [(name: String, type: ElementType)?] {
+    guard !parameters.isEmpty else { return [] }
+    let shape = try table.columnShape()
+    if columns.isEmpty { return shape.names.indices.map { (shape.names[$0], shape.columns[$0].type) } }
+    return columns.map { name in shape.columnIndex(name).map { (shape.names[$0], shape.columns[$0].type) } }
+  }
+
+  /// The value of a parameter for its column; nil for any other value.
+  private func bound(
+    _ group: Int, _ index: Int, _ targets: [(name: String, type: ElementType)?], _ frame: Frame
+  ) throws -> Cell? {
+    guard index < targets.count, let target = targets[index], let parameter = parameters[group][index] else {
+      return nil
+    }
+    return try parameter.value(for: target.type, named: target.name, frame)
+  }
+
+  /// One value of a group.
+  private func member(
+    _ group: Int, _ index: Int, _ targets: [(name: String, type: ElementType)?], _ frame: Frame
+  ) throws -> Cell {
+    if let value = try bound(group, index, targets, frame) { return value }
+    return try values[group][index]?.eval(frame) ?? .void
+  }
+
   /// Several groups in parentheses are rows.
-  private func rowGroups(_ frame: Frame) throws -> [Vector] {
+  private func rowGroups(_ frame: Frame, _ table: any RowTarget) throws -> [Vector] {
     var columns: [AnyVector] = []
-    for group in values {
+    let targets = try self.targets(in: table)
+    for (number, group) in values.enumerated() {
       if columns.isEmpty { columns = group.map { _ in AnyVector(capacity: values.count) } }
       guard group.count == columns.count else {
         throw KernelError.shape("a row of \(group.count) values behind one of \(columns.count)")
       }
-      for (index, node) in group.enumerated() { columns[index].push(try node?.eval(frame) ?? .void) }
+      for index in group.indices { columns[index].push(try member(number, index, targets, frame)) }
     }
     return try columns.map { try ResultAssembly.collapsed($0) }
   }
 
   /// The values of one group; a single tuple stands for all of them.
-  private func group(_ frame: Frame) throws -> AnyVector {
+  private func group(_ frame: Frame, _ table: any RowTarget) throws -> AnyVector {
     let group = values[0]
-    if group.count == 1, let only = group[0] {
-      let value = try only.eval(frame)
+    let targets = try self.targets(in: table)
+    if group.count == 1, group[0] != nil {
+      let value = try member(0, 0, targets, frame)
       if let table = value.table { return AnyVector(vectors: table.snapshot.columns) }
       if let tuple = value.tuple { return tuple }
       let one = AnyVector(capacity: 1)
@@ -108,7 +142,7 @@ final class InsertAction: Action {
       return one
     }
     let all = AnyVector(capacity: group.count)
-    for node in group { all.push(try node?.eval(frame) ?? .void) }
+    for index in group.indices { all.push(try member(0, index, targets, frame)) }
     return all
   }
 

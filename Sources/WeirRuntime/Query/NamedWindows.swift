@@ -1,11 +1,11 @@
 import WeirSyntax
 
 /// The windows that the clause `window` of a query gives names.
-struct NamedWindows {
+package struct NamedWindows {
   private var known: [String: OverClause] = [:]
 
   /// The query with the windows themselves in the place of their names.
-  static func resolved(_ query: SelectStatement) throws -> SelectStatement {
+  package static func resolved(_ query: SelectStatement) throws -> SelectStatement {
     guard !query.namedWindows.isEmpty else { return query }
     var windows = NamedWindows()
     for window in query.namedWindows {
@@ -38,7 +38,7 @@ struct NamedWindows {
       order: clause.order.isEmpty ? window.order : clause.order, frame: clause.frame ?? window.frame)
   }
 
-  static func unknown(_ name: Identifier) -> ScriptError {
+  package static func unknown(_ name: Identifier) -> ScriptError {
     ScriptError(
       .name, "there is no window `\(name.text)`", at: name.span,
       hint: "write `window \(name.text) as (partition by …)` in front of `order by`")

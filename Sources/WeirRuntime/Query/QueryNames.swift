@@ -122,6 +122,12 @@ package struct NameCollector {
 
   private mutating func visit(_ clause: OverClause) {
     visitAll(clause.partition + clause.order.map(\.expression))
+    for bound in clause.frame.map({ [$0.start, $0.end] }) ?? [] {
+      switch bound {
+      case .preceding(let distance), .following(let distance): visit(distance)
+      case .unboundedPreceding, .currentRow, .unboundedFollowing: continue
+      }
+    }
   }
 
   private mutating func visitAll(_ expressions: [Expression]) { expressions.forEach { visit($0) } }
@@ -149,7 +155,7 @@ package struct NameCollector {
     visit(query.source)
     for clause in query.grouping { visitAll(clause.keys.map(\.expression) + clause.sort.map(\.expression)) }
     visit(query.having)
-    visitAll(query.partition.map(\.expression) + query.range + (query.window?.expressions ?? []))
+    visitTimeSeriesClauses(of: query)
     query.namedWindows.forEach { visit($0.clause) }
     visitAll(query.order.map(\.expression))
     visit(query.limit?.count)
@@ -186,7 +192,9 @@ package struct NameCollector {
     case .alterTable(let alter):
       for case .setTags(let settings) in alter.changes { visitAll(settings.map(\.value)) }
       visitAll(alter.furtherTags.flatMap(\.settings).map(\.value))
-    case .createStream(let create): if let query = create.query { visit(query) }
+    case .createStream(let create): visitClauses(of: create)
+    case .recalculateStream(let again): visitEach([again.start, again.end])
+    case .show(let show): visit(show.pattern)
     case .createNamed(let create): if let query = create.query { visit(query) }
     default: visitControl(statement)
     }
@@ -222,9 +230,67 @@ package struct NameCollector {
       visit(left)
       visit(right)
       visit(on)
+      visitAll(source?.reach.offsets ?? [])
+      visit(source?.reach.limit)
     case .product(let left, let right):
       visit(left)
       visit(right)
     }
+  }
+}
+
+// The clauses of time-series statements.
+extension NameCollector {
+  fileprivate mutating func visitEach(_ expressions: [Expression?]) {
+    for expression in expressions { visit(expression) }
+  }
+
+  fileprivate mutating func visitTimeSeriesClauses(of query: SelectStatement) {
+    for key in query.partition { visit(key.expression) }
+    for end in query.range { visit(end) }
+    visit(query.every)
+    if let window = query.window { visitWindow(window, query.trueFor) }
+    if let fill = query.fill { visitAll(fill.values + fill.surround) }
+    if let limit = query.partitionLimit { visitEach([limit.count, limit.offset]) }
+  }
+
+  private mutating func visitWindow(_ window: WindowClause, _ trueFor: TrueForClause?) {
+    visitAll(window.expressions)
+    switch window {
+    case .interval(let length, let offset, let sliding): visitEach([length, offset, sliding])
+    case .session(_, let tolerance): visit(tolerance)
+    case .state(_, let extend, let zeroth):
+      visit(extend)
+      visitAll(zeroth)
+    case .count(let size, let sliding, _): visitEach([size, sliding])
+    case .external(let query, _): visit(query)
+    case .event: break
+    }
+    guard let trueFor else { return }
+    for limit in [trueFor.window, trueFor.start, trueFor.end] { visitEach([limit?.length, limit?.count]) }
+  }
+
+  fileprivate mutating func visitClauses(of create: CreateStreamStatement) {
+    if let query = create.query { visit(query) }
+    visit(create.subtable)
+    for tag in create.tags ?? [] { visit(tag.value) }
+    for option in create.options {
+      switch option.kind {
+      case .trigger(.maxDelay(let value)), .watermark(let value), .ignoreExpired(let value), .ignoreUpdate(let value),
+        .fillHistory(let value), .deleteMark(let value):
+        visit(value)
+      case .trigger: continue
+      }
+    }
+    guard let event = create.event else { return }
+    for kind in [event.kind] + event.layers.map(\.kind) {
+      switch kind {
+      case .period(let length, let offset), .sliding(let length, let offset): visitEach([length, offset])
+      case .window(let window, let trueFor): visitWindow(window, trueFor)
+      }
+    }
+    visitAll(event.partition + event.options.flatMap(\.arguments))
+    if let notice = event.notice { visitAll(notice.addresses) }
+    visit(event.notice?.condition)
   }
 }

@@ -76,9 +76,9 @@ final class QueryPlan {
     _ statement: SelectStatement, for source: SourceRows, _ scope: Scope, isPartitioned: Bool = false,
     meanings: NameMeanings? = nil
   ) throws {
-    var own = statement
+    var own = try statement.withFinerParameters(for: source, scope)
     var choices: [Expression] = []
-    if isPartitioned { (choices, own.conditions) = PartitionCondition.split(statement.conditions) }
+    if isPartitioned { (choices, own.conditions) = PartitionCondition.split(own.conditions) }
     self.statement = own
     partitionChoices = choices
     self.scope = scope

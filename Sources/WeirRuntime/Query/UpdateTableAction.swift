@@ -217,7 +217,14 @@ final class UpdateTableAction: Action {
       try execution.filterSource()
       let columns = try zip(statement.settings, execution.plan.writtenItems).map { setting, value in
         let name = try UpdateTableAction.columnName(setting.column)
-        let holdsLists = snapshot.columnIndex(name).map { snapshot.columns[$0].storage == .array } ?? false
+        let index = snapshot.columnIndex(name)
+        let holdsLists = index.map { snapshot.columns[$0].storage == .array } ?? false
+        if let index, execution.rows.rowCount > 0, let parameter = ColumnParameter(setting.value, scope) {
+          let bound = try parameter.value(for: snapshot.columns[index].type, named: name, frame)
+          if bound.isScalar, bound.elementType == .nanotimestamp {
+            return try Vector.repeating(bound, count: execution.rows.rowCount)
+          }
+        }
         return try values(value, of: name, execution, isForLists: holdsLists)
       }
       return (columns, execution.rows.parts[0])

@@ -5,7 +5,7 @@ import WeirTables
 /// A text with parameters, parsed once for many runs in one session.
 ///
 ///     let unit = try PreparedUnit("select * from t where id = ?", name: "script", in: session)
-///     try unit.run(in: session) { _ in .long(7) }
+///     try unit.run(in: session) { _, _ in .long(7) }
 ///
 /// The parameters are local variables of the top level. So closures, metacode and time-series statements capture them
 /// as they capture any variable. The nodes are kept for as long as the words of the text mean the same.
@@ -18,9 +18,15 @@ package final class PreparedUnit {
   /// The statements between two `go`.
   private let parts: [[Statement]]
   private var lowered: [Lowered?]
+  private let keys: KeyParameters
+  /// Whether a value has had an `ExactForm`. From then on, each parameter has three variables.
+  private var hasExactForms = false
 
   private struct Lowered {
     let actions: [Action]
+    let hasExactForms: Bool
+    /// See `KeyParameters`.
+    let replacements: [String: String]
     let meanings: NameMeanings
     let database: String?
     let catalog: String
@@ -32,7 +38,9 @@ package final class PreparedUnit {
   package init(_ text: String, name: String, in session: SessionContext) throws {
     var source = session.addSource(text, name: name)
     func read() throws -> (statements: [Statement], parameters: ScriptParameters, words: Set<String>) {
-      try session.runningText { try session.interruptibly { try UnitReader(session).readBound(source) } }
+      do {
+        return try session.runningText { try session.interruptibly { try UnitReader(session).readBound(source) } }
+      } catch { throw ForeignMarker.explaining(error, in: source) }
     }
     var unit = try read()
     parameters = unit.parameters
@@ -44,6 +52,7 @@ package final class PreparedUnit {
     self.source = source
     words = unit.words
     parts = unit.statements.split(whereSeparator: { $0.isGo }).map { Array($0) }
+    keys = KeyParameters(unit.statements, variables: variables, words: unit.words)
     lowered = parts.map { _ in nil }
     guard variables.count <= Self.parametersMax else {
       throw KernelError.range("a script has \(Self.parametersMax) parameters at most")
@@ -53,47 +62,96 @@ package final class PreparedUnit {
   /// - Throws: `.arguments` unless there is one value for each parameter.
   package func check(count: Int, names: [String]) throws {
     guard count == parameters.count else {
-      throw KernelError.arguments("the script has \(parameters.count) `?`, but got \(count) value(s)")
+      throw mismatch("the script has \(parameters.count) `?`, but got \(count) value(s)")
     }
     if let name = parameters.names.first(where: { !names.contains($0) }) {
       throw KernelError.arguments("the parameter `$\(name)` has no value")
     }
     if let name = names.first(where: { !parameters.names.contains($0) }) {
-      throw KernelError.arguments("the script has no parameter `$\(name)`")
+      throw mismatch("the script has no parameter `$\(name)`")
     }
+  }
+
+  private func mismatch(_ text: String) -> KernelError {
+    KernelError(.arguments, text, hint: ForeignMarker(in: source)?.hint)
   }
 
   /// - Parameters:
   ///   - session: the one that parsed the text.
-  ///   - value: gives the value for an index: first those of each `?`, then those of `parameters.names`.
-  package func run(in session: SessionContext, _ value: (Int) throws -> Cell) throws {
-    try session.runningText {
-      try session.withFrame(size: 1 + variables.count) { frame in
-        for index in variables.indices { frame.locals[1 + index] = try value(index) }
-        for part in parts.indices {
-          do { try session.interruptibly { try session.run(try actions(of: part, session), frame) } } catch {
-            // The error may come from a table or database that was missing when the nodes were made.
-            lowered[part] = nil
-            throw error
-          }
+  ///   - value: gives the value for an index: first those of each `?`, then those of `parameters.names`. It sets its
+  ///     second argument to the `ExactForm`, if there is one. It may be called twice for an index.
+  package func run(in session: SessionContext, _ value: (Int, inout Cell) throws -> Cell) throws {
+    do {
+      try session.runningText {
+        while try !attempt(in: session, hasExactForms: hasExactForms, value) { hasExactForms = true }
+      }
+    } catch { throw ForeignMarker.explaining(error, in: source) }
+  }
+
+  /// - Returns: false, with nothing run, for a value with an exact form that the frame has no room for.
+  private func attempt(
+    in session: SessionContext, hasExactForms: Bool, _ value: (Int, inout Cell) throws -> Cell
+  ) throws -> Bool {
+    let count = variables.count
+    return try session.withFrame(size: 1 + (hasExactForms ? 3 : 1) * count) { frame -> Bool in
+      let values = frame.locals + 1
+      for index in 0..<count {
+        var exact = Cell.void
+        values[index] = try value(index, &exact)
+        if hasExactForms {
+          values[2 * count + index] = ExactForm.finer(values[index], exact)
+          values[count + index] = exact.copy()
+        } else if !exact.isVoid {
+          return false
         }
       }
+      let replacements = keys.replacements { first, second in
+        Self.areEqual(values[first], values[second])
+          && (!hasExactForms || Self.areEqual(values[count + first], values[count + second]))
+      }
+      for part in parts.indices {
+        do {
+          try session.interruptibly {
+            try session.run(try actions(of: part, hasExactForms, replacements, session), frame)
+          }
+        } catch {
+          // The error may come from a table or database that was missing when the nodes were made.
+          lowered[part] = nil
+          throw error
+        }
+      }
+      return true
     }
   }
 
-  private func actions(of part: Int, _ session: SessionContext) throws -> [Action] {
+  private static func areEqual(_ first: borrowing Cell, _ second: borrowing Cell) -> Bool {
+    guard first.tag == second.tag else { return false }
+    if first.bits == second.bits { return true }
+    guard first.heapKind == .string || first.heapKind == .wide else { return false }
+    let (left, right) = (first.text, second.text)
+    return left.utf8.elementsEqual(right.utf8)
+  }
+
+  private func actions(
+    of part: Int, _ hasExactForms: Bool, _ replacements: [String: String], _ session: SessionContext
+  ) throws -> [Action] {
     if let known = lowered[part], known.meanings.hold(in: session), known.database == session.timeSeriesDatabase,
-      known.catalog == session.schemaCatalog
+      known.catalog == session.schemaCatalog, known.hasExactForms == hasExactForms, known.replacements == replacements
     {
       return known.actions
     }
     let scope = Scope(enclosing: nil, isTopLevel: true)
     for name in variables { scope.addParameter(name, isMutable: true) }
+    if hasExactForms {
+      for name in variables { scope.addParameter(ExactForm.variable(of: name), isMutable: true) }
+      for name in variables { scope.addParameter(ExactForm.finerVariable(of: name), isMutable: true) }
+    }
     // Taken first: a unit that defines functions is lowered again for each run.
     let meanings = NameMeanings(words, scope, session)
-    let actions = try session.lower(parts[part], scope)
+    let actions = try session.lower(try KeyParameters.replacing(replacements, in: parts[part]), scope)
     lowered[part] = Lowered(
-      actions: actions, meanings: meanings, database: session.timeSeriesDatabase, catalog: session.schemaCatalog)
+      actions: actions, hasExactForms: hasExactForms, replacements: replacements, meanings: meanings,
+      database: session.timeSeriesDatabase, catalog: session.schemaCatalog)
     return actions
   }
 }

@@ -106,6 +106,10 @@ extension Parser {
   /// The number or duration behind an option's last word.
   private mutating func parseOptionNumber() throws(SyntaxError) -> Expression {
     advance()
+    // The stored text of a stream has plain variables in the places of its parameters.
+    if current.flags.contains(.parameter) || text(current).hasPrefix(ScriptParameters.columnName(of: "?")) {
+      return try parsePrimary()
+    }
     guard startsConstant() else { throw expected("a number or duration") }
     let start = current.start
     return Expression(.constant(try parseConstant()), span: span(from: start))

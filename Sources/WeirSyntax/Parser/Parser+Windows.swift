@@ -133,9 +133,13 @@ extension Parser {
   private mutating func parseTrueForLimit() throws(SyntaxError) -> TrueForClause.Limit {
     var limit = TrueForClause.Limit()
     if !isAt(.count) {
-      guard startsConstant() else { throw expected("a length of time or `count`") }
       let start = current.start
-      limit.length = Expression(.constant(try parseConstant()), span: span(from: start))
+      if current.flags.contains(.parameter) || text(current).hasPrefix(ScriptParameters.columnName(of: "?")) {
+        limit.length = try parsePrimary()
+      } else {
+        guard startsConstant() else { throw expected("a length of time or `count`") }
+        limit.length = Expression(.constant(try parseConstant()), span: span(from: start))
+      }
       limit.isEither = isAt(.or)
     }
     if limit.length == nil || take(.and) || take(.or) {

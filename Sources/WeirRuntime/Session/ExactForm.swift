@@ -1,0 +1,47 @@
+import WeirSyntax
+import WeirTables
+
+/// The part of an external value that a scalar or vector of the script language cannot hold. A parameter keeps it in a
+/// second variable, which closures, metacode and stored streams capture together with the first.
+///
+/// The exact form has as many elements as the value, and its type says what it is:
+///
+/// | type | meaning |
+/// |---|---|
+/// | TIMESTAMP, NANOTIMESTAMP | The instant in UTC. The value is a wall-clock time, perhaps with fewer digits. |
+/// | BOOL | True for an empty string, which the script language takes for null. |
+/// | LONG | The nanoseconds of a length of time that is too long for a DURATION. |
+///
+/// A null element, or VOID as a whole, adds nothing to the value.
+package enum ExactForm {
+  private static let mark = "'"
+
+  /// The name of the variable with the exact form of another one. No script can write it.
+  package static func variable(of name: String) -> String { name + mark }
+
+  static func isVariable(_ name: String) -> Bool { name.hasSuffix(mark) }
+
+  /// The name of the variable that has the value of a parameter for a NANOTIMESTAMP column.
+  static func finerVariable(of name: String) -> String { name + "^" }
+
+  /// The value for a NANOTIMESTAMP column. A `Date` is a TIMESTAMP in UTC, and only its exact form has all digits.
+  static func finer(_ value: borrowing Cell, _ exact: borrowing Cell) -> Cell {
+    if value.elementType == .timestamp, exact.elementType == .nanotimestamp { return exact.copy() }
+    return value.copy()
+  }
+
+  /// Some names in ascending order, each parameter followed by its further variables.
+  static func withVariables(of names: Set<String>) -> [String] {
+    names.sorted().flatMap { name -> [String] in
+      ScriptParameters.isVariableName(name) ? [name, variable(of: name), finerVariable(of: name)] : [name]
+    }
+  }
+}
+
+extension Expression {
+  /// The name in the tree of a `?` or `$name`; nil for any other expression.
+  var parameterName: String? {
+    guard case .name(let name) = kind, ScriptParameters.isVariableName(name.text) else { return nil }
+    return name.text
+  }
+}
