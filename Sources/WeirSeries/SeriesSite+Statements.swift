@@ -29,8 +29,9 @@ extension SeriesSite: TimeSeriesStatements {
   }
 
   package func run(
-    _ statement: Statement, _ variables: CapturedVariables, in session: SessionContext
+    _ written: Statement, _ variables: CapturedVariables, in session: SessionContext
   ) throws -> Cell {
+    let statement = try ParameterLiterals(variables).replacing(in: written)
     guard case .createStream(let create) = statement.kind, let mirror = try StreamMirror(for: create, self, session)
     else {
       return try runAlone(statement, variables, in: session)
@@ -63,13 +64,28 @@ extension SeriesSite: TimeSeriesStatements {
     _ query: SelectStatement, _ variables: CapturedVariables, maySpill: Bool, in session: SessionContext
   ) throws -> Cell {
     try sleep(for: query, variables, in: session)
-    let (result, clock) = try run(query, variables, maySpill: maySpill, in: session)
+    let (rows, clock) = try run(query, variables, maySpill: maySpill, in: session)
+    var result = rows
+    if query.hints.contains(SelectStatement.exportHint) { try result.keepRepeatedHoursApart(clock) }
     if result.spilled != nil { return try result.shownInParts(clock, PartBudget(session)) }
     let table = try result.table(clock)
+    try result.reportOrigins(of: table, clock, in: session)
     guard query.isExec, table.snapshot.columns.count == 1 else { return .table(table) }
     let column = table.snapshot.columns[0]
     guard result.isSingle, column.count < 2 else { return .vector(column) }
     return column.count == 1 ? column.cell(at: 0) : .null(column.type, scale: column.scale)
+  }
+
+  /// The result of a query among values: a table with its only column, and then with the `ExactForm` of that if it has
+  /// one; VOID for a `NULL` without a type.
+  func subquery(_ query: SelectStatement, _ variables: CapturedVariables, in session: SessionContext) throws -> Cell {
+    let (result, clock) = try run(query, variables, in: session)
+    if result.count == 1, result.columns.count == 1, result.untypedColumns.contains(0) { return .void }
+    let table = try result.table(clock)
+    guard result.columns.count == 1, result.columns[0].type != .jsonMember,
+      let exact = try clock.exactForm(result.values[0], result.columns[0].type)
+    else { return .table(table) }
+    return .table(try Table(names: ExpressionBinder.exactResultNames, columns: [table.snapshot.columns[0], exact]))
   }
 
   /// Takes snapshots of the tables under the lock, and runs the query without it.
@@ -110,10 +126,7 @@ extension SeriesSite: TimeSeriesStatements {
     _ rows: TimeSeriesRows, into table: QualifiedName, columns: [String], in session: SessionContext
   ) throws {
     let scope = scope(of: [table], in: session)
-    func target() throws -> Found {
-      try awaitTable(table.last.seriesText, in: try database(of: table, in: session))
-      return try tableOrFamily(table, in: session, for: .insert)
-    }
+    func target() throws -> Found { try insertTarget(table, in: session) }
     /// The rows of a query, with their times in UTC.
     func stored(_ query: SelectStatement, _ variables: CapturedVariables) throws -> (TableSnapshot, TimeZone?) {
       _ = try withLock(on: scope, target)
@@ -130,6 +143,12 @@ extension SeriesSite: TimeSeriesStatements {
       try BulkInsert(self, session, zone: zone).insert(
         new, into: try target(), columns: columns.isEmpty ? nil : columns)
     }
+  }
+
+  /// - Precondition: the task holds the lock.
+  func insertTarget(_ table: QualifiedName, in session: SessionContext) throws -> Found {
+    try awaitTable(table.last.seriesText, in: try database(of: table, in: session))
+    return try tableOrFamily(table, in: session, for: .insert)
   }
 
   package func feed(_ name: String, _ hasRemoved: Bool, in session: SessionContext) throws -> Table? {

@@ -7,6 +7,11 @@ extension ExpressionBinder {
   /// What a value behind `in` stands for: those of a vector, set or query, else itself.
   func members(_ expression: Expression) throws -> [VectorExpression] {
     if expression.isQuery { return try members(ofQuery: expression) }
+    if case .name(let name) = expression.kind, let value = variables[name.text],
+      let exact = variables[ExactForm.variable(of: name.text)]?.cell.vector
+    {
+      return try constants(value.cell, exact: exact)
+    }
     guard let caller, needsScript(expression), !readsRows(expression) else { return [try bind(expression)] }
     let code = CodeObject(.expression(expression), variables: variables)
     let value = try caller.constant("in \(expression.canonicalText)") { try caller.session.evaluate(code) }

@@ -13,6 +13,12 @@ extension ExpressionBinder {
       return try comparisonWithSmallest(operation, left, right)
     }
     if left.type == .jsonMember || right.type == .jsonMember { return .jsonComparison(operation, left, right) }
+    if left.type == .bytes, right.type.isStoredText {
+      return try comparison(operation, left.converted(to: right.type, clock), right)
+    }
+    if right.type == .bytes, left.type.isStoredText {
+      return try comparison(operation, left, right.converted(to: left.type, clock))
+    }
     if let result = try sessionComparison(operation, left, right) { return result }
     let forms = [left.isNull ? right.type.form : left.type.form, right.isNull ? left.type.form : right.type.form]
     if forms == [.text, .text] {
@@ -93,6 +99,7 @@ extension ExpressionBinder {
   /// An operand as a timestamp.
   /// - Throws: `.value` for a written text that is none.
   func moment(_ operand: VectorExpression) throws -> VectorExpression {
+    if let tick = operand.farTick { return .constant(.integer(tick), .timestamp) }
     if operand.isConstant, operand.type.form == .text, case .text(let text) = try operand.scalar(now: 0),
       clock.ticks(ofMoment: text) == nil
     {

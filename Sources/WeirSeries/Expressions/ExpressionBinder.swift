@@ -124,7 +124,7 @@ struct ExpressionBinder {
 
   private func bindConstant(_ constant: Constant, _ expression: Expression) throws -> VectorExpression {
     switch constant {
-    case .null: return .constant(.null, .bigint)
+    case .null: return .untypedNull
     case .bool(let value): return .constant(.integer(value ? 1 : 0), .bool)
     case .number(let literal):
       if let whole = literal.bigint { return .constant(.integer(whole), .bigint) }
@@ -160,36 +160,10 @@ struct ExpressionBinder {
     if let column = try scope.column(name, of: table) { return column }
     if table == nil, !name.isQuoted {
       if let value = placeholders[name.text.lowercased()] { return value }
-      if let variable = variables[name.text] {
-        guard variable.cell.isScalar, variable.cell.function == nil else {
-          throw KernelError.type("`\(name.text)` is no single value")
-        }
-        return try constant(variable.cell)
-      }
+      if let value = try variable(name.text) { return value }
       if let value = try SeriesFunctions.word(name.text.lowercased(), clock) { return value }
     }
     throw KernelError.noColumn((table.map { $0 + "." } ?? "") + name.text, among: scope.columnNames)
-  }
-
-  /// A single value of the script. Its times are those of the session's clocks.
-  func constant(_ value: borrowing Cell) throws -> VectorExpression {
-    let one = try Vector.repeating(value, count: 1)
-    guard let type = DataType(one.type, scale: one.scale, clock.precision) else {
-      if value.isNull { return .constant(.null, .bigint) }
-      throw KernelError.type("\(ValueDescription.short(value)) is no value for a query on time-series tables")
-    }
-    // All moments are ticks here, and numbers have their widest type.
-    if type.hasDate, one.type != .month {
-      return .constant(
-        Scalar(try clock.ticks(ofShown: one.cast(to: clock.precision.storage)), at: 0), .timestamp)
-    }
-    let plain: DataType =
-      switch type.kind {
-      case .integer: .bigint
-      case .float: .double
-      default: type
-      }
-    return .constant(Scalar(try clock.received(one, type), at: 0), plain)
   }
 
   // MARK: Operators

@@ -88,7 +88,7 @@ extension VectorExpression {
     var shared: [VectorExpression] = []
     let inner = try make(
       operands.map { operand in
-        guard operand.known == nil else { return operand }
+        guard operand.known == nil, operand.farTick == nil else { return operand }
         let index = shared.count
         shared.append(operand)
         // The binder asks for the value of a constant without a batch.

@@ -27,6 +27,10 @@ struct VectorExpression {
   private(set) var column: Int?
   /// `NULL` as it is written, which takes any type.
   var isNull: Bool { known == .null }
+  /// Whether it is a `NULL` as it is written, also where a subquery has selected it. A union gives it a type.
+  var isUntyped = false
+  /// For a time that no column of this precision can hold: a tick beyond all rows. It can only be compared.
+  private(set) var farTick: Int64?
   /// Gives a vector of as many elements as the batch has rows.
   let values: (RowBatch) throws -> Vector
   /// Gives the values of a condition as BOOL, where it is computed in that form.
@@ -46,6 +50,19 @@ struct VectorExpression {
   static func constant(_ value: Scalar, _ type: DataType) -> VectorExpression {
     var expression = VectorExpression(type, of: []) { try Vector.repeating(value, type.form, count: $0.count) }
     expression.known = value
+    return expression
+  }
+
+  static var untypedNull: VectorExpression {
+    var expression = constant(.null, .bigint)
+    expression.isUntyped = true
+    return expression
+  }
+
+  /// See `farTick`.
+  static func farTime(_ tick: Int64) -> VectorExpression {
+    var expression = VectorExpression(.timestamp, isConstant: true) { _ in throw KernelError.timeOutOfRange }
+    expression.farTick = tick
     return expression
   }
 

@@ -145,10 +145,13 @@ extension QueryRun {
     func both(_ first: SeriesResult, _ second: SeriesResult) throws -> SeriesResult {
       try combined(first, second, operation, untyped: untyped)
     }
+    func keyed(_ values: [Vector]) throws -> [Vector] {
+      operation.isAll ? values : values + (try values.compactMap { try $0.nullKey(isPart: true) })
+    }
     return try both(noFirst, noSecond)
       .collecting(isDistinct: !operation.isAll, shown: nil, maySpill: true, budget) { all in
-        try first.forEachPart { try all(try both($0, noSecond).values, [], []) }
-        try second.forEachPart { try all(try both(noFirst, $0).values, [], []) }
+        try first.forEachPart { try all(try keyed(try both($0, noSecond).values), [], []) }
+        try second.forEachPart { try all(try keyed(try both(noFirst, $0).values), [], []) }
       }
   }
 }

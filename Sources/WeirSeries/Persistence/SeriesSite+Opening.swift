@@ -216,7 +216,8 @@ extension SeriesSite {
     (recordedZone, rules) = (zone, recorded.rules)
     defer { (recordedZone, rules) = outer }
     session.timeSeriesDatabase = recorded.database.isEmpty ? nil : recorded.database
-    return try body(StatementRun(self, session, variables, results), statement)
+    let bound = try ParameterLiterals(variables).replacing(in: statement)
+    return try body(StatementRun(self, session, variables, results), bound)
   }
 
   /// Binds a stored view.

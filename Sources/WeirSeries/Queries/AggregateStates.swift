@@ -118,7 +118,14 @@ struct AggregateStates {
     if input == .real {
       return try computed(columns) { $0[2] == 0 ? .nan : ($0.real(0) + $0.real(1)) / (isSum ? 1 : Double($0[2])) }
     }
-    if isSum { return try computed(columns, .long) { $0[2] == 0 ? Int64.null : $0[0] &<< 32 &+ $0[1] } }
+    if isSum {
+      let sums = try computed(columns, .long) { $0[2] == 0 ? Int64.null : $0[0] &<< 32 &+ $0[1] }
+      // The smallest BIGINT stands for null.
+      if sums.hasNull, (0..<sums.count).contains(where: { sums.isNull(at: $0) && columns[2].integer(at: $0) > 0 }) {
+        throw KernelError.range("a sum is out of the range of BIGINT")
+      }
+      return sums
+    }
     return try computed(columns) { (Double($0[0]) * 0x1p32 + Double($0[1])) / Double($0[2]) }
   }
 

@@ -77,6 +77,7 @@ struct ProjectionQuery {
       columns: columns, values: try .stacked(pieces.map(\.values)), count: counts.reduce(0, +),
       partitions: isLimited ? counts.indices.flatMap { repeatElement($0, count: counts[$0]) } : [],
       hiddenCount: hiddenCount)
+    result.untypedColumns = expressions.untypedIndices
     if binding.source.isPart, !binding.keys.isEmpty {
       let offsets = counts.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1) }
       result.origin = [try FixedVector(words: pieces.flatMap(\.firsts)).repeatedRuns(offsets)]

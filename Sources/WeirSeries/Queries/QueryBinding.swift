@@ -106,7 +106,7 @@ extension SelectStatement {
   }
 
   /// In `group by` and `partition by` a number, or the alias of an item, means that item.
-  fileprivate func meaning(of key: SelectItem, _ source: SeriesSource) -> SelectItem {
+  func meaning(of key: SelectItem, _ source: SeriesSource) -> SelectItem {
     if let place = key.expression.wholeNumber, items.indices.contains(place - 1) { return items[place - 1] }
     guard let name = key.expression.seriesName?.seriesText, !source.columns.contains(where: { $0.name == name }) else {
       return key

@@ -89,7 +89,9 @@ struct QueryContext {
 
   /// The value of an expression without columns, as a timestamp; nil for null.
   func tick(_ expression: Expression) throws -> Int64? {
-    switch try constants.bind(expression).scalar(now: now) {
+    let bound = try constants.bind(expression)
+    if let tick = bound.farTick { return tick }
+    switch try bound.scalar(now: now) {
     case .integer(let tick): return tick
     case .text(let text):
       if let tick = clock.ticks(ofMoment: text) { return tick }

@@ -76,7 +76,10 @@ extension QueryRun {
   /// The rows of a subquery.
   func derived(_ query: SelectStatement, _ alias: String?) throws -> SeriesSource {
     let result = try run(query, maySpill: true)
-    let columns = result.columns.map { SeriesSource.Column(name: $0.name, table: alias, type: $0.type) }
+    let columns = result.columns.enumerated().map { index, column in
+      SeriesSource.Column(
+        name: column.name, table: alias, type: column.type, isUntyped: result.untypedColumns.contains(index))
+    }
     let parts = try result.spilled?.source() ?? ColumnSlices(result.values, rowCount: result.count)
     var source = SeriesSource(columns, result.precision) { _ in parts }
     if !context.owner.isFormat4 {

@@ -12,17 +12,15 @@ struct QueryRun {
   /// - Parameter maySpill: whether the caller takes `SeriesResult.spilled`.
   func run(_ statement: SelectStatement, maySpill: Bool) throws -> SeriesResult {
     var result = try single(try statement.inPlainForm(context), maySpill: maySpill || !statement.setOperations.isEmpty)
-    let width = result.columns.count
-    var untyped =
-      statement.setOperations.isEmpty || context.owner.isFormat4 ? [] : statement.ownNullColumns(among: width)
     for operation in statement.setOperations {
       let (first, second) = (result, try run(operation.query, maySpill: true))
+      let untyped = context.owner.isFormat4 ? [] : first.untypedColumns
       result = try context.attempt {
         try combined(try first.whole(), try second.whole(), operation, untyped: untyped)
       } inParts: {
         try union(first, second, operation, untyped: untyped, $0)
       }
-      if operation.kind == .union { untyped.formIntersection(operation.query.nullColumns(among: width)) }
+      result.untypedColumns = operation.kind == .union ? untyped.intersection(second.untypedColumns) : untyped
     }
     return try maySpill ? result : result.whole()
   }
@@ -45,7 +43,9 @@ struct QueryRun {
       result.values = columns
       result.count += other.count
     }
-    if let rows = try operation.rows(of: columns, first: first.count, SerialThreads()) { try result.keep(rows) }
+    if operation.kind == .union, operation.isAll { return result }
+    let keys = columns + (try columns.compactMap { try $0.nullKey() })
+    if let rows = try operation.rows(of: keys, first: first.count, SerialThreads()) { try result.keep(rows) }
     return result
   }
 
@@ -62,8 +62,26 @@ struct QueryRun {
       let sides = [first, second].map { VectorExpression.column(index, $0.columns[index].type) }
       let isComparison = kind != .union && sides.allSatisfy(\.type.isNumeric)
       let type = isComparison ? SeriesFunctions.commonType(sides) : sides[0].type
+      if Self.losesValues(second.values[index], of: sides[1].type, as: type) {
+        context.site.site.notifyOnce([
+          "`\(first.columns[index].name)` has the type \(type.name) of the first query, which changes values of the "
+            + "next one; use `cast` in the first query"
+        ])
+      }
       return try .concatenated(
         zip(sides, [first, second]).map { try $0.converted(to: type, clock).values($1.batch(now: context.now)) })
+    }
+  }
+
+  /// Whether a type of numbers has no exact value for one of some strings or fractions.
+  private static func losesValues(_ values: Vector, of own: DataType, as type: DataType) -> Bool {
+    guard type.isNumeric, own.form == .text || (own.form.isFractional && type.form == .integer) else { return false }
+    return (0..<values.count).contains { row in
+      let value = Scalar(values, at: row)
+      guard let number = value.letters.map({ $0.withBytes(TextNumber.exact) }) ?? value.number else {
+        return !value.isNull
+      }
+      return type.form == .integer && number != number.rounded()
     }
   }
 
@@ -117,6 +135,7 @@ struct QueryRun {
 
   /// The rows before `distinct`, `order by` and limits.
   func unorderedRows(_ statement: SelectStatement, of source: SeriesSource) throws -> SeriesResult {
+    if statement.hasOver { return try AnalyticQuery(statement, source, self).result() }
     if case .external(let windows, let name) = statement.window {
       var result = try ExternalWindows(statement, windows, name: name, source, context, run: run).result()
       if statement.having != nil { try applyHaving(&result, at: statement.items.count) }
@@ -164,7 +183,7 @@ struct QueryRun {
     let row = RowBatch([], count: 1, now: context.now)
     return SeriesResult(
       columns: zip(statement.items, items).map { SeriesColumn(name: context.name(of: $0), type: $1.type) },
-      values: try items.map { try $0.values(row) }, count: 1, partitions: [0])
+      values: try items.map { try $0.values(row) }, count: 1, partitions: [0], untypedColumns: items.untypedIndices)
   }
 
   // MARK: Windows
@@ -287,31 +306,5 @@ extension TopClause {
     guard case .pair(let first?, let last?) = count.kind else { return LimitClause(count: count) }
     return LimitClause(
       count: Expression(.binary(.subtract, last, first), span: count.span), offset: first)
-  }
-}
-
-extension SelectStatement {
-  /// The indices, among so many columns, of those that the query selects as `null`, before its set operations.
-  fileprivate func ownNullColumns(among count: Int) -> Set<Int> {
-    if items.count == 1, items[0].expression.isStar, case .select(let inner)? = source?.expression?.kind {
-      return inner.nullColumns(among: count)
-    }
-    // A wildcard, or a call such as `last(*)`, may stand for several columns.
-    func arePlain(_ some: ArraySlice<SelectItem>) -> Bool {
-      !some.contains { $0.expression.isWildcard || $0.expression.call != nil }
-    }
-    let places = items.indices.compactMap { index -> Int? in
-      guard case .constant(.null) = items[index].expression.kind else { return nil }
-      if items.count == count || arePlain(items[..<index]) { return index }
-      return arePlain(items[index...]) ? count - items.count + index : nil
-    }
-    return Set(places.filter { $0 >= 0 && $0 < count })
-  }
-
-  /// The indices of the columns that are still `null` after the set operations.
-  fileprivate func nullColumns(among count: Int) -> Set<Int> {
-    setOperations.reduce(ownNullColumns(among: count)) { found, operation in
-      operation.kind == .union ? found.intersection(operation.query.nullColumns(among: count)) : found
-    }
   }
 }

@@ -29,7 +29,9 @@ final class RowScope: ExpressionScope {
   func use(_ index: Int) -> VectorExpression {
     used.insert(index)
     named.insert(index)
-    return .column(index, source.columns[index].type)
+    var column = VectorExpression.column(index, source.columns[index].type)
+    column.isUntyped = source.columns[index].isUntyped
+    return column
   }
 
   func column(_ name: Identifier, of table: String?) throws -> VectorExpression? {

@@ -5,6 +5,10 @@ import WeirSyntax
 extension SelectStatement {
   /// The query in the form that binding expects.
   func inPlainForm(_ context: QueryContext) throws -> SelectStatement {
+    try ParameterLiterals(context.variables).replacing(in: try NamedWindows.resolved(self)).inOneSpelling(context)
+  }
+
+  private func inOneSpelling(_ context: QueryContext) throws -> SelectStatement {
     var query = self
     // `select distinct(a), b` is `select distinct a, b`.
     if source != nil, let plain = items.first?.expression.withoutDistinct {

@@ -19,6 +19,10 @@ struct SeriesResult {
   var origin: [Vector] = []
   /// The rows of a result that does not fit. `values` has none then.
   var spilled: SpilledRows?
+  /// The indices of the columns that are `NULL` as it is written. In a union they take the type of the other query.
+  var untypedColumns: Set<Int> = []
+  /// The indices of the columns of times that `table` gives as strings: see `keepRepeatedHoursApart`.
+  var columnsWithOffsets: Set<Int> = []
 
   func batch(now: Int64) -> RowBatch { RowBatch(values, count: count, now: now) }
 
@@ -70,7 +74,7 @@ struct SeriesResult {
   func table(_ clock: SeriesClock) throws -> Table {
     var result = self
     try result.dropKinds()
-    let stored = try zip(result.columns, result.values).map { try clock.shown($1, $0.type) }
+    let stored = try result.columns.indices.map { try result.shownColumn($0, clock) }
     var snapshot = try TableSnapshot(names: ColumnNames.unique(columns.map(\.name), separator: "_"), columns: stored)
     snapshot.isTimeSeries = true
     try DeclaredColumns.record(self, clock.precision, shownAs: snapshot)
@@ -84,5 +88,11 @@ extension SeriesResult {
     self.init(
       columns: items.map { SeriesColumn(name: $0.name, type: $0.expression.type) }, values: values,
       count: partitions.count, partitions: partitions, hiddenCount: items.count - statement.items.count)
+    untypedColumns = items.map(\.expression).untypedIndices
   }
+}
+
+extension [VectorExpression] {
+  /// See `SeriesResult.untypedColumns`.
+  var untypedIndices: Set<Int> { Set(indices.filter { self[$0].isUntyped }) }
 }

@@ -11,6 +11,8 @@ struct SeriesSource {
     /// `*` gives it.
     var isListed = true
     var isTag = false
+    /// See `VectorExpression.isUntyped`.
+    var isUntyped = false
   }
 
   enum Kind {

@@ -45,7 +45,7 @@ extension DataType {
     let digits =
       text.lowercased().hasPrefix("\\x")
       ? String(text.dropFirst(2)).uppercased()
-      : ForeignBytes.bytes(of: text).map { ($0 < 16 ? "0" : "") + String($0, radix: 16, uppercase: true) }.joined()
+      : String(BinaryText.text(of: ForeignBytes.bytes(of: text)).dropFirst(2))
     guard digits.utf8.count % 2 == 0, digits.allSatisfy(\.isHexDigit) else {
       throw KernelError.value("`\(text)` has no bytes: two hexadecimal digits stand for each")
     }

@@ -24,6 +24,12 @@ extension DataType {
     }
   }
 
+  /// A BLOB of the script language. Its bytes are never read as hexadecimal digits.
+  static let bytes = DataType(.session(.blob))
+
+  /// Whether it is a type of strings that tables have.
+  var isStoredText: Bool { form == .text && sessionElement == nil }
+
   /// The type of the script language; nil for one that tables have, too.
   var sessionElement: ElementType? { if case .session(let element) = kind { element } else { nil } }
 
@@ -35,6 +41,14 @@ extension SeriesClock {
   /// Computed values as the session has them: times as the clocks of its zone show them.
   func shown(_ values: Vector, _ type: DataType) throws -> Vector {
     try type.form == .time ? shown(values) : SeriesColumn(name: "", type: type).stored(values, precision)
+  }
+
+  /// The `ExactForm` of computed values; nil where `shown` loses nothing.
+  func exactForm(_ values: Vector, _ type: DataType) throws -> Vector? {
+    if type.form == .time { return try precision.stored(values) }
+    guard try values.nullKey() != nil, let strings = values as? StringVector else { return nil }
+    let isEmpty = (0..<strings.count).map { strings.bytes(at: $0).isEmpty && !strings.isNull(at: $0) }
+    return try FixedVector(words: isEmpty.map { $0 ? 1 : 0 }).cast(to: .bool)
   }
 
   /// A column of the session in the form in which values are computed with.
@@ -55,6 +69,11 @@ extension VectorExpression {
   /// Values of a type that only the script language has, as moments or texts; nil where the plain conversion will do.
   func convertedFromSession(to type: DataType, _ clock: SeriesClock) -> VectorExpression? {
     guard let element = self.type.sessionElement, type.sessionElement != element else { return nil }
+    if element == .blob, type.kind == .varbinary {
+      return .scalars([self], type) { values in
+        values[0].letters.map { Scalar.text(BinaryText.text(of: ForeignBytes.bytes(of: $0))) } ?? .null
+      }
+    }
     let own = self.type
     let convert: (Vector) throws -> Vector
     switch type.form {

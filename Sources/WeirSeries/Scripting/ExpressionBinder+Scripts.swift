@@ -41,12 +41,6 @@ extension ExpressionBinder {
     }
     return isFound
   }
-
-  /// The members of a vector, set or single value of the script.
-  func constants(_ value: borrowing Cell) throws -> [VectorExpression] {
-    guard let values = value.vector ?? value.set?.elements else { return [try constant(value)] }
-    return try (0..<values.count).map { try constant(values.cell(at: $0)) }
-  }
 }
 
 extension QueryContext {
@@ -168,6 +162,12 @@ private final class ScriptParts {
   private func named(_ name: Identifier, _ part: Expression) throws -> Expression {
     if let column = try binder.scope.column(name, of: nil) { return operand(column, at: part.span) }
     if let value = binder.placeholders[name.text.lowercased()] { return operand(value, at: part.span) }
+    // An instant is shown by the same clocks as the columns.
+    if let exact = binder.variables[ExactForm.variable(of: name.text)], exact.cell.isScalar,
+      exact.cell.elementType.hasDate, let value = try binder.variable(name.text), value.farTick == nil
+    {
+      return operand(value, at: part.span)
+    }
     if let variable = binder.variables[name.text] { return Expression(.embedded(variable), span: part.span) }
     if ["now", "today"].contains(name.text.lowercased()) { return operand(try binder.bind(part), at: part.span) }
     return part
@@ -264,12 +264,15 @@ extension Expression {
     return names
   }
 
-  /// Whether it has what only ordinary queries know: `f(x) over (…)`, `f(x) filter (where …)` or `a1...a5`.
+  /// Whether it has what only ordinary queries know: `f(x) filter (where …)` without `over`, or `a1...a5`.
   var looksBesideRows: Bool {
     var isFound = false
     forEachPart { part in
       switch part.kind {
-      case .over, .filtered, .columnRange, .macroColumn: isFound = true
+      case .filtered, .columnRange, .macroColumn: isFound = true
+      case .over(let call, let clause):
+        isFound = isFound || AnalyticCall.operands(of: call, clause).contains(where: \.looksBesideRows)
+        return false
       case .select, .exists, .quantified, .lambda: return false
       default: break
       }

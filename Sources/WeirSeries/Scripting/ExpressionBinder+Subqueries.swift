@@ -14,11 +14,12 @@ extension ExpressionBinder {
         return values[0]
       }
       let result = try binder.result(of: query)
-      guard let values = result.vector else { return try binder.constant(result) }
+      guard let values = result.value.cell.vector else { return try binder.constant(result.value.cell) }
       guard values.count < 2 else {
         throw KernelError.shape("a query that is a value gives \(values.count) rows")
       }
-      return try binder.constant(values.isEmpty ? .null(values.type, scale: values.scale) : values.cell(at: 0))
+      if values.isEmpty { return try binder.constant(Cell.null(values.type, scale: values.scale)) }
+      return try binder.constants(result.value.cell, exact: result.exact)[0]
     }
   }
 
@@ -53,7 +54,9 @@ extension ExpressionBinder {
 
   /// The values of a query with one column.
   func members(ofQuery expression: Expression) throws -> [VectorExpression] {
-    try values(ofEventQuery: expression) ?? constants(result(of: expression))
+    if let values = try values(ofEventQuery: expression) { return values }
+    let result = try result(of: expression)
+    return try constants(result.value.cell, exact: result.exact)
   }
 
   /// The values of a query that names placeholders such as `%%tbname`, which the session does not know.
@@ -76,16 +79,26 @@ extension ExpressionBinder {
     }
   }
 
-  /// A single value, or the only column.
-  private func result(of query: Expression) throws -> Cell {
+  /// The columns of a result of `SeriesSite.subquery` with an exact form. Streams store such tables.
+  static let exactResultNames = ["shown values", "exact values"]
+
+  /// A single value, or the only column with its `ExactForm`.
+  private func result(of query: Expression) throws -> (value: EmbeddedValue, exact: Vector?) {
     guard let caller else { throw KernelError.unsupported("a query has no place here") }
     let code = CodeObject(.expression(query), variables: variables)
-    let result = try caller.constant(query.canonicalText) { try caller.run { session in try session.evaluate(code) } }
-    guard let columns = result.table?.snapshot.columns else { return result }
-    guard columns.count == 1 else {
-      throw KernelError.shape("a query among values has one column, not \(columns.count)")
+    let result = try caller.constant(query.canonicalText) {
+      try caller.run { session in
+        try session.runSubquery(code) { inner, captured in
+          try SeriesSite.of(session).subquery(inner, captured, in: session)
+        }
+      }
     }
-    return .vector(columns[0])
+    guard let rows = result.table?.snapshot else { return (EmbeddedValue(result.copy()), nil) }
+    let exact = rows.names == Self.exactResultNames ? rows.columns[1] : nil
+    guard rows.columns.count == 1 || exact != nil else {
+      throw KernelError.shape("a query among values has one column, not \(rows.columns.count)")
+    }
+    return (EmbeddedValue(.vector(rows.columns[0])), exact)
   }
 
   /// Binds a query that may name columns of the query around it: `exists (select * from b where b.ts = a.ts)`. It runs
@@ -108,25 +121,30 @@ extension ExpressionBinder {
     let (names, clock) = (columns.indices.map(outer.variable), clock)
     var unscoped = self
     unscoped.scope = NoColumns.shared
-    func bound(_ operand: VectorExpression, _ value: (Int) throws -> Cell) throws -> VectorExpression {
+    func bound(
+      _ operand: VectorExpression, _ shown: [Vector], _ exact: [Vector?], row: Int
+    ) throws -> VectorExpression {
       var binder = unscoped
-      for index in columns.indices { binder.variables[names[index]] = EmbeddedValue(try value(index)) }
+      for index in columns.indices {
+        let name = names[index]
+        binder.variables[name] = EmbeddedValue(shown[index].cell(at: row))
+        binder.variables[ExactForm.variable(of: name)] = exact[index].map { EmbeddedValue($0.cell(at: row)) }
+      }
       return try body(binder, query, operand)
     }
-    let type = try bound(operand) { index in
-      let type = columns[index].type
-      return try clock.shown(Vector.of([.null], type.form), type).cell(at: 0)
-    }.type
+    let nulls = try columns.map { try clock.shown(Vector.of([.null], $0.type.form), $0.type) }
+    let type = try bound(operand, nulls, columns.map { _ in nil }, row: 0).type
     return VectorExpression(type) { batch in
       let keys = try columns.map { try $0.values(batch) }
       let shown = try zip(keys, columns).map { try clock.shown($0, $1.type) }
+      let exact = try zip(keys, columns).map { try clock.exactForm($0, $1.type) }
       let operands = try operand.values(batch)
       var results = [Scalar](repeating: .null, count: batch.count)
       let (order, offsets) = try RowGrouping.make(seriesKeys: keys).sortedRows()
       for rows in zip(offsets, offsets.dropFirst()).map({ Array(order[$0..<$1]) }) {
         try Interruption.check()
         let own = try operands.gather(rows)
-        let result = try bound(VectorExpression(operand.type) { _ in own }) { shown[$0].cell(at: rows[0]) }
+        let result = try bound(VectorExpression(operand.type) { _ in own }, shown, exact, row: rows[0])
           .converted(to: type, clock).values(RowBatch([], count: rows.count, now: batch.now))
         for (place, row) in rows.enumerated() { results[row] = Scalar(result, at: place) }
       }

@@ -74,7 +74,7 @@ final class QueryDivision {
   }
 
   /// Aggregates of time-series tables that are called otherwise in the script language.
-  private static let names = [
+  static let names = [
     "first": "firstNot", "last": "lastNot", "last_row": "last", "stddev": "stdp", "std": "stdp", "variance": "varp",
     "stddev_pop": "stdp", "var_pop": "varp", "stddev_samp": "std", "var_samp": "var",
   ]

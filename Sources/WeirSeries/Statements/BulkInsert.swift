@@ -8,6 +8,8 @@ struct BulkInsert {
   private let session: SessionContext
   /// That of the times in the rows.
   private let zone: TimeZone
+  /// The names of the columns whose times are in UTC, whatever `zone` is; in small letters.
+  var utcColumns: Set<String> = []
 
   /// - Parameter zone: nil for that of the session's clocks, in which ordinary tables have their times.
   init(_ site: SeriesSite, _ session: SessionContext, zone: TimeZone? = nil) {
@@ -42,9 +44,15 @@ struct BulkInsert {
       guard let place = columns.firstIndex(where: { $0.name == name || $0.name == name.lowercased() }) else {
         throw KernelError(missing: .column, "there is no column `\(name)`")
       }
-      given[place] = try columns[place].fitting(values, SeriesClock(precision: precision, zone: zone))
+      given[place] = try fitting(values, to: columns[place], precision)
     }
     return try NewRows(given, of: columns, count: rows.rowCount, precision)
+  }
+
+  private func fitting(_ values: Vector, to column: SeriesColumn, _ precision: TimePrecision) throws -> Vector {
+    let zone = !utcColumns.isEmpty && utcColumns.contains(column.name.lowercased()) ? TimeZone.utc : self.zone
+    if column.type.form == .time, !zone.showsOnce(values) { site.site.notifyOnce([zone.ambiguityNotice]) }
+    return try column.fitting(values, SeriesClock(precision: precision, zone: zone))
   }
 
   /// Rows whose column `tbname` names their child.
@@ -58,7 +66,7 @@ struct BulkInsert {
     var own = rows
     own.columns = kept.map { rows.columns[$0] }
     let new = try newRows(own, kept.map { names[$0] }, family.columns, family.database.precision)
-    let clock = SeriesClock(precision: family.database.precision, zone: zone)
+    let precision = family.database.precision
     var tables = try family.ordinals(of: rows.columns[place])
     var firstRows: [Int] = []
     var numbers: [String: Int32] = [:]
@@ -80,7 +88,7 @@ struct BulkInsert {
       guard let given = tags.first(where: { lowered[$0] == tag.name }) else {
         return try tag.type.form.stored.nulls(count: firstRows.count)
       }
-      return try tag.values(of: tag.fitting(rows.columns[given].gather(firstRows), clock), clock.precision)
+      return try tag.values(of: fitting(rows.columns[given].gather(firstRows), to: tag, precision), precision)
     }
     let children = firstRows.enumerated().map { child, row in
       InsertPart.NewChild(name: rows.columns[place].text(at: row), tags: values.map { Scalar($0, at: child) })

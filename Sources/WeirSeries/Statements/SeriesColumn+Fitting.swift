@@ -64,7 +64,10 @@ extension SeriesColumn {
     default: break
     }
     let given: Vector =
-      if type.form == .text || isText {
+      if type.kind == .varbinary, values.type == .blob {
+        try VectorExpression.column(0, .bytes).converted(to: type, clock)
+          .values(RowBatch([try values.cast(to: .string)], count: values.count, now: 0))
+      } else if type.form == .text || isText {
         try values.cast(to: .string)
       } else if values.type.isFloating {
         try values.doubles()
@@ -160,8 +163,9 @@ extension SeriesColumn {
   private func times(_ values: Vector, _ clock: SeriesClock) throws -> Vector {
     let ticks = values.type.hasDate ? try clock.ticks(ofShown: values) : try converted(values, to: .long)
     let numbers = ticks.pointer(Int64.self)
-    for row in 0..<ticks.count where !numbers[row].isNull {
-      guard numbers[row].magnitude <= clock.precision.ticksMax else { throw KernelError.timeOutOfRange }
+    // A time beyond the years of NANOTIMESTAMP has become null.
+    for row in 0..<ticks.count where numbers[row].magnitude > clock.precision.ticksMax {
+      guard numbers[row].isNull, values.isNull(at: row) else { throw KernelError.timeOutOfRange }
     }
     return try clock.precision.stored(ticks)
   }

@@ -38,7 +38,14 @@ struct ValueReader {
       default: break
       }
     }
-    return try context.constants.bind(expression).scalar(now: context.now)
+    let bound = try context.constants.bind(try ParameterLiterals(context.variables).replacing(in: expression))
+    let kind = column.type.kind
+    if kind == .varbinary, bound.type == .bytes {
+      return try bound.converted(to: column.type, context.clock).scalar(now: context.now)
+    }
+    // Programs bind the empty string for a missing number.
+    if bound.known == .text(""), kind != .varchar, kind != .nchar, kind != .varbinary { return .null }
+    return try bound.scalar(now: context.now)
   }
 
   /// The string that a column gets for a number, a truth value, `now` or `today`: its spelling in small letters.

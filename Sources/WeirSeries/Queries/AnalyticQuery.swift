@@ -1,0 +1,202 @@
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// A query with `f(x) over (…)` among its items or in `order by`. It runs in two steps:
+///
+/// 1. The same query without these calls gives the rows, groups or windows, and the *operands*: the largest parts of
+///    the expressions that read the source and have no `over`.
+/// 2. The expressions are bound to that result, where each call is a further column (`AnalyticCall`).
+final class AnalyticQuery {
+  private let statement: SelectStatement
+  private let source: SeriesSource
+  private let run: QueryRun
+  private var context: QueryContext { run.context }
+  private var operands: [Expression] = []
+
+  init(_ statement: SelectStatement, _ source: SeriesSource, _ run: QueryRun) {
+    self.statement = statement
+    self.source = source
+    self.run = run
+  }
+
+  /// The rows before `distinct`, `order by` and limits.
+  func result() throws -> SeriesResult {
+    let hidden = OrderClause(statement, context).expressions
+    let keys = statement.partition.map { statement.meaning(of: $0, source).expression }
+    for expression in statement.items.map(\.expression).filter(\.hasOver) + hidden { try collect(expression) }
+    for key in keys { add(key) }
+    let (rows, known) = try innerResult()
+    let scope = AnalyticScope(rows.batch(now: context.now), known, columnNames: source.columns.map(\.name), context)
+    var result = rows
+    let binder = context.binder(scope)
+    scope.partitionKeys = try keys.map { try binder.bindKeepingKind($0).values(scope.batch) }
+    result.columns.removeLast(result.hiddenCount)
+    result.values.removeLast(result.hiddenCount)
+    result.hiddenCount = hidden.count
+    for (number, item) in statement.items.enumerated() where item.expression.hasOver {
+      guard let index = result.columns.index(of: Self.name(ofItem: number)) else { continue }
+      let bound = try binder.bindKeepingKind(item.expression)
+      result.columns[index] = SeriesColumn(name: context.name(of: item), type: bound.type)
+      result.values[index] = try bound.values(scope.batch)
+      result.untypedColumns.remove(index)
+    }
+    for (column, values) in zip(result.columns, result.values) { scope.items[column.name] = (values, column.type) }
+    for expression in hidden {
+      let bound = try binder.bindKeepingKind(expression)
+      result.columns.append(SeriesColumn(name: "", type: bound.type))
+      result.values.append(try bound.values(scope.batch))
+    }
+    if statement.partitionLimit == nil, statement.limit != nil {
+      result.partitions =
+        try keys.isEmpty
+        ? [Int](repeating: 0, count: result.count) : RowGrouping.make(seriesKeys: scope.partitionKeys).groups
+    }
+    return result
+  }
+
+  private static func name(ofItem number: Int) -> String { TimeSeriesRows.computedPrefix + "item \(number)" }
+
+  /// The result of the first step, and the column of each operand by its text. Each item keeps its position, which
+  /// `group by 1` refers to. The operands that are no items are hidden columns.
+  private func innerResult() throws -> (SeriesResult, [String: VectorExpression]) {
+    var inner = statement
+    inner.order = []
+    inner.limit = nil
+    inner.top = nil
+    inner.isDistinct = false
+    for (number, item) in statement.items.enumerated() where item.expression.hasOver {
+      let name = Identifier(Self.name(ofItem: number), span: item.span, isQuoted: true)
+      inner.items[number] = SelectItem(expression: Expression(.constant(.null)), aliases: [name], span: item.span)
+    }
+    // `fill(value, …)` has one value for an aggregate that is both an item and an operand.
+    let hasWildcard = statement.items.contains(where: \.expression.isWildcard)
+    let texts = hasWildcard ? [] : statement.items.map(\.expression.canonicalText)
+    let added = operands.filter { !texts.contains($0.canonicalText) }
+    inner.items += added.map { operand in
+      let name = Identifier(TimeSeriesRows.computedPrefix + "operand", span: operand.span, isQuoted: true)
+      return SelectItem(expression: operand, aliases: [name], span: operand.span)
+    }
+    var result = try run.unorderedRows(inner, of: source)
+    result.hiddenCount = added.count
+    var known: [String: VectorExpression] = [:]
+    for operand in operands {
+      guard let index = texts.firstIndex(of: operand.canonicalText) else { continue }
+      known[operand.canonicalText] = .column(index, result.columns[index].type)
+    }
+    for (index, operand) in zip(result.columns.indices.suffix(added.count), added) {
+      known[operand.canonicalText] = .column(index, result.columns[index].type)
+    }
+    return (result, known)
+  }
+
+  // MARK: Operands
+
+  private func add(_ operand: Expression) {
+    let text = operand.canonicalText
+    if !operands.contains(where: { $0.canonicalText == text }) { operands.append(operand) }
+  }
+
+  private func collect(_ expression: Expression) throws {
+    _ = try TreeRewriter(replace: { try self.take($0) ? $0 : nil }).rewrite(expression)
+  }
+
+  /// - Returns: false where the operands are among the parts of the expression.
+  private func take(_ part: Expression) throws -> Bool {
+    switch part.kind {
+    case .over(let call, let clause):
+      for operand in AnalyticCall.operands(of: call, clause) where operand.distinctOperand == nil {
+        try collect(operand)
+      }
+      return true
+    case .select, .exists, .quantified:
+      // A subquery may name columns of this query after their table.
+      part.forEachPart { inner in
+        if case .member = inner.kind, self.isColumn(inner) { self.add(inner) }
+        return true
+      }
+      return true
+    case .tuple, .vector, .pair, .named, .partial, .template, .star: return false
+    case .lambda(let function) where function.jsonMember == nil: return false
+    default:
+      guard !part.hasOver else { return false }
+      guard
+        try part.contains({ self.isColumn($0) }) || part.calledFunctions.contains("rand")
+          || context.namesAggregate(part)
+      else { return false }
+      add(part)
+      return true
+    }
+  }
+
+  /// Whether an expression names a column of the source, a key of `partition by`, or a word such as `_wstart`.
+  private func isColumn(_ part: Expression) -> Bool {
+    guard let name = part.tableName else { return false }
+    let (word, table) = (name.last, name.qualifiers.first?.text)
+    if table == nil {
+      if word.text.hasPrefix("_"), context.variables[word.text] == nil { return true }
+      if statement.partition.contains(where: { $0.aliases.first?.seriesText == word.seriesText }) { return true }
+    }
+    // The first step reports a name that several tables have.
+    do { return try RowScope(source, hasWindow: false).column(word, of: table) != nil } catch { return true }
+  }
+}
+
+/// The names of the second step of an `AnalyticQuery`. A call with `over` is computed when it is bound.
+final class AnalyticScope: ExpressionScope {
+  /// The result of the first step, followed by the values of the calls.
+  private(set) var batch: RowBatch
+  /// The values of the query's own `partition by`. No window reaches beyond such a partition.
+  var partitionKeys: [Vector] = []
+  /// The finished items by their names, for the expressions of `order by`.
+  var items: [String: (values: Vector, type: DataType)] = [:]
+  let columnNames: [String]
+  /// The operands and calls, by their text.
+  private var known: [String: VectorExpression]
+  private let context: QueryContext
+
+  init(_ batch: RowBatch, _ operands: [String: VectorExpression], columnNames: [String], _ context: QueryContext) {
+    self.batch = batch
+    known = operands
+    self.columnNames = columnNames
+    self.context = context
+  }
+
+  func whole(_ expression: Expression) throws -> VectorExpression? {
+    let text = expression.canonicalText
+    if let column = known[text] { return column }
+    guard case .over(let call, let clause) = expression.kind else { return nil }
+    let (values, type) = try AnalyticCall(call, clause, at: expression.span, self, context).values()
+    return add(values, type, as: text)
+  }
+
+  func column(_ name: Identifier, of table: String?) throws -> VectorExpression? {
+    if let table { return known["\(table).\(name.text)"] }
+    return known[name.seriesText] ?? items[name.seriesText].map { add($0.values, $0.type, as: name.seriesText) }
+  }
+
+  private func add(_ values: Vector, _ type: DataType, as text: String) -> VectorExpression {
+    let column = VectorExpression.column(batch.columns.count, type)
+    batch.columns.append(values)
+    known[text] = column
+    return column
+  }
+}
+
+extension SelectStatement {
+  /// Whether an item or a key of `order by` has a call with `over`.
+  var hasOver: Bool { items.contains(where: \.expression.hasOver) || order.contains(where: \.expression.hasOver) }
+}
+
+extension Expression {
+  /// Whether it has a call with `over`, outside of subqueries.
+  var hasOver: Bool {
+    guard !isOwn else { return false }
+    var isFound = false
+    forEachPart { part in
+      if case .over = part.kind { isFound = true }
+      return !isFound && !part.isQuery
+    }
+    return isFound
+  }
+}

@@ -1,0 +1,110 @@
+import WeirHost
+import WeirRuntime
+import WeirTables
+
+/// The part of a column of a time-series query that its form in the script language does not show.
+package enum ColumnOrigin: @unchecked Sendable {
+  // Unchecked: nobody writes to the vector.
+  /// The same times in UTC.
+  case instants(Vector)
+  /// The times are those of this zone. In an hour that occurs twice, they count as the first one.
+  case zone(TimeZone)
+  /// The strings are `BinaryText`.
+  case bytes
+
+  /// The origin of the times that a session gets from time-series tables; nil where its clocks show UTC.
+  package static func ofTimes(in session: SessionContext) -> ColumnOrigin? {
+    let zone = session.timeSeriesZone ?? session.host.clock.localZone
+    return zone.isUTC ? nil : .zone(zone)
+  }
+
+  /// The seconds that a time of the column is ahead of UTC; nil for other elements.
+  package func offsetSeconds(in column: Vector, at row: Int) -> Int32? {
+    guard column.type == .timestamp || column.type == .nanotimestamp, column.storage == .int64, !column.isNull(at: row)
+    else { return nil }
+    let (time, unitsPerSecond) = (column.integer(at: row), 1_000_000_000 / column.type.nanosecondsPerUnit)
+    switch self {
+    case .instants(let utc): return Int32(clamping: (time &- utc.integer(at: row)) / unitsPerSecond)
+    case .zone(let zone):
+      let seconds = TemporalConversion.floorDivide(time, unitsPerSecond)
+      return Int32(clamping: seconds - zone.utcSeconds(ofLocal: seconds))
+    case .bytes: return nil
+    }
+  }
+}
+
+/// An `OutputSink` that passes results to a program which knows instants and bytes.
+package protocol OriginObserver: AnyObject {
+  /// Gets the columns of a time-series query that have an origin, if there are any.
+  func didSelect(_ columns: [(shown: Vector, origin: ColumnOrigin)])
+}
+
+// The way of a result into the script language.
+extension SeriesResult {
+  /// A column as the session has it. An integer that its type cannot hold becomes null, with a notice.
+  func shownColumn(_ index: Int, _ clock: SeriesClock) throws -> Vector {
+    let (column, own) = (columns[index], values[index])
+    let shown = try clock.shown(own, column.type)
+    if columnsWithOffsets.contains(index) { return try Self.texts(shown, of: own, clock) }
+    if case .integer = column.type.kind, shown.type != own.type, shown.hasNull {
+      let numbers = own.pointer(Int64.self)
+      if let row = (0..<own.count).first(where: { !numbers[$0].isNull && !column.type.holds(numbers[$0]) }),
+        shown.isNull(at: row)
+      {
+        SessionContext.ofTask.value?.site.notifyOnce([
+          "`\(column.name)` has a value that \(column.type.name) cannot hold here, and gets null for it; "
+            + "cast to a wider type"
+        ])
+      }
+    }
+    return shown
+  }
+
+  /// Tells an `OriginObserver` of the session what the table of this result has lost.
+  func reportOrigins(of table: Table, _ clock: SeriesClock, in session: SessionContext) throws {
+    let isUTC = clock.zone.isUTC
+    let indices = columns.indices.filter { index in
+      columns[index].type.kind == .varbinary || (columns[index].type.form == .time && !isUTC)
+    }
+    guard !indices.isEmpty, let observer = session.output as? any OriginObserver else { return }
+    let shown = table.snapshot.columns
+    observer.didSelect(
+      try indices.map { index -> (shown: Vector, origin: ColumnOrigin) in
+        guard columns[index].type.form == .time else { return (shown[index], .bytes) }
+        return (shown[index], .instants(try clock.precision.stored(values[index])))
+      })
+  }
+
+  /// Prepares the result for a text file. A time in the second pass of an hour would be read as one in the first, so it
+  /// gets its offset.
+  mutating func keepRepeatedHoursApart(_ clock: SeriesClock) throws {
+    guard !clock.zone.isUTC else { return }
+    let times = columns.indices.filter { columns[$0].type.form == .time }
+    var found: Set<Int> = []
+    try forEachPart { part in
+      for index in times where part.values[index].words.contains(where: { clock.isInSecondPass($0) }) {
+        found.insert(index)
+      }
+    }
+    columnsWithOffsets = found
+  }
+
+  private static func texts(_ shown: Vector, of ticks: Vector, _ clock: SeriesClock) throws -> Vector {
+    func twoDigits(_ number: Int64) -> String { (number < 10 ? "0" : "") + String(number) }
+    return try StringVector(
+      (0..<shown.count).map { row -> String in
+        let tick = ticks.integer(at: row)
+        guard clock.isInSecondPass(tick) else { return tick.isNull ? "" : shown.text(at: row) }
+        let minutes = clock.offset(atTick: tick) / clock.precision.ticksPerSecond / 60
+        let offset = "\(minutes < 0 ? "-" : "+")\(twoDigits(abs(minutes) / 60)):\(twoDigits(abs(minutes) % 60))"
+        return shown.text(at: row) + offset
+      })
+  }
+}
+
+extension SeriesClock {
+  /// Whether the clocks of the zone have shown the same time before.
+  fileprivate func isInSecondPass(_ tick: Int64) -> Bool {
+    !tick.isNull && self.tick(ofLocal: tick &+ offset(atTick: tick)) != tick
+  }
+}

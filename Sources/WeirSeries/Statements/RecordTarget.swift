@@ -1,0 +1,44 @@
+import WeirHost
+import WeirRuntime
+import WeirSyntax
+import WeirTables
+
+/// A time-series table for the records of a host program, which knows instants and bytes.
+///
+///     let target = try RecordTarget(name, in: session)
+///     try target.insert(rows, utcColumns: ["ts"])
+package struct RecordTarget {
+  private let site: SeriesSite
+  private let session: SessionContext
+  private let name: QualifiedName
+  /// The names of the VARBINARY columns and tags, in small letters. Their values are `BinaryText`.
+  package let binaryColumns: Set<String>
+  /// Whether times without a zone are in UTC.
+  package let showsUTC: Bool
+
+  /// - Throws: `.name` when there is no such table.
+  package init(_ name: QualifiedName, in session: SessionContext) throws {
+    let site = SeriesSite.of(session)
+    let columns = try site.withLock(on: site.scope(of: [name], in: session)) { () throws -> [SeriesSource.Column] in
+      switch try site.tableOrFamily(name, in: session, for: .describe) {
+      case .table(let table): return SeriesSource(table, name: nil).columns
+      case .family(let family): return SeriesSource(family, name: nil).columns
+      }
+    }
+    self.site = site
+    self.session = session
+    self.name = name
+    binaryColumns = Set(columns.filter { $0.type.kind == .varbinary }.map { $0.name.lowercased() })
+    showsUTC = site.zone(of: session).isUTC
+  }
+
+  /// Adds rows. Their columns are found by name.
+  /// - Parameter utcColumns: the names of the columns with instants, in small letters.
+  package func insert(_ rows: TableSnapshot, utcColumns: Set<String>) throws {
+    var insert = BulkInsert(site, session)
+    insert.utcColumns = utcColumns
+    try site.withLock(on: site.scope(of: [name], in: session), reads: false) {
+      try insert.insert(rows, into: try site.insertTarget(name, in: session), columns: rows.names)
+    }
+  }
+}
