@@ -1,5 +1,6 @@
 import WeirHost
 import WeirRuntime
+import WeirSeries
 import WeirTables
 
 /// An interpreter with its own variables, functions and tables. Use a session from one thread at a time. A process can
@@ -82,6 +83,8 @@ public final class Session {
     // The output of a script may evaluate another one.
     let outer = collector.values
     collector.values = LastValueSink.Values(show: show)
+    // A statement that has failed, or a call, has no end of its own.
+    collector.selected.endStatement()
     defer { collector.values = outer }
     return try run(timeLimit) {
       do { try script() } catch {
@@ -157,7 +160,7 @@ public struct Canceller: Sendable {
 }
 
 /// Keeps the last value that a script showed.
-private final class LastValueSink: OutputSink {
+private final class LastValueSink: OutputSink, OriginObserver {
   struct Values {
     var last: Value?
     /// The number of statements that have ended since `last` was shown, its own included.
@@ -169,17 +172,22 @@ private final class LastValueSink: OutputSink {
   let output: (String) -> Void
   var values = Values()
   let takesHandles = true
+  var selected = SelectedColumns()
 
   init(output: @escaping (String) -> Void) { self.output = output }
 
   func show(_ value: borrowing Cell, in session: SessionContext) {
     passOn()
     let isTemporary = value.isHeap && !value.isSharedObject
-    values.last = Value(value.copyForHost(isTemporary: isTemporary))
+    let origins = selected.origins(of: value, in: session)
+    values.last = Value(value.copyForHost(isTemporary: isTemporary), origins: origins)
     values.statementsSinceLast = 0
   }
 
+  func didSelect(_ columns: [(shown: Vector, origin: ColumnOrigin)]) { selected.note(columns) }
+
   func endStatement() {
+    selected.endStatement()
     values.statementsSinceLast += 1
     if values.statementsSinceLast > 1 { passOn() }
   }

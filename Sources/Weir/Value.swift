@@ -1,4 +1,5 @@
 import WeirRuntime
+import WeirSeries
 import WeirTables
 
 /// A value of the language.
@@ -20,16 +21,27 @@ public struct Value: CustomStringConvertible {
     /// What Swift reads: the same, but of a table or dictionary that several sessions write to its state when the value
     /// was made.
     let content: Cell
+    let exactForm: Cell
+    let origins: [ColumnOrigin?]?
 
-    init(_ cell: consuming Cell) {
+    init(_ cell: consuming Cell, _ exactForm: consuming Cell, _ origins: [ColumnOrigin?]?) {
       content = cell.presentState()
       self.cell = cell
+      self.exactForm = exactForm
+      self.origins = origins
     }
   }
 
   private let box: Box
 
-  package init(_ cell: consuming Cell) { box = Box(cell) }
+  package init(_ cell: consuming Cell) { box = Box(cell, .void, nil) }
+  package init(_ cell: consuming Cell, exactForm: consuming Cell) { box = Box(cell, exactForm, nil) }
+  init(_ cell: consuming Cell, origins: [ColumnOrigin?]?) { box = Box(cell, .void, origins) }
+
+  /// The `ExactForm` of a value for a parameter; VOID without one.
+  package var exactForm: Cell { box.exactForm.copy() }
+  /// The origin of each column of a time-series result, or of its vector or scalar; nil for other values.
+  var origins: [ColumnOrigin?]? { box.origins }
 
   package var cell: Cell { box.cell.copy() }
   package var content: Cell { box.content.copy() }

@@ -6,21 +6,23 @@ import Weir
   import Foundation
 #endif
 
-/// A `Date` is its time in UTC. As a parameter or a new column it is a TIMESTAMP, which counts milliseconds; a column
-/// of a finer unit gets its microseconds.
+/// A time-series table stores and returns the instant of a `Date`, in any time zone. The script language gets its time
+/// in UTC: as a parameter or a new column it is a TIMESTAMP, which counts milliseconds. A column of a finer unit gets
+/// its microseconds, and is compared with them.
 extension Date: FieldConvertible {
   public static var fieldType: ValueType? { .timestamp }
 
   public var field: Field {
     get throws {
-      guard let time = Timestamp(self) else { throw WeirError(.range, "the date is out of the range of TIMESTAMP") }
+      guard var time = Timestamp(self) else { throw WeirError(.range, "the date is out of the range of TIMESTAMP") }
+      time.offsetSeconds = 0
       return .timestamp(time)
     }
   }
 
   public init?(field: Field) {
-    guard let time = Timestamp(field: field) else { return nil }
-    self.init(time)
+    guard case .timestamp(let time) = field else { return nil }
+    self.init(time.inUTC ?? time)
   }
 
   /// The instant at which a clock in UTC shows the timestamp.

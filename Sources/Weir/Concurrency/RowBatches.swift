@@ -1,3 +1,5 @@
+import WeirSeries
+
 /// The rows that come to a table, in their order. Each batch has all rows that were unread.
 ///
 /// ```swift
@@ -24,17 +26,26 @@ public struct RowBatches: AsyncSequence, Sendable {
     fileprivate let lease: RowFeed.Lease
     /// The lease of the sequence, which may be gone before the loop ends.
     fileprivate let outer: RowFeed.Lease
+    fileprivate let times: ColumnOrigin?
 
     /// - Throws: `CancellationError`; `WeirError` of kind `runtime` when a script has ended the subscription or
     ///   dropped the table, and when the session was closed before all its rows had come.
-    public mutating func next() async throws -> Rows? { try await lease.feed.next() }
+    public mutating func next() async throws -> Rows? {
+      guard var rows = try await lease.feed.next() else { return nil }
+      if let times { rows.origins = rows.table.columns.map { $0.type.hasDate ? times : nil } }
+      return rows
+    }
   }
 
   public static let defaultCapacity = 100_000
 
   let lease: RowFeed.Lease
+  /// The zone of the times of a time-series table; nil for UTC, and for other tables.
+  var times: ColumnOrigin?
 
-  public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(lease: RowFeed.Lease(lease.feed), outer: lease) }
+  public func makeAsyncIterator() -> AsyncIterator {
+    AsyncIterator(lease: RowFeed.Lease(lease.feed), outer: lease, times: times)
+  }
 
   /// Gives the subscription row by row: see ``Rows/decode(_:)``.
   public func decoding<Record: Decodable>(_ type: Record.Type) -> DecodedRows<Record> { DecodedRows(batches: self) }

@@ -1,5 +1,6 @@
 import Synchronization
 import WeirRuntime
+import WeirSeries
 import WeirStreams
 import WeirTables
 
@@ -148,7 +149,8 @@ extension Session {
     let feed = RowFeed(reader, in: workspace)
     feeds.removeAll(where: \.isClosed)
     feeds.append(feed)
-    return RowBatches(lease: RowFeed.Lease(feed))
+    let isTimeSeries = node == nil && context.shared.value(table) == nil
+    return RowBatches(lease: RowFeed.Lease(feed), times: isTimeSeries ? ColumnOrigin.ofTimes(in: context) : nil)
   }
 
   /// Ends the subscriptions, when the session's rows have passed the handlers and engines on their way to them.

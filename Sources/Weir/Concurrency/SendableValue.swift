@@ -1,5 +1,6 @@
 import WeirBuiltins
 import WeirRuntime
+import WeirSeries
 import WeirTables
 
 /// A copy of a ``Value`` that can go to any task and any session.
@@ -14,11 +15,13 @@ public struct SendableValue: Sendable, Bindable, CustomStringConvertible {
   /// Nobody writes to it, because each reader gets a copy.
   private let stored: EmbeddedValue
   private let isWhole: Bool
+  private let origins: [ColumnOrigin?]?
 
   /// Copies a value; columns are shared. Of a shared table it has the present rows.
   public init(_ value: Value) {
     let content = value.content
     isWhole = SendableValue.isPlain(content)
+    origins = value.origins
     if let table = content.table {
       stored = EmbeddedValue(Rows(table.snapshot).value.cell)
     } else {
@@ -27,7 +30,7 @@ public struct SendableValue: Sendable, Bindable, CustomStringConvertible {
   }
 
   /// A value for the calling thread.
-  public var value: Value { Value(stored.cell.deepCopy()) }
+  public var value: Value { Value(stored.cell.deepCopy(), origins: origins) }
   public var description: String { value.description }
 
   /// - Throws: `WeirError` of kind `type` when the copy has text in the place of a function, code or handle.

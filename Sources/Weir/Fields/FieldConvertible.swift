@@ -24,7 +24,11 @@ extension FieldConvertible {
     guard let cell = try WeirError.catching({ try field.cell(declared: Self.fieldType) }) else {
       throw WeirError(.range, "the \(Self.self) \(field.shortText) is out of the range of its type in the language")
     }
-    return Value(cell)
+    guard let exact = field.exactForm else { return Value(cell) }
+    // Instants before 1678 or after 2261 have no nanoseconds, and neither has a list with one of them.
+    guard let form = try WeirError.catching({ try exact.cell(declared: nil) ?? exact.cell(declared: .timestamp) })
+    else { return Value(cell) }
+    return Value(cell, exactForm: form)
   }
 }
 
@@ -56,8 +60,12 @@ extension FieldConvertible where Self: FixedWidthInteger {
   }
 
   public init?(field: Field) {
-    guard case .integer(let integer) = field else { return nil }
-    self.init(exactly: integer)
+    switch field {
+    case .integer(let integer): self.init(exactly: integer)
+    // From 2^53 on, a DOUBLE may be a rounded integer.
+    case .number(let number) where number.magnitude < 0x1p53: self.init(exactly: number)
+    default: return nil
+    }
   }
 }
 
@@ -136,7 +144,7 @@ extension Timestamp: FieldConvertible {
 
   public init?(field: Field) {
     guard case .timestamp(let time) = field else { return nil }
-    self = time
+    self.init(time.count, time.unit)
   }
 }
 

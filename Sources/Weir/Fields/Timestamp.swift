@@ -39,6 +39,12 @@ public struct Timestamp: Sendable, Hashable, Comparable, Codable, CustomStringCo
 
   public var count: Int64
   public var unit: Unit
+  /// Within a ``Field`` that stands for an instant: the seconds that this time is ahead of UTC.
+  package var offsetSeconds: Int32?
+
+  private enum CodingKeys: String, CodingKey {
+    case count, unit
+  }
 
   public init(_ count: Int64, _ unit: Unit) {
     self.count = count
@@ -67,6 +73,14 @@ public struct Timestamp: Sendable, Hashable, Comparable, Codable, CustomStringCo
       count = cycles * Self.cycle.months + Int128(TemporalConversion.month(ofDay: Int64(rest)) - Self.epochMonth)
     }
     return Int64(exactly: count).map { Timestamp($0, other) }
+  }
+
+  /// The same instant in UTC; nil for a time without an offset, and beyond the range of its unit.
+  package var inUTC: Timestamp? {
+    guard let offsetSeconds else { return nil }
+    if offsetSeconds == 0 { return Timestamp(count, unit) }
+    let shifted = (nanoseconds - Int128(offsetSeconds) * 1_000_000_000).roundedDown(by: unit.type)
+    return Int64(exactly: shifted).map { Timestamp($0, unit) }
   }
 
   init(stored: Int64, _ unit: Unit) { self.init(unit == .month ? stored - Self.epochMonth : stored, unit) }

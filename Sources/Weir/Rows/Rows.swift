@@ -1,3 +1,4 @@
+import WeirSeries
 import WeirTables
 
 /// The rows of a table at one moment. They are read in place, on any thread, and later scripts do not change them.
@@ -27,6 +28,8 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
 
   /// No script has these vectors, so nobody writes to them.
   let table: TableSnapshot
+  /// The origin of each column of a time-series result; nil for other rows.
+  var origins: [ColumnOrigin?]?
 
   init(_ table: TableSnapshot) {
     let hasTuples = table.columns.contains { $0.storage == .any }
@@ -40,6 +43,7 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
     let content = value.content
     if let table = content.table {
       self.init(table.snapshot)
+      origins = value.origins
       return
     }
     guard value.form == .vector || value.form == .scalar else {
@@ -47,6 +51,7 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
     }
     let column = try WeirError.catching { try content.vector ?? Vector.repeating(content, count: 1) }
     self.init(TableSnapshot(differentNames: ["value"], columns: [column]))
+    origins = value.origins
   }
 
   /// A table with a row for each record, and a column for each key. A key that a record leaves out is null.
@@ -102,7 +107,7 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
   /// The rows as a table for a session. It shares their memory.
   public var value: Value {
     let columns = table.columns.map { Cell.vector($0).deepCopy().vector ?? $0 }
-    return Value(.table(Table(TableSnapshot(differentNames: table.names, columns: columns))))
+    return Value(.table(Table(TableSnapshot(differentNames: table.names, columns: columns))), origins: origins)
   }
 
   public var description: String { value.description }
@@ -115,8 +120,18 @@ public struct Rows: RandomAccessCollection, Sendable, CustomStringConvertible {
   }
 
   func read<Result: FieldConvertible>(_ type: Result.Type, row: Int, column: Int) throws -> Result {
+    if origins != nil, let result = exact(type, row: row, column: column) { return result }
     guard let result = Result.read(table.columns[column], at: row) else { throw misfit(type, row: row, column: column) }
     return result
+  }
+
+  /// An instant or the bytes of a time-series result; nil for any other element.
+  @inline(never)
+  private func exact<Result: FieldConvertible>(_ type: Result.Type, row: Int, column: Int) -> Result? {
+    guard let origins, column < origins.count, let origin = origins[column],
+      let field = Field(table.columns[column], at: row, from: origin, wanted: Result.fieldType)
+    else { return nil }
+    return Result(field: field)
   }
 
   func misfit(_ type: Any.Type, row: Int, column: Int) -> WeirError {

@@ -56,15 +56,17 @@ extension Session {
 
   private func append(_ records: some Sequence<some Encodable>, toSeries table: String) throws {
     let parts = table.split(separator: ".").map { Identifier(String($0), span: .none) }
-    guard let series = context.timeSeries, parts.count == 2 || parts.count == 1 && context.timeSeriesDatabase != nil
+    guard context.timeSeries != nil, parts.count == 2 || parts.count == 1 && context.timeSeriesDatabase != nil
     else { throw KernelError(.name, "there is no table `\(table)`") }
     let name = QualifiedName(parts: parts)
     // The shape has no tags.
     let draft = try TableDraft(like: try SeriesWriter(name, in: context).columnShape(), takesOtherColumns: true)
+    let target = try RecordTarget(name, in: context)
+    draft.series = target
     try draft.add(records)
     guard draft.rowCount > 0 else { return }
     guard !draft.names.isEmpty else { throw KernelError.value("a row needs a timestamp") }
-    try series.insert(.ordinary(try draft.finished()), into: name, columns: draft.names, in: context)
+    try target.insert(try draft.finished(), utcColumns: draft.utcColumns)
   }
 }
 

@@ -1,3 +1,4 @@
+import WeirSeries
 import WeirTables
 
 /// Collects `Encodable` records as columns. It finds the column of a key once.
@@ -8,6 +9,12 @@ final class TableDraft {
     var fields: [Field] = []
     var swiftType: Any.Type = Field.self
     var declared: ValueType?
+    /// Whether it has had an instant. Its times are then in UTC.
+    var hasInstants = false
+    /// Whether it has had a time without a zone.
+    var hasLocalTimes = false
+    /// Whether it is a VARBINARY of a time-series table.
+    var isBinary = false
     var count: Int { vector?.count ?? fields.count }
   }
 
@@ -21,6 +28,11 @@ final class TableDraft {
   private(set) var rowCount = 0
   /// The error of a call of `Encoder` that cannot throw.
   private var failure: WeirError?
+  /// The time-series table that gets the rows; nil for an ordinary one.
+  var series: RecordTarget?
+
+  /// The columns with instants for a time-series table, in small letters.
+  var utcColumns: Set<String> { Set(columns.indices.filter { columns[$0].hasInstants }.map { names[$0].lowercased() }) }
 
   /// - Parameter takesOtherColumns: whether a key that `target` does not have makes a new column.
   init(like target: TableSnapshot?, takesOtherColumns: Bool) throws {
@@ -66,7 +78,7 @@ final class TableDraft {
       refuse(.name, "two keys name the column `\(name)`")
     }
     names.append(name)
-    columns.append(ColumnDraft(vector: known?.1))
+    columns.append(ColumnDraft(vector: known?.1, isBinary: series?.binaryColumns.contains(name.lowercased()) == true))
     return slot
   }
 
@@ -76,7 +88,7 @@ final class TableDraft {
 
   func write<Element: FieldConvertible>(_ element: Element, to column: Int) throws {
     if let failure { throw failure }
-    let field: Field
+    var field: Field
     do { field = try element.field } catch {
       let cause = error as? WeirError
       throw WeirError(cause?.code ?? .value, "\(location(column)): \(cause?.message ?? "\(error)")")
@@ -85,12 +97,29 @@ final class TableDraft {
       guard columns[column].count < rowCount else { throw WeirError(.shape, "\(location(column)): a second value") }
       try fill(column)
     }
+    if series != nil { field = try seriesField(field, column) }
     if let vector = columns[column].vector { return try append(field, Element.self, to: vector, column) }
     columns[column].fields.append(field)
-    guard let declared = Element.fieldType else { return }
+    // A tag gets all digits of an instant, and bytes as their text.
+    guard let declared = Element.fieldType, !columns[column].hasInstants, !columns[column].isBinary else { return }
     let isUniform = columns[column].declared == nil || columns[column].swiftType == Element.self
     columns[column].declared = columns[column].declared ?? declared
     columns[column].swiftType = isUniform ? Element.self : Field.self
+  }
+
+  /// A field as a time-series table takes it.
+  private func seriesField(_ field: Field, _ column: Int) throws -> Field {
+    switch field {
+    case .bytes(let bytes) where columns[column].isBinary: return .text(BinaryText.text(of: bytes))
+    case .timestamp(let time):
+      let instant = time.inUTC
+      if instant == nil { columns[column].hasLocalTimes = true } else { columns[column].hasInstants = true }
+      if columns[column].hasInstants, columns[column].hasLocalTimes, series?.showsUTC == false {
+        throw WeirError(.type, "\(location(column)): a column takes instants, or times without a zone, but not both")
+      }
+      return .timestamp(instant ?? time)
+    default: return field
+    }
   }
 
   /// Adds a null for each earlier record that left the key out.
@@ -105,6 +134,10 @@ final class TableDraft {
   }
 
   private func append(_ field: Field, _ type: Any.Type, to vector: Vector, _ column: Int) throws {
+    // A time-series table tells the empty string from null.
+    if series != nil, case .text(let text) = field, text.isEmpty, let strings = vector as? StringVector {
+      return try strings.appendEmptyText()
+    }
     guard try !field.append(to: vector) else { return }
     throw WeirError(
       .type,

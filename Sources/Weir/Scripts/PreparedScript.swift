@@ -55,7 +55,11 @@ extension Session {
   ) throws -> Value? {
     try valueOfLastStatement {
       try unit.check(count: count, names: names)
-      try unit.run(in: context) { index, _ in try value(index).cell.deepCopy() }
+      try unit.run(in: context) { (index: Int, exactForm: inout Cell) throws -> Cell in
+        let bound = try value(index)
+        exactForm = bound.exactForm
+        return bound.cell.deepCopy()
+      }
     }
   }
 

@@ -15,8 +15,8 @@ public protocol Bindable: Sendable {
 /// let found = try session.query("select * from trades where sym = \(name) and price in \([10.5, 20.1])")
 /// ```
 ///
-/// A parameter may stand wherever a variable may, in both dialects. It is no name of a table or column, and the
-/// definition of a function or class takes none. Write no quotes around it.
+/// A parameter may stand wherever a variable may, in both dialects, and for the lengths of time and counts of a query.
+/// It is no name of a table or column, and the definition of a function or class takes none. Write no quotes around it.
 public struct Script: Sendable, ExpressibleByStringInterpolation {
   /// The text, with a `?` for each interpolation.
   public private(set) var text: String
