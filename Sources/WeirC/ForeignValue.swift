@@ -23,7 +23,7 @@ final class ForeignValue: ForeignObject, @unchecked Sendable {
       let rows = table.snapshot
       self.value = Value(.table(Table(TableSnapshot(differentNames: rows.names, columns: rows.columns))))
     } else {
-      self.value = Value(content.copy())
+      self.value = Value(content.copy(), exactForm: value.exactForm)
     }
     self.origin = SendableValue.isPlain(content) ? nil : origin
   }

@@ -57,6 +57,25 @@ package func weir_import_array(
     let (schema, array) = (try required(schema, "schema"), try required(array, "array"))
     let times = try ForeignSession.of(session)?.arrowTimes()
     let value = try ArrowReader.read(schema.pointee, array.pointee, times: times, on: ForeignWorkspace.host)
-    return ForeignValue(Value(value))
+    guard let vector = value.vector else { return ForeignValue(Value(value.copy())) }
+    return ForeignValue(Value(value.copy(), exactForm: try exactForm(of: vector, schema.pointee, array.pointee)))
   }
+}
+
+/// The `ExactForm` of a vector that was read from an array: of times with a zone, durations and empty strings.
+private func exactForm(of vector: Vector, _ schema: ArrowSchema, _ array: ArrowArray) throws -> Cell {
+  let format = String(cString: schema.format)
+  if format.hasPrefix("tD") { return .vector(vector.sharingHeader()) }
+  if format.hasPrefix("ts"), format.utf8.count > 4 {
+    return try ArrowReader.read(schema, array, times: ArrowTimes(zone: "UTC") { _ in }, on: ForeignWorkspace.host)
+  }
+  guard ["u", "U", "z", "Z"].contains(format), vector.hasNull else { return .void }
+  let validity = array.buffers[0]?.assumingMemoryBound(to: UInt8.self)
+  let isEmpty = try FixedVector(.bool, count: vector.count)
+  for row in 0..<vector.count {
+    let bit = Int(array.offset) + row
+    let isValid = validity.map { ($0[bit / 8] >> UInt8(bit % 8)) & 1 == 1 } ?? true
+    isEmpty.pointer(Int8.self)[row] = isValid && vector.isNull(at: row) ? 1 : 0
+  }
+  return .vector(isEmpty)
 }

@@ -6,11 +6,15 @@ import WeirTables
 // The functions of weir.h that make values. The header documents them.
 
 /// - Parameter parts: the values that the new one holds.
-private func make(_ result: ForeignResult?, of parts: [ForeignValue?] = [], _ body: () throws -> Cell) -> Int32 {
+/// - Parameter exactForm: gives the `ExactForm` of the new value.
+private func make(
+  _ result: ForeignResult?, of parts: [ForeignValue?] = [], exactForm: () throws -> Cell = { Cell.void },
+  _ body: () throws -> Cell
+) -> Int32 {
   ForeignValue.give(result) {
     let origin = parts.lazy.compactMap { $0?.origin }.first
     if let origin { for part in parts { _ = try part?.value(for: origin) } }
-    return ForeignValue(Value(try body()), from: origin)
+    return ForeignValue(Value(try body(), exactForm: try exactForm()), from: origin)
   }
 }
 
@@ -38,7 +42,11 @@ package func weir_new_double(_ number: Double, _ result: ForeignResult?) -> Int3
 package func weir_new_text(
   _ type: UnsafePointer<CChar>?, _ bytes: UnsafePointer<CChar>?, _ length: Int, _ result: ForeignResult?
 ) -> Int32 {
-  make(result) {
+  func exactForm() throws -> Cell {
+    guard length <= 0, ElementType(named: try requiredText(type, "type"))?.isLiteral == true else { return .void }
+    return .bool(true)
+  }
+  return make(result, exactForm: exactForm) {
     let name = try requiredText(type, "type")
     guard let (type, scale, isArray) = TypeDesignator.read(named: name), !isArray else {
       throw KernelError.type("there is no scalar of a type `\(name)`")
@@ -53,7 +61,15 @@ package func weir_new_text(
 package func weir_new_collection(
   _ form: weir_form, _ elements: UnsafePointer<OpaquePointer?>?, _ count: Int, _ result: ForeignResult?
 ) -> Int32 {
-  make(result, of: (0..<max(count, 0)).map { ForeignValue.of(elements?[$0]) }) {
+  func exactForm() throws -> Cell {
+    let values = try ForeignValue.all(elements, count: count).map(\.value)
+    guard form != WEIR_SET, values.allSatisfy({ $0.form == .scalar }), values.contains(where: { !$0.exactForm.isVoid })
+    else { return .void }
+    let forms = AnyVector(capacity: values.count)
+    for value in values { forms.push(value.exactForm) }
+    return .vector(try ResultAssembly.collapsed(forms))
+  }
+  return make(result, of: (0..<max(count, 0)).map { ForeignValue.of(elements?[$0]) }, exactForm: exactForm) {
     let tuple = AnyVector(capacity: max(count, 0))
     for element in try ForeignValue.all(elements, count: count) { try tuple.append(element.value.cell) }
     switch form {

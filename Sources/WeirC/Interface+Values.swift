@@ -58,7 +58,11 @@ private func member(
 
 @c @implementation
 package func weir_value_element(_ value: OpaquePointer?, _ index: Int, _ result: ForeignResult?) -> Int32 {
-  member("element \(index)", of: value, result) { $0.element(at: index) }
+  member("element \(index)", of: value, result) { whole in
+    guard let element = whole.element(at: index) else { return nil }
+    guard let forms = whole.exactForm.vector, index < forms.count else { return element }
+    return Value(element.cell, exactForm: forms.cell(at: index))
+  }
 }
 
 @c @implementation

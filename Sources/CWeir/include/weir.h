@@ -152,7 +152,9 @@ int weir_finish(weir_task *task, weir_value **result);
 /* Cancels the task and frees it, without waiting. */
 void weir_abandon(weir_task *task);
 
-/* Statements with parameters. A parameter is `?` or `$name`, and is a value wherever it stands. */
+/* Statements with parameters. A parameter is `?` or `$name`, and is a value wherever it stands.
+ * In a statement on time-series tables, a text of length 0 is the empty string and not null, and a timestamp with a
+ * zone from weir_import_array keeps its instant. */
 
 typedef struct weir_statement weir_statement;
 

@@ -226,21 +226,23 @@ def _with_one_scale(items: list[Any]) -> list[Any]:
 
 def _from_list(items: list[Any], kinds: set[type], format: str = "l", session: c_void_p | None = None) -> Handle:
     """A vector of strings, or of `int` and `float`; one without any is DOUBLE. `format` is Arrow's for `int`."""
+    validity = None
+    if None in items:
+        bits = int("".join("0" if item is None else "1" for item in reversed(items)), 2)
+        validity = array.array("B", bits.to_bytes((len(items) + 7) // 8, "little"))
+    bitmap = validity.buffer_info()[0] if validity else None
     if kinds == {str}:
         texts = [encode(item or "") for item in items]
         ends = array.array("q", itertools.accumulate(map(len, texts), initial=0))
         data = array.array("B", b"".join(texts))
-        return _arrow.import_buffers("U", len(items), None, ends.buffer_info()[0], data.buffer_info()[0])
-    is_long, validity = kinds == {int}, None
-    if None in items:
-        bits = int("".join("0" if item is None else "1" for item in reversed(items)), 2)
-        validity = array.array("B", bits.to_bytes((len(items) + 7) // 8, "little"))
+        return _arrow.import_buffers("U", len(items), bitmap, ends.buffer_info()[0], data.buffer_info()[0])
+    is_long = kinds == {int}
+    if validity:
         items = [0 if item is None else item for item in items]
     try:
         numbers = array.array("q" if is_long else "d", items)
     except OverflowError:
         raise refusal("range", f"an integer is out of the range of {'LONG' if is_long else 'DOUBLE'}") from None
-    bitmap = validity.buffer_info()[0] if validity else None
     return _arrow.import_buffers(
         format if is_long else "g", len(items), bitmap, numbers.buffer_info()[0], session=session
     )

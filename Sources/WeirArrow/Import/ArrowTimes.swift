@@ -13,16 +13,17 @@ package struct ArrowTimes {
   /// - Parameter column: the name in notices; empty for a vector or scalar.
   func apply(to field: inout ArrowField, column: String) {
     let subject = column.isEmpty ? "a value" : "the column `\(column)`"
+    let exception = column.isEmpty ? " (this does not concern a parameter of a time-series statement)" : ""
     if let own = field.zone {
       if let zone {
         field.format = field.format.prefix(4) + zone
       } else if !ArrowZone.utcNames.contains(own) {
         notify(
           "\(subject) keeps the wall clock of '\(own)', and loses that zone; "
-            + "after `set timezone 'NAME'`, all times with a zone are converted to that one")
+            + "after `set timezone 'NAME'`, all times with a zone are converted to that one\(exception)")
       }
     } else if field.format.hasPrefix("tD") {
-      notify("\(subject) has durations, which become LONG nanoseconds; add them to a NANOTIMESTAMP only")
+      notify("\(subject) has durations, which become LONG nanoseconds; add them to a NANOTIMESTAMP only\(exception)")
     }
     for index in field.children.indices {
       apply(to: &field.children[index], column: field.format == "+s" ? field.children[index].name : column)
