@@ -106,6 +106,16 @@ def test_close_delivers_to_python_handlers() -> None:
     assert (sum(direct), sum(copied), batched.error, calling.error) == (6, 6, None, None)
 
 
+def test_close_lets_the_script_of_a_handler_finish() -> None:
+    results: list[int] = []
+    with weir.connect() as s:
+        s.run("share streamTable(1:0, [`id], [INT]) as feed")
+        subscription = s.subscribe("feed", lambda rows: results.append(s.run(f"sleep(200); {len(rows)}")))
+        s.run(ROWS)
+        time.sleep(0.1)
+    assert (sum(results), subscription.error) == (3, None)
+
+
 def test_close_reports_rows_behind_a_stuck_handler() -> None:
     with weir.connect(config={"closeWaitSeconds": 0.1}) as s:
         s.run("share streamTable(1:0, [`id], [INT]) as feed; share streamTable(1:0, [`id], [INT]) as clean")

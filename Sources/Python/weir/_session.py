@@ -58,6 +58,8 @@ class Session:
         self._handle, self._workspace = handle, workspace
         self._functions = Functions(handle, workspace.raised)
         self._subscriptions: set[Subscription] = set()
+        # The threads that wait for a task, other than those of handlers.
+        self._callers: set[int] = set()
         self._has_ended = False
         workspace.functions.add(self._functions)
         workspace.open_sessions.add(id(self))
@@ -208,7 +210,9 @@ class Session:
             self._leave_workspace()
 
     def _deliver_last_rows(self, subscriptions: list[Subscription]) -> None:
-        self.interrupt()
+        # The script of a handler is part of the delivery.
+        if self._callers:
+            self.interrupt()
         gap = None
         try:
             # This session stays free for the handlers that call it.
@@ -273,8 +277,10 @@ class Session:
     ) -> Handle:
         """Starts a task, and waits for its value. An exception meanwhile, such as Ctrl-C, stops the task."""
         _callbacks.drop_released()
-        task = Task()
+        task, thread = Task(), threading.get_ident()
         try:
+            if not _subscription.is_in_handler():
+                self._callers.add(thread)
             with _subscription.handler_waits():
                 task = start(self._handle, *arguments)
                 is_late = not _wait(task, timeout, tick)
@@ -282,6 +288,8 @@ class Session:
         except BaseException:
             self._stop(task)
             raise
+        finally:
+            self._callers.discard(thread)
         try:
             if not is_done:
                 raise Interrupted("a Python function is still running", "interrupted")
