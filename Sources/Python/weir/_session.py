@@ -26,6 +26,8 @@ from ._values import Table, to_python
 _SLICE_MILLISECONDS = 50
 # The time that a stopped script gets to end. It takes longer only while a Python function blocks.
 _GRACE_SECONDS = 1.0
+# The script that reads the setting. `getConfig` returns null for one that has its default.
+_CLOSE_WAIT_SECONDS = 'nullFill(double(getConfig("closeWaitSeconds")), 10)'
 
 Path = str | os.PathLike[str]
 
@@ -213,15 +215,16 @@ class Session:
         # The script of a handler is part of the delivery.
         if self._callers:
             self.interrupt()
-        gap = None
+        gap, patience = None, 0.0
         try:
             # This session stays free for the handlers that call it.
             with self.session() as helper:
+                patience = helper.run(_CLOSE_WAIT_SECONDS)
                 helper._perform(lib.weir_start_flush, self._handle)
         except Error as error:
             gap = error.message
         for subscription in subscriptions:
-            subscription._finish(gap)
+            subscription._finish(gap, patience)
 
     def _shut_down(self) -> bool:
         """Waits for the end of the session, unless a Python function keeps it from ending."""

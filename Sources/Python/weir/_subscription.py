@@ -145,11 +145,11 @@ class Subscription:
             self._has_source_ended = True
             self._condition.notify_all()
 
-    def _finish(self, gap: str | None) -> None:
+    def _finish(self, gap: str | None, patience_seconds: float) -> None:
         """Lets the handler take the batches that wait, and reports a `gap`: the reason why rows may be missing."""
         with self._condition:
             while gap is None and self._batches and not self._is_closed:
-                if not self._condition.wait(_GRACE_SECONDS):
+                if not self._condition.wait(max(patience_seconds, _GRACE_SECONDS)):
                     gap = "its handler made no progress"
         if gap is not None and not self._is_closed:
             self._report(refusal("runtime", f"the subscription to `{self._table}` may lack its last rows: {gap}"))
