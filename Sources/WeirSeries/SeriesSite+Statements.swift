@@ -16,7 +16,8 @@ extension SeriesSite: TimeSeriesStatements {
   }
 
   package func understands(_ query: SelectStatement) -> Bool {
-    QueryClauses.understands(query) { name in
+    func isAggregate(_ name: String) -> Bool { catalog.function(name)?.declaration.isAggregate ?? false }
+    return QueryClauses.understands(query, isAggregate: isAggregate) { name in
       self.catalog.function(name).map { $0.declaration.isAggregate && $0.declaration.groupList != nil } ?? false
     }
   }

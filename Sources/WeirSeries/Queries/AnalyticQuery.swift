@@ -186,6 +186,57 @@ final class AnalyticScope: ExpressionScope {
 extension SelectStatement {
   /// Whether an item or a key of `order by` has a call with `over`.
   var hasOver: Bool { items.contains(where: \.expression.hasOver) || order.contains(where: \.expression.hasOver) }
+
+  /// Whether it uses `over` as only ordinary queries do: beside an aggregate of all rows, which each row gets, or with
+  /// a distance that only the script language has.
+  func hasOrdinaryOver(isAggregate: (String) -> Bool) -> Bool {
+    guard hasOver else { return false }
+    var pending: [Expression] = computedExpressions
+    var called: [String] = []
+    while let expression = pending.popLast() {
+      var found: [Expression] = []
+      expression.forEachPart { (part: Expression) -> Bool in
+        if part.isQuery { return false }
+        found.append(part)
+        if case .over = part.kind { return false }
+        return true
+      }
+      for part in found {
+        switch part.kind {
+        case .over(let call, let clause):
+          if let frame = clause.frame, frame.unit == .range, frame.start.isOrdinary || frame.end.isOrdinary {
+            return true
+          }
+          pending += AnalyticCall.operands(of: call, clause)
+        case .call(let function, _):
+          if let name = function.seriesName { called.append(name.text) }
+        default: break
+        }
+      }
+    }
+    guard grouping.isEmpty else { return false }
+    for name in called {
+      let own = name.lowercased()
+      if AggregateFunction.names.contains(own) { return true }
+      if !QueryClauses.isKnown(own), isAggregate(name) { return true }
+    }
+    return false
+  }
+}
+
+extension WindowFrame.Bound {
+  /// Whether its distance is computed, or is in months (`M`), business days (`B`) or the days of a trading calendar.
+  fileprivate var isOrdinary: Bool {
+    switch self {
+    case .unboundedPreceding, .currentRow, .unboundedFollowing: return false
+    case .preceding(let distance), .following(let distance):
+      switch distance.kind {
+      case .constant(.duration(let length)): return length.unit == "M" || length.unit == "B" || length.unit.count == 4
+      case .constant, .name: return false
+      default: return true
+      }
+    }
+  }
 }
 
 extension Expression {

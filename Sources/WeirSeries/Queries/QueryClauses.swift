@@ -56,9 +56,14 @@ enum QueryClauses {
 
   /// Whether a query has no clauses that only ordinary queries know. Functions of the script language are called for
   /// the rows of tables; without tables they decide whose query it is.
-  /// - Parameter givesList: whether a function gives a list for each group, which only ordinary tables have.
-  static func understands(_ query: SelectStatement, givesList: (String) -> Bool) -> Bool {
+  /// - Parameters:
+  ///   - isAggregate: whether a function is an aggregate of the script language.
+  ///   - givesList: whether a function gives a list for each group, which only ordinary tables have.
+  static func understands(
+    _ query: SelectStatement, isAggregate: (String) -> Bool, givesList: (String) -> Bool
+  ) -> Bool {
     if isOwn(query) { return true }
+    if query.source != nil, query.hasOrdinaryOver(isAggregate: isAggregate) { return false }
     guard query.commonTables.isEmpty, !query.isMap, query.grouping.allSatisfy({ $0.kind == .group && $0.sets.isEmpty }),
       query.items.allSatisfy({ $0.aliasRange == nil && $0.aliases.count < 2 && $0.aliasMacro == nil })
     else { return false }
@@ -69,7 +74,7 @@ enum QueryClauses {
       guard !calls.hasQuotedWord, !query.isExec, query.top == nil, expressions.allSatisfy(\.isOwn) else { return false }
     }
     return !expressions.contains { $0.looksBesideRows || $0.calledNames.contains(where: givesList) }
-      && query.setOperations.allSatisfy { understands($0.query, givesList: givesList) }
+      && query.setOperations.allSatisfy { understands($0.query, isAggregate: isAggregate, givesList: givesList) }
   }
 
   private static func isOwn(_ query: SelectStatement) -> Bool {
