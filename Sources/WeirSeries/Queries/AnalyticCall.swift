@@ -123,6 +123,11 @@ final class AnalyticCall {
       return (try converted(try computed(name, [column(values)] + parameters), to: type), type)
     default: break
     }
+    if type.form == .time, name != "spread", name != "csum" {
+      // The script language counts a time as a number.
+      let shown = column(try clock.shown(values, type))
+      return try received(try computed(QueryDivision.names[name] ?? name, [shown] + parameters), areShown: true)
+    }
     guard type.isNumeric || (name == "spread" && type.form == .time) else {
       throw KernelError.type("`\(name)` needs numbers, got \(type.name)")
     }
