@@ -246,7 +246,7 @@ final class EventStreamCore: StreamCore {
 
   var wakeTime: Int64 {
     guard case .maxDelay = plan.options.windows.trigger else { return times.next }
-    if let windows { return windows.parked.values.reduce(.max) { min($0, $1.clockRule.wakeTime) } }
+    if let windows { return windows.firstWakeTime() }
     return groups.reduce(times.next) { min($0, $1.nested?.wakeTime ?? .max) }
   }
 

@@ -65,7 +65,10 @@ extension WindowStreamCore {
 
   var wakeTime: Int64 { clockRule.wakeTime }
 
-  func wake(now: Int64) { clockRule.wake(now: now) }
+  func wake(now: Int64) {
+    clockRule.wake(now: now)
+    cachedWakeTime = nil
+  }
 
   func output(now: Int64) throws -> [StreamOutput] {
     guard !earlyOutputs.isEmpty else { return try nextOutput(now: now) }

@@ -54,12 +54,23 @@ extension WindowStreamCore {
     finalWindows = nil
     guard !changes.isEmpty || lateRows.count > 0 || clockRule.hasWindows || unfilledGap != nil else { return }
     if !changes.isEmpty { timelines[partition].isSettled = false }
+    if let cached = cachedWakeTime { cachedWakeTime = min(cached, clockRule.wakeTime) }
     parked[partition] = ParkedState(
       changedStarts: changes.sorted().map(\.start), lateRows: lateRows, clockRule: clockRule, unfilledGap: unfilledGap)
     changes.removeAll()
     lateRows = LateRows()
     clockRule.removeWindows()
     unfilledGap = nil
+  }
+
+  /// The first `max_delay` timer of all partitions of a trigger. Each statement asks for it.
+  /// - Precondition: no partition is selected.
+  func firstWakeTime() -> Int64 {
+    if let cached = cachedWakeTime { return cached }
+    var first = Int64.max
+    for state in parked.values { first = min(first, state.clockRule.wakeTime) }
+    cachedWakeTime = first
+    return first
   }
 
   /// The rows that came too late, partition by partition for a trigger.
@@ -97,6 +108,7 @@ extension WindowStreamCore {
     move(&keptEntries)
     move(&floors)
     move(&parked)
+    cachedWakeTime = nil
     parked[partition]?.clockRule.moveWindows(to: partition)
   }
 

@@ -20,6 +20,8 @@ final class WindowStreamCore: StreamCore {
   var selected: Int?
   /// For a trigger: the state of the other partitions, as far as they have any.
   var parked: [Int: ParkedState] = [:]
+  /// The first timer in `parked`; nil after a timer has been removed.
+  var cachedWakeTime: Int64?
   /// By partition: the entries before its horizon whose keys are marked in the `RowLedger`.
   var keptEntries: [Int: [Word]] = [:]
   /// By partition: the table has lost the rows before this tick. See `WindowStreamCore+Expiry`.
