@@ -37,7 +37,8 @@ final class AnalyticQuery {
     for (number, item) in statement.items.enumerated() where item.expression.hasOver {
       guard let index = result.columns.index(of: Self.name(ofItem: number)) else { continue }
       let bound = try binder.bindKeepingKind(item.expression)
-      result.columns[index] = SeriesColumn(name: context.name(of: item), type: bound.type)
+      let name = columnName(of: item, among: result.columns.map(\.name))
+      result.columns[index] = SeriesColumn(name: name, type: bound.type)
       result.values[index] = try bound.values(scope.batch)
       result.untypedColumns.remove(index)
     }
@@ -56,6 +57,16 @@ final class AnalyticQuery {
   }
 
   private static func name(ofItem number: Int) -> String { TimeSeriesRows.computedPrefix + "item \(number)" }
+
+  /// A call without an alias is named after its function, as in an ordinary query.
+  private func columnName(of item: SelectItem, among names: [String]) -> String {
+    guard item.aliases.isEmpty, case .over(let written, _) = item.expression.kind else { return context.name(of: item) }
+    var call = written
+    if case .filtered(let inner, _) = written.kind { call = inner }
+    guard let function = call.call?.name, !function.isEmpty else { return context.name(of: item) }
+    let name: String = QueryDivision.names[function] ?? function
+    return ColumnNames.unique(names + [name]).last ?? name
+  }
 
   /// The result of the first step, and the column of each operand by its text. Each item keeps its position, which
   /// `group by 1` refers to. The operands that are no items are hidden columns.
