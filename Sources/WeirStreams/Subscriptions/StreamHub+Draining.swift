@@ -25,23 +25,27 @@ extension StreamHub {
     var stuck = try deliver(patienceMilliseconds, to: { $0.hasRows(of: owner) }, lanes: { $0.hasRows(of: owner) })
     if stuck == nil {
       let end = monitor.withLock { nextArrival() }
+      // The owed rows are a fixed set, so each handled row is progress, also while other writers lengthen the queue.
       stuck = try deliver(
-        patienceMilliseconds, to: { $0.endObserver?.owner === owner && $0.hasRows(before: end) }, lanes: { _ in false })
+        patienceMilliseconds, to: { $0.endObserver?.owner === owner && $0.hasRows(before: end) }, lanes: { _ in false },
+        depth: { Int.max - $0.counts.processed })
     }
     if let stuck { throw KernelError(.runtime, "\(stuck) made no progress; see the setting closeWaitSeconds") }
   }
 
   /// Flushes for as long as some queues have rows that are owed, and one of these queues gets shorter.
+  /// - Parameter depth: a positive number that falls when a subscription makes progress.
   /// - Returns: the name of a receiver that has not got its rows; nil when all have.
   /// - Throws: as `flush`.
   private func deliver(
     _ patienceMilliseconds: Int, to isOwed: @escaping (Subscription) -> Bool,
-    lanes isLaneOwed: @escaping (DispatchLane) -> Bool
+    lanes isLaneOwed: @escaping (DispatchLane) -> Bool,
+    depth: @escaping (Subscription) -> Int = { $0.unhandledRowCount() }
   ) throws -> String? {
     func queueDepths() -> [ObjectIdentifier: Int] {
       var depths: [ObjectIdentifier: Int] = [:]
       for subscription in topics.values where !subscription.hasReader && isOwed(subscription) {
-        depths[ObjectIdentifier(subscription)] = subscription.unhandledRowCount()
+        depths[ObjectIdentifier(subscription)] = depth(subscription)
       }
       for lane in lanes where isLaneOwed(lane) { depths[ObjectIdentifier(lane)] = lane.rowCount }
       return depths
