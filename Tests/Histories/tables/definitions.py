@@ -207,7 +207,11 @@ def save_table(state: State) -> bool:
         return False
     appends = bool(table) and state.chance.random() < 0.5
     if not appends:
-        table = Table(next(state.identities), "stored", _random_columns(state), state.databases[address[0]])
+        columns = _random_columns(state)
+        if table and shape(table.columns) == shape(columns):
+            # Only the rows are replaced, so backups still know the columns after they are renamed.
+            columns = table.columns
+        table = Table(next(state.identities), "stored", columns, state.databases[address[0]])
     rows = random_rows(state.chance, table.columns, 3)
     text = f'saveTable(database("local"), {table_literal(table.columns, rows)}, `{address[1]}, {str(appends).lower()})'
     _create(state, address, text, table.appended(rows))
