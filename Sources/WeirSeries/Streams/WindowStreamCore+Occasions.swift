@@ -95,8 +95,13 @@ extension WindowStreamCore {
       }
     }
     if rules.followsOpenings { draft.append(takeOpenings(), in: partition) }
-    let firstClosing = draft.events.count
+    var firstClosing = draft.events.count
     try takeClosings(&draft, fillsGap: isTrigger)
+    if rules.followsOpenings, isTrigger, fillsTail {
+      let openings = openEmptyIntervals(among: draft.events[firstClosing...])
+      draft.events.insert(contentsOf: openings, at: firstClosing)
+      firstClosing += openings.count
+    }
     timelines[partition].isSettled = !skipsGaps
     if rules.followsOpenings, allowsHorizons { noteClosed(draft.events[firstClosing...].map(\.occasion.start)) }
     if !rules.followsClosings { draft.events.removeSubrange(firstClosing...) }
@@ -191,6 +196,19 @@ extension WindowStreamCore {
       }
     }
     return found.sorted { $0.start < $1.start }
+  }
+
+  /// An interval without rows opens with the next window, or when it closes before that window has a row.
+  private func openEmptyIntervals(among closings: ArraySlice<TriggerEvent>) -> [TriggerEvent] {
+    closings.compactMap { closing in
+      let (start, end) = (closing.occasion.start, closing.occasion.end)
+      guard closing.place == nil, written[partition].contains(start), !opened[partition].contains(start) else {
+        return nil
+      }
+      opened[partition].insert(start)
+      let opening = StreamOccasion(event: .open, start: start, end: end, bounds: start...end - 1)
+      return TriggerEvent(partition: partition, occasion: opening)
+    }
   }
 
   /// The intervals without rows that adjoin a window and lie between it and another one.
