@@ -97,7 +97,8 @@ extension WindowStreamCore {
     if rules.followsOpenings { draft.append(takeOpenings(), in: partition) }
     var firstClosing = draft.events.count
     try takeClosings(&draft, fillsGap: isTrigger)
-    if rules.followsOpenings, isTrigger, fillsTail {
+    // Nested windows have no `readRows`. The empty intervals at the end of an outer window only close.
+    if rules.followsOpenings, isTrigger, fillsTail, readRows != nil {
       let openings = openEmptyIntervals(among: draft.events[firstClosing...])
       draft.events.insert(contentsOf: openings, at: firstClosing)
       firstClosing += openings.count
