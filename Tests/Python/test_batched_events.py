@@ -258,13 +258,13 @@ def test_explain_tells_why_events_are_computed_one_by_one(query, reason, tmp_pat
 
 
 @pytest.mark.parametrize(
-    ("clauses", "names"),
+    "clauses",
     [
-        ("into o tags(k timestamp as to_timestamp(case when tbname = 'b' then 'zz' else '2024' end, 'yyyy'))", "ac"),
-        ("stream_options(pre_filter(to_timestamp(n, 'yyyy') > 0)) into o", "a"),
+        "into o tags(k timestamp as to_timestamp(case when tbname = 'b' then 'zz' else '2024' end, 'yyyy'))",
+        "stream_options(pre_filter(to_timestamp(n, 'yyyy') > 0)) into o",
     ],
 )
-def test_an_error_of_one_partition_leaves_the_rows_of_an_earlier_one(tmp_path, clauses, names):
+def test_an_error_of_one_partition_leaves_the_rows_of_the_others(tmp_path, clauses):
     lines = ["create database d; use d; create stable t (ts timestamp, n varchar(9), who varchar(9)) tags (g int);"]
     lines += [f"create table {name} using t tags (1);" for name in "abc"]
     lines.append(
@@ -276,5 +276,5 @@ def test_an_error_of_one_partition_leaves_the_rows_of_an_earlier_one(tmp_path, c
     lines += [f"insert into {' '.join(rows)};", "select who from o order by who;"]
     lines.append("select message from information_schema.ins_streams;")
     written, status = run(tmp_path, lines)
-    assert written == [list(names)]
+    assert written == [["a", "c"]]
     assert "zz" in status[0][0]
