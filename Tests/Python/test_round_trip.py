@@ -315,8 +315,8 @@ SERVED_WAYS = [
     pytest.param(line_protocol, ["bool", "bigint", "bigint unsigned", "double", "varchar(12)"], id="line protocol"),
     pytest.param(tdengine_client, COMMON_TYPES, id="tdengine client"),
     pytest.param(dolphindb_client, COMMON_TYPES, id="dolphindb client"),
-    pytest.param(mqtt, COMMON_TYPES, id="mqtt", marks=pytest.mark.skip(reason="the times of messages lose their zone")),
-    pytest.param(notify, COMMON_TYPES, id="notify", marks=pytest.mark.skip(reason="events of rows may be dropped")),
+    pytest.param(mqtt, COMMON_TYPES, id="mqtt"),
+    pytest.param(notify, COMMON_TYPES, id="notify"),
 ]
 
 
