@@ -37,9 +37,10 @@ struct TimeBounds {
     guard !readsRows, let bound = try? context.constants.bind(expression), !bound.type.form.isFractional else {
       return nil
     }
-    // No row lies further away, and the windows around a moment can still be counted.
+    // No row lies further away, and the windows around a moment can still be counted. The tick before the lower
+    // limit still has a stored time.
     let limit = context.clock.precision.ticksMax + 1
-    return try context.tick(expression).map { max(-limit, min(limit, $0)) }
+    return try context.tick(expression).map { max(2 - limit, min(limit, $0)) }
   }
 
   /// Whether a condition holds exactly for the rows in its bounds, so that a scan of that range need not test it.
