@@ -145,6 +145,10 @@ struct ParameterLiterals {
       let side = try extend.map { try literal($0) }
       return .state(try states.map { try replacing(in: $0) }, extend: side, zeroth: zeroth)
     case .event(let start, let end): return .event(start: try replacing(in: start), end: try replacing(in: end))
+    case .count(let size, nil, let columns):
+      // The parser takes a name after the size for a column.
+      guard case .name(let name)? = columns.first?.kind, Self.isParameter(name.text) else { return window }
+      return .count(size, sliding: columns[0], columns: Array(columns.dropFirst()))
     case .count, .external: return window
     }
   }
