@@ -99,7 +99,8 @@ final class AnalyticCall {
     let rows = try indices(try computed(pick, [column(numbers)] + offsets))
     guard arguments.count == 3 else { return (try values.gather(rows), type) }
     let (own, fallback) = (VectorExpression(type) { _ in values }, try binder.bind(arguments[2]))
-    let isWidened = type.form == .integer && fallback.type.form.isFractional
+    let isTooLarge = fallback.type.form == .integer && fallback.known.map { type.integers?.contains($0.tick) } != true
+    let isWidened = type.form == .integer && !fallback.isNull && (fallback.type.form.isFractional || isTooLarge)
     let common = isWidened ? SeriesFunctions.commonType([own, fallback]) : type
     let both = try [own, fallback].map { try $0.converted(to: common, clock).values(scope.batch) }
     let places = rows.enumerated().map { row, found in found < 0 ? count + row : found }

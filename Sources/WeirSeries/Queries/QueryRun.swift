@@ -73,8 +73,11 @@ struct QueryRun {
     }
   }
 
-  /// Whether a type of numbers has no exact value for one of some strings or fractions.
+  /// Whether a type of numbers has no exact value for one of some strings or other numbers.
   private static func losesValues(_ values: Vector, of own: DataType, as type: DataType) -> Bool {
+    if let range = type.integers, let wider = own.integers, wider.clamped(to: range) != wider {
+      return values.words.contains { !$0.isNull && !range.contains($0) }
+    }
     guard type.isNumeric, own.form == .text || (own.form.isFractional && type.form == .integer) else { return false }
     return (0..<values.count).contains { row in
       let value = Scalar(values, at: row)
