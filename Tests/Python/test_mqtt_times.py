@@ -28,6 +28,10 @@ def milliseconds(instant):
     return round(instant.timestamp() * 1000)
 
 
+def is_repeated(local):
+    return local.fold or local.utcoffset() != local.replace(fold=1).utcoffset()
+
+
 def spellings(instants, zone):
     """Pairs of a time in a message and its milliseconds since 1970. No two have the same instant."""
     pairs = []
@@ -73,7 +77,7 @@ def test_the_zone_of_the_session_a_finer_table_and_a_refused_row(broker, tmp_pat
 
 @pytest.mark.parametrize("zone", ZONES)
 def test_a_function_gets_local_times(broker, tmp_path, zone):
-    distinct = [instant for instant in INSTANTS if not instant.astimezone(ZoneInfo(zone)).fold]
+    distinct = [instant for instant in INSTANTS if not is_repeated(instant.astimezone(ZoneInfo(zone)))]
     times, ticks = zip(*spellings(distinct, zone), strict=True)
     assert deliver(broker, tmp_path, JSON, "store", times, TZ=zone) == (list(ticks), "")
 
@@ -88,9 +92,6 @@ def test_a_local_time_in_the_repeated_hour_gives_one_notice(broker, tmp_path):
 @pytest.mark.parametrize("zone", ZONES)
 @pytest.mark.parametrize(("formatter", "parser"), [("Json", JSON), ("Csv", CSV)])
 def test_a_formatted_time_comes_back(broker, tmp_path, zone, formatter, parser):
-    def is_repeated(local):
-        return local.fold or local.utcoffset() != local.replace(fold=1).utcoffset()
-
     ticks = [milliseconds(instant) for instant in INSTANTS if not is_repeated(instant.astimezone(ZoneInfo(zone)))]
     script = f"""{TABLES}create table p.source (ts timestamp, v int);
         insert into p.source values {" ".join(f"({tick}, 1)" for tick in ticks)};

@@ -62,7 +62,7 @@ def written(query, values):
         ("select v from t where b = ?", [b"\x00\xff"]),
         ("select v from t where w <> ?", [""]),
         ("select replace(w, 'a', ?) from t", [""]),
-        ("select ? union all select w from t", [None]),
+        ("select ? from t union all select w from t", [None]),
         ("select top ? v from t", [2]),
         ("show tables like ?", ["t"]),
         ("select top ? v from o", [2]),

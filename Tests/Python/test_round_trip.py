@@ -165,6 +165,10 @@ def test_values_within_the_process(zone, way, tmp_path):
     with weir.connect(timezone=zone) as session:
         for kind, values in VALUES.items():
             trip = Trip(runner(session), kind, values, tmp_path)
+            if way == "files" and kind.startswith("varbinary"):
+                with pytest.raises(weir.Error, match="it holds zero bytes"):
+                    WAYS[way](trip, session)
+                continue
             WAYS[way](trip, session)
             assert trip.lost() == [], kind
 
