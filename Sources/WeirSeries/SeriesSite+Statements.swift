@@ -67,7 +67,13 @@ extension SeriesSite: TimeSeriesStatements {
     try sleep(for: query, variables, in: session)
     let (rows, clock) = try run(query, variables, maySpill: maySpill, in: session)
     var result = rows
-    if query.hints.contains(SelectStatement.exportHint) { try result.keepRepeatedHoursApart(clock) }
+    if query.hints.contains(SelectStatement.exportHint) {
+      try result.keepRepeatedHoursApart(clock)
+      // A TINYINT is shown as CHAR, which a file would get as a character.
+      for index in result.columns.indices where result.columns[index].type.kind == .integer(bytes: 1, isSigned: true) {
+        result.columns[index].type = DataType(.integer(bytes: 2, isSigned: true))
+      }
+    }
     if result.spilled != nil { return try result.shownInParts(clock, PartBudget(session)) }
     let table = try result.table(clock)
     try result.reportOrigins(of: table, clock, in: session)

@@ -164,11 +164,11 @@ WAYS = {
 def test_values_within_the_process(zone, way, tmp_path):
     with weir.connect(timezone=zone) as session:
         for kind, values in VALUES.items():
-            trip = Trip(runner(session), kind, values, tmp_path)
-            if way == "files" and kind.startswith("varbinary"):
+            zeros = [value for value in values if way == "files" and "\\x00" in repr(value)]
+            if zeros:
                 with pytest.raises(weir.Error, match="it holds zero bytes"):
-                    WAYS[way](trip, session)
-                continue
+                    files(Trip(runner(session), kind, zeros, tmp_path), session)
+            trip = Trip(runner(session), kind, [value for value in values if value not in zeros], tmp_path)
             WAYS[way](trip, session)
             assert trip.lost() == [], kind
 
