@@ -75,7 +75,7 @@ public struct Timestamp: Sendable, Hashable, Comparable, Codable, CustomStringCo
     return Int64(exactly: count).map { Timestamp($0, other) }
   }
 
-  /// The same instant in UTC; nil for a time without an offset, and beyond the range of its unit.
+  /// The instant in UTC; nil for a time without an offset, and beyond the range of its unit.
   package var inUTC: Timestamp? {
     guard let offsetSeconds else { return nil }
     if offsetSeconds == 0 { return Timestamp(count, unit) }

@@ -5,7 +5,7 @@ import WeirTables
 /// The part of a column of a time-series query that its form in the script language does not show.
 package enum ColumnOrigin: @unchecked Sendable {
   // Unchecked: nobody writes to the vector.
-  /// The same times in UTC.
+  /// The times of the column in UTC.
   case instants(Vector)
   /// The times are those of this zone. In an hour that occurs twice, they count as the first one.
   case zone(TimeZone)

@@ -86,7 +86,7 @@ extension ExpressionBinder {
 }
 
 extension WeirTables.Duration {
-  /// The same length as time-series SQL writes it.
+  /// The literal of this length in time-series SQL.
   /// - Throws: `.value` for business days and trading calendars.
   func seriesLiteral() throws -> DurationLiteral {
     guard unit != .businessDay, unit != .calendar else {

@@ -39,7 +39,7 @@ struct ParameterLiterals {
     return .number(NumberLiteral(text: String(number.magnitude), isNegative: number < 0, value: .long(number)))
   }
 
-  /// The same for a parameter only, because a column may hide a variable.
+  /// The literal for a parameter. Other variables stay, because a column may hide them.
   private func parameterLiteral(_ expression: Expression) throws -> Expression {
     guard case .name(let name) = expression.kind, Self.isParameter(name.text) else {
       return try replacing(in: expression)
@@ -47,7 +47,7 @@ struct ParameterLiterals {
     return try literal(expression)
   }
 
-  /// The same for a parameter with a length of time only.
+  /// The literal for a parameter that is a length of time.
   private func lengthLiteral(_ expression: Expression) throws -> Expression {
     guard case .name = expression.kind else { return try replacing(in: expression) }
     let replaced = try parameterLiteral(expression)
