@@ -7,6 +7,9 @@ import WeirTables
 /// 1. The same query without these calls gives the rows, groups or windows, and the *operands*: the largest parts of
 ///    the expressions that read the source and have no `over`.
 /// 2. The expressions are bound to that result, where each call is a further column (`AnalyticCall`).
+///
+/// Without groups, the functions and vectors of the script belong to the second step too. There a function that turns
+/// out to be an aggregate gives its value to each row, whereas it would reduce the first step to one row.
 final class AnalyticQuery {
   private let statement: SelectStatement
   private let source: SeriesSource
@@ -14,8 +17,10 @@ final class AnalyticQuery {
   private var context: QueryContext { run.context }
   private var operands: [Expression] = []
 
-  init(_ statement: SelectStatement, _ source: SeriesSource, _ run: QueryRun) {
-    self.statement = statement
+  init(_ statement: SelectStatement, _ source: SeriesSource, _ run: QueryRun) throws {
+    // The columns have the same names, whether this class runs the query or the script language does.
+    let columns = Set(source.columns.map { $0.name.lowercased() })
+    self.statement = try QueryDivision(statement, run.context, columns: columns).withAliases()
     self.source = source
     self.run = run
   }
@@ -24,7 +29,7 @@ final class AnalyticQuery {
   func result() throws -> SeriesResult {
     let hidden = OrderClause(statement, context).expressions
     let keys = statement.partition.map { statement.meaning(of: $0, source).expression }
-    for expression in statement.items.map(\.expression).filter(\.hasOver) + hidden { try collect(expression) }
+    for expression in statement.items.map(\.expression).filter(isOfSecondStep) + hidden { try collect(expression) }
     for key in keys { add(key) }
     let (rows, known) = try innerResult()
     let scope = AnalyticScope(rows.batch(now: context.now), known, columnNames: source.columns.map(\.name), context)
@@ -34,11 +39,10 @@ final class AnalyticQuery {
     result.columns.removeLast(result.hiddenCount)
     result.values.removeLast(result.hiddenCount)
     result.hiddenCount = hidden.count
-    for (number, item) in statement.items.enumerated() where item.expression.hasOver {
+    for (number, item) in statement.items.enumerated() where isOfSecondStep(item.expression) {
       guard let index = result.columns.index(of: Self.name(ofItem: number)) else { continue }
       let bound = try binder.bindKeepingKind(item.expression)
-      let name = columnName(of: item, among: result.columns.map(\.name))
-      result.columns[index] = SeriesColumn(name: name, type: bound.type)
+      result.columns[index] = SeriesColumn(name: context.name(of: item), type: bound.type)
       result.values[index] = try bound.values(scope.batch)
       result.untypedColumns.remove(index)
     }
@@ -58,16 +62,6 @@ final class AnalyticQuery {
 
   private static func name(ofItem number: Int) -> String { TimeSeriesRows.computedPrefix + "item \(number)" }
 
-  /// A call without an alias is named after its function, as in an ordinary query.
-  private func columnName(of item: SelectItem, among names: [String]) -> String {
-    guard item.aliases.isEmpty, case .over(let written, _) = item.expression.kind else { return context.name(of: item) }
-    var call = written
-    if case .filtered(let inner, _) = written.kind { call = inner }
-    guard let function = call.call?.name, !function.isEmpty else { return context.name(of: item) }
-    let name: String = QueryDivision.names[function] ?? function
-    return ColumnNames.unique(names + [name]).last ?? name
-  }
-
   /// The result of the first step, and the column of each operand by its text. Each item keeps its position, which
   /// `group by 1` refers to. The operands that are no items are hidden columns.
   private func innerResult() throws -> (SeriesResult, [String: VectorExpression]) {
@@ -76,7 +70,7 @@ final class AnalyticQuery {
     inner.limit = nil
     inner.top = nil
     inner.isDistinct = false
-    for (number, item) in statement.items.enumerated() where item.expression.hasOver {
+    for (number, item) in statement.items.enumerated() where isOfSecondStep(item.expression) {
       let name = Identifier(Self.name(ofItem: number), span: item.span, isQuoted: true)
       inner.items[number] = SelectItem(expression: Expression(.constant(.null)), aliases: [name], span: item.span)
     }
@@ -102,6 +96,22 @@ final class AnalyticQuery {
   }
 
   // MARK: Operands
+
+  private func isOfSecondStep(_ expression: Expression) -> Bool {
+    if expression.hasOver { return true }
+    guard statement.grouping.isEmpty, statement.window == nil, statement.partition.isEmpty, statement.range.isEmpty
+    else { return false }
+    var isFound = false
+    expression.forEachPart { part in
+      if part.isQuery { return false }
+      if case .name(let name) = part.kind, self.context.variables[name.text]?.cell.vector != nil, !self.isColumn(part) {
+        isFound = true
+      }
+      isFound = isFound || part.isScript
+      return !isFound
+    }
+    return isFound
+  }
 
   private func add(_ operand: Expression) {
     let text = operand.canonicalText
@@ -130,7 +140,7 @@ final class AnalyticQuery {
     case .tuple, .vector, .pair, .named, .partial, .template, .star: return false
     case .lambda(let function) where function.jsonMember == nil: return false
     default:
-      guard !part.hasOver else { return false }
+      guard !isOfSecondStep(part) else { return false }
       guard
         try part.contains({ self.isColumn($0) }) || part.calledFunctions.contains("rand")
           || context.namesAggregate(part)
@@ -184,6 +194,14 @@ final class AnalyticScope: ExpressionScope {
   func column(_ name: Identifier, of table: String?) throws -> VectorExpression? {
     if let table { return known["\(table).\(name.text)"] }
     return known[name.seriesText] ?? items[name.seriesText].map { add($0.values, $0.type, as: name.seriesText) }
+  }
+
+  func column(ofVariable values: Vector) throws -> VectorExpression? {
+    guard values.count == batch.count, !values.storage.isNested,
+      let type = DataType(values.type, scale: values.scale, context.clock.precision)
+    else { return nil }
+    batch.columns.append(try context.clock.received(values, type))
+    return .column(batch.columns.count - 1, type)
   }
 
   private func add(_ values: Vector, _ type: DataType, as text: String) -> VectorExpression {

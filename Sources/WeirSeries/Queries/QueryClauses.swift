@@ -77,7 +77,8 @@ enum QueryClauses {
       && query.setOperations.allSatisfy { understands($0.query, isAggregate: isAggregate, givesList: givesList) }
   }
 
-  private static func isOwn(_ query: SelectStatement) -> Bool {
+  /// Whether a query has a clause that only this dialect has.
+  static func isOwn(_ query: SelectStatement) -> Bool {
     query.window != nil || !query.partition.isEmpty || !query.range.isEmpty || query.every != nil || query.fill != nil
       || query.partitionLimit != nil || query.readsTags
       || ![nil, .inner, .left, .leftSemi, .right, .full, .cross].contains(query.joinKind)

@@ -11,9 +11,15 @@ final class QueryDivision {
   private let computed = ComputedColumns()
 
   /// - Parameters:
-  ///   - isVariable: whether the script has a variable of a name. A column of the name hides it.
-  init(_ query: SelectStatement, _ context: QueryContext, isVariable: @escaping (String) -> Bool) {
-    let columns = context.columnNames(of: query.source)
+  ///   - columns: the names of the columns of the source, in small letters; nil to look them up.
+  ///   - isVariable: whether the script has a variable of a name; nil for those of the context. A column of the name
+  ///     hides it.
+  init(
+    _ query: SelectStatement, _ context: QueryContext, columns: Set<String>? = nil,
+    isVariable: ((String) -> Bool)? = nil
+  ) {
+    let columns = columns ?? context.columnNames(of: query.source)
+    let isVariable = isVariable ?? { context.variables[$0] != nil }
     (self.query, name) = (query, context.name)
     self.isVariable = { !columns.contains($0.lowercased()) && isVariable($0) }
   }
@@ -34,6 +40,39 @@ final class QueryDivision {
     outer = try rewritten(outer)
     outer.source = TableSource(.table(Expression(.select(inner(source)), span: source.span)), span: source.span)
     return outer
+  }
+
+  /// The undivided query, with the names that the script language gives to the items that it would compute.
+  func withAliases() throws -> SelectStatement {
+    var named = query
+    var names: [String] = []
+    for (index, item) in query.items.enumerated() where !item.expression.isWildcard {
+      guard item.aliases.isEmpty, item.columnName == nil, !isOfRows(item.expression) else {
+        names.append(name(item))
+        continue
+      }
+      let expression = try TreeRewriter(replace: replacement).rewrite(item.expression)
+      names = ColumnNames.unique(names + [CodeNaming.columnName(expression)])
+      named.items[index].aliases = [Identifier(names[names.count - 1], span: item.span, isQuoted: true)]
+    }
+    return named
+  }
+
+  /// Runs both queries.
+  /// - Parameter select: runs the one on time-series tables.
+  func run(
+    _ variables: CapturedVariables, in session: SessionContext, select: (SelectStatement) throws -> Cell
+  ) throws -> Cell {
+    var (outer, variables) = (try outer(), variables)
+    guard let source = query.source else { return try select(query) }
+    let table = TimeSeriesRows.computedPrefix + "rows"
+    variables[table] = EmbeddedValue(try select(inner(source)))
+    outer.source = TableSource(.table(Expression(.name(Name(table)), span: source.span)), span: source.span)
+    let value = try session.evaluate(
+      CodeObject(.expression(Expression(.select(outer), span: query.span)), variables: variables))
+    guard let rows = value.table?.snapshot else { return value }
+    let kept = rows.names.indices.filter { !rows.names[$0].hasPrefix(TimeSeriesRows.computedPrefix) }
+    return .table(try Table(names: kept.map { rows.names[$0] }, columns: kept.map { rows.columns[$0] }))
   }
 
   private func inner(_ source: TableSource) -> SelectStatement {
