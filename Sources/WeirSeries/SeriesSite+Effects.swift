@@ -281,7 +281,10 @@ extension SeriesSite {
       }
     guard isRepeating else { return part }
     let (store, columns) = (part.store, part.rows.columns)
-    guard columns.map(\.storage) == store.columns.map(\.storage),
+    func fits(_ values: Vector, _ column: Vector) -> Bool {
+      values.storage == column.storage || (values.isIntegerColumn && column.isIntegerColumn)
+    }
+    guard columns.elementsEqual(store.columns, by: fits),
       part.tables.allSatisfy({ $0 < store.lines.count && -$0 <= part.newChildren.count })
     else { throw KernelError.shape("rows do not fit into \(rows.path)") }
     return part

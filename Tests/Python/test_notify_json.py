@@ -170,14 +170,14 @@ def test_an_empty_result_and_a_column_called_data(events):
 # The values of each type, as literals and as a receiver reads them.
 EDGES = {
     "bool": {"true": True, "false": False},
-    "tinyint": {"-127": -127, "127": 127},
-    "smallint": {"-32767": -32767, "32767": 32767},
-    "int": {"-2147483647": -(2**31) + 1, "2147483647": 2**31 - 1},
+    "tinyint": {"-128": -128, "127": 127},
+    "smallint": {"-32768": -32768, "32767": 32767},
+    "int": {"-2147483648": -(2**31), "2147483647": 2**31 - 1},
     "bigint": {str(number): number for number in (-(2**63) + 1, 2**53 + 1, 2**63 - 1)},
     "tinyint unsigned": {"0": 0, "255": 255},
     "smallint unsigned": {"65535": 65535},
     "int unsigned": {"4294967295": 2**32 - 1},
-    "bigint unsigned": {str(2**63 - 1): 2**63 - 1},
+    "bigint unsigned": {str(number): number for number in (2**63 - 1, 2**63, 2**64 - 1)},
     "float": {text: struct.unpack("f", struct.pack("f", float(text)))[0] for text in ("0.1", "3.4e38", "-1.2e-38")},
     "double": {text: float(text) for text in ("0.1", "1.7976931348623157e308", "5e-324", "-0.0", "1e16")},
     "decimal(38, 10)": {text: text for text in ("9" * 28 + "." + "9" * 10, "-0.0000000001", "1.5000000000")},

@@ -13,6 +13,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 import taosws
+from dolphindb.settings import DT_DECIMAL128
 
 import weir
 from conftest import Server
@@ -30,13 +31,13 @@ TEXTS = ["", " ", "NULL", "it's", 'a,"b"', "\\x41", "0", "温度"]
 VALUES = {
     "timestamp": TIMES,
     "bool": [False, True],
-    "tinyint": [-127, 0, 127],
-    "smallint": [-32767, 32767],
-    "int": [-(2**31) + 1, 2**31 - 1],
+    "tinyint": [-128, -127, 0, 127],
+    "smallint": [-32768, -32767, 32767],
+    "int": [-(2**31), -(2**31) + 1, 2**31 - 1],
     "bigint": [-(2**63) + 1, 2**53, 2**53 + 1, 2**63 - 1],
     "tinyint unsigned": [0, 255],
     "int unsigned": [0, 2**32 - 1],
-    "bigint unsigned": [0, 2**63 - 1],
+    "bigint unsigned": [0, 2**63 - 1, 2**63, 2**63 + 1, 2**64 - 2, 2**64 - 1],
     "float": [-0.5, 2.0**127],
     "double": [0.1, 0.1 + 2**-56, -1e-300, sys.float_info.max],
     "decimal(38, 2)": [Decimal("-0.01"), Decimal("9" * 36 + ".98"), Decimal("9" * 36 + ".99")],
@@ -44,8 +45,15 @@ VALUES = {
     "nchar(12)": TEXTS,
     "varbinary(12)": [b"", b"\x00\xff", b"A", b"\\x41"],
 }
-# These values are the null of a type in the script language, or beyond all of its integers.
-EXTREMES = {"tinyint": -128, "smallint": -32768, "int": -(2**31), "bigint": -(2**63), "bigint unsigned": 2**64 - 1}
+BEYOND = [
+    ("tinyint", -129),
+    ("smallint", -32769),
+    ("int", -(2**31) - 1),
+    ("bigint", -(2**63)),
+    ("bigint", 2**63),
+    ("bigint unsigned", -1),
+    ("bigint unsigned", 2**64),
+]
 
 
 def ticks(time):
@@ -164,11 +172,7 @@ WAYS = {
 def test_values_within_the_process(zone, way, tmp_path):
     with weir.connect(timezone=zone) as session:
         for kind, values in VALUES.items():
-            zeros = [value for value in values if way == "files" and "\\x00" in repr(value)]
-            if zeros:
-                with pytest.raises(weir.Error, match="it holds zero bytes"):
-                    files(Trip(runner(session), kind, zeros, tmp_path), session)
-            trip = Trip(runner(session), kind, [value for value in values if value not in zeros], tmp_path)
+            trip = Trip(runner(session), kind, values, tmp_path)
             WAYS[way](trip, session)
             assert trip.lost() == [], kind
 
@@ -199,16 +203,13 @@ def test_appends_of_a_script_keep_their_values_or_give_a_notice(zone, tmp_path, 
 
 
 @pytest.mark.parametrize("way", ["literals", "parameters"])
-@pytest.mark.parametrize("kind", EXTREMES)
-def test_an_extreme_integer_is_kept_or_refused(kind, way, tmp_path):
+@pytest.mark.parametrize(("kind", "value"), BEYOND)
+def test_an_integer_beyond_its_type_is_refused(kind, value, way, tmp_path):
     with weir.connect() as session:
-        trip = Trip(runner(session), kind, [EXTREMES[kind]], tmp_path)
-        try:
+        trip = Trip(runner(session), kind, [value], tmp_path)
+        with pytest.raises(weir.Error) as refusal:
             WAYS[way](trip, session)
-        except weir.Error as error:
-            assert error.kind == "range" and trip.run("select * from d.o") == []
-        else:
-            assert trip.lost() == []
+        assert refusal.value.kind == "range" and trip.run("select * from d.o") == []
 
 
 @pytest.mark.parametrize(
@@ -218,23 +219,27 @@ def test_an_extreme_integer_is_kept_or_refused(kind, way, tmp_path):
         ("select cast(32768 as smallint)", -32768),
         ("select lag(s, 1, 40000) over (order by ts) from t limit 1", 40000),
         ("select s from t where ts < 0 union all select 40000", 40000),
-        ("select s from t where ts < 0 union all select 'word'", "word"),
         ("select sum(u) from t", 2**64 - 2),
         ("select sum(u) from (select cast(4611686018427387904 as bigint unsigned) u from t)", 2**63),
         ("select csum(u) from t limit 1 offset 1", 2**64 - 2),
         ("select sum(u) over () from t limit 1", 2**64 - 2),
     ],
 )
-def test_a_result_beyond_its_type_is_right_or_reported(query, right, capsys):
+def test_a_result_beyond_its_type_is_right(query, right):
     with weir.connect() as session:
         session.run("create database d; use d; create table t (ts timestamp, s smallint, u bigint unsigned)")
         session.run(f"insert into t values (0, 1, {2**63 - 1}) (2000, 2, {2**63 - 1})")
-        try:
-            rows = session.run(query).fetchall()
-        except weir.Error as error:
-            assert error.kind == "range"
-        else:
-            assert rows == [(right,)] or "weir: " in capsys.readouterr().err
+        assert session.run(query).fetchall() == [(right,)]
+
+
+def test_a_value_that_a_union_or_subscription_changes_gives_a_notice(capsys):
+    with weir.connect() as session:
+        session.run("create database d; use d; create table t (ts timestamp, s smallint)")
+        session.run("select s from t union all select 'word'")
+        assert "changes values" in capsys.readouterr().err
+        session.run('subscribeTable(tableName="t", msgAsTable=true, handler=def(msg) {})')
+        session.run("insert into t values (1, -32768)")
+        assert "a subscription gets null" in capsys.readouterr().err
 
 
 # The ways through a server, whose zone is that of its environment
@@ -254,7 +259,7 @@ def rest(trip, site):
 
 
 def line_protocol(trip, site):
-    suffix = {"bigint": "i", "bigint unsigned": "u"}.get(trip.kind, "")
+    suffix = {"tinyint": "i8", "bigint": "i", "bigint unsigned": "u"}.get(trip.kind, "")
     lines = [f"m v={json.dumps(value, ensure_ascii=False)}{suffix} {key}" for key, value in trip.rows]
     assert site.server.request("/influxdb/v1/write?db=d&precision=u", "\n".join(lines)).status == 204
     trip.run("insert into d.o select _ts, v from d.m")
@@ -264,7 +269,9 @@ def tdengine_client(trip, site):
     column = {
         "timestamp": taosws.micros_timestamps_to_column,
         "bool": taosws.bools_to_column,
+        "tinyint": taosws.tiny_ints_to_column,
         "bigint": taosws.big_ints_to_column,
+        "bigint unsigned": taosws.unsigned_big_ints_to_column,
         "double": taosws.doubles_to_column,
         "varchar(12)": taosws.varchar_to_column,
     }[trip.kind]
@@ -284,7 +291,11 @@ def dolphindb_client(trip, site):
     trip.rows = [(key, value) for key, value in trip.rows if value != "" and value not in TIMES[3:5]]
     trip.insert("t")
     session = client(site.server)
-    session.upload({"rows": session.run("select * from d.t")})
+    rows = session.run("select * from d.t")
+    if trip.kind == "bigint unsigned":
+        # The client takes a column of `Decimal` objects for DECIMAL64, unless the frame declares another type.
+        rows.__DolphinDB_Type__ = {"v": [DT_DECIMAL128, 0]}
+    session.upload({"rows": rows})
     session.run("insert into d.o select * from rows")
     session.close()
 
@@ -314,13 +325,14 @@ def notify(trip, site):
 
 
 COMMON_TYPES = ["timestamp", "bool", "bigint", "double", "varchar(12)"]
+WIDENED_TYPES = ["tinyint", "bigint unsigned"]
 SERVED_WAYS = [
     pytest.param(rest, list(VALUES), id="rest"),
-    pytest.param(line_protocol, ["bool", "bigint", "bigint unsigned", "double", "varchar(12)"], id="line protocol"),
-    pytest.param(tdengine_client, COMMON_TYPES, id="tdengine client"),
-    pytest.param(dolphindb_client, COMMON_TYPES, id="dolphindb client"),
+    pytest.param(line_protocol, ["bool", "bigint", "double", "varchar(12)", *WIDENED_TYPES], id="line protocol"),
+    pytest.param(tdengine_client, COMMON_TYPES + WIDENED_TYPES, id="tdengine client"),
+    pytest.param(dolphindb_client, COMMON_TYPES + WIDENED_TYPES, id="dolphindb client"),
     pytest.param(mqtt, COMMON_TYPES, id="mqtt"),
-    pytest.param(notify, COMMON_TYPES, id="notify"),
+    pytest.param(notify, COMMON_TYPES + WIDENED_TYPES, id="notify"),
 ]
 
 

@@ -93,6 +93,12 @@ import WeirHost
     #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected.txt -") == "")
   }
 
+  @Test(arguments: ["", "6"]) func integersKeepTheirNullsAndTheirRange(format: String) throws {
+    let (sandbox, folder) = (try Sandbox(), "'\(Self.samples)/integers'")
+    #expect(try sandbox.run("mkdir home; tar -C home -xzf \(folder)/home\(format).tar.gz") == "")
+    #expect(try sandbox.run("weir \(folder)/read.dos | diff \(folder)/expected\(format).txt -") == "")
+  }
+
   @Test func heldStreamsAndHorizonsOpen() throws {
     let unpack = "mkdir home; tar -C home -xzf '\(Self.samples)/streams/home.tar.gz';"
     let script = """

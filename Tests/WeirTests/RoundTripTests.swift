@@ -48,7 +48,9 @@ import WeirFoundation
   @Test(arguments: zones) func edgeValuesComeBackAndFindTheirRows(zone: String) throws {
     try check(Self.dates, as: "timestamp", in: zone)
     try check([false, true], as: "bool", in: zone)
-    try check([-127, 127] as [Int8], as: "tinyint", in: zone)
+    try check([-127, .min, .max] as [Int8], as: "tinyint", in: zone)
+    try check([1, .min] as [Int32], as: "int", in: zone)
+    try check([1, 1 << 63, .max - 1, .max] as [UInt64], as: "bigint unsigned", in: zone)
     try check([-.max, 1 << 53 + 1, .max] as [Int64], as: "bigint", in: zone)
     try check([0, .max] as [UInt32], as: "int unsigned", in: zone)
     try check([0.1, .greatestFiniteMagnitude] as [Float], as: "float", in: zone)

@@ -13,6 +13,18 @@ from ._values import to_python
 Parameters = Sequence[object] | Mapping[str, object]
 
 
+def _bindable(value: object) -> object:
+    """Integers that only a BIGINT UNSIGNED holds become decimals, which is how scripts have them."""
+    items: list[Any] = value if isinstance(value, list) else [value]
+    numbers = [item for item in items if item is not None]
+    if not numbers or any(type(number) is not int for number in numbers) or not 2**63 <= max(numbers) < 2**64:
+        return value
+    from decimal import Decimal
+
+    decimals = [None if item is None else Decimal(item) for item in items]
+    return decimals if isinstance(value, list) else decimals[0]
+
+
 class Query:
     """`values` has the parameters under the names that `weir_execute` takes."""
 
@@ -22,9 +34,9 @@ class Query:
         self.text = text
         self._words: list[str] = to_python(Handle.of(lib.weir_tokens, c_string(text, "a script"))).to_list()
         if isinstance(parameters, Mapping):
-            self.values = [(f"${name}", value) for name, value in parameters.items()]
+            self.values = [(f"${name}", _bindable(value)) for name, value in parameters.items()]
         else:
-            self.values = [("?", value) for value in parameters]
+            self.values = [("?", _bindable(value)) for value in parameters]
 
     def _word(self, index: int) -> str:
         return self._words[index].lower() if 0 <= index < len(self._words) else ""

@@ -123,7 +123,7 @@ extension Field {
 
 extension ElementType {
   fileprivate func isWider(than other: ElementType) -> Bool {
-    if other == .void || self == .any || (self == .double && other == .long) { return true }
+    if other == .void || self == .any || ((self == .double || self == .decimal128) && other == .long) { return true }
     guard isTemporal, other.isTemporal, self != .month else { return false }
     return other == .month || nanosecondsPerUnit < other.nanosecondsPerUnit
   }

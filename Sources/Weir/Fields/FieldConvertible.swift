@@ -21,7 +21,10 @@ public protocol FieldConvertible: Bindable {
 extension FieldConvertible {
   public func boundValue() throws -> Value {
     let field = try field
-    guard let cell = try WeirError.catching({ try field.cell(declared: Self.fieldType) }) else {
+    // An integer that its own type has as null, or lacks, gets a wider type.
+    let wider = Self.fieldType?.elementType.category == .integral ? nil : Self.fieldType
+    guard let cell = try WeirError.catching({ try field.cell(declared: Self.fieldType) ?? field.cell(declared: wider) })
+    else {
       throw WeirError(.range, "the \(Self.self) \(field.shortText) is out of the range of its type in the language")
     }
     guard let exact = field.exactForm else { return Value(cell) }
@@ -54,14 +57,19 @@ extension FieldConvertible where Self: FixedWidthInteger {
 
   public var field: Field {
     get throws {
-      guard let integer = Int64(exactly: self) else { throw WeirError(.range, "\(self) is out of the range of LONG") }
-      return .integer(integer)
+      if let integer = Int64(exactly: self) { return .integer(integer) }
+      guard let large = UInt64(exactly: self), let number = FixedDecimal(unscaled: Int128(large), scale: 0) else {
+        throw WeirError(.range, "\(self) is out of the range of LONG")
+      }
+      return .decimal(number)
     }
   }
 
   public init?(field: Field) {
     switch field {
     case .integer(let integer): self.init(exactly: integer)
+    // A result with a BIGINT UNSIGNED beyond LONG has this type.
+    case .decimal(let number) where number.scale == 0: self.init(exactly: number.unscaled)
     // From 2^53 on, a DOUBLE may be a rounded integer.
     case .number(let number) where number.magnitude < 0x1p53: self.init(exactly: number)
     default: return nil

@@ -5,7 +5,7 @@ import WeirTables
 final class TableDraft {
   private struct ColumnDraft {
     /// The elements, in the type of the target's column; nil for a column whose type follows from its values.
-    let vector: Vector?
+    var vector: Vector?
     var fields: [Field] = []
     var swiftType: Any.Type = Field.self
     var declared: ValueType?
@@ -97,11 +97,16 @@ final class TableDraft {
       guard columns[column].count < rowCount else { throw WeirError(.shape, "\(location(column)): a second value") }
       try fill(column)
     }
+    if case .decimal = field, series == nil, Element.fieldType == .long {
+      throw WeirError(.range, "\(location(column)): \(field.shortText) is out of the range of LONG")
+    }
     if series != nil { field = try seriesField(field, column) }
     if let vector = columns[column].vector { return try append(field, Element.self, to: vector, column) }
     columns[column].fields.append(field)
-    // A tag gets all digits of an instant, and bytes as their text.
-    guard let declared = Element.fieldType, !columns[column].hasInstants, !columns[column].isBinary else { return }
+    // A tag gets all digits of an instant, bytes as their text, and integers in a type that has all of them.
+    guard let declared = Element.fieldType, !columns[column].hasInstants, !columns[column].isBinary,
+      series == nil || declared.elementType.category != .integral
+    else { return }
     let isUniform = columns[column].declared == nil || columns[column].swiftType == Element.self
     columns[column].declared = columns[column].declared ?? declared
     columns[column].swiftType = isUniform ? Element.self : Field.self
@@ -118,6 +123,19 @@ final class TableDraft {
         throw WeirError(.type, "\(location(column)): a column takes instants, or times without a zone, but not both")
       }
       return .timestamp(instant ?? time)
+    case .integer(let number) where number < 0:
+      if let vector = columns[column].vector, vector.type.category == .integral,
+        Cell.checked(number, vector.type) == nil, Cell.checked(number + 1, vector.type) != nil
+      {
+        // The smallest integer of the type is a value there.
+        columns[column].vector = try vector.cast(to: .long)
+      }
+      return field
+    case .decimal(let number) where number.scale == 0 && number.unscaled > Int64.max:
+      if let vector = columns[column].vector, vector.type == .long {
+        columns[column].vector = try vector.cast(to: .decimal128)
+      }
+      return field
     default: return field
     }
   }

@@ -38,7 +38,7 @@ final class LineMeasurement {
   init(_ name: String, line: Int) { (self.name, self.line) = (name, line) }
 }
 
-/// The values of one field: LONG for integers and truth values, DOUBLE, or STRING.
+/// The values of one field, in the form in which values are computed with.
 final class LineField {
   let name: String
   /// The key as it is written, with its escapes.
@@ -49,6 +49,7 @@ final class LineField {
   let values: Vector
   private let numbers: FixedVector?
   private let nullBits: Int64
+  private let isUnsigned: Bool
   /// The length of the longest string, in the unit of the type.
   var length = 1
   /// Whether some point lacks the field.
@@ -59,6 +60,7 @@ final class LineField {
     let form = DataType(kind).form
     values = try form.stored.empty(capacity: 64)
     numbers = values as? FixedVector
+    isUnsigned = form == .unsigned
     nullBits = form == .real ? Int64(bitPattern: Double.null.bitPattern) : .null
   }
 
@@ -69,12 +71,18 @@ final class LineField {
     let missing = count - values.count
     guard missing > 0 else { return }
     isSparse = true
-    guard let numbers else { return try values.append(contentsOf: try Vector.nulls(.string, count: missing)) }
+    guard let numbers, !isUnsigned else {
+      return try values.append(contentsOf: try Vector.nulls(values.type, count: missing))
+    }
     try numbers.extend(missing).initializeMemory(as: Int64.self, repeating: nullBits, count: missing)
   }
 
-  /// - Parameter bits: an integer, or the bit pattern of a DOUBLE.
-  func append(bits: Int64) throws { try numbers?.extend(1).storeBytes(of: bits, as: Int64.self) }
+  /// - Parameter bits: see `LineScanner.Value.bits`.
+  func append(bits: Int64) throws {
+    guard let element = try numbers?.extend(1) else { return }
+    guard isUnsigned else { return element.storeBytes(of: bits, as: Int64.self) }
+    element.storeBytes(of: Int128(UInt64(bitPattern: bits)), as: Int128.self)
+  }
 }
 
 /// A tag of a series.
@@ -88,7 +96,7 @@ struct LineTag {
     switch DataType(kind).form {
     case .text: .text(value)
     case .real: Double(value).map { DataType(kind).stored(.real($0)) } ?? .null
-    default: Int64(value).map { .integer($0) } ?? .null
+    default: Int128(value).map { Scalar(whole: $0) } ?? .null
     }
   }
 }

@@ -6,7 +6,7 @@ import WeirTables
 struct LineScanner {
   struct Value {
     let kind: DataType.Kind
-    /// An integer, or the bit pattern of a DOUBLE.
+    /// An integer, or the bit pattern of a DOUBLE or a BIGINT UNSIGNED.
     var bits: Int64 = 0
     /// A string without its quotes, with its escapes.
     var text: TextBytes?
@@ -191,12 +191,13 @@ struct LineScanner {
     }
     guard letter == UInt8(ascii: "i") || letter == UInt8(ascii: "u") else { return nil }
     let type = DataType(.integer(bytes: Int(width / 8), isSigned: letter == UInt8(ascii: "i")))
-    guard let number = Self.integer(digits), type.integers?.contains(number) == true else {
+    let number = Self.integer(digits).map { Int128($0) } ?? UInt64(digits.string).map { Int128($0) }
+    guard let number, type.holds(number) else {
       let isWhole = digits.count > 1 && digits.dropFirst().allSatisfy { $0 &- 48 <= 9 }
       if isWhole { throw outOfRange(token, type) }
       return nil
     }
-    return Value(kind: type.kind, bits: number)
+    return Value(kind: type.kind, bits: Int64(truncatingIfNeeded: number))
   }
 
   private func outOfRange(_ token: TextBytes, _ type: DataType) -> KernelError {

@@ -56,8 +56,12 @@ package struct OpenTSDBParser {
     try LineScanner.scanning(word + [LineScanner.newline], line: line) { scanner in
       let value = try scanner.value()
       guard scanner.take("\n") else { throw error("a blank is expected after the value") }
-      let isReal = DataType(value.kind).form == .real
-      let number: Scalar = isReal ? .real(Double(bitPattern: UInt64(bitPattern: value.bits))) : .integer(value.bits)
+      let number: Scalar =
+        switch DataType(value.kind).form {
+        case .real: .real(Double(bitPattern: UInt64(bitPattern: value.bits)))
+        case .unsigned: Scalar(whole: Int128(UInt64(bitPattern: value.bits)))
+        default: .integer(value.bits)
+        }
       result = (value.kind, value.text.map { .text(ForeignBytes.text($0)) } ?? number)
     }
     return result

@@ -312,7 +312,8 @@ package struct PreparedInsert {
       try given[index].map { try family.tags[index].values(of: $0, context.clock.precision) }
     }
     return group.newChildren.enumerated().map { row, child in
-      InsertPart.NewChild(name: child.name, tags: tags.map { $0.map { Scalar($0, at: row) } ?? .null })
+      let own = zip(tags, family.tags).map { values, tag in values.map { Scalar($0, at: row, tag.type.form) } ?? .null }
+      return InsertPart.NewChild(name: child.name, tags: own)
     }
   }
 

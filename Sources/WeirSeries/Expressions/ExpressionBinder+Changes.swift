@@ -12,8 +12,20 @@ extension ExpressionBinder {
     _ operation: BinaryOperator, _ left: VectorExpression, _ right: VectorExpression
   ) -> VectorExpression? {
     guard isExact, [.add, .subtract, .multiply, .modulo].contains(operation),
-      [left, right].allSatisfy({ $0.type.form == .integer && $0.type.sessionElement == nil })
+      [left, right].allSatisfy({ $0.type.form.isInteger && $0.type.sessionElement == nil })
     else { return nil }
+    if left.type.form == .unsigned || right.type.form == .unsigned {
+      return .wholes(left.converted(to: .bigintUnsigned, clock), right.converted(to: .bigintUnsigned, clock)) {
+        if operation == .modulo { return $1 == 0 ? .null : $0 % $1 }
+        let value =
+          operation == .multiply
+          ? DecimalValue.scaled($0, by: $1, over: 1) : DecimalValue.sum($0, operation == .add ? $1 : -$1)
+        guard value.magnitude <= UInt64.max else {
+          throw KernelError.range("a result is out of the range of BIGINT UNSIGNED")
+        }
+        return value
+      }
+    }
     return .integers([left, right], .bigint) { row in
       if operation == .modulo { return row[1] == 0 ? .null : row[0] % row[1] }
       let (value, isOver) =
@@ -30,7 +42,7 @@ extension ExpressionBinder {
   /// A result that fails where the binder `isExact` and DOUBLE may have rounded it or an integer among its operands.
   func exact(_ result: VectorExpression, of operands: [VectorExpression]) -> VectorExpression {
     guard isExact, result.type.form == .real else { return result }
-    let integers = operands.filter { $0.type.form == .integer }
+    let integers = operands.filter { $0.type.form.isInteger }
     return VectorExpression(result.type, isConstant: result.isConstant) { batch in
       let values = try result.values(batch)
       for numbers in try integers.map({ try $0.values(batch) }) + [values] {

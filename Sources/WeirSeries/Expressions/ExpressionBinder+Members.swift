@@ -93,7 +93,7 @@ extension ExpressionBinder {
     let forms = [value.form, member.form]
     if forms == [.text, .text] { return value.hasNormalForm || member.hasNormalForm ? nil : .text }
     if forms.contains(.time) { return .timestamp }
-    if forms.contains(where: \.isDecimal), !forms.contains(.real), !forms.contains(.text) { return value }
+    if forms.contains(where: \.isWide), !forms.contains(.real), !forms.contains(.text) { return value }
     return forms.contains { $0.isFractional || $0 == .text } ? .double : .bigint
   }
 

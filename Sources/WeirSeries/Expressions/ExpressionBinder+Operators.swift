@@ -30,7 +30,11 @@ extension ExpressionBinder {
       return .condition(
         operation.kernel, operands[0].converted(to: .text, clock), operands[1].converted(to: .text, clock))
     }
-    if forms.contains(where: \.isDecimal), forms.allSatisfy({ $0.isDecimal || $0 == .integer || $0 == .boolean }) {
+    if forms.contains(where: \.isWide), forms.allSatisfy({ $0.isWide || $0 == .integer || $0 == .boolean }) {
+      guard forms.contains(where: \.isDecimal) else {
+        let operands = [left, right].map { $0.converted(to: .bigintUnsigned, clock) }
+        return .comparingWholes(operation.kernel, operands[0], operands[1])
+      }
       return .decimals(left, right, .bool) { .integer(operation.holds($0, $1) ? 1 : 0) }
     }
     let type: DataType =
@@ -51,9 +55,9 @@ extension ExpressionBinder {
   ) throws -> VectorExpression {
     let operands = [left, right].map { operand -> VectorExpression in
       if operand.known == .integer(.min) { return .constant(.real(-0x1p63), .double) }
-      guard !operand.isNull, operand.type.form == .integer || operand.type.form == .time else { return operand }
+      guard !operand.isNull, operand.type.form.isInteger || operand.type.form == .time else { return operand }
       // Every other integer is greater, also one that a DOUBLE would round to -2^63.
-      return .reals([operand.converted(to: .bigint, clock)], .double) { _ in 0 }
+      return .reals([operand.converted(to: .double, clock)], .double) { _ in 0 }
     }
     return try comparison(operation, operands[0], operands[1])
   }

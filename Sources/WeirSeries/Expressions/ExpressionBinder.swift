@@ -14,6 +14,9 @@ protocol ExpressionScope: AnyObject {
   /// - Returns: nil when there is no such column.
   func column(_ name: Identifier, of table: String?) throws -> VectorExpression?
 
+  /// A vector of the script as a column; nil unless the scope has all its rows at hand, and as many as the vector.
+  func column(ofVariable values: Vector) throws -> VectorExpression?
+
   /// For suggestions.
   var columnNames: [String] { get }
 }
@@ -21,6 +24,7 @@ protocol ExpressionScope: AnyObject {
 extension ExpressionScope {
   var columnNames: [String] { [] }
   func whole(_ expression: Expression) -> VectorExpression? { nil }
+  func column(ofVariable values: Vector) -> VectorExpression? { nil }
 }
 
 extension KernelError {
@@ -128,6 +132,7 @@ struct ExpressionBinder {
     case .bool(let value): return .constant(.integer(value ? 1 : 0), .bool)
     case .number(let literal):
       if let whole = literal.bigint { return .constant(.integer(whole), .bigint) }
+      if !isFormat4, let whole = literal.unsigned { return .constant(whole, .bigintUnsigned) }
       if literal.duration != nil { return .constant(.integer(try ticks(expression)), .bigint) }
       guard let value = Double((literal.isNegative ? "-" : "") + literal.text) else {
         throw KernelError.value("`\(literal.text)` is no number")
@@ -182,8 +187,13 @@ struct ExpressionBinder {
       let holds = condition(operand)
       return .condition(of: [holds]) { try OperatorKernel.not(.vector(holds.flags($0))).elements }
     case .negate:
-      let number =
-        operand.type.form == .integer || operand.type.isDecimal ? operand : operand.converted(to: .double, clock)
+      let type: DataType =
+        switch operand.type.form {
+        case .integer, .decimal: operand.type
+        case .unsigned: SeriesFunctions.commonType([operand, .constant(.integer(-1), .bigint)])
+        default: .double
+        }
+      let number = type == operand.type ? operand : operand.converted(to: type, clock)
       return number.mapped(to: number.type) { try OperatorKernel.negate(.vector($0)).elements }
     }
   }
@@ -216,7 +226,7 @@ struct ExpressionBinder {
     case .and, .or, .orSign: return joined([condition(first), condition(second)], by: operation)
     case .add, .subtract, .multiply, .divide, .ratio, .modulo:
       // `1656668180503+1s` and `'2022-07-01'+1s` are moments, as `now+1s` is.
-      let isMoment = right.isDuration && (first.type.form == .integer || first.type.form == .text)
+      let isMoment = right.isDuration && (first.type.form.isInteger || first.type.form == .text)
       let isLength = left.isDuration && second.type.form == .text
       if !left.isDuration, !right.isDuration, first.type.form == .time || second.type.form == .time {
         try requireNoTicks()
@@ -228,6 +238,10 @@ struct ExpressionBinder {
       let result = try arithmetic(operation, isMoment ? moment(first) : first, isLength ? moment(second) : second)
       return exact(result, of: [first, second])
     case .bitAnd, .bitOr:
+      if first.type.form == .unsigned || second.type.form == .unsigned {
+        let operands = [first, second].map { $0.converted(to: .bigintUnsigned, clock) }
+        return .wholes(operands[0], operands[1]) { [isAnd = operation == .bitAnd] in isAnd ? $0 & $1 : $0 | $1 }
+      }
       let operands = [first, second].map { $0.converted(to: .bigint, clock) }
       return .arithmetic(operation.kernel, operands[0], operands[1], .bigint)
     default: throw KernelError.unsupported("there is no operator `\(operation.rawValue)` for time-series tables")
@@ -434,6 +448,11 @@ extension Expression {
     default: [self]
     }
   }
+}
+
+extension NumberLiteral {
+  /// The value of an integer that only BIGINT UNSIGNED holds; nil for any other number.
+  fileprivate var unsigned: Scalar? { isNegative ? nil : UInt64(text).map { Scalar(whole: Int128($0)) } }
 }
 
 extension Constant {

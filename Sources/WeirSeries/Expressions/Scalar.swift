@@ -24,7 +24,7 @@ enum Scalar: Sendable, Hashable {
     }
   }
 
-  /// Strings are equal when their bytes are.
+  /// Strings are equal when their bytes are. An integer equals the decimal without a fraction that has its digits.
   static func == (left: Scalar, right: Scalar) -> Bool {
     switch (left, right) {
     case (.null, .null): true
@@ -32,7 +32,18 @@ enum Scalar: Sendable, Hashable {
     case (.real(let first), .real(let second)): first == second
     case (.decimal(let first), .decimal(let second)): first == second
     case (.text(let first), .text(let second)): first.hasSameBytes(as: second)
+    case (.integer, .decimal), (.decimal, .integer): left.exactNumber == right.exactNumber
     default: false
+    }
+  }
+
+  func hash(into hasher: inout Hasher) {
+    switch self {
+    case .null: hasher.combine(0 as UInt8)
+    case .integer(let number): hasher.combine(number)
+    case .real(let number): hasher.combine(number)
+    case .decimal(let number): hasher.combine(Int64(truncatingIfNeeded: number.units))
+    case .text(let text): hasher.combine(text)
     }
   }
 
@@ -69,8 +80,8 @@ enum Scalar: Sendable, Hashable {
     case (_, .real): number.map { .real($0) } ?? .null
     case (_, .decimal(let scale)): decimal(scale).map { .decimal($0) } ?? .null
     case (_, .boolean): .integer(number == 0 ? 0 : 1)
-    case (.decimal(let value), .integer), (.decimal(let value), .time): .integer(value.whole)
-    case (_, .integer), (_, .time): .integer(TextNumber.whole(number ?? 0))
+    case (_, .integer), (_, .time): .integer(max(-.max, Int64(clamping: whole ?? 0)))
+    case (_, .unsigned): Scalar(whole: min(max(whole ?? 0, -Int128(Int64.max)), Int128(UInt64.max)))
     case (.integer(let value), .text): .text(String(value))
     case (.real(let value), .text): .text(NumberText.shortest(value))
     case (.decimal(let value), .text): .text(value.text)

@@ -7,17 +7,14 @@ extension SeriesFunctions {
   static func cast(
     _ operand: VectorExpression, to type: DataType, _ clock: SeriesClock, keepsOverflow: Bool = true
   ) -> VectorExpression {
-    if !keepsOverflow, [.integer, .real].contains(type.form) { return fitted(operand, to: type, clock) }
+    if !keepsOverflow, type.form.isInteger || type.form == .real { return fitted(operand, to: type, clock) }
+    if case .integer = type.kind { return wrapped(operand, to: type, clock) }
     let converted = operand.converted(to: type, clock)
     if type.hasNormalForm {
       // A value that the type cannot hold becomes null.
       return .scalars([converted], type) { values in (try? type.normalized(values[0])) ?? .null }
     }
     switch type.form {
-    case .integer:
-      guard case .integer(let bytes, let isSigned) = type.kind, bytes < 8 else { return converted }
-      let (unused, mask) = (Int64(64 - 8 * bytes), isSigned ? -1 : Int64(1) << (8 * bytes) - 1)
-      return .integers([converted], type) { (($0[0] &<< unused) &>> unused) & mask }
     case .text:
       let texts: VectorExpression =
         operand.type.form == .boolean ? .texts([operand]) { $1 += ($0[0] == 0 ? "false" : "true").utf8 } : converted
@@ -32,15 +29,34 @@ extension SeriesFunctions {
     }
   }
 
+  /// The lowest bits of an integer, as many as the type has.
+  private static func wrapped(
+    _ operand: VectorExpression, to type: DataType, _ clock: SeriesClock
+  ) -> VectorExpression {
+    let (bits, isSigned) = (8 * type.size, type.integers?.lowerBound != 0)
+    guard operand.type.form != .unsigned, type.form != .unsigned else {
+      let mask = VectorExpression.constant(Scalar(whole: 1 << Int128(bits) - 1), .bigintUnsigned)
+      let low = VectorExpression.wholes(operand.converted(to: .bigintUnsigned, clock), mask) { number, mask in
+        isSigned && number & mask > mask >> 1 ? number | ~mask : number & mask
+      }
+      return low.converted(to: type, clock)
+    }
+    let converted = operand.converted(to: type, clock)
+    guard bits < 64 else { return converted }
+    let (unused, mask) = (Int64(64 - bits), isSigned ? -1 : Int64(1) << bits - 1)
+    return .integers([converted], type) { (($0[0] &<< unused) &>> unused) & mask }
+  }
+
   /// Numbers that a column of the type can hold; null for the others.
   private static func fitted(_ operand: VectorExpression, to type: DataType, _ clock: SeriesClock) -> VectorExpression {
-    // A number beyond all integers would become the largest of them.
-    let isWide = type.form == .integer && operand.type.form.stored.element != .long
-    let source: VectorExpression =
-      isWide ? .scalars([operand], operand.type) { ($0[0].number ?? 0).magnitude < 0x1p63 ? $0[0] : .null } : operand
-    let converted = source.converted(to: type, clock)
-    if type.form == .integer { return .integers([converted], type) { type.holds($0[0]) ? $0[0] : .null } }
-    return type.kind == .float ? converted.mappedReals { Float($0).isFinite ? $0 : .null } : converted
+    let converted = operand.converted(to: type, clock)
+    guard let range = type.integers else {
+      return type.kind == .float ? converted.mappedReals { Float($0).isFinite ? $0 : .null } : converted
+    }
+    guard type.form == .integer, operand.type.form.stored.element == .long else {
+      return .scalars([operand], type) { $0[0].whole.flatMap { range.contains($0) ? Scalar(whole: $0) : nil } ?? .null }
+    }
+    return .integers([converted], type) { range.contains(Int128($0[0])) ? $0[0] : .null }
   }
 }
 
@@ -54,13 +70,11 @@ extension DataType {
     return text.bytes(0..<end)
   }
 
-  /// Whether an integer is in the range of the type.
-  func holds(_ number: Int64) -> Bool { integers?.contains(number) ?? true }
-
   /// The value itself; null for a number that the type cannot hold.
   func fitted(_ value: Scalar) -> Scalar {
     switch value {
-    case .integer(let number): holds(number) ? value : .null
+    case .integer(let number): holds(Int128(number)) ? value : .null
+    case .decimal(let number): holds(number.units) ? value : .null
     case .real(let number): kind != .float || Float(number).isFinite ? value : .null
     default: value
     }

@@ -48,7 +48,26 @@ enum SeriesFunctions {
     if types.contains(where: { $0.form == .text }) { return .text }
     if let decimal = DataType.commonDecimal(types) { return decimal }
     if types.contains(where: \.form.isFractional) { return .double }
+    if types.contains(.bigintUnsigned) {
+      func isUnsigned(_ value: VectorExpression) -> Bool {
+        value.isNull || (value.known?.whole ?? value.type.integers?.lowerBound ?? -1) >= 0
+      }
+      if expressions.allSatisfy(isUnsigned) { return .bigintUnsigned }
+      if expressions.contains(where: { $0.known?.whole ?? 0 > Int64.max }) { return .double }
+    }
     return types.allSatisfy { $0.form == .time } ? .timestamp : .bigint
+  }
+
+  /// The type in which values are only compared. The form of BIGINT UNSIGNED has room for negative integers too.
+  static func comparedType(_ expressions: [VectorExpression]) -> DataType {
+    let forms = expressions.map(\.type.form)
+    return forms.contains(.unsigned) && forms.allSatisfy(\.isInteger) ? .bigintUnsigned : commonType(expressions)
+  }
+
+  /// The expressions in the type in which they are compared.
+  static func comparable(_ expressions: [VectorExpression], _ clock: SeriesClock) -> [VectorExpression] {
+    let type = comparedType(expressions)
+    return expressions.map { $0.converted(to: type, clock) }
   }
 
   /// The expressions in their common type.
@@ -84,6 +103,8 @@ enum ScalarOrder {
     case (.text(let first), .text(let second)): first.bytesPrecede(second)
     case (.integer(let first), .integer(let second)): first < second
     case (.decimal(let first), .decimal(let second)): first < second
+    case (.integer(let first), .decimal(let second)): DecimalValue(units: Int128(first), scale: 0) < second
+    case (.decimal(let first), .integer(let second)): first < DecimalValue(units: Int128(second), scale: 0)
     default: (left.number ?? 0) < (right.number ?? 0)
     }
   }

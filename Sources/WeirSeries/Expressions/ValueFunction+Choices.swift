@@ -9,7 +9,7 @@ extension ValueFunction {
     "nvl2": ValueFunction(3...3) { .choice([$0[0].nullTest(isNegated: true)], SeriesFunctions.unified($0[1...], $1)) },
     "nullif": ValueFunction(2...2) { operands, clock in
       .sharing(operands) { values in
-        let compared = SeriesFunctions.unified(values, clock)
+        let compared = SeriesFunctions.comparable(values, clock)
         return .choice([.condition(.equal, compared[0], compared[1])], [.constant(.null, values[0].type), values[0]])
       }
     },

@@ -40,11 +40,18 @@ extension ValueFunction {
       let texts = type.isDecimal ? operands[0].converted(to: .text, clock) : operands[0]
       return .integers([texts], .bigint) { Int64(CRC32.checksum($0.text(0), start: 0)) }
     }
-    return .integers(operands, .bigint) { [isFloat = type.kind == .float, size = min(type.size, 8)] row in
-      withUnsafeBytes(of: (isFloat ? Int64(Float(row.real(0)).bitPattern) : row[0]).littleEndian) {
+    let (isFloat, size) = (type.kind == .float, min(type.size, 8))
+    func checksum(_ bits: Int64) -> Int64 {
+      withUnsafeBytes(of: bits.littleEndian) {
         Int64(CRC32.checksum($0.assumingMemoryBound(to: UInt8.self).bytes(0..<size), start: 0))
       }
     }
+    if type.form == .unsigned {
+      return .scalars(operands, .bigint) { values in
+        values[0].whole.map { .integer(checksum(Int64(truncatingIfNeeded: $0))) } ?? .null
+      }
+    }
+    return .integers(operands, .bigint) { checksum(isFloat ? Int64(Float($0.real(0)).bitPattern) : $0[0]) }
   }
 
   /// `char(77, 256 * 77)`: the bytes of each number, the highest first. Null is passed over.

@@ -63,7 +63,7 @@ extension ValueFunction {
         return .reals([value], value.type) { rounded($0.real(0), count, scale: scale, rule) }
       }
       if value.type.form == .real { return .reals([value, digits], value.type) { rounded($0.real(0), $0[1], rule) } }
-      if value.type.isDecimal {
+      if value.type.form.isWide {
         return .decimals(value, digits, value.type) { .decimal($0.rounded(to: Int(min(max($1.whole, -99), 99)), rule)) }
       }
       return .integers([value, digits], value.type) { row in
@@ -92,6 +92,11 @@ extension ValueFunction {
   private static let bitCount = ValueFunction(1...1) { operands, clock in
     let form = operands[0].type.form
     guard form != .time else { throw KernelError.type("`bit_count` takes a number") }
+    if form == .unsigned {
+      return .scalars(operands, .bigint) { values in
+        values[0].whole.map { .integer(Int64(UInt64(truncatingIfNeeded: $0).nonzeroBitCount)) } ?? .null
+      }
+    }
     if form.stored.element == .long { return .integers(operands, .bigint) { Int64($0[0].nonzeroBitCount) } }
     return .integers([operands[0].converted(to: .double, clock)], .bigint) { row in
       let whole = Int64(exactly: row.real(0).rounded(form == .text ? .towardZero : .toNearestOrAwayFromZero))

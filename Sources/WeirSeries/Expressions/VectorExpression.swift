@@ -67,7 +67,11 @@ struct VectorExpression {
   }
 
   static func column(_ index: Int, _ type: DataType) -> VectorExpression {
-    var expression = VectorExpression(type) { $0.columns[index] }
+    var expression = VectorExpression(type) { batch in
+      // `scalar` computes without columns.
+      guard index < batch.columns.count else { throw KernelError.value("a column stands where a constant is needed") }
+      return batch.columns[index]
+    }
     expression.column = index
     return expression
   }
@@ -85,7 +89,7 @@ struct VectorExpression {
   }
 
   /// The value of a constant expression.
-  func scalar(now: Int64) throws -> Scalar { Scalar(try values(RowBatch([], count: 1, now: now)), at: 0) }
+  func scalar(now: Int64) throws -> Scalar { Scalar(try values(RowBatch([], count: 1, now: now)), at: 0, type.form) }
 
   /// The value of an argument that has to be a constant string.
   /// - Throws: `.type` with the message for any other.
@@ -116,7 +120,10 @@ struct VectorExpression {
     if let known { return .constant(known.converted(to: to, clock), type) }
     switch (from.stored.element, to) {
     case (_, from), (.long, .integer), (.long, .time): return VectorExpression(type, isConstant: isConstant, values)
-    case (.long, .real), (.decimal128, .real), (_, .text):
+    case (.long, .unsigned): return mapped(to: type) { try $0.widened(to: .decimal128) }
+    case (.decimal128, .integer) where from == .unsigned: return narrowed(to: type)
+    case (.decimal128, .real): return mapped(to: type) { try $0.reals() }
+    case (.long, .real), (_, .text):
       return mapped(to: type) { try $0.cast(to: to.stored.element) }
     case (.long, .boolean): return .condition(of: [self], flags)
     case (.double, .boolean): return .condition(.notEqual, self, .constant(.real(0), .double))
@@ -125,7 +132,8 @@ struct VectorExpression {
         try values.transformed(to: .long) { (value: Double) in value.isMissing ? Int64.null : TextNumber.whole(value) }
       }
     case (.string, .real): return .reals([self], type) { TextNumber.leading($0.text(0)) }
-    case (.string, .integer): return .integers([self], type) { TextNumber.whole(TextNumber.leading($0.text(0))) }
+    case (.string, .integer):
+      return .integers([self], type) { max(-.max, Int64(clamping: TextNumber.leadingWhole($0.text(0)))) }
     case (.string, .time): return .integers([self], type) { clock.ticks(ofMoment: $0.text(0)) ?? .null }
     case (.string, .boolean):
       return .integers([self], type) { row in

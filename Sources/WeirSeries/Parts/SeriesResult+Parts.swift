@@ -58,10 +58,19 @@ extension SeriesResult {
 
   /// The rows of `table(_:)` as a `SpilledResult`.
   func shownInParts(_ clock: SeriesClock, _ budget: PartBudget) throws -> Cell {
-    let rows = SpilledRows(budget)
-    try forEachPart { try rows.append(try $0.table(clock).snapshot.columns) }
-    try rows.flush()
-    let names = try withoutRows().table(clock).snapshot.names
-    return Cell(object: SpilledResult(names: names, rows, isTimeSeries: true), kind: .resource)
+    let empty = try withoutRows().table(clock).snapshot
+    var types = empty.columns.map(\.type)
+    // All parts have the same types, so they are written again when one of them needs wider integers.
+    while true {
+      let (rows, tried) = (SpilledRows(budget), types)
+      try forEachPart { part in
+        let columns = try zip(part.table(clock).snapshot.columns, types).map { try $0.widened(to: $1) }
+        types = columns.map(\.type)
+        if types == tried { try rows.append(columns) }
+      }
+      guard types == tried else { continue }
+      try rows.flush()
+      return Cell(object: SpilledResult(names: empty.names, rows, isTimeSeries: true), kind: .resource)
+    }
   }
 }

@@ -11,6 +11,8 @@ struct SiteImage {
     case streamLimits = 32
     /// Since format 6: the rest of a stream's state, and the expired rows that queries see.
     case streamHistory, shownExpiredRows
+    /// Since format 6: `rows` with the type of each column, because integers may be wider than usual.
+    case typedRows
     case database = 1, rows, lines, format2Stream, format2View, format2LostStream, stream, view, lostStream
     case retention, segments, topic, options
   }
@@ -56,11 +58,14 @@ struct SiteImage {
   static func write(_ store: ImageSnapshot.Store, _ add: ([UInt8]) throws -> Void) throws {
     for first in stride(from: 0, to: store.rows.count, by: SiteImage.recordRows) {
       let rows = RowNumbers((first..<min(first + SiteImage.recordRows, store.rows.count)).map { store.rows[$0] })
-      var encoder = encoder(.rows)
+      var encoder = encoder(.typedRows)
       encoder.add(store.database)
       encoder.add(store.table)
       encoder.add(UInt64(rows.count))
-      for column in store.columns { encoder.add(elements: try rows.elements(of: column)) }
+      for column in store.columns {
+        encoder.add(StoredType(of: column))
+        encoder.add(elements: try rows.elements(of: column))
+      }
       try add(encoder.bytes)
     }
     var encoder = encoder(.lines)
@@ -212,6 +217,10 @@ struct SiteImage {
       let store = try store(&decoder)
       let count = try decoder.count()
       try store.restore(try store.columns.map { try decoder.elements(StoredType(of: $0), count: count) })
+    case .typedRows:
+      let store = try store(&decoder)
+      let count = try decoder.count()
+      try store.restore(try store.columns.map { _ in try decoder.elements(try decoder.storedType(), count: count) })
     case .lines:
       let store = try store(&decoder)
       store.arrange(try decoder.words().map { Int($0) })

@@ -98,7 +98,7 @@ struct CheckedQuery {
       guard first == .timestamp || second == .timestamp else {
         return left.isDuration || right.isDuration ? nil : .double
       }
-      let isShift = [.add, .subtract].contains(operation) && (first.form == .integer || second.form == .integer)
+      let isShift = [.add, .subtract].contains(operation) && (first.form.isInteger || second.form.isInteger)
       return isShift ? .timestamp : .double
     case .call:
       guard let call = expression.call else { return nil }

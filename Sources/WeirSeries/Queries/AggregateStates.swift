@@ -52,7 +52,7 @@ struct AggregateStates {
     case .lastRow: return row(.last)
     case .sum, .average:
       return [
-        form == .real ? .realSum(input: input) : form.isDecimal ? .decimalSum(input: input) : .integerSum(input: input)
+        form == .real ? .realSum(input: input) : form.isWide ? .decimalSum(input: input) : .integerSum(input: input)
       ]
     case .spread: return [.extreme(input: input, isLeast: true), .extreme(input: input, isLeast: false)]
     case .least, .greatest:
@@ -107,11 +107,13 @@ struct AggregateStates {
   /// Sums or averages, rounded as `AggregateAccumulator` does it for streams.
   private func sums(_ aggregate: PartitionProgram.Aggregate, _ columns: [Vector], _ form: ValueForm) throws -> Vector {
     let (input, isSum) = (query.program.inputs[aggregate.input], aggregate.kind == .sum)
-    if input.isDecimal {
+    if input.isWide {
       let pool = TextPool()
       let results = (0..<columns[0].count).map { row in
-        AggregateAccumulator.decimals(sum: PartialWindows.units(columns, at: row), count: columns[2].integer(at: row))
-          .result(aggregate.kind, input, pool)
+        let (sum, count) = (PartialWindows.units(columns, at: row), columns[2].integer(at: row))
+        let state: AggregateAccumulator =
+          input.isDecimal ? .decimals(sum: sum, count: count) : .integers(sum: sum, count: count)
+        return state.result(aggregate.kind, input, pool)
       }
       return try Vector.of(results, form)
     }

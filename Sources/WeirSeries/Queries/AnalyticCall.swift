@@ -29,6 +29,8 @@ final class AnalyticCall {
     "lag": "lag", "lead": "lead", "first_value": "first_value", "last_value": "last_value", "nth_value": "nth_value",
     "first": "firstNot", "last": "lastNot", "last_row": "last_value",
   ]
+  /// The picks that take more than one argument.
+  private static let argumentCounts = ["lag": 3, "lead": 3, "nth_value": 2]
   private static let rankings: [String: DataType] = [
     "row_number": .bigint, "rank": .bigint, "dense_rank": .bigint, "ntile": .bigint, "percent_rank": .double,
     "cume_dist": .double,
@@ -76,6 +78,11 @@ final class AnalyticCall {
     guard Self.picks[name] != nil || AggregateFunction.names.contains(name) || name == "csum" else {
       return try received(try computed(function, try arguments.map { try argument($0) }), areShown: true)
     }
+    // `first(v, 1)` passes over the value 1. Only the functions of the script language have further arguments.
+    if let pick = Self.picks[name], arguments.count > (Self.argumentCounts[name] ?? 1) {
+      let own = try computed(QueryDivision.names[name] ?? pick, try arguments.map { try argument($0) })
+      return try received(own, areShown: true)
+    }
     guard let first = arguments.first, !first.isStar || name == "count" else {
       throw KernelError.arguments("`\(name)` needs a column")
     }
@@ -90,17 +97,13 @@ final class AnalyticCall {
   private func picked(
     by pick: String, _ values: Vector, _ type: DataType
   ) throws -> (values: Vector, type: DataType) {
-    let isShift = name == "lag" || name == "lead"
-    guard arguments.count <= (isShift ? 3 : name == "nth_value" ? 2 : 1) else {
-      throw KernelError.arguments("`\(name)` does not take \(arguments.count) argument(s)")
-    }
     let numbers = try rowNumbers(skippingNullsOf: name == "first" || name == "last" ? values : nil)
     let offsets = try arguments.dropFirst().prefix(1).map { try argument($0) }
     let rows = try indices(try computed(pick, [column(numbers)] + offsets))
     guard arguments.count == 3 else { return (try values.gather(rows), type) }
     let (own, fallback) = (VectorExpression(type) { _ in values }, try binder.bind(arguments[2]))
-    let isTooLarge = fallback.type.form == .integer && fallback.known.map { type.integers?.contains($0.tick) } != true
-    let isWidened = type.form == .integer && !fallback.isNull && (fallback.type.form.isFractional || isTooLarge)
+    let isTooLarge = fallback.type.form.isInteger && fallback.known?.whole.map { type.integers?.contains($0) } != true
+    let isWidened = type.form.isInteger && !fallback.isNull && (fallback.type.form.isFractional || isTooLarge)
     let common = isWidened ? SeriesFunctions.commonType([own, fallback]) : type
     let both = try [own, fallback].map { try $0.converted(to: common, clock).values(scope.batch) }
     let places = rows.enumerated().map { row, found in found < 0 ? count + row : found }
@@ -132,7 +135,9 @@ final class AnalyticCall {
     guard type.isNumeric || (name == "spread" && type.form == .time) else {
       throw KernelError.type("`\(name)` needs numbers, got \(type.name)")
     }
-    let operands = [column(values)] + parameters
+    // A sum needs the whole width. Other functions of decimals would have other types than those of integers.
+    let isNarrowed = type.form == .unsigned && name != "sum" && name != "csum"
+    let operands = [column(isNarrowed ? try values.packed(as: .long) : values)] + parameters
     if name == "spread" {
       let ends = try ["max", "min"].map { try converted(try computed($0, operands), to: .double) }
       return (try OperatorKernel.apply(.subtract, .vector(ends[0]), .vector(ends[1])).elements, .double)
@@ -141,8 +146,7 @@ final class AnalyticCall {
       return try received(try computed(QueryDivision.names[name] ?? name, operands), areShown: false)
     }
     let wide = AggregateFunction.sum.resultType(of: type)
-    let sums = try converted(try computed("sum", operands), to: wide)
-    return (try binder.checkedSum(VectorExpression(wide) { _ in sums }, of: type).values(scope.batch), wide)
+    return (try converted(try computed("sum", operands), to: wide), wide)
   }
 
   private func rowNumbers(skippingNullsOf values: Vector?) throws -> Vector {
@@ -260,7 +264,8 @@ final class AnalyticCall {
   private func rangeKey(_ values: Vector, _ type: DataType, _ frame: WindowFrame?) throws -> (Vector, WindowFrame?) {
     let literals = ParameterLiterals(context.variables)
     guard type.form == .time else {
-      let key = try type.sessionElement?.isTemporal == true ? clock.shown(values, type) : values
+      let isShown = type.sessionElement?.isTemporal == true || type.form == .unsigned
+      let key = try isShown ? clock.shown(values, type) : values
       let own = try replacingDistances(of: frame) { distance in
         let literal = try literals.literal(distance)
         if case .constant(.duration) = literal.kind { return literal }

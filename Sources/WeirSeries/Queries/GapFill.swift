@@ -76,7 +76,7 @@ struct GapFill {
     if form == .boolean, case (.integer(let first), .integer(let last)) = (left.value, right.value) {
       return .integer(min(first, last))
     }
-    guard form == .integer || form.isFractional, let first = left.value.number, let last = right.value.number else {
+    guard form.isInteger || form.isFractional, let first = left.value.number, let last = right.value.number else {
       return .null
     }
     let share = Double(time - left.time) / Double(right.time - left.time)

@@ -9,7 +9,7 @@ struct InlineSource {
   private let columns: [SeriesColumn]
   private let context: QueryContext
   /// A vector for each column, in its stored form.
-  private let stored: [Vector]
+  private var stored: [Vector]
 
   /// - Throws: `.type` unless the first column is a TIMESTAMP, and for the types JSON and GEOMETRY.
   private init(_ definitions: [ColumnDefinition], _ context: QueryContext) throws {
@@ -40,7 +40,7 @@ struct InlineSource {
   }
 
   static func read(_ table: InlineTable, alias: String?, _ context: QueryContext) throws -> SeriesSource {
-    let source = try InlineSource(table.columns, context)
+    var source = try InlineSource(table.columns, context)
     switch table.rows {
     case .values(let groups):
       for group in groups {
@@ -57,7 +57,7 @@ struct InlineSource {
     return try source.sorted(alias: alias)
   }
 
-  private func append(_ row: [Expression?]) throws {
+  private mutating func append(_ row: [Expression?]) throws {
     guard row.count == columns.count else {
       throw KernelError.shape("a row of \(row.count) values for \(columns.count) columns")
     }
@@ -65,12 +65,12 @@ struct InlineSource {
     for (index, column) in columns.enumerated() {
       let value = try reader.value(row[index], for: column)
       guard index > 0 || !value.isNull else { throw KernelError.value("a row needs a timestamp") }
-      try column.type.append(value, to: stored[index], context.clock.precision)
+      try column.type.append(value, to: &stored[index], context.clock.precision)
     }
   }
 
   /// Appends the records of a file. Cells that belong to no declared column are ignored.
-  private func append(_ file: ValueFile) throws {
+  private mutating func append(_ file: ValueFile) throws {
     let positions = try columns.enumerated().map { index, column in
       guard let names = file.names else { return index }
       let position = names.firstIndex(of: column.name) ?? names.firstIndex { $0.lowercased() == column.name }

@@ -194,7 +194,7 @@ final class InterpolationScope: ExpressionScope {
       let place = source.columns[source.valueCount...].firstIndex(where: { $0.name == name })
     else { return nil }
     let (type, children) = (source.columns[place].type, try snapshot.childRows(snapshot.tables, now: 0))
-    if case .table = source.kind { return .constant(Scalar(children.columns[place], at: 0), type) }
+    if case .table = source.kind { return .constant(Scalar(children.columns[place], at: 0, type.form), type) }
     guard let key = keys.firstIndex(where: { $0.column == SeriesSource.tableName }) else { return nil }
     let names = children.columns[children.columns.count - 1]
     let pairs = (0..<children.count).map { (Scalar(names, at: $0), Scalar(children.columns[place], at: $0)) }

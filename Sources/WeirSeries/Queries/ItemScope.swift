@@ -33,10 +33,9 @@ final class ItemScope: ExpressionScope {
         "`\(other.function.rawValue)` chooses rows, and does not go with a function that has a value for each")
     }
     let index = width + sequences.count - 1
-    let values = VectorExpression(call.type) {
+    return VectorExpression(call.type) {
       try index < $0.columns.count ? $0.columns[index] : call.type.form.stored.nulls(count: $0.count)
     }
-    return call.function == .csum ? binder.checkedSum(values, of: call.input.type) : values
   }
 
   /// A call of the script language with columns that no function of this dialect has chosen rows of; nil for others.

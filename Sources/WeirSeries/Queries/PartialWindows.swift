@@ -63,12 +63,11 @@ struct PartialWindows {
     case .count(let input): return [try RangeReduction.counts(rows.inputs[input], ranges)]
     case .integerSum(let input): return try RangeReduction.integerSums(rows.inputs[input], ranges).columns
     case .realSum(let input): return try RangeReduction.exactSums(try rows.inputs[input].doubles(), ranges).columns
-    case .moments(let input): return try RangeMoments.of(try rows.inputs[input].doubles(), ranges).columns
+    case .moments(let input): return try RangeMoments.of(try rows.inputs[input].reals(), ranges).columns
     case .decimalSum(let input):
       let values = rows.inputs[input]
-      return try decimalSums(ranges) { DecimalElements.unscaled(values, $0) ?? 0 } + [
-        RangeReduction.counts(values, ranges)
-      ]
+      let units = values.pointer(Int128.self)
+      return try decimalSums(ranges) { units[$0].isNull ? 0 : units[$0] } + [RangeReduction.counts(values, ranges)]
     case .extreme(let input, let isLeast):
       return [try rows.inputs[input].gather(RangeReduction.extremeRows(rows.inputs[input], isLeast: isLeast, ranges))]
     case .row(let choice, let inputs):

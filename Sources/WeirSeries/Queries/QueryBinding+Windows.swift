@@ -15,7 +15,7 @@ extension QueryBinding {
       throw KernelError.value("a query over windows needs an aggregate among its items")
     }
     let pool = TextPool()
-    pool.hasTextKeys = source.hasSecondKey && source.columns[1].type.form == .text
+    if source.hasSecondKey { pool.secondKeyForm = source.columns[1].type.form }
     let inputs = scope.inputs.map(\.expression)
     var program = PartitionProgram(
       rule: rule, inputs: inputs.map(\.type.form), aggregates: scope.aggregates, pool: pool)

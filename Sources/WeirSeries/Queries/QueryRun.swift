@@ -61,7 +61,7 @@ struct QueryRun {
     return try first.columns.indices.map { index in
       let sides = [first, second].map { VectorExpression.column(index, $0.columns[index].type) }
       let isComparison = kind != .union && sides.allSatisfy(\.type.isNumeric)
-      let type = isComparison ? SeriesFunctions.commonType(sides) : sides[0].type
+      let type = isComparison ? SeriesFunctions.comparedType(sides) : sides[0].type
       if Self.losesValues(second.values[index], of: sides[1].type, as: type) {
         context.site.site.notifyOnce([
           "`\(first.columns[index].name)` has the type \(type.name) of the first query, which changes values of the "
@@ -75,16 +75,13 @@ struct QueryRun {
 
   /// Whether a type of numbers has no exact value for one of some strings or other numbers.
   private static func losesValues(_ values: Vector, of own: DataType, as type: DataType) -> Bool {
-    if let range = type.integers, let wider = own.integers, wider.clamped(to: range) != wider {
-      return values.words.contains { !$0.isNull && !range.contains($0) }
-    }
-    guard type.isNumeric, own.form == .text || (own.form.isFractional && type.form == .integer) else { return false }
+    guard type.isNumeric, own.form == .text || (own.form.isFractional && type.form.isInteger) else { return false }
     return (0..<values.count).contains { row in
       let value = Scalar(values, at: row)
       guard let number = value.letters.map({ $0.withBytes(TextNumber.exact) }) ?? value.number else {
         return !value.isNull
       }
-      return type.form == .integer && number != number.rounded()
+      return type.form.isInteger && number != number.rounded()
     }
   }
 

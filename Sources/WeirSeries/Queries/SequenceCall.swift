@@ -53,7 +53,8 @@ struct SequenceCall {
     case .mavg, .derivative: type = .double
     case .csum, .diff:
       let decimal = DataType(input.type.kind, length: DecimalValue.digitsMax)
-      type = form.isDecimal ? decimal : form == .real ? .double : .bigint
+      let whole: DataType = form == .unsigned && function == .csum ? .bigintUnsigned : .bigint
+      type = form.isDecimal ? decimal : form == .real ? .double : whole
     default: type = input.type
     }
   }
@@ -66,7 +67,7 @@ struct SequenceCall {
       binder.scope.columnNames.contains(name), binder.caller?.event?.valueColumns.contains(name) == false
     else { return nil }
     let (tag, precision) = (try binder.bind(argument), binder.clock.precision)
-    guard tag.type.form == .integer || tag.type.form == .text else {
+    guard tag.type.form.isInteger || tag.type.form == .text else {
       throw ScriptError(.type, "the unit of `derivative` is an integer or a string", at: argument.span)
     }
     return .scalars([tag], .bigint) { [notify = binder.notify] values in
@@ -121,9 +122,11 @@ struct SequenceCall {
   private func values(_ source: Vector, _ scan: SequenceScan, units: Vector?) throws -> Vector {
     switch function {
     case .diff:
-      return try scan.differences(source, dropsNegative: count(0, or: 0) & 1 == 1, showsNull: count(0, or: 0) < 2)
+      let option = count(0, or: 0)
+      let changes = try scan.differences(source, dropsNegative: option & 1 == 1, showsNull: option < 2)
+      return input.type.form == .unsigned ? try changes.requiringBigints() : changes
     case .csum: return try scan.sums(source)
-    case .mavg: return try scan.averages(source.doubles(), length: count(0, or: 1))
+    case .mavg: return try scan.averages(source.reals(), length: count(0, or: 1))
     case .derivative:
       let (dropsNegative, unit) = (count(1, or: 0) == 1, parameters[0].tick)
       guard let units else { return try scan.derivatives(source, dropsNegative: dropsNegative) { _ in unit } }

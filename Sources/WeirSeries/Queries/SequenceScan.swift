@@ -76,7 +76,7 @@ struct SequenceScan {
     let changes = try SequenceScan(times: times, ranges).differences(
       source, dropsNegative: dropsNegative, showsNull: true
     )
-    .doubles()
+    .reals()
     let (values, ticks) = (changes.pointer(Double.self), times.pointer(Int64.self))
     return try scan(changes, to: StoredType(.double), from: Int64(0)) { last, row -> Double? in
       if values[row].isMissing, source.isNull(at: row) { return nil }

@@ -118,7 +118,7 @@ struct SeriesJoin {
   }
 
   private func comparison(_ kind: BinaryOperation, _ one: VectorExpression, _ other: VectorExpression) -> Comparison {
-    let sides = SeriesFunctions.unified([one, other], context.clock)
+    let sides = SeriesFunctions.comparable([one, other], context.clock)
     let isOfTimes = one.type.form == .time && other.type.form == .time
     let timeColumn = isOfTimes && one.column == left.source.timeColumn ? other.column : nil
     return Comparison(operation: kind, left: sides[0], right: sides[1], isOfTimes: isOfTimes, timeColumn: timeColumn)

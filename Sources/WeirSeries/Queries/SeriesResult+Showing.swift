@@ -41,23 +41,10 @@ package protocol OriginObserver: AnyObject {
 
 // The way of a result into the script language.
 extension SeriesResult {
-  /// A column as the session has it. An integer that its type cannot hold becomes null, with a notice.
+  /// A column as the session has it.
   func shownColumn(_ index: Int, _ clock: SeriesClock) throws -> Vector {
-    let (column, own) = (columns[index], values[index])
-    let shown = try clock.shown(own, column.type)
-    if columnsWithOffsets.contains(index) { return try Self.texts(shown, of: own, clock) }
-    if case .integer = column.type.kind, shown.type != own.type, shown.hasNull {
-      let numbers = own.pointer(Int64.self)
-      if let row = (0..<own.count).first(where: { !numbers[$0].isNull && !column.type.holds(numbers[$0]) }),
-        shown.isNull(at: row)
-      {
-        SessionContext.ofTask.value?.site.notifyOnce([
-          "`\(column.name)` has a value that \(column.type.name) cannot hold here, and gets null for it; "
-            + "cast to a wider type"
-        ])
-      }
-    }
-    return shown
+    let shown = try clock.shown(values[index], columns[index].type)
+    return columnsWithOffsets.contains(index) ? try Self.texts(shown, of: values[index], clock) : shown
   }
 
   /// Tells an `OriginObserver` of the session what the table of this result has lost.

@@ -34,9 +34,9 @@ struct TimeBounds {
       let name = name.lowercased()
       return source.columns.contains { $0.name == name } || (name.hasPrefix("_") && placeholders[name] == nil)
     }
-    guard !readsRows, let bound = try? context.constants.bind(expression), !bound.type.form.isFractional else {
-      return nil
-    }
+    guard !readsRows, let bound = try? context.constants.bind(expression), bound.type.form != .real,
+      !bound.type.form.isWide
+    else { return nil }
     // No row lies further away, and the windows around a moment can still be counted. The tick before the lower
     // limit still has a stored time.
     let limit = context.clock.precision.ticksMax + 1

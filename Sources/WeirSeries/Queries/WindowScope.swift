@@ -214,7 +214,6 @@ final class WindowScope: ExpressionScope {
     let index = aggregates.firstIndex { $0.function == function && $0.input == input } ?? aggregates.count
     if index == aggregates.count { aggregates.append(PartitionProgram.Aggregate(function: function, input: input)) }
     let result = value(.aggregate(index), function.resultType(of: type))
-    if function == .sum { return (index, rows.checkedSum(result, of: type)) }
     guard name == "hyperloglog", !rows.isFormat4 else { return (index, result) }
     return (index, try SeriesFunctions.call("ifnull", [result, .constant(.integer(0), .bigint)], rows.clock))
   }

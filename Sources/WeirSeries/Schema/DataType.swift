@@ -25,7 +25,8 @@ struct DataType: Sendable, Hashable {
   static let bool = DataType(.bool)
   static let int = DataType(.integer(bytes: 4, isSigned: true))
   static let bigint = DataType(.integer(bytes: 8, isSigned: true))
-  static let groupNumber = DataType(.integer(bytes: 8, isSigned: false))
+  static let bigintUnsigned = DataType(.integer(bytes: 8, isSigned: false))
+  static let groupNumber = bigintUnsigned
   static let double = DataType(.double)
   /// A text of any length, as functions give it.
   static let text = DataType(.varchar, length: lengthMax)
@@ -38,7 +39,7 @@ struct DataType: Sendable, Hashable {
     switch kind {
     case .timestamp: .time
     case .bool: .boolean
-    case .integer: .integer
+    case .integer(let bytes, let isSigned): bytes == 8 && !isSigned ? .unsigned : .integer
     case .float, .double: .real
     case .decimal(let scale): .decimal(scale: scale)
     case .varchar, .nchar, .json, .varbinary, .geometry: .text
@@ -48,15 +49,22 @@ struct DataType: Sendable, Hashable {
 
   var isDecimal: Bool { if case .decimal = kind { true } else { false } }
 
-  var isNumeric: Bool { form == .integer || form == .boolean || form.isFractional }
+  var isNumeric: Bool { form.isInteger || form == .boolean || form.isFractional }
 }
 
-/// How the values of an expression lie in a vector: LONG for all but reals, decimals and texts. Times count ticks of
-/// the database.
+/// How the values of an expression lie in a vector: LONG for all but reals, decimals, texts and BIGINT UNSIGNED. Times
+/// count ticks of the database.
 enum ValueForm: Sendable, Hashable {
   case boolean, integer, time, real, text
   /// DECIMAL128 with as many digits behind the point.
   case decimal(scale: Int)
+  /// BIGINT UNSIGNED, as DECIMAL128 without a fraction: its values and null need more than 64 bits.
+  case unsigned
+
+  /// The form of a computed column that is the second column of a key.
+  init(ofKey column: Vector) {
+    self = column.storage == .string ? .text : column.storage == .wide ? .unsigned : .integer
+  }
 
   var stored: StoredType {
     switch self {
@@ -64,11 +72,15 @@ enum ValueForm: Sendable, Hashable {
     case .real: StoredType(.double)
     case .text: StoredType(.string)
     case .decimal(let scale): StoredType(.decimal128, scale: scale)
+    case .unsigned: StoredType(.decimal128)
     }
   }
 
   var isDecimal: Bool { if case .decimal = self { true } else { false } }
   var isFractional: Bool { self == .real || isDecimal }
+  var isInteger: Bool { self == .integer || self == .unsigned }
+  /// Whether the values lie in a vector of DECIMAL128.
+  var isWide: Bool { self == .unsigned || isDecimal }
 }
 
 extension DataType {
@@ -162,7 +174,7 @@ extension DataType {
   /// As a statement declares it.
   var declaration: String { form == .text && kind != .json ? "\(name)(\(length))" : name }
 
-  /// The column that holds such values. Unsigned integers take the next wider type.
+  /// The column that holds such values. Unsigned integers take the next wider type; see also `Vector.packed`.
   func storage(_ precision: TimePrecision) -> StoredType {
     switch kind {
     case .timestamp: StoredType(precision.storage)
@@ -186,13 +198,5 @@ extension DataType {
   func stored(_ value: Scalar) -> Scalar {
     guard kind == .float, case .real(let number) = value else { return value }
     return .real(Double(Float(number)))
-  }
-
-  /// The integers that a column of the type can hold. The smallest of a signed type stands for null.
-  var integers: ClosedRange<Int64>? {
-    guard case .integer(let bytes, let isSigned) = kind else { return nil }
-    if bytes == 8 { return isSigned ? -Int64.max...Int64.max : 0...Int64.max }
-    let bits = Int64(bytes) * 8
-    return isSigned ? 1 - (1 << (bits - 1))...(1 << (bits - 1)) - 1 : 0...(1 << bits) - 1
   }
 }

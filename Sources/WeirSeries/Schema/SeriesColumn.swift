@@ -13,6 +13,7 @@ struct SeriesColumn: Sendable, Hashable {
     case .integer where stored.type.isTemporal: try stored.longs()
     case .real: try stored.cast(to: .double)
     case .decimal(let scale): try stored.cast(to: .decimal128, scale: scale)
+    case .unsigned: try stored.widened(to: .decimal128)
     case .text: stored
     case .boolean, .integer: try stored.cast(to: .long)
     }
@@ -26,6 +27,7 @@ struct SeriesColumn: Sendable, Hashable {
       return (units as? FixedVector)?.reinterpreted(as: element) ?? units
     }
     let storage = type.storage(precision)
+    if case .integer = type.kind { return try values.packed(as: storage.element) }
     return try values.cast(to: storage.element, scale: storage.scale)
   }
 }

@@ -43,9 +43,10 @@ extension SeriesClock {
     try type.form == .time ? shown(values) : SeriesColumn(name: "", type: type).stored(values, precision)
   }
 
-  /// The `ExactForm` of computed values; nil where `shown` loses nothing.
+  /// The `ExactForm` of computed values; nil where `shown` loses nothing. That of BIGINT UNSIGNED keeps the type.
   func exactForm(_ values: Vector, _ type: DataType) throws -> Vector? {
     if type.form == .time { return try precision.stored(values) }
+    if type.form == .unsigned { return values }
     guard try values.nullKey() != nil, let strings = values as? StringVector else { return nil }
     let isEmpty = (0..<strings.count).map { strings.bytes(at: $0).isEmpty && !strings.isNull(at: $0) }
     return try FixedVector(words: isEmpty.map { $0 ? 1 : 0 }).cast(to: .bool)

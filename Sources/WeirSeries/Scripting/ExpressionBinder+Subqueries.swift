@@ -18,8 +18,8 @@ extension ExpressionBinder {
       guard values.count < 2 else {
         throw KernelError.shape("a query that is a value gives \(values.count) rows")
       }
-      if values.isEmpty { return try binder.constant(Cell.null(values.type, scale: values.scale)) }
-      return try binder.constants(result.value.cell, exact: result.exact)[0]
+      guard values.isEmpty else { return try binder.constants(result.value.cell, exact: result.exact)[0] }
+      return try binder.constants(.vector(try values.gather([-1])), exact: result.exact?.gather([-1]))[0]
     }
   }
 
@@ -74,7 +74,7 @@ extension ExpressionBinder {
       }
       let (values, type) = (result.values[0], result.columns[0].type)
       if result.count == 0, isSingle { return [.constant(.null, type)] }
-      return (0..<result.count).map { .constant(Scalar(values, at: $0), type) }
+      return (0..<result.count).map { .constant(Scalar(values, at: $0, type.form), type) }
     default: return nil
     }
   }
@@ -132,12 +132,15 @@ extension ExpressionBinder {
       }
       return try body(binder, query, operand)
     }
-    let nulls = try columns.map { try clock.shown(Vector.of([.null], $0.type.form), $0.type) }
-    let type = try bound(operand, nulls, columns.map { _ in nil }, row: 0).type
+    func forms(_ keys: [Vector]) throws -> (shown: [Vector], exact: [Vector?]) {
+      let pairs = zip(keys, columns)
+      return (try pairs.map { try clock.shown($0, $1.type) }, try pairs.map { try clock.exactForm($0, $1.type) })
+    }
+    let nulls = try forms(try columns.map { try Vector.of([.null], $0.type.form) })
+    let type = try bound(operand, nulls.shown, nulls.exact, row: 0).type
     return VectorExpression(type) { batch in
       let keys = try columns.map { try $0.values(batch) }
-      let shown = try zip(keys, columns).map { try clock.shown($0, $1.type) }
-      let exact = try zip(keys, columns).map { try clock.exactForm($0, $1.type) }
+      let (shown, exact) = try forms(keys)
       let operands = try operand.values(batch)
       var results = [Scalar](repeating: .null, count: batch.count)
       let (order, offsets) = try RowGrouping.make(seriesKeys: keys).sortedRows()

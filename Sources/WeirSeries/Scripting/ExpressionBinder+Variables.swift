@@ -8,6 +8,7 @@ extension ExpressionBinder {
   /// The value of a variable; nil when there is none of this name.
   func variable(_ name: String) throws -> VectorExpression? {
     guard let variable = variables[name] else { return nil }
+    if let values = variable.cell.vector, let column = try scope.column(ofVariable: values) { return column }
     guard variable.cell.isScalar, variable.cell.function == nil else {
       throw KernelError.type("`\(name)` is no single value")
     }
@@ -26,6 +27,9 @@ extension ExpressionBinder {
   }
 
   private func constant(_ value: borrowing Cell, exact: borrowing Cell) throws -> VectorExpression {
+    if exact.isScalar, exact.elementType == .decimal128 {
+      return .constant(Scalar(try Vector.repeating(exact, count: 1), at: 0, .unsigned), .bigintUnsigned)
+    }
     if exact.isVoid || !exact.isScalar || exact.isNull { return try constant(value) }
     switch exact.elementType {
     case .timestamp, .nanotimestamp: return time(exact.rawInteger, exact.elementType, in: nil)

@@ -58,7 +58,9 @@ final class ScriptCall {
   private static func argument(_ values: Vector, isConstant: Bool) -> Cell {
     guard isConstant else { return .vector(values) }
     // Whole numbers are INT in scripts, where they fit.
-    if values.type == .long, let number = Int32(exactly: values.pointer(Int64.self)[0]) { return .int(number) }
+    if values.type == .long, let number = Int32(exactly: values.pointer(Int64.self)[0]), !number.isNull {
+      return .int(number)
+    }
     return values.cell(at: 0)
   }
 

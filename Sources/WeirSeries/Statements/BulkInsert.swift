@@ -91,7 +91,8 @@ struct BulkInsert {
       return try tag.values(of: fitting(rows.columns[given].gather(firstRows), to: tag, precision), precision)
     }
     let children = firstRows.enumerated().map { child, row in
-      InsertPart.NewChild(name: rows.columns[place].text(at: row), tags: values.map { Scalar($0, at: child) })
+      let tags = zip(values, family.tags).map { Scalar($0, at: child, $1.type.form) }
+      return InsertPart.NewChild(name: rows.columns[place].text(at: row), tags: tags)
     }
     return InsertPart(new, of: family, newChildren: children, tables: tables)
   }

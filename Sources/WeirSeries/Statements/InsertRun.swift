@@ -88,7 +88,7 @@ struct InsertRun {
     let reader = ValueReader(context)
     let places = try self.places(target, columns)
     let precision = context.clock.precision
-    let vectors = try columns.map { try $0.type.storage(precision).empty(capacity: groups.count) }
+    var vectors = try columns.map { try $0.type.storage(precision).empty(capacity: groups.count) }
     let omitted = Set(columns.indices).subtracting(places)
     for group in groups {
       try Interruption.check()
@@ -103,7 +103,7 @@ struct InsertRun {
           // Only the key begins with 1970.
           guard tick >= 0 else { throw ScriptError(KernelError.timeOutOfRange, at: value?.span ?? target.table.span) }
         }
-        try columns[place].type.append(read, to: vectors[place], precision)
+        try columns[place].type.append(read, to: &vectors[place], precision)
       }
       for place in omitted { try vectors[place].append(scalar: .null) }
     }

@@ -40,13 +40,18 @@ extension SeriesColumn {
       guard let text else { return try type.normalized(value.converted(to: type.form, clock)) }
       guard let number = DecimalValue(text, scale: scale) else { throw mismatch(text) }
       return try type.normalized(.decimal(number))
-    case .integer:
+    case .integer, .unsigned:
       guard let number = text.map({ $0.withBytes(TextNumber.exact) }) ?? value.number else { throw mismatch(text) }
-      let exact = if case .integer(let exact) = value { exact } else { text.flatMap { Int64(written: $0) } }
-      guard let whole = exact ?? Int64(exactly: number.rounded(.toNearestOrAwayFromZero)), type.holds(whole) else {
-        throw outOfRange
-      }
-      return .integer(whole)
+      let exact: Int128? =
+        switch value {
+        case .integer(let exact): Int128(exact)
+        case .decimal(let exact): exact.rescaled(to: 0).units
+        case .text(let text): Int64(written: text).map { Int128($0) } ?? DecimalValue(text, scale: 0)?.units
+        default: nil
+        }
+      let whole = exact ?? TextNumber.wide(number.rounded(.toNearestOrAwayFromZero))
+      guard !number.isNaN, type.holds(whole) else { throw outOfRange }
+      return Scalar(whole: whole)
     }
   }
 
@@ -58,7 +63,7 @@ extension SeriesColumn {
     switch type.form {
     case .text where !type.hasNormalForm: return try texts(values)
     case .time where !isText: return try times(values, clock)
-    case .integer where !isText: return try integers(values, storage.element)
+    case .integer where !isText, .unsigned where !isText: return try integers(values, storage.element)
     case .boolean where !isText: return try converted(values, to: storage.element)
     case .real where !isText: return try reals(values, storage.element)
     default: break
@@ -76,10 +81,10 @@ extension SeriesColumn {
       } else {
         values.type.isIntegerLike || values.type.isTemporal ? try values.longs() : values
       }
-    let result = try storage.empty(capacity: values.count)
+    var result = try storage.empty(capacity: values.count)
     for row in 0..<values.count {
       try Interruption.check(atRow: row)
-      try type.append(try fitting(Scalar(given, at: row), clock), to: result, clock.precision)
+      try type.append(try fitting(Scalar(given, at: row), clock), to: &result, clock.precision)
     }
     return result
   }
@@ -91,7 +96,7 @@ extension SeriesColumn {
     case .timestamp:
       let step = precision.unitsPerTick
       return value.isNull || value.rawInteger % step == 0 && abs(value.rawInteger / step) <= precision.ticksMax
-    case .integer(_, let isSigned): return isSigned || value.isNull || type.holds(value.rawInteger)
+    case .integer(_, let isSigned): return isSigned || value.isNull || type.holds(Int128(value.rawInteger))
     case .bool, .float, .double: return true
     case .varchar, .nchar: return type.length == DataType.lengthMax
     case .decimal, .json, .varbinary, .geometry, .session: return false
@@ -139,25 +144,30 @@ extension SeriesColumn {
 
   private func integers(_ values: Vector, _ storage: ElementType) throws -> Vector {
     guard let range = type.integers else { return try converted(values, to: storage) }
-    let isSigned = range.lowerBound < 0
-    if values.type == storage, isSigned { return values }
-    if values.type.isFloating {
-      let numbers = try values.cast(to: .double)
-      let reals = numbers.pointer(Double.self)
-      let whole = try FixedVector(.long, count: values.count)
-      let target = whole.pointer(Int64.self)
-      for row in 0..<values.count {
-        if !reals[row].isNull, reals[row].magnitude > 9.2e18 { throw outOfRange }
-        target[row] = reals[row].isNull ? .null : TextNumber.whole(reals[row])
-      }
-      return try integers(whole, storage)
+    if values.type == storage, range.lowerBound < 0 { return values }
+    if values.type.isFloating || values.type.isDecimal {
+      return try wholes(of: values, in: range).packed(as: storage)
     }
     let numbers = try converted(values, to: .long)
     let words = numbers.pointer(Int64.self)
+    let (least, greatest) = (Int64(clamping: range.lowerBound), Int64(clamping: range.upperBound))
     for row in 0..<numbers.count where !words[row].isNull {
-      guard range.contains(words[row]) else { throw outOfRange }
+      guard words[row] >= least, words[row] <= greatest else { throw outOfRange }
     }
-    return try numbers.cast(to: storage)
+    return try numbers.packed(as: storage)
+  }
+
+  /// Reals or decimals, cut to integers of the form `.unsigned`.
+  private func wholes(of values: Vector, in range: ClosedRange<Int128>) throws -> Vector {
+    let numbers = try values.type.isFloating ? values.doubles() : values.cast(to: .decimal128, scale: values.scale)
+    let result = try FixedVector(.decimal128, count: values.count)
+    let target = result.pointer(Int128.self)
+    for row in 0..<values.count {
+      let whole = Scalar(numbers, at: row).whole
+      guard whole.map(range.contains) != false else { throw outOfRange }
+      target[row] = whole ?? .null
+    }
+    return result
   }
 
   private func times(_ values: Vector, _ clock: SeriesClock) throws -> Vector {

@@ -20,7 +20,7 @@ extension SeriesSource {
       .check(conditions: conditions, settings: settings)
     var guarded = context
     guarded.flagConditions = NumericCondition.suspects(in: conditions) { part in
-      index(part).map { [.integer, .boolean].contains(columns[$0].type.form) } ?? false
+      index(part).map { [.integer, .unsigned, .boolean].contains(columns[$0].type.form) } ?? false
     }.map(\.span).filter { $0 != .none }
     return guarded
   }

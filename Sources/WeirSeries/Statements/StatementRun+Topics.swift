@@ -114,7 +114,7 @@ extension SeriesSite {
     return try binding(topic.definition) { run, statement in
       guard case .createNamed(let create) = statement.kind else { return nil }
       let (source, projection) = try run.rows(ofTopic: create)
-      let feed = try SeriesFeed(source, projection, hasRemoved: hasRemoved, zone)
+      let feed = try SeriesFeed(source, projection, hasRemoved: hasRemoved, zone, at: site)
       feed.topic = topic.name
       if let object = source.secured { feed.table.secure(as: object) }
       try network.add(feed, now: now)

@@ -207,7 +207,7 @@ struct StatementRun {
       throw KernelError.value("only the second column can belong to the key")
     }
     guard place == 1 else { return false }
-    guard columns[1].type.form == .integer || columns[1].type.form == .text else {
+    guard columns[1].type.form.isInteger || columns[1].type.form == .text else {
       throw KernelError.type("the second column of a key is an integer or a text")
     }
     return true

@@ -47,7 +47,7 @@ struct UpdateRun {
       let names = columns.filter { isWanted($0.type) }.map(\.name)
       return statement.settings.filter { names.contains($0.column.tableName?.last.seriesText ?? "") }.map(\.value.span)
     }
-    context.storedIntegers = values { $0.form == .integer }
+    context.storedIntegers = values { $0.form.isInteger }
     context.storedStrings = values { $0.form == .text }
     self.context = context
   }
@@ -154,7 +154,8 @@ struct UpdateRun {
       guard let table = found.database.table(result.values[0].text(at: row)) else { return nil }
       var tags = table.tags
       for (setting, column) in zip(settings, values) {
-        tags[setting.index - source.valueCount] = setting.constant ?? Scalar(column, at: row)
+        let form = source.columns[setting.index].type.form
+        tags[setting.index - source.valueCount] = setting.constant ?? Scalar(column, at: row, form)
       }
       return tags == table.tags ? nil : .setTags(SeriesPath(table), tags)
     }

@@ -72,8 +72,11 @@ extension KernelError {
 }
 
 extension DataType {
-  /// Adds a value to a column of the type.
-  func append(_ value: Scalar, to column: Vector, _ precision: TimePrecision) throws {
+  /// Adds a value to a column of the type. An integer may need a wider column.
+  func append(_ value: Scalar, to column: inout Vector, _ precision: TimePrecision) throws {
+    if form.isInteger, let number = value.whole {
+      column = try column.widened(to: ElementType(holding: number.magnitude))
+    }
     guard case .integer(let number) = value else { return try column.append(scalar: value) }
     switch form {
     case .time: try column.append(.integer(precision.stored(number), precision.storage))

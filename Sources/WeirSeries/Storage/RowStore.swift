@@ -17,7 +17,7 @@ final class RowStore {
     fileprivate(set) var order = KeyOrder()
   }
 
-  /// As they are stored; all have `count` elements.
+  /// As they are stored; all have `count` elements. A column of integers widens with its values.
   private(set) var columns: [Vector]
   private(set) var count = 0
   /// Rows that were replaced or deleted.
@@ -157,7 +157,16 @@ final class RowStore {
   }
 
   private func append(_ new: [Vector]) throws {
-    do { for (column, values) in zip(columns, new) { try column.append(contentsOf: values) } } catch {
+    do {
+      for (index, values) in zip(columns.indices, new) {
+        let areIntegers = values.isIntegerColumn && columns[index].isIntegerColumn
+        if areIntegers, values.storage.width > columns[index].storage.width {
+          columns[index] = try columns[index].widened(to: values.type)
+          version += 1
+        }
+        try columns[index].append(contentsOf: areIntegers ? try values.widened(to: columns[index].type) : values)
+      }
+    } catch {
       takeBack()
       throw error
     }
@@ -294,7 +303,7 @@ final class RowStore {
     guard hasSecondKey else { return RowKey(time: time) }
     return RowKey(
       time: time,
-      second: columns[1].storage == .string
+      second: columns[1].storage == .string || columns[1].storage == .wide
         ? Scalar(columns[1], at: row)
         : columns[1].isNull(at: row) ? .null : .integer(columns[1].cell(at: row).rawInteger))
   }

@@ -57,7 +57,10 @@ extension SegmentDraft {
   /// - Returns: nil unless each row is later than all earlier rows of its table.
   init?(appending part: InsertPart) throws {
     let (lines, count) = (part.store.lines, part.rows.count)
-    let columns = try zip(part.rows.columns, part.store.columns).map { try $0.converted(to: $1.type, scale: $1.scale) }
+    let columns = try zip(part.rows.columns, part.store.columns).map { values, column in
+      values.isIntegerColumn && column.isIntegerColumn
+        ? values : try values.converted(to: column.type, scale: column.scale)
+    }
     let column = columns[0]
     let (times, tables) = (column.pointer(Int64.self), part.tables)
     func table(_ row: Int) -> Int {

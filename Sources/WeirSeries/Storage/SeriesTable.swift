@@ -105,12 +105,12 @@ struct RowKey: Comparable, Hashable {
 /// The keys of stored columns.
 struct SeriesKeys {
   let times: FixedVector
-  /// LONG or STRING.
+  /// LONG, DECIMAL128 or STRING.
   let second: Vector?
 
   init(times: FixedVector, second: Vector?) throws {
     self.times = times
-    self.second = second?.type.isLiteral == true ? second : try second?.cast(to: .long)
+    self.second = second?.type.isLiteral == true ? second : try second?.widened(to: .long)
   }
 
   subscript(row: Int) -> RowKey {

@@ -135,7 +135,7 @@ struct EventPlan {
       let columns = try keys.map { try $0.expression.values(children) }
       partitionTables.byKey = [:]
       for (row, ordinal) in ordinals.enumerated() {
-        partitionTables.byKey[columns.map { Scalar($0, at: row) }, default: []].append(ordinal)
+        partitionTables.byKey[self.key(columns, at: row), default: []].append(ordinal)
       }
       partitionTables.version = (family.tagVersion, family.members.count)
     }
@@ -150,7 +150,12 @@ struct EventPlan {
     }
     columns[columns.count - 1] = try StringVector(tables.map(\.name))
     let values = try keyColumns(SeriesSource.Rows(columns: columns, tables: tables.map { Word($0.ordinal) }), now: 0)
-    return tables.indices.map { row in values.map { Scalar($0, at: row) } }
+    return tables.indices.map { key(values, at: $0) }
+  }
+
+  /// The key of a partition in one row of `keyColumns`.
+  func key(_ columns: [Vector], at row: Int) -> [Scalar] {
+    zip(columns, keys).map { Scalar($0, at: row, $1.expression.type.form) }
   }
 
   /// The rows of a partition in a range of ticks, as far as they pass `pre_filter`.

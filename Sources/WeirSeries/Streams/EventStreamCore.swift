@@ -191,7 +191,7 @@ final class EventStreamCore: StreamCore {
       let table = Int(rows.tables[row])
       let known = Int(numbersOfTables[table])
       if known < 0 || tags.contains(where: { groups[known].key[$0] != Scalar(columns[$0], at: row) }) {
-        let number = group(columns.map { Scalar($0, at: row) })
+        let number = group(plan.key(columns, at: row))
         numbersOfTables[table] = Int32(number)
       }
       return numbersOfTables[table]

@@ -231,7 +231,7 @@ extension SeriesSource.Rows {
   func ledgerKeys(_ encoder: RowEncoder?) -> [RowLedger.Key] {
     var seconds: [Word]?
     if let encoder, let column = encoder.secondColumn.map({ columns[$0] }) {
-      seconds = (column.storage == .string ? ValueForm.text : .integer).words(of: column, encoder.pool)
+      seconds = ValueForm(ofKey: column).words(of: column, encoder.pool)
     }
     return ticks.enumerated().map { RowLedger.Key(time: $1, table: tables[$0], second: seconds?[$0] ?? 0) }
   }

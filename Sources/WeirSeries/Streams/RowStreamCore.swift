@@ -135,7 +135,7 @@ final class RowStreamCore: StreamCore {
     let partitions =
       keys.isEmpty
       ? [Int](repeating: number(of: []), count: rows.count)
-      : (0..<rows.count).map { row in number(of: keyColumns.map { Scalar($0, at: row) }) }
+      : (0..<rows.count).map { row in number(of: zip(keyColumns, keys).map { Scalar($0, at: row, $1.type.form) }) }
     var sources: [OutputContest.SourceRow] = []
     if contest != nil, let time = source.source.timeColumn {
       let column = rows.columns[time]

@@ -12,12 +12,17 @@ final class SeriesFeed {
   var topic: String?
   private let projection: TopicProjection
   private let clock: SeriesClock
+  /// Gives a notice once.
+  private let notify: (String) -> Void
 
   /// The stream table keeps about as many rows in memory, so that slow handlers find theirs.
   private static let rowsMax = 1_000_000
 
   /// - Parameter projection: nil for all rows and columns.
-  init(_ source: SeriesSource, _ projection: TopicProjection? = nil, hasRemoved: Bool, _ zone: TimeZone) throws {
+  init(
+    _ source: SeriesSource, _ projection: TopicProjection? = nil, hasRemoved: Bool, _ zone: TimeZone, at site: Site
+  ) throws {
+    notify = { [weak site] in site?.notifyOnce([$0]) }
     (self.hasRemoved, clock) = (hasRemoved, SeriesClock(precision: source.precision, zone: zone))
     let isFamily = if case .family = source.kind { true } else { false }
     let all = isFamily ? source.columns.indices : 0..<source.valueCount
@@ -50,10 +55,24 @@ final class SeriesFeed {
     if kept.count < rows.count { try rows.keep(kept) }
     var columns = try zip(projection.columns, projection.items).map { column, item in
       let values = try item.values(batch)
-      return try column.type.form == .time ? clock.shown(values) : column.stored(values, clock.precision)
+      return try column.type.form == .time ? clock.shown(values) : fitted(values, of: column)
     }
     if hasRemoved { columns.append(try FixedVector(words: kept.map { $0 < removed.count ? -1 : 1 }).cast(to: .int)) }
     return columns
+  }
+
+  /// Values in the type that the stream table has for them. An integer that needs a wider one becomes null.
+  private func fitted(_ values: Vector, of column: SeriesColumn) throws -> Vector {
+    let (stored, usual) = (try column.stored(values, clock.precision), column.type.storage(clock.precision).element)
+    guard case .integer = column.type.kind, stored.type != usual else { return stored }
+    notify(
+      "a subscription gets null for a value of `\(column.name)` that \(usual.name) cannot hold; subscribe to a topic "
+        + "whose query casts the column to a wider type")
+    let rows = (0..<values.count).map { row in
+      let needed = ElementType(holding: Scalar(values, at: row).whole?.magnitude ?? 0)
+      return needed.storage.width > usual.storage.width ? -1 : row
+    }
+    return try column.stored(try values.gather(rows), clock.precision)
   }
 }
 
@@ -100,7 +119,7 @@ extension SeriesSite {
     }) {
       return known.table
     }
-    let feed = try SeriesFeed(source, hasRemoved: hasRemoved, zone)
+    let feed = try SeriesFeed(source, hasRemoved: hasRemoved, zone, at: site)
     try network.add(feed, now: now)
     return feed.table
   }

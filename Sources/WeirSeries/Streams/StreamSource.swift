@@ -89,13 +89,17 @@ final class StreamSource {
     return try superTable.childColumns()[place].gather(tables.map { Int($0) })
   }
 
-  /// Rows with the present values of some tags, as far as they lack these.
+  /// Rows with the present values of some tags, as far as they lack these. Formats before 6 have BIGINT UNSIGNED as
+  /// LONG, which gets its form of today.
   /// - Parameter indices: of columns. Those that are no tags are left as they are.
   func adding(_ indices: Set<Int>, to rows: SeriesSource.Rows) throws -> SeriesSource.Rows {
     if version != store.version { (columns, version) = (source.findColumns(), store.version) }
     var rows = rows
     for index in indices where rows.columns[index].count < rows.count {
       if case .tag(let place) = columns[index] { rows.columns[index] = try tag(place, of: rows.tables) }
+    }
+    for index in indices where source.columns[index].type.form == .unsigned {
+      rows.columns[index] = try rows.columns[index].widened(to: .decimal128)
     }
     return rows
   }

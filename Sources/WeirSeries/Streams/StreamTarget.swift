@@ -508,7 +508,7 @@ extension DataType {
 
 extension Scalar {
   /// A time; 0 for null.
-  var tick: Int64 { if case .integer(let tick) = self { tick } else { 0 } }
+  var tick: Int64 { if case .integer(let tick) = self { tick } else { exactNumber?.whole ?? 0 } }
 }
 
 extension SeriesTable {

@@ -85,7 +85,7 @@ final class TargetBuilder {
       guard create.columns.count == output.count else { throw wrongColumnCount(create.columns.count) }
       for (index, column) in create.columns.enumerated() { columns[index].name = column.name.seriesText }
       if let place = create.columns.firstIndex(where: \.isKey), place > 0 {
-        guard place == 1, [.integer, .text].contains(columns[1].type.form) else {
+        guard place == 1, [.integer, .unsigned, .text].contains(columns[1].type.form) else {
           throw KernelError.value("only the second column, an integer or a text, can belong to the key")
         }
         hasSecondKey = true
@@ -235,7 +235,7 @@ final class TargetBuilder {
     return { key in
       let number = Scalar.integer(key.isEmpty ? 0 : StreamTarget.groupNumber(key))
       let columns = try zip(key + [number], forms + [.integer]).map { try Vector.repeating($0, $1, count: 1) }
-      return Scalar(try bound.values(RowBatch(columns, count: 1, now: 0)), at: 0)
+      return Scalar(try bound.values(RowBatch(columns, count: 1, now: 0)), at: 0, bound.type.form)
     }
   }
 }

@@ -129,7 +129,11 @@ extension TopicRows: SavedState {
       return Run(table: table, tags: try decoder.scalars(), rowCount: count)
     }
     let count = runs.reduce(0) { $0 + $1.rowCount }
-    values = try columns.map { _ in try decoder.elements(try decoder.storedType(), count: count) }
+    values = try columns.map { column in
+      let values = try decoder.elements(try decoder.storedType(), count: count)
+      // Formats before 6 have BIGINT UNSIGNED as LONG.
+      return column.type.form == .unsigned ? try values.widened(to: .decimal128) : values
+    }
   }
 }
 

@@ -22,7 +22,7 @@ enum AggregateAccumulator: BitwiseCopyable {
         switch form {
         case .real, .text: .reals(RealSum(), count: 0)
         case .decimal: .decimals(sum: 0, count: 0)
-        case .boolean, .integer, .time: .integers(sum: 0, count: 0)
+        case .boolean, .integer, .time, .unsigned: .integers(sum: 0, count: 0)
         }
     case .deviation, .sampleDeviation, .variance, .sampleVariance:
       self = .moments(RealSum(), squares: RealSum(), count: 0)
@@ -44,7 +44,7 @@ enum AggregateAccumulator: BitwiseCopyable {
     if word == form.nullWord, function != .countRows, function != .lastRow { return }
     switch self {
     case .count(let count): self = .count(count + 1)
-    case .integers(let sum, let count): self = .integers(sum: sum + Int128(word), count: count + 1)
+    case .integers(let sum, let count): self = .integers(sum: sum + form.whole(word, pool), count: count + 1)
     case .reals(var sum, let count):
       sum.add(form.number(word, pool))
       self = .reals(sum, count: count + 1)
@@ -91,7 +91,7 @@ enum AggregateAccumulator: BitwiseCopyable {
     if word == form.nullWord, function != .countRows, function != .lastRow { return true }
     switch self {
     case .count(let count): self = .count(count - 1)
-    case .integers(let sum, let count): self = .integers(sum: sum - Int128(word), count: count - 1)
+    case .integers(let sum, let count): self = .integers(sum: sum - form.whole(word, pool), count: count - 1)
     case .reals(var sum, let count):
       guard sum.remove(form.number(word, pool)) else { return false }
       self = .reals(count == 1 ? RealSum() : sum, count: count - 1)
@@ -191,7 +191,8 @@ enum AggregateAccumulator: BitwiseCopyable {
     case .count(let count): return .integer(count)
     case .integers(let sum, let count):
       guard count > 0 else { return .null }
-      return function == .sum ? .integer(Int64(truncatingIfNeeded: sum)) : .real(Double(sum) / Double(count))
+      guard function == .sum else { return .real(Double(sum) / Double(count)) }
+      return form == .unsigned ? Scalar(whole: sum) : .integer(Int64(truncatingIfNeeded: sum))
     case .reals(let sum, let count):
       guard count > 0, let value = sum.value else { return .null }
       return .real(function == .sum ? value : value / Double(count))
@@ -216,11 +217,18 @@ enum AggregateAccumulator: BitwiseCopyable {
 }
 
 extension ValueForm {
+  /// A word of an integer that is not null.
+  @inline(__always)
+  func whole(_ word: Word, _ pool: TextPool) -> Int128 {
+    word < 0 && self == .unsigned ? ValueForm.unsigned(word, pool) : Int128(word)
+  }
+
   /// A word that is not null as a number.
   @inline(__always)
   func number(_ word: Word, _ pool: TextPool) -> Double {
     switch self {
     case .boolean, .integer, .time: Double(word)
+    case .unsigned: word < 0 ? Double(whole(word, pool)) : Double(word)
     case .real: Double(bitPattern: UInt64(bitPattern: word))
     case .text: pool.text(word).withBytes(TextNumber.leading)
     case .decimal(let scale): DecimalScale.double(ValueForm.units(word, pool), scale: scale)
@@ -231,6 +239,7 @@ extension ValueForm {
   func precedes(_ left: Word, _ right: Word, _ pool: TextPool) -> Bool {
     switch self {
     case .boolean, .integer, .time: left < right
+    case .unsigned: whole(left, pool) < whole(right, pool)
     case .real: Double(bitPattern: UInt64(bitPattern: left)) < Double(bitPattern: UInt64(bitPattern: right))
     case .text: pool.text(left).bytesPrecede(pool.text(right))
     case .decimal: ValueForm.units(left, pool) < ValueForm.units(right, pool)

@@ -71,6 +71,7 @@ enum AggregateFunction: Hashable {
     switch self {
     case .countRows, .count: .bigint
     case .sum where input.isDecimal: DataType(input.kind, length: DecimalValue.digitsMax)
+    case .sum where input.form == .unsigned: input
     case .average:
       if case .decimal(let scale) = input.kind {
         DataType(.decimal(scale: AggregateFunction.averageScale(scale)), length: DecimalValue.digitsMax)

@@ -89,7 +89,7 @@ struct RowEncoder {
       ValueForm.time.write(batch.columns[timeColumn], to: words, stride: width, pool)
       if let secondColumn {
         let column = batch.columns[secondColumn]
-        (column.storage == .string ? ValueForm.text : .integer).write(column, to: words + 2, stride: width, pool)
+        ValueForm(ofKey: column).write(column, to: words + 2, stride: width, pool)
       }
       for row in 0..<batch.count {
         words[row * width + 1] = tables[row]

@@ -144,6 +144,10 @@ struct SliceStates {
       }
       switch step.layout {
       case .count: addAll { (count: inout Int64, _) in count &+= 1 }
+      case .extreme where step.form == .unsigned:
+        addAll { [isLeast = step.kind == .least] (best: inout Word, word) in
+          if best == null || step.form.precedes(word, best, pool) == isLeast { best = word }
+        }
       case .extreme:
         let (isReal, isLeast) = (step.form == .real, step.kind == .least)
         addAll { (best: inout Word, word) in
@@ -152,7 +156,7 @@ struct SliceStates {
         }
       case .integers:
         addAll { (state: inout IntegerState, word) in
-          let sum = Int128(_low: state.low, _high: state.high) &+ Int128(word)
+          let sum = Int128(_low: state.low, _high: state.high) &+ step.form.whole(word, pool)
           state = (sum._low, sum._high, state.count &+ 1)
         }
       case .reals:

@@ -42,7 +42,7 @@ struct StateRule {
   /// One of these keys in the form of its expression.
   static func value(_ key: Scalar, as form: ValueForm) -> Scalar {
     guard form != .text, let text = key.letters else { return key }
-    return Int64(text).map { .integer($0) } ?? .null
+    return Int128(text).map { Scalar(whole: $0) } ?? .null
   }
 
   /// The state of a window after it has taken in a row; nil if the row begins a new window.

@@ -20,16 +20,15 @@ final class TextPool {
 
   var count: Int { texts.count }
 
-  /// Whether the second column of the rows' key is a text, whose number in `RowStamp.second` has no order.
-  var hasTextKeys = false
+  /// The form of the second column of the rows' key. Only for `.integer` does `RowStamp.second` have its order.
+  var secondKeyForm = ValueForm.integer
 
   /// The order of two rows by their keys.
   @inline(__always)
   func precedes(_ left: RowStamp, _ right: RowStamp) -> Bool {
-    guard left.time == right.time, left.table == right.table, left.second != right.second, hasTextKeys else {
-      return left < right
-    }
-    return text(left.second).bytesPrecede(text(right.second))
+    guard left.time == right.time, left.table == right.table, left.second != right.second, secondKeyForm != .integer
+    else { return left < right }
+    return secondKeyForm.precedes(left.second, right.second, self)
   }
 }
 
@@ -39,7 +38,7 @@ typealias Word = Int64
 extension ValueForm {
   var nullWord: Word {
     switch self {
-    case .boolean, .integer, .time, .decimal: .null
+    case .boolean, .integer, .time, .decimal, .unsigned: .null
     case .real: Word(bitPattern: Double.null.bitPattern)
     case .text: 0
     }
@@ -52,7 +51,27 @@ extension ValueForm {
     case .real: .real(Double(bitPattern: UInt64(bitPattern: word)))
     case .text: .text(pool.text(word))
     case .decimal(let scale): .decimal(DecimalValue(units: ValueForm.units(word, pool), scale: scale))
+    case .unsigned: Scalar(whole: ValueForm.unsigned(word, pool))
     }
+  }
+
+  /// The words that are numbers of the pool in the form `.unsigned`. All other words are the 64 bits of the value. Null
+  /// has taken the bits of 2^63, so that value goes to the pool, as do those with these bits and those beyond the type.
+  private static let pooledWords = Word.min + 1...Word.min + 1 << 32
+
+  @inline(__always)
+  static func unsigned(_ word: Word, _ pool: TextPool) -> Int128 {
+    guard word <= pooledWords.upperBound, word &- pooledWords.lowerBound < pool.count else {
+      return Int128(UInt64(bitPattern: word))
+    }
+    return Int128(pool.text(word - pooledWords.lowerBound)) ?? 0
+  }
+
+  @inline(__always)
+  private static func word(unsigned value: Int128, _ pool: TextPool) -> Word {
+    let bits = Word(truncatingIfNeeded: value)
+    return value >> 64 == 0 && bits > pooledWords.upperBound
+      ? bits : pooledWords.lowerBound + pool.number(of: String(value))
   }
 
   /// The units of a decimal. Those of up to 62 bits are in the word itself, of others the pool has the digits.
@@ -66,7 +85,8 @@ extension ValueForm {
   }
 
   func word(_ scalar: Scalar, _ pool: TextPool) -> Word {
-    switch scalar {
+    if self == .unsigned { return scalar.whole.map { ValueForm.word(unsigned: $0, pool) } ?? nullWord }
+    return switch scalar {
     case .null: nullWord
     case .integer(let value): self == .real ? Word(bitPattern: Double(value).bitPattern) : value
     case .real(let value): Word(bitPattern: value.bitPattern)
@@ -97,6 +117,11 @@ extension ValueForm {
           texts?.repeatsText(at: row) == true
           ? target[(row - 1) &* stride] : values.isNull(at: row) ? 0 : pool.number(of: values.text(at: row))
       }
+    case .unsigned:
+      let source = values.pointer(Int128.self)
+      for row in 0..<count {
+        target[row &* stride] = source[row].isNull ? nullWord : ValueForm.word(unsigned: source[row], pool)
+      }
     case .decimal:
       for row in 0..<count {
         target[row &* stride] = DecimalElements.unscaled(values, row).map { ValueForm.word($0, pool) } ?? nullWord
@@ -114,6 +139,11 @@ extension ValueForm {
   func vector(_ words: [Word], _ pool: TextPool) throws -> Vector {
     if self == .text || isDecimal { return try Vector.of(words.map { scalar($0, pool) }, self) }
     let result = try FixedVector(stored.element, count: words.count)
+    if self == .unsigned {
+      let target = result.pointer(Int128.self)
+      for (row, word) in words.enumerated() { target[row] = word.isNull ? .null : ValueForm.unsigned(word, pool) }
+      return result
+    }
     let target = result.pointer(Word.self)
     for (row, word) in words.enumerated() { target[row] = word }
     return result

@@ -110,7 +110,7 @@ struct WholeFunction: Hashable {
   func result(_ values: Vector, times: Vector, borders: Borders) throws -> Scalar {
     var numbers: [Double] = []
     if AggregateFunction.whole(self).needsNumbers {
-      let column = try values.doubles()
+      let column = try values.reals()
       numbers = Array(UnsafeBufferPointer(start: column.pointer(Double.self), count: column.count))
     }
     switch kind {

@@ -22,9 +22,7 @@ struct WordColumns {
     let batch = rows.batch(now: intake.now)
     times = try words(rows.columns[encoder.timeColumn], .time)
     tables = rows.tables
-    seconds = try encoder.secondColumn.map {
-      try words(rows.columns[$0], rows.columns[$0].storage == .string ? .text : .integer)
-    }
+    seconds = try encoder.secondColumn.map { try words(rows.columns[$0], ValueForm(ofKey: rows.columns[$0])) }
     inputs = try encoder.inputs.map { try words(try $0.compact(batch), $0.type.form) }
     floor = intake.ignoresExpired ? intake.limit ?? .min : .min
     self.firstCopy = firstCopy

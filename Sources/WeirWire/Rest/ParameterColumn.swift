@@ -4,7 +4,8 @@ import WeirTables
 
 /// Collects the values that a client binds to one parameter, as a vector of LONG, DOUBLE or STRING.
 ///
-/// The first value that is not null decides the type. Binary values are strings with the escapes of `ForeignBytes`.
+/// The first value that is not null decides the type; integers beyond LONG make it DECIMAL128. Binary values are
+/// strings with the escapes of `ForeignBytes`.
 final class ParameterColumn {
   private var numbers: FixedVector?
   /// The elements at the end of `numbers` that have no value yet. A message may bring its values one by one.
@@ -15,9 +16,29 @@ final class ParameterColumn {
   /// The number of nulls before the first value.
   private var leadingNullCount = 0
 
+  /// The integers beyond LONG, and their rows.
+  private var largeValues: [(row: Int, value: UInt64)] = []
+
+  /// The number of elements of `numbers` that have been given out.
+  private var numberCount: Int { (numbers?.count ?? 0) - room.count }
+
   func finish() throws -> Vector {
-    if let numbers { return numbers.slice(0, numbers.count - room.count) }
-    return try strings ?? Vector.nulls(.long, count: leadingNullCount)
+    guard let numbers else { return try strings ?? Vector.nulls(.long, count: leadingNullCount) }
+    let own = numbers.slice(0, numberCount)
+    guard !largeValues.isEmpty else { return own }
+    let wide = try own.cast(to: .decimal128)
+    for (row, value) in largeValues { wide.pointer(Int128.self)[row] = Int128(value) }
+    return wide
+  }
+
+  /// Notes an integer that LONG cannot hold.
+  /// - Throws: `.range` unless BIGINT UNSIGNED holds it.
+  private func note(large digits: String, at row: Int) throws {
+    guard let value = UInt64(digits) else {
+      throw KernelError.range(
+        "the parameter \(digits.prefix(40)) is out of range: integers lie between -(2^63 - 1) and 2^64 - 1")
+    }
+    largeValues.append((row, value))
   }
 
   private static let mixedTypes = KernelError.type("the values of a parameter have different types")
@@ -97,8 +118,8 @@ final class ParameterColumn {
           continue
         }
         let number = data.loadUnaligned(fromByteOffset: row * MemoryLayout<Number>.size, as: Number.self)
-        guard let value = Int64(exactly: number), !value.isNull else { throw Self.outOfRange("\(number)") }
-        target[row] = value
+        target[row] = Int64(exactly: number) ?? .null
+        if target[row].isNull { try note(large: String(number), at: numberCount - count + row) }
       }
     }
     switch type {
@@ -113,10 +134,6 @@ final class ParameterColumn {
     }
   }
 
-  private static func outOfRange(_ number: String) -> KernelError {
-    .range("the parameter \(number) is out of range: integers lie between -(2^63 - 1) and 2^63 - 1")
-  }
-
   /// Appends values of a JSON message. Numbers are integers if all of them are.
   func append(_ values: [JSONValue]) throws {
     let areWhole = values.allSatisfy { $0.number?.utf8.contains { ".eE".utf8.contains($0) } != true }
@@ -126,8 +143,9 @@ final class ParameterColumn {
       case .bool(let truth): try extend(1, .long).storeBytes(of: truth ? 1 : 0, as: Int64.self)
       case .string(let text): try append(text)
       case .number(let digits) where areWhole:
-        guard let number = Int64(digits), !number.isNull else { throw Self.outOfRange(String(digits.prefix(40))) }
+        let number = Int64(digits) ?? .null
         try extend(1, .long).storeBytes(of: number, as: Int64.self)
+        if number.isNull { try note(large: digits, at: numberCount - 1) }
       case .number(let digits):
         guard let number = Double(digits), number.isFinite else { throw KernelError.range("a parameter is infinite") }
         try extend(1, .double).storeBytes(of: number, as: Double.self)

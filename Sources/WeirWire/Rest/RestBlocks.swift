@@ -78,6 +78,8 @@ package struct RestBlocks: Sendable {
         var (bits, overflows) = (Int64(0), false)
         if values.isNull(at: row) {
           nulls[index >> 3] |= 0x80 >> UInt8(index & 7)
+        } else if values.storage == .string {
+          bits = Int64(bitPattern: UInt64(values.text(at: row)) ?? 0)
         } else if column.type == .float {
           bits = Int64(values.pointer(UInt32.self)[row])
         } else {

@@ -98,6 +98,7 @@ package struct RestJSON {
       let text = column.withText(at: row) { String(decoding: $0, as: UTF8.self) }
       // A text that is not JSON must not break the answer.
       if (try? JSONParser.document(text)) == nil { writer.string(text) } else { writer.raw(text) }
+    case .bigintUnsigned where values.storage == .string: writer.raw(values.text(at: row))
     default: putScratch(NumberText.write(values.pointer(Int64.self)[row], to: scratch))
     }
   }

@@ -35,6 +35,20 @@ package enum RestType: UInt8, CaseIterable, Sendable {
     }
   }
 
+  /// Whether the type holds a LONG that is not null.
+  fileprivate func holds(_ number: Int64) -> Bool {
+    switch self {
+    case .tinyint: Int8(exactly: number) != nil
+    case .smallint: Int16(exactly: number) != nil
+    case .int: Int32(exactly: number) != nil
+    case .tinyintUnsigned: UInt8(exactly: number) != nil
+    case .smallintUnsigned: UInt16(exactly: number) != nil
+    case .intUnsigned: UInt32(exactly: number) != nil
+    case .bigintUnsigned: number >= 0
+    default: true
+    }
+  }
+
   var isDecimal: Bool { self == .decimal || self == .decimal64 }
   var isBinary: Bool { self == .varbinary || self == .blob || self == .geometry }
 }
@@ -46,8 +60,8 @@ package struct RestColumn: Sendable {
   /// The name in JSON. It differs from that of `type` for decimals.
   private(set) var typeName: String
   package private(set) var length: Int
-  /// LONG for integers, truth values and timestamps; FLOAT; DOUBLE; else strings, also for decimals.
-  /// Binary strings are hex digits.
+  /// LONG for integers, truth values and timestamps; FLOAT; DOUBLE; else strings, also for decimals and
+  /// for a BIGINT UNSIGNED with values beyond LONG. Binary strings are hex digits.
   private(set) var values: Vector
   private(set) var ticksPerSecond: Int64 = 1000
   /// The precision and scale of a decimal; 0 for other types.
@@ -102,16 +116,20 @@ package struct RestColumn: Sendable {
     digits = (precision, scale)
   }
 
-  /// Gives the column the type that its time-series table declares.
+  /// Gives the column the type that its time-series table or query declares, unless a computed value is beyond it.
   /// - Parameter length: nil to keep the length of the longest value.
   package mutating func declare(_ declared: String, length: Int?) throws {
     if type.isDecimal {
       let numbers = declared.split { !$0.isNumber }.compactMap { Int($0) }
       if numbers.count == 2 { declareDecimal(precision: numbers[0], scale: numbers[1]) }
+      if declared == RestType.bigintUnsigned.name, allValues({ UInt64(values.text(at: $0)) != nil }) {
+        self = RestColumn(name, .bigintUnsigned, values)
+      }
       return
     }
     guard let known = RestType(named: declared), (known.width == nil) == (type.width == nil),
-      [.float, .double].contains(known) ? known == type : ![.float, .double, .timestamp].contains(type)
+      [.float, .double].contains(known) ? known == type : ![.float, .double, .timestamp].contains(type),
+      known == type || values.storage != .int64 || allValues({ known.holds(values.pointer(Int64.self)[$0]) })
     else { return }
     guard known.isBinary else {
       (type, typeName, self.length) = (known, known.name, known.width ?? length ?? self.length)
@@ -123,6 +141,11 @@ package struct RestColumn: Sendable {
       return text.hasPrefix("\\x") ? text.dropFirst(2).lowercased() : Self.hex(Array(text.utf8))
     }
     self = RestColumn(name, known, digits, length: length)
+  }
+
+  /// Whether a condition holds for all rows that are not null.
+  private func allValues(_ holds: (_ row: Int) -> Bool) -> Bool {
+    (0..<values.count).allSatisfy { holds($0) || values.isNull(at: $0) }
   }
 
   package mutating func replaceNullsWithEmptyStrings() throws {
