@@ -367,7 +367,7 @@ def upload(page: Page, name: str, content: bytes, **members: Any) -> Any:
     ("name", "content"),
     [
         ("a.csv", b"n;s\n1;x\n2;y\n"),
-        ("a.csv.gz", gzip.compress(b"n,s\n1,x\n2,y\n")),
+        ("a.csv.gz", gzip.compress(b"n,s\n1,x\n2,y\n", mtime=0)),
         ("a.jsonl", b'{"n": 1, "s": "x"}\n{"n": 2, "s": "y"}\n'),
         ('a "b".json', b'[{"n": 1, "s": "x"}, {"n": 2, "s": "y"}]'),
     ],
