@@ -16,7 +16,9 @@ extension SeriesSite: TimeSeriesStatements {
   }
 
   package func understands(_ query: SelectStatement) -> Bool {
-    func isAggregate(_ name: String) -> Bool { catalog.function(name)?.declaration.isAggregate ?? false }
+    func isAggregate(_ name: String) -> Bool {
+      catalog.function(name).map { $0.declaration.isAggregate || SequenceFunction.names.contains(name) } ?? false
+    }
     return QueryClauses.understands(query, isAggregate: isAggregate) { name in
       self.catalog.function(name).map { $0.declaration.isAggregate && $0.declaration.groupList != nil } ?? false
     }

@@ -17,10 +17,8 @@ final class AnalyticQuery {
   private var context: QueryContext { run.context }
   private var operands: [Expression] = []
 
-  init(_ statement: SelectStatement, _ source: SeriesSource, _ run: QueryRun) throws {
-    // The columns have the same names, whether this class runs the query or the script language does.
-    let columns = Set(source.columns.map { $0.name.lowercased() })
-    self.statement = try QueryDivision(statement, run.context, columns: columns).withAliases()
+  init(_ statement: SelectStatement, _ source: SeriesSource, _ run: QueryRun) {
+    self.statement = statement
     self.source = source
     self.run = run
   }
@@ -216,8 +214,8 @@ extension SelectStatement {
   /// Whether an item or a key of `order by` has a call with `over`.
   var hasOver: Bool { items.contains(where: \.expression.hasOver) || order.contains(where: \.expression.hasOver) }
 
-  /// Whether it uses `over` as only ordinary queries do: beside an aggregate of all rows, which each row gets, or with
-  /// a distance that only the script language has.
+  /// Whether it uses `over` as only ordinary queries do: beside an aggregate of all rows, which each row gets, beside a
+  /// function such as `mavg`, which would leave rows out in this dialect, or with a distance that only scripts have.
   func hasOrdinaryOver(isAggregate: (String) -> Bool) -> Bool {
     guard hasOver else { return false }
     var pending: [Expression] = computedExpressions
@@ -247,7 +245,7 @@ extension SelectStatement {
     for name in called {
       let own = name.lowercased()
       if AggregateFunction.names.contains(own) { return true }
-      if !QueryClauses.isKnown(own), isAggregate(name) { return true }
+      if !QueryClauses.isKnown(own) || SequenceFunction.names.contains(own), isAggregate(name) { return true }
     }
     return false
   }

@@ -57,7 +57,7 @@ enum QueryClauses {
   /// Whether a query has no clauses that only ordinary queries know. Functions of the script language are called for
   /// the rows of tables; without tables they decide whose query it is.
   /// - Parameters:
-  ///   - isAggregate: whether a function is an aggregate of the script language.
+  ///   - isAggregate: whether a script function is an aggregate, or has the name of a `SequenceFunction`.
   ///   - givesList: whether a function gives a list for each group, which only ordinary tables have.
   static func understands(
     _ query: SelectStatement, isAggregate: (String) -> Bool, givesList: (String) -> Bool

@@ -103,6 +103,11 @@ struct QueryRun {
   private func rows(_ statement: SelectStatement, of source: SeriesSource, maySpill: Bool) throws -> SeriesResult {
     var statement = try source.naming(source.expandingPicks(of: source.countingRows(of: statement)))
       .withSurroundedRange
+    if statement.hasOver {
+      // The columns have the same names, whether this dialect runs the query or the script language does.
+      let columns = Set(source.columns.map { $0.name.lowercased() })
+      statement = try QueryDivision(statement, context, columns: columns).withAliases()
+    }
     let limitsGroups = !statement.grouping.isEmpty && !statement.isDistinct && !context.owner.isFormat4
     // The points of `interp` are counted across partitions.
     let limitsEach =
