@@ -452,7 +452,7 @@ extension Expression {
 
 extension NumberLiteral {
   /// The value of an integer that only BIGINT UNSIGNED holds; nil for any other number.
-  fileprivate var unsigned: Scalar? { isNegative ? nil : UInt64(text).map { Scalar(whole: Int128($0)) } }
+  fileprivate var unsigned: Scalar? { isNegative ? nil : UInt64(written: text).map { Scalar(whole: Int128($0)) } }
 }
 
 extension Constant {

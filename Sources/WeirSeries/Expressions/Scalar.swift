@@ -135,9 +135,10 @@ enum TextNumber {
   /// The number that a text is, blanks around it aside; nil for any other text.
   static func exact(_ text: TextBytes) -> Double? {
     if text.prefix(3).contains(where: { $0 | 32 == UInt8(ascii: "x") || $0 | 32 == UInt8(ascii: "b") }),
-      text.prefix(2).contains(48), let whole = Int64(written: text.string)
+      text.prefix(2).contains(48),
+      let whole = Int64(written: text.string).map({ Double($0) }) ?? UInt64(written: text.string).map({ Double($0) })
     {
-      return Double(whole)
+      return whole
     }
     let trimmed = TextEdit.trimmed(text, left: true, right: true, onlySpaces: true)
     // `inf` and `nan` are no numbers here.

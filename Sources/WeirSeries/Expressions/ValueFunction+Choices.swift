@@ -14,16 +14,24 @@ extension ValueFunction {
       }
     },
     "ifnull": firstValue(2...2), "nvl": firstValue(2...2), "coalesce": firstValue(1 ... .max),
-    "least": ValueFunction(2 ... .max) { extreme(SeriesFunctions.unified($0, $1)[...], isLeast: true) },
-    "greatest": ValueFunction(2 ... .max) { extreme(SeriesFunctions.unified($0, $1)[...], isLeast: false) },
+    "least": ValueFunction(2 ... .max) { choosing(among: $0, $1) { extreme($0[...], isLeast: true) } },
+    "greatest": ValueFunction(2 ... .max) { choosing(among: $0, $1) { extreme($0[...], isLeast: false) } },
   ]
 
   private static func firstValue(_ counts: ClosedRange<Int>) -> ValueFunction {
     ValueFunction(counts) { operands, clock in
-      .sharing(SeriesFunctions.unified(operands, clock)) { values in
-        .choice(values.dropLast().map { $0.nullTest(isNegated: true) }, values)
+      choosing(among: operands, clock) { operands in
+        .sharing(operands) { values in .choice(values.dropLast().map { $0.nullTest(isNegated: true) }, values) }
       }
     }
+  }
+
+  /// Chooses among exact values. Only the chosen one has to fit the common type.
+  private static func choosing(
+    among operands: [VectorExpression], _ clock: SeriesClock, _ choose: ([VectorExpression]) -> VectorExpression
+  ) -> VectorExpression {
+    let (chosen, type) = (choose(SeriesFunctions.comparable(operands, clock)), SeriesFunctions.commonType(operands))
+    return chosen.type == type ? chosen : chosen.converted(to: type, clock)
   }
 
   /// The least or greatest of operands of one type; null where one is null.

@@ -57,7 +57,9 @@ extension VectorExpression {
     guard !conditions.isEmpty else { return results[0] }
     return VectorExpression(results[0].type, of: conditions + results) { batch in
       let values = try results.indices.map { branch -> Vector in
-        do { return try results[branch].compact(batch) } catch let error as KernelError where error.kind == .value {
+        do { return try results[branch].compact(batch) } catch let error as KernelError
+          where error.kind == .value || error.kind == .range
+        {
           // A bad value is an error only in a row that takes the branch.
           let taken = try chosen(results.indices.map { try FixedVector(words: [Word($0)]) }, batch).words
           return try results[branch].values(of: (0..<batch.count).filter { Int(taken[$0]) == branch }, in: batch)

@@ -154,15 +154,24 @@ extension VectorExpression {
 }
 
 extension Vector {
-  /// The integers as LONG.
+  /// The integers as LONG. In the work of a stream, one beyond BIGINT becomes null, so that other rows are not lost.
   /// - Throws: `.range` for one beyond BIGINT.
   func requiringBigints() throws -> Vector {
     let longs = try packed(as: .long)
-    guard longs.type == .long else {
-      throw KernelError(
-        .range, "a result from BIGINT UNSIGNED values is out of the range of BIGINT",
-        hint: "cast the values to DECIMAL(20, 0) or DOUBLE")
+    guard longs.type != .long else { return longs }
+    let fault = "a result from BIGINT UNSIGNED values is out of the range of BIGINT"
+    guard let target = StreamTarget.ofTask.value else {
+      throw KernelError(.range, fault, hint: "cast the values to DECIMAL(20, 0) or DOUBLE")
     }
-    return longs
+    target.report("\(fault): it was computed as null")
+    return try transformed(to: .long) { (value: Int128) -> Int64 in Int64(exactly: value) ?? .null }
+  }
+}
+
+extension UInt64 {
+  /// An integer in decimal digits, or written as `0x1f` or `0b101`; nil for any other text.
+  init?(written text: String) {
+    let radix = ["0x": 16, "0b": 2][text.prefix(2).lowercased()]
+    self.init(radix == nil ? text[...] : text.dropFirst(2), radix: radix ?? 10)
   }
 }

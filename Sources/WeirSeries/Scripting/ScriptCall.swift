@@ -127,7 +127,9 @@ final class ScriptCall {
     }
     if type != shape.type {
       try caller.learn(ScriptCaller.Shape(type: type, isSingle: shape.isSingle), of: key, text)
-      return try VectorExpression(type) { _ in try self.clock.received(values, type) }
+      // A stream keeps its integer type also when a large BIGINT UNSIGNED comes back as a decimal.
+      let own = values.storage == .wide && values.isIntegerColumn ? DataType.bigintUnsigned : type
+      return try VectorExpression(own) { _ in try self.clock.received(values, type) }
         .converted(to: shape.type, clock).values(RowBatch([], count: count, now: 0))
     }
     return try clock.received(values, type)

@@ -46,7 +46,9 @@ extension SeriesColumn {
         switch value {
         case .integer(let exact): Int128(exact)
         case .decimal(let exact): exact.rescaled(to: 0).units
-        case .text(let text): Int64(written: text).map { Int128($0) } ?? DecimalValue(text, scale: 0)?.units
+        case .text(let text):
+          Int64(written: text).map { Int128($0) } ?? UInt64(written: text).map { Int128($0) }
+            ?? DecimalValue(text, scale: 0)?.units
         default: nil
         }
       let whole = exact ?? TextNumber.wide(number.rounded(.toNearestOrAwayFromZero))

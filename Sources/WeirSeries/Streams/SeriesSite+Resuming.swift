@@ -59,12 +59,12 @@ extension SeriesSite {
     }
     do {
       try forEachBatch(first, min(boundary - 1, last)) { _, rows in
-        try lock.released { try watch.run { try stream.takeWritten(rows, now: now) } }
+        try lock.released { try watch.run(for: stream.target) { try stream.takeWritten(rows, now: now) } }
       }
       if boundary != .max { stream.rewriteWindows(reaching: boundary) }
       try forEachBatch(boundary, last) { first, rows in
         stream.unwrittenFrom = first
-        try lock.released { try watch.run { try stream.takeUnwritten(rows, now: now) } }
+        try lock.released { try watch.run(for: stream.target) { try stream.takeUnwritten(rows, now: now) } }
         try network.publish(stream, now: now, watch, firstBytes: firstBytes)
       }
       try network.publish(stream, now: now, watch, firstBytes: firstBytes)

@@ -83,7 +83,7 @@ extension SeriesStream {
       core.rereadSource?.pendingSteps = []
       if isReplayed { core.postponeQueries(false) }
     }
-    try StreamWatch(obeysStatement: !isReplaying).run {
+    try StreamWatch(obeysStatement: !isReplaying).run(for: target) {
       switch step.work {
       case .input(var input):
         input.expiry = expiry

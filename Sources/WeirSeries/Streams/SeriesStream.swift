@@ -244,7 +244,7 @@ final class SeriesStream {
     if isHeld { return try replayHistory(now: now) }
     let watch = StreamWatch(obeysStatement: true, hasGrace: false)
     core.rereadSource?.ledger.expiry = expiry(now: now)
-    try watch.run { try core.takeHistory(try source.history(now: now), now: now) }
+    try watch.run(for: target) { try core.takeHistory(try source.history(now: now), now: now) }
     noteHistory()
     needsCheckpoint = true
   }
@@ -309,7 +309,7 @@ final class SeriesStream {
     guard suspension == nil else { return [] }
     needsCheckpoint = true
     do {
-      let outputs = try lock.released { try watch.run { try core.output(now: now) } }
+      let outputs = try lock.released { try watch.run(for: target) { try core.output(now: now) } }
       if !isPaused {
         try write(outputs)
       } else if outputs.contains(where: { !$0.parts.isEmpty }) {

@@ -1,8 +1,12 @@
 import WeirAnalytics
+import WeirHost
 import WeirTables
 
 /// What a stream writes to: a super table with a child for each partition, or a normal table.
 final class StreamTarget {
+  /// The target of the stream whose work the task does. Expressions report to it what they lose.
+  static let ofTask = TaskLocal<StreamTarget>()
+
   enum Destination {
     case family(SuperTable)
     case table(SeriesTable)

@@ -6,7 +6,7 @@ import WeirTables
 /// Stops the work of a stream that outlasts its statement or fills the memory.
 ///
 ///     let watch = StreamWatch(obeysStatement: true)
-///     try watch.run { try core.take(input, now: now) }
+///     try watch.run(for: target) { try core.take(input, now: now) }
 ///
 /// Work that is stopped leaves the state of its stream incomplete, so the stream is suspended. The time limit or Ctrl-C
 /// of a statement therefore stops it only after a grace period, within which ordinary work ends. One thread looks at
@@ -109,5 +109,12 @@ final class StreamWatch: Sendable {
       state.isLooking = state.idleLookCount <= graceLookCount
       return state.isLooking
     }
+  }
+}
+
+extension StreamWatch {
+  /// Runs work that computes rows for a target.
+  func run<Value>(for target: StreamTarget, _ body: () throws -> Value) throws -> Value {
+    try StreamTarget.ofTask.withValue(target) { try run(body) }
   }
 }
