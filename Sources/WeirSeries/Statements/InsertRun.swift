@@ -13,20 +13,27 @@ struct InsertRun {
 
   func run() throws {
     var parts: [InsertPart] = []
-    for target in statement.targets { parts += try self.parts(target) }
-    try Self.requireOneFamilyForEachNewChild(parts)
+    var created: NewChildren = [:]
+    for target in statement.targets {
+      let own = try self.parts(target, created)
+      try Self.addNewChildren(of: own, to: &created)
+      parts += own
+    }
     try site.store(parts, further: try newOptions())
     owner.session.matchedRowCount = parts.reduce(0) { $0 + $1.rows.count }
   }
 
+  /// The child tables that the statement makes, by database and name.
+  private typealias NewChildren = [ObjectIdentifier: [String: (family: SuperTable, child: InsertPart.NewChild)]]
+
   /// - Throws: `.name` when the statement makes a child table under two super tables.
-  private static func requireOneFamilyForEachNewChild(_ parts: [InsertPart]) throws {
-    var families: [ObjectIdentifier: [String: SuperTable]] = [:]
+  private static func addNewChildren(of parts: [InsertPart], to created: inout NewChildren) throws {
     for part in parts {
       guard let family = part.family else { continue }
       for child in part.newChildren {
-        let earlier = families[ObjectIdentifier(part.database), default: [:]].updateValue(family, forKey: child.name)
-        guard earlier == nil || earlier === family else {
+        let earlier = created[ObjectIdentifier(part.database), default: [:]]
+          .updateValue((family, child), forKey: child.name)
+        guard earlier == nil || earlier?.family === family else {
           throw KernelError(.name, "`\(child.name)` is no child of \(family.name)")
         }
       }
@@ -46,20 +53,21 @@ struct InsertRun {
     }
   }
 
-  private func parts(_ target: InsertStatement.Target) throws -> [InsertPart] {
+  private func parts(_ target: InsertStatement.Target, _ created: NewChildren) throws -> [InsertPart] {
     guard let name = target.table.tableName else {
       throw ScriptError(.type, "rows go into a table", at: target.table.span)
     }
     switch target.rows {
-    case .values(let written): return try parts(written, target, name)
-    case .file(let file): return try ValueFile(file, owner.session).read(into: target) { try parts($0, $1, name) }
+    case .values(let written): return try parts(written, target, name, created)
+    case .file(let file):
+      return try ValueFile(file, owner.session).read(into: target) { try parts($0, $1, name, created) }
     case .query, .table:
       throw ScriptError(.unsupported, "one of several tables takes `values` or `file`", at: target.table.span)
     }
   }
 
   private func parts(
-    _ groups: [[Expression?]], _ target: InsertStatement.Target, _ name: QualifiedName
+    _ groups: [[Expression?]], _ target: InsertStatement.Target, _ name: QualifiedName, _ created: NewChildren
   ) throws -> [InsertPart] {
     do {
       let database = try site.database(of: name, in: owner.session)
@@ -74,6 +82,9 @@ struct InsertRun {
         let (family, tags) = try owner.tags(clause, in: database)
         let new = try rows(groups, target, family.columns, context)
         return [InsertPart(new, forNew: InsertPart.NewChild(name: table, tags: tags), of: family)]
+      }
+      if let (family, child) = created[ObjectIdentifier(database)]?[table] {
+        return [InsertPart(try rows(groups, target, family.columns, context), forNew: child, of: family)]
       }
       guard let family = database.superTable(table) else {
         throw database.noTable(table)
