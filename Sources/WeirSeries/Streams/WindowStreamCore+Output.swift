@@ -47,12 +47,11 @@ extension WindowStreamCore {
     guard case .maxDelay = options.trigger else { return }
     collectChanges()
     guard let limit = threshold else { return }
-    for window in changes.sorted() {
-      guard let place = place(of: window.start, in: window.partition), !isClosed(place, window.partition, limit) else {
-        continue
-      }
-      clockRule.note(window, now: now)
-    }
+    for window in changes.sorted() where isOpen(window, limit) { clockRule.note(window, now: now) }
+  }
+
+  private func isOpen(_ window: WindowID, _ limit: Int64) -> Bool {
+    place(of: window.start, in: window.partition).map { !isClosed($0, window.partition, limit) } ?? false
   }
 
   /// Moves what the book has noted to `changes`.
@@ -64,6 +63,9 @@ extension WindowStreamCore {
   }
 
   var wakeTime: Int64 { clockRule.wakeTime }
+
+  /// Output that the clock has made due must not show the rows of later statements.
+  var hasComputedOutput: Bool { !clockRule.due.isEmpty || !clockRule.passed.isEmpty }
 
   func wake(now: Int64) {
     clockRule.wake(now: now)
@@ -84,7 +86,8 @@ extension WindowStreamCore {
     guard let limit = threshold else { return [] }
     if !continues {
       dueWindows = clockRule.takeDue()
-      changes.insert(dueWindows)
+      // A window that has closed before its `max_delay` is written for that reason, and may be evicted or final now.
+      changes.insert(dueWindows.filter { isOpen($0, limit) })
     }
     while let entry = closing.pop(before: limit) {
       if isCurrent(entry) { changes.insert(entry.start, in: entry.partition) }
