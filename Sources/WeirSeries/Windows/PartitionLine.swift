@@ -343,6 +343,9 @@ struct PartitionLine {
     var (number, weight) = (program.rule.isCount ? rows.rank(position) : 0, 0)
     var (nextChange, nextOld, isSettled) = (index, kept, false)
     var unchangedCount = 0
+    // Where each row begins a window, those after the change are begun only to be dropped again.
+    let slidesByRow = if case .count(_, 1) = program.rule { true } else { false }
+    var ignored = Effect(isIgnored: true)
     // Another holder of the same rows, so that windows can be changed while they are read.
     let rows = self.rows
     rows.forEach(from: position) { row in
@@ -376,12 +379,17 @@ struct PartitionLine {
         }
         if isSettled { return false }
       }
-      advance(row, number, after: previous, program, &effect)
+      if slidesByRow {
+        advance(row, number, after: previous, program, &ignored)
+      } else {
+        advance(row, number, after: previous, program, &effect)
+      }
       previous = stamp
       number += 1
       if !isChanged { unchangedCount += 1 }
       return true
     }
+    if slidesByRow { for window in windows where first <= window.last { effect.add(window.start) } }
     let end = isSettled ? nextOld : all.count
     for index in kept..<end { effect.add(all[index].start) }
     // A window that is kept ends elsewhere when the one after it has gone.
