@@ -58,6 +58,10 @@ final class RowLedger {
   /// Whether `mark` was called for a key.
   func hasOwnMark(_ key: Key) -> Bool { marks.contains(key) }
 
+  func hasOwnMark(in times: Range<Int64>) -> Bool {
+    times.lowerBound <= lastMarkedTick && marks.contains { times.contains($0.time) }
+  }
+
   func isUntreated(_ key: Key) -> Bool { untreatedTicks[key.table]?.contains { $0.contains(key.time) } == true }
 
   func earlierTick(of table: Word) -> Int64 { table < earlierTicks.count ? earlierTicks[Int(table)] : .min }

@@ -243,6 +243,11 @@ struct StreamReferee {
     if windows == nil, isMissing, !stream.options.fillsHistory {
       return "the row came before the stream, or was deleted from the target"
     }
+    if (stream.core as? RowStreamCore)?.contest != nil, stream.deviations.contains(.earlierRows),
+      start <= stream.core.rereadSource?.ledger.lastMarkedTick ?? .max
+    {
+      return "rows came before the stream"
+    }
     if stream.core is EventStreamCore { return "the rows that the query read have changed since its event" }
     if windows == nil, stream.core.dependsOnStatements { return "the query asks for the time of the statement" }
     if expiry > .min, reach.lowerBound == .min { return "rows that decide about the window have expired" }

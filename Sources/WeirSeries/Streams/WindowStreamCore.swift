@@ -153,6 +153,7 @@ final class WindowStreamCore: StreamCore {
   /// Whether a row in a range of times came too late for some of its windows.
   func mayHaveIgnoredRows(_ times: Range<Int64>) -> Bool {
     lateRows.mayHave(times) || (book as? IntervalBook)?.hasFloors(times) == true
+      || options.ignoresExpired && ledger.hasOwnMark(in: times)
   }
 
   // MARK: Rows
