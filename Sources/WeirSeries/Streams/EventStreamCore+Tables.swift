@@ -56,20 +56,29 @@ extension EventStreamCore {
   /// Takes a table out of a partition that may have others, and gives its new partition the rows of open windows.
   private func move(_ table: TableState, from key: [Scalar], now: Int64) throws {
     let (source, ledger) = (plan.source, plan.source.ledger)
+    let earlierTick = ledger.earlierTick(of: Word(table.ordinal))
     var first = Int64.max
+    // The times before the stream at which rows have been written since.
+    var rewritten: Set<Int64> = []
     if let number = number(of: key) {
       first = withWindows(of: number, \.firstOpenTick) ?? groups[number].nested?.firstOpenTick ?? .max
+      windows?.book.forEachEntry(in: number, before: earlierTick + 1) { entry in
+        if entry[1] == table.ordinal, entry[0] <= earlierTick { rewritten.insert(entry[0]) }
+      }
       forgetRows(of: [Word(table.ordinal)], in: number)
       try removeGroupIfEmpty(key, after: table)
     }
     // A flush retains no expired rows for the sake of a filter that they did not pass.
-    first = max(first, ledger.earlierTick(of: Word(table.ordinal)) + 1, plan.filter == nil ? .min : ledger.expiry)
+    first = max(first, rewritten.min() ?? earlierTick + 1, plan.filter == nil ? .min : ledger.expiry)
     ledger.forget([Word(table.ordinal)])
     ledger.markEarlier(through: min(table.lastTick, first - 1), of: table.ordinal)
     let batches =
       first > table.lastTick ? [] : try source.rowsBeforePendingSteps(first...table.lastTick, of: [table.ordinal])
     let own = try batches.map { batch in
-      try batch.selecting { $1 == table.ordinal && !ledger.isUntreated(RowLedger.Key(time: $0, table: $1)) }
+      try batch.selecting { time, ordinal in
+        ordinal == table.ordinal && (time > earlierTick || rewritten.contains(time))
+          && !ledger.isUntreated(RowLedger.Key(time: time, table: ordinal))
+      }
     }
     guard var rows = try SeriesSource.Rows.joined(own), rows.count > 0 else { return }
     for (index, value) in zip(source.tagColumns, table.tags) where rows.columns[index].count == rows.count {
