@@ -93,8 +93,18 @@ extension WindowStreamCore {
     findSafeTick()
   }
 
+  /// The tables of ticks that share the first list. The upper half of a partition's word has the index of its table.
+  private var borders: [ReferenceWritableKeyPath<WindowStreamCore, [Int: Int64]>] {
+    [\.floors, \.finalStarts, \.droppedEnds]
+  }
+
   func saveHistory(_ encoder: inout ByteEncoder) {
-    for ticks in [floors, loadedTicks, selection(of: horizons).mapValues(\.lowestTick)] {
+    var words: [Word] = []
+    for (index, table) in borders.enumerated() {
+      for (partition, tick) in saved(self[keyPath: table]) { words += [Word(index) << 32 | partition, tick] }
+    }
+    encoder.add(words: words)
+    for ticks in [loadedTicks, selection(of: horizons).mapValues(\.lowestTick)] {
       encoder.add(words: saved(ticks).flatMap { [$0, $1] })
     }
     let kept = saved(keptEntries)
@@ -106,7 +116,18 @@ extension WindowStreamCore {
   }
 
   func restoreHistory(_ decoder: inout ByteDecoder) throws {
-    for words in try decoder.records(width: 2) { floors[selected ?? Int(words[0])] = words[1] }
+    let place = decoder.next
+    for words in try decoder.records(width: 2) {
+      let (index, partition) = (Int(words[0] >> 32), selected ?? Int(words[0] & 0xffff_ffff))
+      guard borders.indices.contains(index), partition < book.keys.count else {
+        throw place.damaged("a stream has an unknown border of its windows")
+      }
+      self[keyPath: borders[index]][partition] = words[1]
+    }
+    if let sequences = book as? SequenceBook, case let starts = selection(of: finalStarts), !starts.isEmpty {
+      for (partition, start) in starts { sequences.lines[partition].breakTick = start }
+      keepRows(in: Set(starts.keys), from: { _ in .min })
+    }
     for words in try decoder.records(width: 2) { loadedTicks[selected ?? Int(words[0])] = words[1] }
     for words in try decoder.records(width: 2) { horizons[selected ?? Int(words[0])]?.lowestTick = words[1] }
     for _ in 0..<(try decoder.count()) {

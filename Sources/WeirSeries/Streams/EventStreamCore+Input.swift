@@ -179,6 +179,7 @@ extension EventStreamCore {
   private func apply(_ input: StreamInput, to windows: WindowStreamCore, in number: Int, _ now: Int64) throws {
     let admitted = try windows.admit(input, deletesSilently: !plan.options.countsDeleted, now: now)
     var input = admitted.input
+    windows.raiseFinalStarts(to: admitted.final?.lastingStarts ?? [:])
     if !plan.options.countsDeleted, let deleted = input.deleted.take() {
       // The windows are told of removed rows, which are no event.
       var none = input.inserted

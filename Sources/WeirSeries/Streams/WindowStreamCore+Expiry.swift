@@ -9,8 +9,20 @@ struct FinalWindows {
   var others = Int64.min
   var new = Int64.min
   var knownCount = 0
+  /// By partition: the new values of `WindowStreamCore.finalStarts`.
+  var lastingStarts: [Int: Int64] = [:]
 
   func firstStart(in partition: Int) -> Int64 { firstStarts[partition] ?? (partition < knownCount ? others : new) }
+}
+
+/// The border between the final windows of a partition and the others.
+struct FinalBounds {
+  /// The start of the first window that is not final.
+  var start = Int64.min
+  /// The first tick at which rows count.
+  var tick = Int64.min
+  /// The first tick after the last final session, state, event or count window.
+  var end = Int64.min
 }
 
 // A window is final when it is closed and starts before the first tick that has not expired. Rows that lie only in
@@ -19,6 +31,9 @@ struct FinalWindows {
 //
 // A partition whose rows had all expired when they came is loading history. Its own last row closes its windows, so
 // that history may come table by table.
+//
+// A state window is closed by the next one, and a gap is filled from its neighbours. Later rows may come and go, so
+// `finalStarts` remembers that such windows have been final.
 extension WindowStreamCore {
   /// Windows of a partition whose last tick is before it may be final.
   private func finalLimit(in partition: Int, _ limit: Int64) -> Int64 {
@@ -32,23 +47,26 @@ extension WindowStreamCore {
     return place
   }
 
-  /// The start of the first window that is not final, and the first tick at which rows count.
   /// - Parameter partition: -1 for one without rows.
-  func finalBounds(in partition: Int, expiry: Int64) -> (start: Int64, tick: Int64) {
-    guard expiry > .min, let threshold else { return (.min, .min) }
+  func finalBounds(in partition: Int, expiry: Int64) -> FinalBounds {
+    guard expiry > .min, let threshold else { return FinalBounds() }
     let (limit, program) = (finalLimit(in: partition, threshold), query.program)
     if case .interval(let rule) = program.rule {
       let firstOpen = rule.firstStart(reaching: limit + (program.closesWithLastRow ? 1 : 0))
       let start = min(firstOpen, rule.next(after: rule.start(before: expiry - 1)))
-      return (start, start)
+      return FinalBounds(start: start, tick: start)
     }
     var start = min(expiry, limit)
-    guard partition >= 0 else { return (start, start) }
-    let open = firstOpenPlace(in: partition, limit)
+    guard partition >= 0 else { return FinalBounds(start: start, tick: start) }
+    var end = finalStarts[partition] ?? .min
+    let open = max(firstOpenPlace(in: partition, limit), book.place(of: end, in: partition))
     if open < book.windowCount(of: partition) { start = min(start, book.window(open, of: partition).start - reach) }
+    start = max(start, end)
     let last = min(open, book.place(of: expiry, in: partition)) - 1
-    guard last >= 0 else { return (start, start) }
-    return (start, max(start, program.lastTick(of: book.window(last, of: partition)) + 1))
+    if last >= 0, case let window = book.window(last, of: partition), window.start >= end {
+      end = program.lastTick(of: window) + 1
+    }
+    return FinalBounds(start: start, tick: max(start, end), end: end)
   }
 
   // MARK: Input
@@ -58,21 +76,21 @@ extension WindowStreamCore {
   func withoutFinalRows(_ input: StreamInput, now: Int64) throws -> (input: StreamInput, final: FinalWindows?) {
     let (expiry, isPlain) = (input.expiry, query.program.rule.isInterval && query.fill == nil)
     guard expiry > .min, !clockRule.isForced, let limit = threshold else { return (input, nil) }
-    // The row at the limit may have closed a window, so removing it is late too.
-    let (earliest, removes) = (input.earliestTick, input.deleted != nil || input.replaced != nil)
-    guard earliest < limit || removes && earliest == limit, !isPlain || earliest < expiry + reach else {
+    let earliest = input.earliestTick
+    guard mayChangeClosedWindows(input, earliest, limit), !isPlain || earliest < expiry + reach else {
       return (input, nil)
     }
     collectChanges()
-    var known: [Int: (start: Int64, tick: Int64)] = [:]
-    func bounds(_ partition: Int) -> (start: Int64, tick: Int64) {
+    var known: [Int: FinalBounds] = [:]
+    func bounds(_ partition: Int) -> FinalBounds {
       if let found = known[partition] { return found }
       var found = finalBounds(in: partition, expiry: expiry)
-      if partition < 0, mayLoad(input) { found = (.min, .min) }
+      if partition < 0, mayLoad(input) { found = FinalBounds() }
       if input.isMove, firstDeletedTick < found.tick, partition < 0 || !query.program.rule.isInterval {
         // Rows that have left an open window of their old partition must count in the new one, except in an interval
         // that is final there.
-        found = (min(found.start, firstStart(ofWindowAt: firstDeletedTick)), firstDeletedTick)
+        found.start = min(found.start, firstStart(ofWindowAt: firstDeletedTick))
+        found.tick = firstDeletedTick
       }
       known[partition] = found
       return found
@@ -94,17 +112,67 @@ extension WindowStreamCore {
     if isPlain { final.others = finalBounds(in: -1, expiry: expiry).start }
     for (partition, found) in known where partition >= 0 {
       final.firstStarts[partition] = found.start
+      if endsFinalState(found.end, in: partition, expiry: expiry) { final.lastingStarts[partition] = found.end }
       guard query.fill != nil else { continue }
       // The values of a gap after the last closed window depend on an open one, except for a trigger.
       let last = max(lastClosedStart(in: partition, limit), fillsTail ? written[partition].times.last ?? .min : .min)
       final.firstStarts[partition] = min(found.start, last + 1)
+    }
+    let admitted = isIgnoring ? try part(isFinal: false) : input
+    if query.fill != nil, eventRules == nil {
+      for partition in try partitionsWithLateChanges(admitted, limit, now: now) where partition >= 0 {
+        final.lastingStarts[partition] = bounds(partition).start
+      }
     }
     guard isIgnoring else { return (input, final) }
     try markIgnored(ignored, now: now)
     for time in try filtered(ignored.inserted, clock.precision.ticks(ofNanoseconds: now)).ticks where !input.isMove {
       lateRows.add(time, by: limit - time, now: now, .final)
     }
-    return (try part(isFinal: false), final)
+    return (admitted, final)
+  }
+
+  /// - Parameter earliest: the time of the input's earliest row.
+  private func mayChangeClosedWindows(_ input: StreamInput, _ earliest: Int64, _ limit: Int64) -> Bool {
+    // Any row before the next state may join a closed one.
+    let isState = query.program.rule.isState
+    if earliest < (isState ? latest ?? limit : limit) { return true }
+    // The row at the limit may have closed a window, so removing it is late too.
+    return (input.deleted != nil || input.replaced != nil) && (earliest == limit || isState || query.fill != nil)
+  }
+
+  /// Whether a final state window is the last window that starts before a tick.
+  private func endsFinalState(_ end: Int64, in partition: Int, expiry: Int64) -> Bool {
+    guard query.program.rule.isState, end > finalStarts[partition] ?? .min, let threshold else { return false }
+    // Rows with one timestamp may belong to two windows.
+    let open = firstOpenPlace(in: partition, finalLimit(in: partition, threshold))
+    return book.place(of: end, in: partition) <= min(open, book.place(of: expiry, in: partition))
+  }
+
+  /// The partitions that an input changes otherwise than by new rows in open intervals. Only such rows may still change
+  /// an expired gap, because the window after it is not complete without them.
+  private func partitionsWithLateChanges(_ input: StreamInput, _ limit: Int64, now: Int64) throws -> Set<Int> {
+    var found: Set<Int> = []
+    for case let rows? in [input.deleted, input.replaced] { found.formUnion(try knownPartitions(of: rows, now: now)) }
+    guard case .interval(let rule) = query.program.rule else { return found }
+    let end = input.isMove ? .max : rule.firstStart(reaching: limit)
+    let late = try input.inserted.selecting { time, _ in time < end }
+    guard late.count > 0 else { return found }
+    for (partition, time) in zip(try knownPartitions(of: late, now: now), late.ticks)
+    where input.isMove || time < rule.firstStart(reaching: finalLimit(in: partition, limit)) { found.insert(partition) }
+    return found
+  }
+
+  /// Keeps windows final from now on.
+  /// - Precondition: their earlier changes have been computed.
+  func raiseFinalStarts(to starts: [Int: Int64]) {
+    for (partition, start) in starts {
+      // A gap that has never been filled is not final.
+      let start = query.fill == nil ? start : min(start, (written[partition].times.last ?? .min) + 1)
+      guard start > finalStarts[partition] ?? .min else { continue }
+      finalStarts[partition] = start
+      (book as? SequenceBook)?.lines[partition].breakTick = start
+    }
   }
 
   private func firstStart(ofWindowAt tick: Int64) -> Int64 {
@@ -137,6 +205,7 @@ extension WindowStreamCore {
   /// Applies an input whose changes of final windows are dropped. Earlier changes of such windows are still written.
   func apply(_ input: StreamInput, sparing final: FinalWindows, now: Int64) throws {
     try computeEarly(now: now)
+    raiseFinalStarts(to: final.lastingStarts)
     try apply(input, now: now)
     finalWindows = final
     try computeSparingFinalWindows(now: now)
@@ -152,7 +221,8 @@ extension WindowStreamCore {
     _ = changes.take { $0.start < final.firstStart(in: $0.partition) }
   }
 
-  private func computeEarly(now: Int64) throws {
+  /// Computes the output now, for the next call of `output`.
+  func computeEarly(now: Int64) throws {
     // The journal may end before this output.
     let wasReplaying = isReplaying
     isReplaying = false
@@ -233,7 +303,7 @@ extension WindowStreamCore {
       var entries = evicted
       let first = lowestTick(in: partition)
       book.forEachEntry(in: partition, before: expiry) { if $0[0] >= first { book.append(encoded: $0, to: &entries) } }
-      line = PartitionLine(try book.ordered(entries), program) { _ in true }
+      line = PartitionLine(try book.ordered(entries), program, breakTick: line.breakTick) { _ in true }
       (place, firstStart) = (line.windows.count - 1, .min)
     } else if program.rule.isState, place == open, place > 0 {
       // A run is open again when the rows after it are deleted.

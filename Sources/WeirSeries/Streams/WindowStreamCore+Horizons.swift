@@ -111,8 +111,8 @@ extension WindowStreamCore {
       book = copy(of: intervals, from: firstTick, of: isKept)
     } else if let sequences = book as? SequenceBook {
       for partition in partitions {
-        let first = firstTick(partition)
-        sequences.lines[partition] = PartitionLine(sequences.lines[partition].rows, query.program) {
+        let (first, old) = (firstTick(partition), sequences.lines[partition])
+        sequences.lines[partition] = PartitionLine(old.rows, query.program, breakTick: old.breakTick) {
           $0[0] >= first && isKept($0[1])
         }
       }
@@ -134,6 +134,9 @@ extension WindowStreamCore {
     guard !partitions.isEmpty else { return }
     collectChanges()
     let openStarts = partitions.map(firstOpenStart)
+    if query.fill != nil, eventRules == nil, !clockRule.isForced {
+      for partition in partitions { noteDroppedResults(in: partition, of: isDropped) }
+    }
     keepRows(in: Set(partitions), from: { _ in .min }, of: { !isDropped($0) })
     for case (let partition, let start?) in zip(partitions, openStarts) where options.trigger != .atOnce {
       markClosedWindows(from: start, in: partition)
@@ -150,6 +153,16 @@ extension WindowStreamCore {
           DueWindow(time: query.program.closingTick(of: window), partition: partition, start: window.start))
       }
     }
+  }
+
+  /// Notes how far the written windows and gaps depend on the rows of some tables.
+  private func noteDroppedResults(in partition: Int, of isDropped: (_ table: Word) -> Bool) {
+    guard let lastWritten = written[partition].times.last else { return }
+    var lastTick = Int64.min
+    book.forEachEntry(in: partition, before: .max) { if isDropped($0[1]) { lastTick = max(lastTick, $0[0]) } }
+    let next = book.place(of: lastTick + 1, in: partition)
+    let end = next < book.windowCount(of: partition) ? book.window(next, of: partition).start : .max
+    droppedEnds[partition] = max(min(end, lastWritten + 1), droppedEnds[partition] ?? .min)
   }
 
   /// Forgets that windows without rows were written, so that no later step removes their output. `fill` spares those

@@ -156,7 +156,7 @@ extension WindowStreamCore {
 
   /// Earlier windows are final.
   func firstWritableStart(in partition: Int) -> Int64 {
-    max(ledger.firstStart, finalWindows?.firstStart(in: partition) ?? .min)
+    max(ledger.firstStart, finalStarts[partition] ?? .min, finalWindows?.firstStart(in: partition) ?? .min)
   }
 
   // MARK: Windows that changed
@@ -268,10 +268,10 @@ extension WindowStreamCore {
       }
       draft.runs.append(first..<draft.lines.count)
       let firstWritable = firstWritableStart(in: partition)
-      // The results after the last window are those of dropped tables. They stay, and expired ones are final.
+      // The results of dropped tables stay after the last window, and in a gap if they have expired.
       let lastWritten = written[partition].times.last ?? .min
-      let hasFinalTail = !fillsTail && ledger.expiry > low && place(of: lastWritten, in: partition) == nil
-      let finalEnd = hasFinalTail ? min(ledger.expiry, lastWritten + 1) : .min
+      let finalEnd = min(ledger.expiry, droppedEnds[partition] ?? .min)
+      if low >= droppedEnds[partition] ?? .max, isClosed(before, partition, limit) { droppedEnds[partition] = nil }
       draft.starts.removeAll(keepingCapacity: true)
       for index in first..<draft.lines.count where draft.lines[index].isWritten {
         let row = draft.lines[index].row

@@ -107,6 +107,7 @@ extension WindowStreamCore {
     move(&horizons)
     move(&keptEntries)
     move(&floors)
+    move(&finalStarts)
     move(&parked)
     cachedWakeTime = nil
     parked[partition]?.clockRule.moveWindows(to: partition)
@@ -117,7 +118,9 @@ extension WindowStreamCore {
   /// The partitions with a row that may be ignored, or that needs windows which are not in memory. Each of them takes
   /// its rows in a step of its own.
   func untimelyPartitions(of rows: TriggerRows) -> Set<Int> {
-    let (checksLateRows, watermark) = (options.ignoresExpired || ledger.expiry > .min, options.watermark)
+    let checksLateRows = options.ignoresExpired || ledger.expiry > .min
+    // A row after the watermark may still join a final state window.
+    let watermark = query.program.rule.isState && ledger.expiry > .min ? 0 : options.watermark
     let (timelines, lastRetaggedTick) = (timelines, ledger.lastRetaggedTick)
     var found: Set<Int> = []
     for (tick, partition) in zip(rows.ticks, rows.partitions) {

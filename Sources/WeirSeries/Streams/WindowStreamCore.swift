@@ -28,6 +28,10 @@ final class WindowStreamCore: StreamCore {
   var floors: [Int: Int64] = [:]
   /// The time of the last row of each partition whose rows had all expired when they came.
   var loadedTicks: [Int: Int64] = [:]
+  /// By partition: earlier windows stay final, although a removal of rows has changed what they follow from.
+  var finalStarts: [Int: Int64] = [:]
+  /// By partition, for `fill`: earlier gaps may have the results of dropped tables.
+  var droppedEnds: [Int: Int64] = [:]
   /// During a step that comes near final windows: which ones these are.
   var finalWindows: FinalWindows?
   /// The earliest row that the last input has deleted.
@@ -176,6 +180,8 @@ final class WindowStreamCore: StreamCore {
       firstDeletedTick = try filtered(deleted, clock.precision.ticks(ofNanoseconds: now)).earliestTick
     }
     try noteLoadedRows(admitted, knownCount: knownCount, now: now)
+    // The expiry of this step decides which results of dropped tables are replaced.
+    if !droppedEnds.isEmpty, input.expiry > .min { try computeEarly(now: now) }
   }
 
   /// Prepares the state for an input: brings its windows into memory, and notes where the table will differ.

@@ -12,12 +12,18 @@ struct PartitionLine {
   private var changes: [(stamp: RowStamp, weight: Int)] = []
   /// Whether there has been a row without a state.
   private var hasNullRows = false
+  /// No state window that begins before this tick takes a row at or after it. Setting it changes no present window.
+  var breakTick = Int64.min
 
   init(_ program: PartitionProgram) { rows = TimeOrderedRows(inputCount: program.inputs.count) }
 
   /// The windows of some rows.
-  init(_ rows: TimeOrderedRows, _ program: PartitionProgram, keeping isKept: (UnsafePointer<Word>) -> Bool) {
+  init(
+    _ rows: TimeOrderedRows, _ program: PartitionProgram, breakTick: Int64 = .min,
+    keeping isKept: (UnsafePointer<Word>) -> Bool
+  ) {
     self.init(program)
+    self.breakTick = breakTick
     var effect = Effect(isIgnored: true)
     rows.forEach(from: rows.start) { row in
       if isKept(row) { add(row, program, &effect) }
@@ -142,10 +148,16 @@ struct PartitionLine {
     case .whole, .interval: return false
     case .session(let tolerance): return row[0] - windows[last].end > tolerance
     case .state(let rule):
-      return rule.state(of: windows[last].state, with: row[RowStamp.wordCount + rule.input], program) == nil
+      return breaks(last, before: row[0])
+        || rule.state(of: windows[last].state, with: row[RowStamp.wordCount + rule.input], program) == nil
     case .event: return !windows[last].isOpen
     case .count(_, let step): return number % step == 0
     }
+  }
+
+  /// Whether `breakTick` lies between a window and a time.
+  private func breaks(_ index: Int, before time: Int64) -> Bool {
+    windows[index].first.time < breakTick && time >= breakTick
   }
 
   private func hasState(_ row: UnsafePointer<Word>, _ rule: StateRule, _ program: PartitionProgram) -> Bool {
@@ -163,13 +175,13 @@ struct PartitionLine {
     }
     let (own, last) = (row[RowStamp.wordCount + rule.input], windows.count - 1)
     let hasSkipped = hasNullRows && rule.countsNullRows && previous != (last < 0 ? nil : windows[last].last)
-    if last >= 0, let state = rule.state(of: windows[last].state, with: own, program) {
+    if last >= 0, !breaks(last, before: row[0]), let state = rule.state(of: windows[last].state, with: own, program) {
       if hasSkipped { addSkippedRows(after: windows[last].last, before: row, program, &effect) }
       extendLast(row, program, &effect)
       guard state != windows[last].state else { return }
       windows[last].setState(state, rule, program)
       // Rows with a null key have turned out to continue the window before them.
-      if rule.side == .next, last > 0, windows[last - 1].state == state {
+      if rule.side == .next, last > 0, windows[last - 1].state == state, !breaks(last - 1, before: row[0]) {
         merge(last, program, &effect)
         effect.add(windows[last - 1].start)
       }
@@ -272,7 +284,7 @@ struct PartitionLine {
         if joinsNext { merge(next, program, &effect) }
       }
     case .state(let rule):
-      guard rule.side == .none, rule.keyCount == 1 else { return false }
+      guard rule.side == .none, rule.keyCount == 1, next == 0 || !breaks(next - 1, before: row[0]) else { return false }
       guard hasState(row, rule, program) else {
         if isInside, rule.countsNullRows { extend(next - 1, row, program, &effect) }
         return true

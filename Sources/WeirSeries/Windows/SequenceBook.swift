@@ -110,7 +110,7 @@ final class SequenceBook: WindowBook {
       rows.insert(row)
       return true
     }
-    lines[partition] = PartitionLine(rows, program) { _ in
+    lines[partition] = PartitionLine(rows, program, breakTick: lines[partition].breakTick) { _ in
       surplus -= 1
       return surplus < 0
     }
