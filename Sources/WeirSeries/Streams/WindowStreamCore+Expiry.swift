@@ -87,10 +87,10 @@ extension WindowStreamCore {
       var found = finalBounds(in: partition, expiry: expiry)
       if partition < 0, mayLoad(input) { found = FinalBounds() }
       if input.isMove, firstDeletedTick < found.tick, partition < 0 || !query.program.rule.isInterval {
-        // Rows that have left an open window of their old partition must count in the new one, except in an interval
-        // that is final there.
-        found.start = min(found.start, firstStart(ofWindowAt: firstDeletedTick))
-        found.tick = firstDeletedTick
+        // Rows that have left an open window of their old partition must count in the new one, except in a window that
+        // is final there.
+        found.tick = max(firstDeletedTick, found.end)
+        found.start = min(found.start, firstStart(ofWindowAt: found.tick))
       }
       known[partition] = found
       return found
@@ -99,7 +99,11 @@ extension WindowStreamCore {
       try input.selecting { rows in
         let (partitions, times) = (try knownPartitions(of: rows, now: now), rows.ticks)
         var rows = rows
-        let kept = times.indices.filter { (times[$0] < bounds(partitions[$0]).tick) == isFinal }
+        // The marked rows of a table that moves have stayed in final windows of an earlier partition.
+        let keys = input.isMove && !query.program.rule.isInterval ? rows.ledgerKeys(query.encoder) : nil
+        let kept = times.indices.filter { row in
+          (times[row] < bounds(partitions[row]).tick || keys.map { ledger.hasOwnMark($0[row]) } == true) == isFinal
+        }
         if kept.count < rows.count { try rows.keep(kept) }
         return rows
       }
