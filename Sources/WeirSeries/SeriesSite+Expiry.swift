@@ -52,11 +52,14 @@ extension SeriesSite {
     else { return }
     let column = rows.rows.columns[0]
     let times = column.pointer(Int64.self)
+    let lagging = network.laggingTables(of: store)
+    let lag = lagging?.test(firstRegular: firstRegular, database.precision) ?? LaggingTables.Test()
     let isLate = (0..<column.count).contains { row in
       let table = Int(rows.tables[rows.tables.count == 1 ? 0 : row])
-      return times[row] < firstRegular
-        || store.lines.indices.contains(table) && times[row] <= store.lines[table].lastTime
+      let lastTime = store.lines.indices.contains(table) ? store.lines[table].lastTime : .min
+      return times[row] < firstRegular || times[row] <= lastTime || lag.holds(for: times[row], after: lastTime)
     }
+    lagging?.note(UnsafeBufferPointer(start: times, count: column.count).max() ?? .min)
     withExtendedLifetime(column) {}
     guard isLate else { return }
     try network.announceRows(of: store, now: now)

@@ -92,6 +92,11 @@ extension SeriesSite {
     if database.retention.keepMilliseconds != nil {
       let first = network.firstRegularTime(of: store, in: database, now: now) ?? database.firstTime(now: now)
       guard values[0].rawInteger >= first else { return false }
+      if let lagging = network.laggingTables(of: store) {
+        let lag = lagging.test(firstRegular: first, database.precision)
+        if lag.holds(for: values[0].rawInteger, after: store.lines[table].lastTime) { return false }
+        lagging.note(values[0].rawInteger)
+      }
     }
     let isAdded = try store.appendRow(values, to: table) { row in
       guard let journal else { return }

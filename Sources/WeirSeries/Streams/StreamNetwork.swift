@@ -75,6 +75,7 @@ final class StreamNetwork {
     var needsStatements = false
     /// The longest `StreamCore.reach` among them.
     var reach: Int64 = 0
+    var lagging: LaggingTables?
 
     /// How many rows may wait to be handed on.
     var rowsMax: Int { max(StreamNetwork.rowsMax, ofChild.count * StreamNetwork.childRowsMax) }
@@ -122,6 +123,7 @@ final class StreamNetwork {
         readers.ofChild[Int32(table.ordinal), default: []].append(stream)
       } else {
         readers.whole.append(stream)
+        if stream.source.family != nil { readers.lagging = LaggingTables(readers.whole, after: readers.lagging) }
       }
     }
     if stream.dependsOnStatements || readersOfTarget(stream)?.needsStatements == true {
@@ -150,6 +152,7 @@ final class StreamNetwork {
     let neededStatements = readers[ObjectIdentifier(stream.source.store)]?.needsStatements == true
     update(ObjectIdentifier(stream.source.store)) { readers in
       readers.whole.removeAll { $0 === stream }
+      if stream.source.family != nil { readers.lagging = LaggingTables(readers.whole, after: readers.lagging) }
       guard let table = stream.source.table else { return }
       readers.ofChild[Int32(table.ordinal)]?.removeAll { $0 === stream }
       if readers.ofChild[Int32(table.ordinal)]?.isEmpty == true { readers.ofChild[Int32(table.ordinal)] = nil }
@@ -476,6 +479,8 @@ final class StreamNetwork {
     guard expiry > .min, let reach = readers[ObjectIdentifier(store)]?.reach else { return nil }
     return database.precision.stored(min(expiry.clampedSum(reach), database.precision.ticksMax))
   }
+
+  func laggingTables(of store: RowStore) -> LaggingTables? { readers[ObjectIdentifier(store)]?.lagging }
 
   /// Hands on the rows of some databases, and lets the streams write whose output other streams read in these.
   func settle(expiring databases: Set<String>, writes: Bool, now: Int64) throws {
