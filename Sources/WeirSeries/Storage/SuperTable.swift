@@ -50,6 +50,7 @@ final class SuperTable {
   /// Removes the children that a failed insert has added, so that the next ones get their ordinals.
   /// - Precondition: they have no rows.
   func removeMembers(from count: Int) {
+    if count < members.count { tagColumns = nil }
     for case let child? in members[count...] { database.remove(child) }
     members.removeSubrange(count...)
     store.removeLines(from: count)
@@ -117,9 +118,19 @@ final class SuperTable {
   }
 
   func removeChild(_ child: SeriesTable) {
-    (tagColumns, index, symbolOrdinals) = (nil, nil, nil)
+    (index, symbolOrdinals) = (nil, nil)
     members[child.ordinal] = nil
     store.removeAll(of: child.ordinal)
+    // Others hold the columns as they were.
+    tagColumns = tagColumns?.map { $0.sharingHeader() }
+    do {
+      for (column, form) in zip(tagColumns ?? [], [.text] + tags.map(\.type.form)) {
+        try column.set(child.ordinal, try Vector.of([.null], form).cell(at: 0))
+      }
+    } catch {
+      // The next reader builds the columns anew, and reports the lack of memory.
+      tagColumns = nil
+    }
   }
 
   /// Lets all children go when the table is dropped: they refer to it, and would keep each other.

@@ -66,7 +66,7 @@ struct EventPlan {
 
   let partitionTables = PartitionTables()
 
-  /// The tables of each partition, as long as no child is added and no tag is set.
+  /// The tables of each partition, among the first `members` children and as long as no tag is set.
   final class PartitionTables {
     var version = (tags: -1, members: 0)
     var byKey: [[Scalar]: [Int]] = [:]
@@ -129,27 +129,28 @@ struct EventPlan {
     if let table = source.table { return [table.ordinal] }
     if isPartedByTable { return child(key).map { [$0.ordinal] } ?? [] }
     guard let family = source.family else { return [] }
-    if partitionTables.version != (family.tagVersion, family.members.count) {
-      let ordinals = source.source.ordinals
+    if partitionTables.version.tags != family.tagVersion || partitionTables.version.members > family.members.count {
+      partitionTables.byKey = [:]
+      partitionTables.version = (family.tagVersion, 0)
+    }
+    if partitionTables.version.members < family.members.count {
+      let ordinals = (partitionTables.version.members..<family.members.count).filter { family.members[$0] != nil }
       let children = try SeriesSnapshot(source.source, tables: []).childRows(ordinals, now: 0)
       let columns = try keys.map { try $0.expression.values(children) }
-      partitionTables.byKey = [:]
       for (row, ordinal) in ordinals.enumerated() {
         partitionTables.byKey[self.key(columns, at: row), default: []].append(ordinal)
       }
-      partitionTables.version = (family.tagVersion, family.members.count)
+      partitionTables.version.members = family.members.count
     }
-    return partitionTables.byKey[key]?.filter { family.members[$0] != nil } ?? []
+    let known = partitionTables.byKey[key] ?? []
+    let tables = known.filter { family.members[$0] != nil }
+    if tables.count < known.count { partitionTables.byKey[key] = tables.isEmpty ? nil : tables }
+    return tables
   }
 
   /// The partitions of some tables.
   func keys(of tables: [TableState]) throws -> [[Scalar]] {
-    var columns = [Vector](repeating: try Vector.empty(.long), count: source.source.columns.count)
-    for (tag, index) in source.tagColumns.enumerated() {
-      columns[index] = try Vector.of(tables.map { $0.tags[tag] }, source.source.columns[index].type.form)
-    }
-    columns[columns.count - 1] = try StringVector(tables.map(\.name))
-    let values = try keyColumns(SeriesSource.Rows(columns: columns, tables: tables.map { Word($0.ordinal) }), now: 0)
+    let values = try keyColumns(try source.tagRows(of: tables), now: 0)
     return tables.indices.map { key(values, at: $0) }
   }
 

@@ -62,6 +62,11 @@ final class RowLedger {
     times.lowerBound <= lastMarkedTick && marks.contains { times.contains($0.time) }
   }
 
+  /// Whether rows of some tables may count under other tags than their present ones.
+  func mayHaveMovedRows(of tables: Set<Word>) -> Bool {
+    tables.contains { formerTags[$0] != nil } || marks.contains { tables.contains($0.table) }
+  }
+
   func isUntreated(_ key: Key) -> Bool { untreatedTicks[key.table]?.contains { $0.contains(key.time) } == true }
 
   func earlierTick(of table: Word) -> Int64 { table < earlierTicks.count ? earlierTicks[Int(table)] : .min }
@@ -185,6 +190,16 @@ extension StreamSource {
     return TableState(
       ordinal: table.ordinal, name: table.name, tags: tags, lastTick: table.lastTick ?? .min,
       memberCount: table.family?.members.count ?? 1)
+  }
+
+  /// One row for each of some tables, with its name and tags. The other columns are empty.
+  func tagRows(of tables: [TableState]) throws -> SeriesSource.Rows {
+    var columns = [Vector](repeating: try Vector.empty(.long), count: source.columns.count)
+    for (tag, index) in tagColumns.enumerated() {
+      columns[index] = try Vector.of(tables.map { $0.tags[tag] }, source.columns[index].type.form)
+    }
+    columns[columns.count - 1] = try StringVector(tables.map(\.name))
+    return SeriesSource.Rows(columns: columns, tables: tables.map { Word($0.ordinal) })
   }
 
   /// Marks all rows that the tables have now, or those before a tick.

@@ -21,7 +21,7 @@ extension WindowStreamCore {
     guard let limit = threshold, limit > 0, changes.isEmpty,
       let firstOpen = old.rule.starts(over: limit).last, firstOpen > evictedBefore ?? .min
     else { return }
-    let kept = copy(of: old, from: { _ in firstOpen }, of: { _ in true })
+    let kept = copy(of: old, from: { _ in firstOpen })
     // Only of windows that began before the stream is it unknown whether they were written.
     for partition in written.indices {
       _ = written[partition].replace(after: historyEnd ?? .min, before: firstOpen, with: [])
@@ -30,18 +30,16 @@ extension WindowStreamCore {
     (book, evictedBefore) = (kept, firstOpen)
   }
 
-  /// A book with the rows of some tables, in each partition from the start of a slice on.
+  /// A book with the rows of each partition from the start of a slice on.
   /// - Parameter old: is of no use afterwards.
-  func copy(of old: IntervalBook, from firstTick: (Int) -> Int64, of isKept: (_ table: Word) -> Bool) -> IntervalBook {
+  func copy(of old: IntervalBook, from firstTick: (Int) -> Int64) -> IntervalBook {
     let kept = emptyBook(like: old)
     kept.hasMovedRows = old.hasMovedRows
     let firstTicks = old.lines.indices.map(firstTick)
     old.writeEntries(from: firstTicks)
     for (partition, line) in old.lines.enumerated() {
       for slice in line.slices[old.slicePlace(of: firstTicks[partition], in: partition)...] {
-        for number in old.entries(of: slice) where isKept(old.rows[number][1]) {
-          kept.restoreEntry(old.rows[number], in: partition)
-        }
+        for number in old.entries(of: slice) { kept.restoreEntry(old.rows[number], in: partition) }
       }
     }
     kept.ignoreChanges()

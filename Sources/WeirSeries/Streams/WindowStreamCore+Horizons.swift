@@ -102,49 +102,63 @@ extension WindowStreamCore {
   }
 
   /// Rebuilds the windows of some partitions from a part of their rows. That counts as no change.
-  func keepRows(
-    in partitions: Set<Int>, from firstTick: (Int) -> Int64, of isKept: (_ table: Word) -> Bool = { _ in true }
-  ) {
-    if let intervals = book as? IntervalBook, let selected {
-      intervals.keepRows(in: selected, from: firstTick(selected), of: isKept)
-    } else if let intervals = book as? IntervalBook {
-      book = copy(of: intervals, from: firstTick, of: isKept)
-    } else if let sequences = book as? SequenceBook {
-      for partition in partitions {
-        let (first, old) = (firstTick(partition), sequences.lines[partition])
-        sequences.lines[partition] = PartitionLine(old.rows, query.program, breakTick: old.breakTick) {
-          $0[0] >= first && isKept($0[1])
-        }
-      }
+  func keepRows(in partitions: Set<Int>, from firstTick: (Int) -> Int64) {
+    if let intervals = book as? IntervalBook, selected == nil {
+      book = copy(of: intervals, from: firstTick)
+    } else {
+      for partition in partitions { keepRows(in: partition, from: firstTick(partition), of: { _ in true }) }
     }
     noteOpenWindows()
   }
 
+  private func keepRows(in partition: Int, from first: Int64, of isKept: (_ table: Word) -> Bool) {
+    (book as? IntervalBook)?.keepRows(in: partition, from: first, of: isKept)
+    guard let sequences = book as? SequenceBook else { return }
+    let old = sequences.lines[partition]
+    sequences.lines[partition] = PartitionLine(old.rows, query.program, breakTick: old.breakTick) {
+      $0[0] >= first && isKept($0[1])
+    }
+  }
+
   // MARK: Dropped tables
 
-  func forget(_ tables: [TableState], now: Int64) {
+  func forget(_ tables: [TableState], now: Int64) throws {
     let dropped = Set(tables.map { Word($0.ordinal) })
-    forgetRows(of: dropped.contains)
+    forgetRows(of: dropped.contains, among: ledger.mayHaveMovedRows(of: dropped) ? nil : try partitions(of: tables))
     ledger.forget(dropped)
   }
 
-  func forgetRows(of isDropped: (_ table: Word) -> Bool) {
+  /// The partitions that the tags of some tables give; nil where their rows may be in any.
+  private func partitions(of tables: [TableState]) throws -> [Int]? {
+    let hasMovedRows = (book as? IntervalBook)?.hasMovedRows ?? (book as? SequenceBook)?.hasMovedRows
+    guard hasMovedRows == false, !readsClock, source.source.areTags(query.keyColumns),
+      tables.allSatisfy({ !$0.name.isEmpty })
+    else { return nil }
+    var encoder = query.encoder
+    encoder.keysFollowFromChild = false
+    let finder = PartitionFinder(encoder, source.source)
+    finder.restore(book.partitionNumbers)
+    return Set(try finder.knownPartitions(of: try source.tagRows(of: tables), now: 0)).filter { $0 >= 0 }.sorted()
+  }
+
+  /// - Parameter candidates: the partitions that may have such rows; nil for all.
+  func forgetRows(of isDropped: (_ table: Word) -> Bool, among candidates: [Int]? = nil) {
     for partition in Array(selection(of: keptEntries).keys) { removeKeptEntries(in: partition) { isDropped($0[1]) } }
-    let partitions = partitions.filter { book.hasRow(in: $0, of: isDropped) }
+    let partitions = (candidates ?? Array(partitions)).filter { book.hasRow(in: $0, of: isDropped) }
     guard !partitions.isEmpty else { return }
     collectChanges()
     let openStarts = partitions.map(firstOpenStart)
     if query.fill != nil, eventRules == nil, !clockRule.isForced {
       for partition in partitions { noteDroppedResults(in: partition, of: isDropped) }
     }
-    keepRows(in: Set(partitions), from: { _ in .min }, of: { !isDropped($0) })
+    for partition in partitions { keepRows(in: partition, from: .min, of: { !isDropped($0) }) }
+    noteOpenWindows()
     for case (let partition, let start?) in zip(partitions, openStarts) where options.trigger != .atOnce {
       markClosedWindows(from: start, in: partition)
     }
-    let open = Set(closing.elements.map { WindowID(partition: $0.partition, start: $0.start) })
     for partition in partitions {
       let windows = (0..<book.windowCount(of: partition)).map { book.window($0, of: partition) }
-      protectOutput(besides: windows, in: partition, open: open)
+      protectOutput(besides: windows, in: partition)
       doubtAnchor(in: partition)
       guard options.trigger != .atOnce, eventRules == nil, let limit = threshold else { continue }
       // An open window may have another start now.
@@ -167,15 +181,18 @@ extension WindowStreamCore {
 
   /// Forgets that windows without rows were written, so that no later step removes their output. `fill` spares those
   /// after the last window by itself, because it must not write all of them again.
-  private func protectOutput(besides windows: [SeriesWindow], in partition: Int, open: Set<WindowID>) {
+  private func protectOutput(besides windows: [SeriesWindow], in partition: Int) {
     let starts = Set(windows.map(\.start))
     let first = horizons[partition] == nil ? windows.first?.start ?? .max : .min
     // An interval that is computed from the table loses its output only by a change of its own rows.
-    let keepsClosed = evictable != nil
+    var keptEnd = Int64.min
+    if let rule = evictable?.rule, let limit = threshold {
+      keptEnd = options.trigger == .atOnce ? .max : rule.firstStart(reaching: limit)
+    }
     written[partition] = SortedTimes(
       written[partition].times.filter { start in
         guard query.fill == nil else { return start >= first }
-        return starts.contains(start) || keepsClosed && !open.contains(WindowID(partition: partition, start: start))
+        return starts.contains(start) || start < keptEnd
       })
   }
 
