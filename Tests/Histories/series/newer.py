@@ -200,7 +200,9 @@ class NewerModel(StreamModel):
         open_start = min((window.start for window in windows if not window.is_closed), default=END_OF_TIME)
         if closed_end < row.time < open_start or open_start <= row.time <= closed_end or self.stream.true_for:
             self.doubt(partition)
-        return row.time < open_start
+        # A state or count window ends at its last row. A later row behind the watermark lies in no window.
+        is_after = self.stream.kind in ("state", "count") and all(window.end < row.time for window in windows)
+        return row.time < open_start or is_after
 
     @property
     def _shift(self) -> int:

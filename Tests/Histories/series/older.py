@@ -175,9 +175,9 @@ class OlderModel(StreamModel):
         open_start = min((start for start, (_, is_closed) in own.items() if not is_closed), default=END_OF_TIME)
         if closed_end < row.time < open_start or open_start <= row.time <= closed_end or "s" in self.stream.keys:
             self.doubt(None if "s" in self.stream.keys else partition)
-        if self.stream.kind == "count" and own and row.time > max(result[0] for result, _ in own.values()):
-            # TDengine's manual does not say whether such a row joins the last count window.
-            self.doubt(partition)
+        if self.stream.kind in ("state", "count") and own and row.time > max(result[0] for result, _ in own.values()):
+            # The row is behind the watermark and lies in no window.
+            return True
         return row.time < open_start
 
     def _add(self, row: Row, limit: int) -> None:
