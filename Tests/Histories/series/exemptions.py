@@ -30,11 +30,15 @@ def needs_flush_before_stream(database: Database) -> bool:
     return bool(database.too_old)
 
 
-def may_change_expired(stream: Definition, key: tuple, change: Change, first_kept: int) -> bool:
+def may_change_expired(stream: Definition, key: tuple, change: Change, first_kept: int, limit: int) -> bool:
     """Only windows become final. Without them a row gives the result at its time, or the points up to its neighbours.
 
-    `docs/tdengine.md` has these rules for `keep`; TDengine's manual defines `interp` by the rows beside a point.
+    `docs/tdengine.md` has these rules for `keep`; TDengine's manual defines `interp` by the rows beside a point. It
+    defines `fill(next)` and `fill(linear)` by the window after a gap, which still grows if it ends after `limit`.
     """
+    if stream.kind == "interval" and stream.fill in ("next", "linear") and not change.deleted:
+        times = [row.time for row in change.inserted if stream.partition(row) == key[0]]
+        return any(time + stream.length * stream.scale.unit > limit for time in times)
     if stream.kind == "interp":
         return bool(change.retagged) or any(row.time >= first_kept for row in change.inserted + change.deleted)
     return stream.kind == "rows" and any(row.time == key[1] for row in change.inserted)

@@ -351,6 +351,7 @@ class StreamCheck:
     def _check(self, stream: Definition, step: Step, change: Change, stored: list[Row], rows: list[tuple]) -> None:
         model, first = self.models.get(stream.name), 1 + len(stream.keys)
         first_kept = NEVER if stream.is_chained else step.first_kept
+        limits = {}
         if model is None or model.stream is not stream:
             model = self.models[stream.name] = (NewerModel if stream.is_newer else OlderModel)(stream)
             model.first_kept, before, final = first_kept, {}, []
@@ -361,16 +362,18 @@ class StreamCheck:
             model.first_kept, before, unseen = first_kept, model.shown, self.unseen[stream.name]
             unseen -= {row.key for row in change.inserted}
             final = model.final_keys()
+            limits = {key: model.threshold(key[0]) for key in final}
             allowed = model.take(change, [row for row in stored if row.key not in unseen])
         found = {(tuple("" if k is None else k for k in row[1:first]), row[first]): row[first + 1 : -1] for row in rows}
         model.shown = found
-        if stream.has_delete_output:
+        if stream.has_delete_output and stream.name not in step.orphans:
             dropped = {key: (None,) for key in before if key[0][0] in change.dropped.values()}
             allowed, final = allowed | dropped, [key for key in final if key not in dropped]
         first_shown = step.first_kept if stream.database == "d" else NEVER
         for key in final:
-            is_exempt = key[1] < first_shown or exemptions.may_change_expired(stream, key, change, first_kept)
-            if found.get(key) != before[key] and not is_exempt:
+            if found.get(key) == before[key] or key[1] < first_shown:
+                continue
+            if not exemptions.may_change_expired(stream, key, change, first_kept, limits[key]):
                 details = f"\n{stream.reading()}\n{key} was {before[key]}, and is {found.get(key)}"
                 raise Mismatch(f"a final result has changed, {stream.label}", details)
         wrong = {}

@@ -29,6 +29,10 @@ class NewerModel(StreamModel):
     def __init__(self, stream):
         super().__init__(stream)
         self.groups: dict[tuple, Group] = defaultdict(Group)
+        self.dropped_ends: dict[tuple, int] = {}
+        """The latest time of each partition that has ended with its last table."""
+        self.reopened: set[tuple] = set()
+        """The results of states whose successors were removed before they expired."""
         self.is_interval = stream.kind in ("interval", "sliding")
         # A sliding trigger, and a count window with a step above 1, ignore late rows ("Operations and Limits").
         always_ignores = stream.kind == "sliding" or (stream.kind == "count" and stream.step > 1)
@@ -42,23 +46,36 @@ class NewerModel(StreamModel):
     def final_keys(self) -> list[tuple]:
         """Leaves out the windows that a removal of rows had opened again before they expired."""
         windows = {(part, start): one for part, group in self.groups.items() for start, one in group.windows.items()}
-        return [key for key in super().final_keys() if key not in windows or windows[key].is_closed]
+        closed = (key for key in super().final_keys() if key not in windows or windows[key].is_closed)
+        return [key for key in closed if key not in self.reopened]
+
+    def _find_reopened(self, stored: list[Row]) -> set[tuple]:
+        """Needs no windows of the model, which does not know `extend`."""
+        stream, final = self.stream, self.final_keys()
+        rows = [(stream.partition(row), row) for row in stored if stream.passes(row)]
+        return {
+            key
+            for key in self.shown.keys() - final
+            if len({row.s for partition, row in rows if partition == key[0] and row.time >= key[1]} - {None}) < 2
+        }
 
     def start(self, stored: list[Row]) -> dict[tuple, tuple]:
         if not self.stream.has_history:
             return {}
         allowed = self.take(Change(inserted=stored), stored)
         # The last intervals of the history are computed although they are open.
-        return allowed | (self._open_windows(stored, needs_rows=False) if self.is_interval else {})
+        return allowed | (self._open_windows(stored) if self.is_interval else {})
 
     def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:
         stream, allowed = self.stream, {}
+        if stream.kind == "state" and stream.variant and (change.deleted or change.inserted):
+            self.reopened = self._find_reopened(stored)
         if change.retagged and stream.reads_tag(change.retagged[1]):
             allowed = self._retag(*change.retagged, stored)
         for partition in [*self.groups] if change.dropped else ():
             self._forget(partition, change.dropped, stored)
         if stream.has_delay and change.has_waited and stream.kind != "sliding":
-            allowed = {key: (UNCHANGED, *results) for key, results in self._open_windows(stored, True).items()}
+            allowed = {key: (UNCHANGED, *results) for key, results in self._open_windows(stored).items()}
             if stream.true_for:
                 self.doubt()
         if change.recalculated and change.recalculated[0] == stream.name:
@@ -100,6 +117,7 @@ class NewerModel(StreamModel):
         group.counted = {key: row for key, row in group.counted.items() if row.table not in tables}
         group.windows = self._without_event(partition)
         if self.stream.keys and not group.tables:
+            self.dropped_ends[partition] = max(group.latest, self.dropped_ends.get(partition, NEVER))
             del self.groups[partition]
             if "tbname" not in self.stream.keys:
                 # A table without rows may still have these tags.
@@ -140,7 +158,9 @@ class NewerModel(StreamModel):
         times, allowed = [row.time for row in inserted + deleted], {}
         for start in () if self.is_interval else previous.keys() | group.windows.keys():
             old, new = previous.get(start), group.windows.get(start)
-            if start < self.first_kept and old != new and (old.is_closed if old else new.end < limit):
+            # A window that was too short for `true_for` may have been final, too.
+            was_hidden = not old and stream.true_for and min(times) <= latest
+            if start < self.first_kept and old != new and (old.is_closed if old else new.end < limit or was_hidden):
                 self.doubt(partition)
         first_time = min((row.time for row in group.counted.values()), default=END_OF_TIME)
         for window in group.windows.values():
@@ -149,11 +169,13 @@ class NewerModel(StreamModel):
                 allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
             if self._is_final(window.start, limit) if self.is_interval else window.end <= final_end:
                 continue
-            if window.start < self.first_kept and not window.rows and (partition, window.start) in self.shown:
+            is_shown = (partition, window.start) in self.shown
+            is_old = is_shown or window.start <= self.dropped_ends.get(partition, NEVER)
+            if window.start < self.first_kept and not window.rows and is_old:
                 # The result may be the final one of a dropped table.
-                allowed[partition, window.start] = (UNCHANGED,) + (self._compute(partition, window, stored),) * (
-                    stream.has_history or stream.has_delay
-                )
+                may_change = stream.has_history or stream.has_delay or not is_shown
+                results = (self._compute(partition, window, stored),) * may_change
+                allowed[partition, window.start] = (UNCHANGED, *results)
                 continue
             if window.is_closed and window in changed:
                 # It is open whether intervals before the first remaining row are events.
@@ -236,17 +258,20 @@ class NewerModel(StreamModel):
     def _compute(self, partition: tuple, window: Window, stored: list[Row]) -> tuple:
         stream, (first, last) = self.stream, window.times
         rows = [row for row in stored if first <= row.time <= last and stream.partition(row) == partition]
+        if stream.query == "table" and "" in partition:
+            # `g = %%1` holds for no row if the tag is null.
+            rows = []
         if any(row.time < self.first_kept and row not in window.rows for row in filter(stream.passes, rows)):
             # An expired row is only retained for the windows that count it.
             self.doubt(partition, window.start)
         return self.result(window.end, sorted(filter(stream.passes, rows), key=lambda row: row.key))
 
-    def _open_windows(self, stored: list[Row], needs_rows: bool) -> dict:
+    def _open_windows(self, stored: list[Row]) -> dict:
         return {
             (partition, start): (self._compute(partition, window, stored),)
             for partition, group in self.groups.items()
             for start, window in group.windows.items()
-            if not window.is_closed and (window.rows or not needs_rows)
+            if not window.is_closed
         }
 
     def _recalculate(self, first: int, last: int, stored: list[Row]) -> dict:
@@ -255,6 +280,8 @@ class NewerModel(StreamModel):
             for start, window in group.windows.items():
                 if window.is_closed and self.first_kept <= start <= last and window.end >= first:
                     results = (self._compute(partition, window, stored),)
-                    is_sure = window.times[0] <= last and window.times[1] >= first
+                    # It is open whether intervals before the first remaining row are events.
+                    has_begun = any(row.time <= window.times[1] for row in group.counted.values())
+                    is_sure = window.times[0] <= last and window.times[1] >= first and has_begun
                     allowed[partition, start] = results if is_sure else (UNCHANGED, *results)
         return allowed

@@ -125,11 +125,6 @@ class OlderModel(StreamModel):
 
     def _count(self, change: Change, limit: int, moves_rows: bool) -> None:
         stream, gone = self.stream, {row.key for row in change.deleted}
-        for each in self.counted if change.dropped else ():
-            partition = stream.partition(each.row)
-            if each.row.table in change.dropped and "tbname" in stream.keys:
-                self.known.discard(partition)
-                self.loading.pop(partition, None)
         self.counted = [each for each in self.counted if each.row.key not in gone or self._is_final(each.row)]
         self.counted = [each for each in self.counted if each.row.table not in change.dropped]
         if moves_rows and not (stream.has_ignore_late or stream.has_ignore_update or stream.kind == "rows"):
@@ -144,6 +139,9 @@ class OlderModel(StreamModel):
             self.latest = max(self.latest, row.time)
             if (partition := stream.partition(row)) in self.loading:
                 self.loading[partition] = max(self.loading[partition], row.time)
+        for partition in {stream.partition(row) for row in change.inserted} & self.loading.keys():
+            if self.loading[partition] >= self.first_kept or partition not in self.known:
+                del self.loading[partition]
 
     def _is_final(self, row: Row) -> bool:
         """Whether a row lies in a final session, state, event or count, or before one."""
