@@ -76,6 +76,14 @@ class Definition:
     def is_super_table(self) -> bool:
         return bool(self.keys) or not self.is_newer
 
+    @property
+    def has_unordered_ties(self) -> bool:
+        """TDengine gives the rows of several children with one timestamp no order ("Functions", `last`).
+
+        Weir takes the order in which the children were created. In a target that depends on when it was written.
+        """
+        return self.is_chained and not self.has_one_table
+
     def partition(self, row: Row) -> tuple:
         return tuple(KEYS[key](row) for key in self.keys)
 
@@ -123,7 +131,8 @@ class Definition:
 
     @property
     def _items(self) -> str:
-        return f"count(*) s, sum(v) v, {'last' if self._takes_last else 'max'}(w) w, first(v) f"
+        word, value = "last" if self._takes_last else "max", "min" if self.has_unordered_ties else "first"
+        return f"count(*) s, sum(v) v, {word}(w) w, {value}(v) f"
 
     def _window(self, kind: str) -> str:
         length, step = self.scale.length(self.length), self.scale.length(self.step)
@@ -198,7 +207,7 @@ class Definition:
         }.get(self.kind, "_twstart ts, _twend e")
         items = self._items
         if self.has_previous:
-            items = items.replace("first(v) f", "cast(_tpre_wstart as bigint) f")
+            items = f"{items.rpartition(', ')[0]}, cast(_tpre_wstart as bigint) f"
         if self.variant in ("each_row", "force_output"):
             bounds = f"{self._time} ts, {self._time} e" if self.variant == "each_row" else bounds
             items = "s, v, w, v f"

@@ -14,12 +14,13 @@ def forbids_pause(stream: Definition, reader: Definition) -> bool:
 
 
 def forbids_reader(reader: Definition, upstreams: list[Definition]) -> bool:
-    """A period does not read what the clock causes.
+    """A period does not read what the clock causes, and no result is that of one among rows without an order.
 
     Timers that pass between two statements of a script are made up for stream by stream (`docs/triggers.md`).
     """
     is_timed = (each.kind == "period" or each.has_delay or each.trigger == "force_window_close" for each in upstreams)
-    return reader.kind == "period" and any(is_timed)
+    picks_rows = reader.kind == "rows" or reader.variant in ("each_row", "force_output")
+    return (reader.kind == "period" and any(is_timed)) or (picks_rows and reader.has_unordered_ties)
 
 
 def needs_flush_before_stream(database: Database) -> bool:
