@@ -212,7 +212,7 @@ extension SeriesSite {
       if table.family != nil { try table.store.erase(table.store.sealedTimes(ofTables: [table.ordinal])) }
       table.database.remove(table)
     case .family(let family):
-      for child in family.children { try network.announceDrop(of: child, now: now) }
+      for child in family.children { try network.announceDrop(of: child, withFamily: true, now: now) }
       family.database.remove(family)
       reportLostSources { $0.reads(family) }
     }

@@ -286,11 +286,13 @@ final class StreamNetwork {
   }
 
   /// Tells subscribers that the rows of a table go with it. Streams keep their output, and forget the rows.
-  func announceDrop(of table: SeriesTable, now: Int64) throws {
+  /// - Parameter withFamily: whether its super table is dropped, to which `delete_output_table` does not apply.
+  func announceDrop(of table: SeriesTable, withFamily: Bool = false, now: Int64) throws {
     guard let known = readers[ObjectIdentifier(table.store)] else { return }
     try announceRows(of: table.store, now: now)
     for stream in known.whole + (known.ofChild[Int32(table.ordinal)] ?? []) where stream.source.reads(table) {
-      let keys = stream.withheld.isEmpty ? [] : try (stream.core as? EventStreamCore)?.keysToDrop(with: table) ?? []
+      let keepsOutput = withFamily || stream.withheld.isEmpty
+      let keys = keepsOutput ? [] : try (stream.core as? EventStreamCore)?.keysToDrop(with: table) ?? []
       stream.forget(stream.source.state(of: table), outputKeys: keys, now: now)
     }
     guard table.lastTick != nil else { return }
