@@ -276,6 +276,12 @@ extension WindowStreamCore {
       for index in first..<draft.lines.count where draft.lines[index].isWritten {
         let row = draft.lines[index].row
         draft.lines[index].isWritten = row.start >= firstWritable && (row.place != nil || row.start >= finalEnd)
+        // An open window of a trigger waits for its own `max_delay`.
+        if isTrigger, let place = row.place, case .maxDelay = options.trigger,
+          visibility(place, partition, limit, due) == .unchanged
+        {
+          draft.lines[index].isWritten = false
+        }
         if row.start >= firstWritable { draft.starts.append(row.start) }
         if fillsTail, row.place == nil { draft.lines[index].wasWritten = written[partition].contains(row.start) }
       }
