@@ -120,7 +120,7 @@ extension WindowStreamCore {
       guard query.fill != nil else { continue }
       // The values of a gap after the last closed window depend on an open one, except for a trigger.
       let last = max(lastClosedStart(in: partition, limit), fillsTail ? written[partition].times.last ?? .min : .min)
-      final.firstStarts[partition] = min(found.start, last + 1)
+      if last > .min { final.firstStarts[partition] = min(found.start, last + 1) }
     }
     let admitted = isIgnoring ? try part(isFinal: false) : input
     if query.fill != nil, eventRules == nil {
