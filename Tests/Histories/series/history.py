@@ -67,14 +67,14 @@ class Run:
         try:
             self._execute()
             tables, topics, streams = SourceCheck(self), TopicCheck(), StreamCheck()
-            expected = {}
+            expected, latest = {}, {}
             for index, answers in self.answers.items():
                 self.index, step = index, self.plan.steps[index]
                 tables.check(step, answers)
                 topics.check(step, answers)
                 if plain:
                     # A paused stream shows what it showed before the pause.
-                    latest = plain.answers.get(self.index) or {}
+                    latest |= plain.answers.get(self.index) or {}
                     for stream in step.streams:
                         if stream.reading() in latest and stream.name not in step.paused:
                             expected[stream.reading()] = latest[stream.reading()]

@@ -171,6 +171,10 @@ class OlderModel(StreamModel):
         own = {key[1]: window for key, window in self.windows.items() if key[0] == partition}
         closed_end = max((result[0] for result, is_closed in own.values() if is_closed), default=NEVER)
         open_start = min((start for start, (_, is_closed) in own.items() if not is_closed), default=END_OF_TIME)
+        # The manual does not say whether a row counts that would join a closed session to an open one.
+        is_bridge = self.stream.kind == "session" and 0 < open_start - row.time <= self.stream.length * self.unit
+        if is_bridge:
+            self.doubt(partition)
         if closed_end < row.time < open_start or open_start <= row.time <= closed_end or "s" in self.stream.keys:
             self.doubt(None if "s" in self.stream.keys else partition)
         if self.stream.kind in ("state", "count") and own and row.time > max(result[0] for result, _ in own.values()):
