@@ -39,7 +39,7 @@ package struct LanguageTopic: Sendable {
         gives: "6")),
     LanguageTopic(
       name: "where", otherNames: [], form: "where CONDITION [and CONDITION], …",
-      summary: "The rows of a query for which all conditions hold. A text stands in quotes or behind a backquote.",
+      summary: "Keeps the rows that meet all conditions. Write a string in quotes or after a backquote.",
       example: Example(
         table + "select * from t where sym = `a, v > 1",
         gives: "sym v\n--- -\na   3")),
@@ -52,7 +52,7 @@ package struct LanguageTopic: Sendable {
     LanguageTopic(
       name: "context by", otherNames: ["context"], form: "context by KEYS [csort …] [limit …]",
       summary:
-        "As `group by`, but every row stays: functions such as `prev` and `cumsum` see the rows of their group only.",
+        "Forms groups like `group by`, but keeps every row. Functions such as `prev` see only their own group.",
       example: Example(
         table + "select sym, v, cumsum(v) from t context by sym",
         gives: "sym v cumsum_v\n--- - --------\na   1 1\na   3 4\nb   2 2")),
@@ -82,7 +82,7 @@ package struct LanguageTopic: Sendable {
         gives: "sym total\n--- -----\na   4")),
     LanguageTopic(
       name: "limit", otherNames: ["top"], form: "limit [OFFSET,] COUNT, or select top COUNT …",
-      summary: "The first rows of the result; behind `context by` those of each group.",
+      summary: "Returns the first rows of the result. After `context by`, it returns the first rows of each group.",
       example: Example(
         table + "select * from t limit 2",
         gives: "sym v\n--- -\na   1\nb   2")),
@@ -137,7 +137,7 @@ package struct LanguageTopic: Sendable {
         gives: "3")),
     LanguageTopic(
       name: "try", otherNames: ["catch", "throw"], form: "try { … } catch (NAME) { … }",
-      summary: "Goes on after an error: the name holds its class and its text. `throw TEXT` makes one.",
+      summary: "Catches an error. The variable holds its code and message. `throw` raises an error.",
       example: Example(
         "try { throw \"no\" } catch (e) { print(e[1]) }",
         gives: "no")),
@@ -175,7 +175,7 @@ package struct LanguageTopic: Sendable {
     LanguageTopic(
       name: "go", otherNames: [], form: "go",
       summary:
-        "Ends a part of a script: the part behind it is read when the one before has run, and sees the functions and tables that this has made by `runScript`, `share` and the like.",
+        "Ends a part of a script. The next part is parsed after this one has run, so it sees the new names.",
       example: nil),
     LanguageTopic(
       name: "interval", otherNames: ["sliding"],
@@ -196,7 +196,7 @@ package struct LanguageTopic: Sendable {
     LanguageTopic(
       name: "@state", otherNames: ["@jit"], form: "@state def NAME(PARAMETERS) { … }",
       summary:
-        "A function for the metrics of reactive state engines: what it computes of earlier rows, as with `prev` or `mavg`, is kept for each key.",
+        "Declares a metric of a reactive state engine. Functions such as `mavg` in it keep a state for each key.",
       example: nil),
     LanguageTopic(
       name: "assert", otherNames: [], form: "assert [LABEL,] CONDITION",
