@@ -40,7 +40,7 @@ package final class PromptOutput: UnitOutput, @unchecked Sendable {
     }
     guard let screen = tool.streams.output.screen else {
       var view = state.mode == .console ? ValueView.standard : .whole(state.mode)
-      view.rows = state.rows ?? view.rows
+      view.rows = showsAll ? .all : state.rows ?? view.rows
       return view
     }
     let width = showsAll && pager != nil ? .max : screen.columns
