@@ -8,9 +8,8 @@ package enum WindowStatistics {
   /// LONG for integers, the type itself for decimals, else DOUBLE.
   package static let sum = WindowFunction(
     whole: { values, extent in
-      guard values.type.isIntegerLike else {
-        return try inSumType(try ofDoubles(values, extent, SumResult()), of: values)
-      }
+      if values.type.isDecimal, values.storage.isFixedWidth { return try DecimalSums.of(values, extent) }
+      guard values.type.isIntegerLike else { return try ofDoubles(values, extent, SumResult()) }
       return try ofIntegers(values, extent, IntegerSumResult())
     },
     running: { columns, extent in
