@@ -155,3 +155,28 @@ def test_a_handler_reports_its_undefined_table(tmp_path: Path, handler: str, mad
         {FAIL}{FAIL}"""
     assert weir(tmp_path, "a.dos", a=script).stderr == ""
     assert weir(tmp_path, "a.dos", a=f"{script}{undone}\n{FAIL}{FAIL}").stderr.count("nobody can read") == 1
+
+
+ON_NODE = """cluster = createSimCluster(2, , 1, "{mode}")
+runScriptOnNode("NODE1", '{script}')
+"""
+READ = "sleep(200); getStreamingStat().subWorkers"
+
+
+@pytest.mark.parametrize(
+    ("mode", "script", "ending", "status"),
+    [
+        ("sim", FAIL, "", 1),
+        ("threads", FAIL, "", 1),
+        ("sim", FAIL + "sleep(200)", 'crashDataNode("NODE1"); startDataNode("NODE1")', 1),
+        ("sim", FAIL, 'stopDataNode("NODE1")', 1),
+        ("sim", FAIL + "sleep(200)", "dropSimCluster(cluster)", 1),
+        ("sim", FAIL + READ, "", 0),
+        ("sim", "", "", 0),
+    ],
+)
+def test_a_failed_handler_on_a_node_counts(tmp_path: Path, mode: str, script: str, ending: str, status: int) -> None:
+    text = ON_NODE.format(mode=mode, script=(FAILING + script).replace("\n", "; ")) + ending
+    run = weir(tmp_path, "a.dos", a=text)
+    assert (run.returncode, run.stderr.count("NODE1/s failed once")) == (status, status)
+    assert weir(tmp_path, "test", "a.dos", a='@testing: case="a"\n' + text).returncode == status

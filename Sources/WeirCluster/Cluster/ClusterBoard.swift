@@ -7,6 +7,10 @@ final class ClusterBoard: SiteService {
   private let clusters = Mutex<[SimulatedCluster]>([])
   /// In all clusters. A session takes some 50 MB of addresses, and a process may have few of them.
   static let nodesMax = 20
+  /// The unread failures of handlers on the nodes of closed clusters.
+  private let failures = Mutex<[ScriptError]>([])
+  /// A server that runs for months keeps no more of them.
+  static let failuresMax = 4096
 
   static func of(_ session: SessionContext) -> ClusterBoard { session.site.services.service { ClusterBoard() } }
 
@@ -25,7 +29,13 @@ final class ClusterBoard: SiteService {
 
   func drop(_ cluster: SimulatedCluster) {
     clusters.withLock { $0.removeAll { $0 === cluster } }
+    close(cluster)
+  }
+
+  private func close(_ cluster: SimulatedCluster) {
     cluster.close()
+    let unread = cluster.nodes.flatMap { $0.takeFailures() }
+    failures.withLock { $0 += unread.prefix(ClusterBoard.failuresMax - $0.count) }
   }
 
   private func closeAll() {
@@ -33,7 +43,7 @@ final class ClusterBoard: SiteService {
       defer { clusters = [] }
       return clusters
     }
-    for cluster in open { cluster.close() }
+    for cluster in open { close(cluster) }
   }
 
   func checkRemoval(of name: String) {}
@@ -47,7 +57,8 @@ final class ClusterBoard: SiteService {
   }
 
   func finish(isWanted: Bool) -> [ScriptError] {
+    if isWanted { for cluster in clusters.withLock({ $0 }) { cluster.deliverQueuedRows() } }
     closeAll()
-    return []
+    return failures.withLock { exchange(&$0, with: []) }
   }
 }

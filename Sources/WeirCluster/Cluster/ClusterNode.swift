@@ -2,6 +2,7 @@ import Synchronization
 import WeirHost
 import WeirRaft
 import WeirRuntime
+import WeirStreams
 import WeirTables
 
 /// A node of a cluster: a site with a clock and a disk of its own. What its sessions share goes when it stops.
@@ -18,18 +19,25 @@ final class ClusterNode: @unchecked Sendable {
 
     /// Ends all that runs at the site.
     /// - Parameter isWanted: whether subscriptions get the rows first that wait for them.
-    func end(isWanted: Bool) {
+    /// - Returns: the failures of handlers that no script has read.
+    @discardableResult
+    func end(isWanted: Bool) -> [ScriptError] {
       site.incomingCalls.end()
       site.jobs.cancelAll()
+      // The other errors are those of files, which a crash or an injected fault is meant to cause.
       _ = site.services.finish(isWanted: isWanted)
+      let failures = StreamHub.existing(at: site)?.failuresAtFinish ?? []
       site.network = nil
       site.close()
+      return failures
     }
   }
 
   private struct State {
     var life: Life?
     var isPaused = false
+    /// The unread failures of handlers in the lives that have ended.
+    var failures: [ScriptError] = []
   }
 
   /// The sessions in which other sessions run scripts here: one for each of them, so that its variables stay. Sessions
@@ -173,7 +181,13 @@ final class ClusterNode: @unchecked Sendable {
 
   /// Ends all that runs here.
   /// - Parameter isWanted: whether subscriptions get the rows first that wait for them.
-  func stop(isWanted: Bool = false) { takeLife()?.end(isWanted: isWanted) }
+  func stop(isWanted: Bool = false) {
+    let failures = takeLife()?.end(isWanted: isWanted) ?? []
+    state.withLock { $0.failures += failures.prefix(ClusterBoard.failuresMax - $0.failures.count) }
+  }
+
+  /// The unread failures of handlers up to the last `stop`.
+  func takeFailures() -> [ScriptError] { state.withLock { exchange(&$0.failures, with: []) } }
 
   /// Marks the node as down. The caller ends its life.
   func takeLife() -> Life? {

@@ -131,6 +131,21 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
     }
   }
 
+  /// Stops the jobs of the nodes, and lets their handlers get the queued rows while all nodes are still there.
+  func deliverQueuedRows() {
+    guard service == nil else { return }
+    host.threads.asTask {
+      let sites = nodes.filter(\.isReachable).compactMap { $0.life?.site }
+      for site in sites { site.jobs.cancelAll() }
+      for site in sites {
+        let patience = site.settings.configuration.closeWaitMilliseconds
+        for notice in StreamHub.existing(at: site)?.drain(patienceMilliseconds: patience) ?? [] {
+          site.settings.notify("weir: \(notice)")
+        }
+      }
+    }
+  }
+
   private(set) var isClosed = false
 
   /// Ends everything. A cluster that was closed can do nothing more.

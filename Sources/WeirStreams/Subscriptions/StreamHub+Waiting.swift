@@ -86,8 +86,14 @@ extension StreamHub {
       // Ctrl-C ends the waiting, and with it the subscriptions.
       do { try flush(nil, isAnnounced: true) } catch { return [ScriptError(error, at: .none)] }
     }
-    return monitor.withLock { exchange(&unreadFailures, with: [:]) }.sorted { $0.key < $1.key }.map(\.value)
+    return monitor.withLock {
+      finalFailures = exchange(&unreadFailures, with: [:]).sorted { $0.key < $1.key }.map(\.value)
+      return finalFailures
+    }
   }
+
+  /// The failures of handlers among the errors with which the services of the site have just finished.
+  package var failuresAtFinish: [ScriptError] { monitor.withLock { finalFailures } }
 
   /// Ends the subscriptions of a table whose name another one takes: a script that is run again subscribes again.
   package func willReplace(_ name: String) throws {

@@ -31,6 +31,8 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   private let offsetDirectory: String
   /// The failures of handlers that no script has read, by the number of the subscription, which may have ended.
   var unreadFailures: [Int: ScriptError] = [:]
+  /// The failures that the last call of `finish` has returned.
+  var finalFailures: [ScriptError] = []
   /// The feeds of dropped tables, for subscriptions that were being made during the drop.
   var endedFeeds: [EndedFeed] = []
   private var filterColumns: [ObjectIdentifier: FilterColumn] = [:]
@@ -56,6 +58,12 @@ package final class StreamHub: SiteService, @unchecked Sendable {
   /// - Throws: `.value` for a limit in the configuration that is none.
   package static func of(_ session: SessionContext) throws -> StreamHub {
     try session.site.services.service { try StreamHub(session) }
+  }
+
+  /// Nil for a site that has not needed a hub.
+  package static func existing(at site: Site) -> StreamHub? {
+    struct Missing: Error {}
+    return try? site.services.service { () throws -> StreamHub in throw Missing() }
   }
 
   /// - Precondition: called under the monitor.
