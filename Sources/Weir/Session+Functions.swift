@@ -49,8 +49,8 @@ extension Session {
   /// - Precondition: called within `run`.
   package func call(_ function: Function, _ arguments: [Value]) throws -> Value {
     let slab = ArgumentSlab(count: arguments.count)
-    for (index, argument) in arguments.enumerated() { slab[index] = argument.cell.deepCopy() }
-    return Value(try context.callFromOutside(function, slab.cells, count: slab.count).deepCopy())
+    for (index, argument) in arguments.enumerated() { slab[index] = try argument.argument() }
+    return Value(try context.callFromOutside(function, slab.cells, count: slab.count).deepCopy(), from: context)
   }
 }
 
@@ -66,9 +66,9 @@ package enum HostFunction {
     }
     let declaration = Builtin(signature) { call in
       try call.session.checkUserFunction()
-      let arguments = (0..<call.count).map { call.has($0) ? Value(call[$0].deepCopy()) : nil }
+      let arguments = (0..<call.count).map { call.has($0) ? Value(call[$0].deepCopy(), from: call.session) : nil }
       do {
-        return try body(arguments).cell.deepCopy()
+        return try body(arguments).argument()
       } catch let error as WeirError {
         throw error.asScriptError(in: call.session)
       } catch let error as KernelError {

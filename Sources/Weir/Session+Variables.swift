@@ -11,7 +11,7 @@ extension Session {
   public subscript(variable: String) -> Value? {
     get {
       guard let value = context.globals.value(variable) ?? context.shared.value(variable) else { return nil }
-      return Value(value.deepCopy())
+      return Value(value.deepCopy(), from: context)
     }
     set {
       guard let newValue else { return context.globals.remove(variable) }

@@ -180,7 +180,7 @@ private final class LastValueSink: OutputSink, OriginObserver {
     passOn()
     let isTemporary = value.isHeap && !value.isSharedObject
     let origins = selected.origins(of: value, in: session)
-    values.last = Value(value.copyForHost(isTemporary: isTemporary), origins: origins)
+    values.last = Value(value.copyForHost(isTemporary: isTemporary), from: session, origins: origins)
     values.statementsSinceLast = 0
   }
 

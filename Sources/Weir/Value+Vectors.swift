@@ -125,7 +125,7 @@ extension Value {
   /// A tuple: a vector of values of any form and type.
   public init(tuple members: [Value]) {
     let tuple = AnyVector(capacity: members.count)
-    for member in members { tuple.push(member.cell.deepCopy()) }
+    for member in members { tuple.push(member.heldCell.deepCopy()) }
     self.init(Cell.vector(tuple))
   }
 

@@ -16,7 +16,7 @@ public struct Value: CustomStringConvertible {
   public enum Form: String, Sendable { case scalar, vector, pair, matrix, set, dictionary, table, other }
 
   private final class Box {
-    /// What scripts get.
+    /// What scripts get, with the handles of `HostHandles` in the place of objects.
     let cell: Cell
     /// What Swift reads: the same, but of a table or dictionary that several sessions write to its state when the value
     /// was made.
@@ -38,13 +38,30 @@ public struct Value: CustomStringConvertible {
   package init(_ cell: consuming Cell, exactForm: consuming Cell) { box = Box(cell, exactForm, nil) }
   init(_ cell: consuming Cell, origins: [ColumnOrigin?]?) { box = Box(cell, .void, origins) }
 
+  /// A value that leaves a session.
+  init(_ cell: consuming Cell, from session: SessionContext, origins: [ColumnOrigin?]? = nil) {
+    box = Box(HostHandles.wrapping(cell, from: session), .void, origins)
+  }
+
   /// The `ExactForm` of a value for a parameter; VOID without one.
   package var exactForm: Cell { box.exactForm.copy() }
   /// The origin of each column of a time-series result, or of its vector or scalar; nil for other values.
   var origins: [ColumnOrigin?]? { box.origins }
 
-  package var cell: Cell { box.cell.copy() }
+  /// The value for a script. The handles of a closed workspace stay in it, and fail when a script uses them as tables.
+  package var cell: Cell { Self.unwrapped(box.cell) }
+  /// The value as a part of another `Value`.
+  package var heldCell: Cell { box.cell.copy() }
   package var content: Cell { box.content.copy() }
+
+  /// A copy of the value for a script.
+  /// - Throws: `.runtime` when it has a handle of a closed workspace.
+  func argument() throws -> Cell { try HostHandles.unwrapping(box.cell).deepCopy() }
+
+  private static func unwrapped(_ cell: borrowing Cell) -> Cell {
+    // Without memory for a copy, the handles stay and count as closed.
+    do { return try HostHandles.unwrapping(cell, keepsClosed: true) } catch { return cell.copy() }
+  }
 
   /// NULL.
   public static var null: Value { Value(.void) }
@@ -65,6 +82,7 @@ public struct Value: CustomStringConvertible {
   /// The type of the elements in the language, such as `INT`, `SYMBOL` or `TIMESTAMP`; `DOUBLE[]` for an array vector
   /// of DOUBLE, `ANY` for tuples and tables.
   public var type: String {
+    if form == .other { return cell.elementType.name }
     let isArray = box.content.vector?.storage == .array
     return box.content.elementType.name + (isArray ? "[]" : "")
   }
@@ -84,8 +102,11 @@ public struct Value: CustomStringConvertible {
   }
 
   /// The console text; long values are shortened. Of a partitioned table it names the kind.
-  public var description: String { box.content.segmentedTable?.typeName ?? ConsoleDisplay.text(box.content) }
+  public var description: String {
+    let content = Self.unwrapped(box.content)
+    return content.segmentedTable?.typeName ?? ConsoleDisplay.text(content)
+  }
 
   /// The machine-readable form: one line of JSON with the complete value.
-  public var json: String { JSONDisplay.value(box.content) }
+  public var json: String { JSONDisplay.value(Self.unwrapped(box.content)) }
 }

@@ -61,7 +61,7 @@ package func weir_value_element(_ value: OpaquePointer?, _ index: Int, _ result:
   member("element \(index)", of: value, result) { whole in
     guard let element = whole.element(at: index) else { return nil }
     guard let forms = whole.exactForm.vector, index < forms.count else { return element }
-    return Value(element.cell, exactForm: forms.cell(at: index))
+    return Value(element.heldCell, exactForm: forms.cell(at: index))
   }
 }
 

@@ -205,6 +205,36 @@ def test_close_frees_the_home(tmp_path: Path, kind: str) -> None:
     assert (other.returncode, other.stderr) == (0, "")
 
 
+HANDLES = [
+    "stored",
+    'database("dfs://desk")',
+    "append!{stored}",
+    "(def (t) { return def () { return t } })(stored)",
+    'sql(sqlCol("id"), stored)',
+    "sqlDS(<select * from stored>)",
+    "{tables: [stored, 1]}",
+    'createWideTable("i", "w", "k", LONG)',
+    'createReactiveStateEngine("e", <id>, feed, stored)',
+]
+
+
+def test_handles_that_are_kept_do_not_hold_the_home(tmp_path: Path) -> None:
+    descriptors = len(os.listdir("/proc/self/fd"))
+    with weir.connect(tmp_path) as s:
+        s.run(SETUP + "stored.append!(table(1 2 as id))")
+        kept = [s.run(f"kept = {handle}; 1") and s["kept"] for handle in HANDLES]
+        s.register("keep", kept.append)
+        s.run("keep(stored)")
+        kept.append(s.run("loadTable", "dfs://desk", "fills"))
+        assert s.run("def (all) { return exec count(*) from all[1].t }", (1, {"t": kept[0]})) == 2
+        assert (repr(kept[0]), repr(kept[2])) == ("SEGMENTED DFS TABLE", "append!{a partitioned table}")
+    assert len(os.listdir("/proc/self/fd")) == descriptors
+    other = subprocess.run([BINARY, "--home", tmp_path, "-c", "create database other"], capture_output=True, text=True)
+    assert (other.returncode, other.stderr, repr(kept[-1])) == (0, "", "<handle of a closed workspace>")
+    with weir.connect(tmp_path) as s, pytest.raises(weir.Error, match="the session that it came from"):
+        s.run("size", kept[0])
+
+
 @pytest.mark.skipif("LD_PRELOAD" in os.environ, reason="a sanitizer keeps freed memory")
 @pytest.mark.parametrize("kind", KINDS)
 def test_closed_workspaces_leave_nothing(kind: str) -> None:

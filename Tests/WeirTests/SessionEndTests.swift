@@ -77,6 +77,35 @@ import WeirRuntime
     }
   }
 
+  @Test func theHandleOfATableEndsWithItsWorkspace() throws {
+    let home = "/tmp/weir-handles-\(Host.system.entropy.nextSeed(for: "test"))"
+    defer {
+      do { try Host.system.disk.removeTree(home) } catch { Issue.record("\(home) stays: \(error)") }
+    }
+    let first = Session(in: try Workspace(home: home))
+    try first.evaluate("t = database('dfs://d', VALUE, 1 2).createPartitionedTable(table(1 2 as id), `t, `id)")
+    let handle = try #require(first["t"])
+    #expect(try first.call("tableInsert", handle, try Value(columns: [("id", try Value([1]))])).integer == 1)
+    first.close()
+
+    let second = Session(in: try Workspace(home: home))
+    #expect(try second.evaluate("exec count(*) from loadTable('dfs://d', `t)")?.integer == 1)
+    second["t"] = handle
+    let errors = [
+      #expect(throws: WeirError.self) { try second.call("size", Value(tuple: [handle])) },
+      #expect(throws: WeirError.self) { try second.evaluate("select * from t") },
+      #expect(throws: WeirError.self) { try second.evaluate("t.append!(table(1 as id))") },
+    ]
+    #expect(errors.allSatisfy { $0?.message.contains("a workspace that is closed") == true })
+  }
+
+  @Test func aFunctionOutlivesAWorkspaceWithoutFiles() throws {
+    let function = try Session().evaluate("add{1}")
+    let session = Session()
+    session["f"] = function
+    #expect(try session.evaluate("f(2)")?.integer == 3)
+  }
+
   @Test func queuedRowsAreDeliveredAtTheEnd() throws {
     let messages = Mutex<[String]>([])
     do {

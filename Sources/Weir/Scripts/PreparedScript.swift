@@ -58,7 +58,7 @@ extension Session {
       try unit.run(in: context) { (index: Int, exactForm: inout Cell) throws -> Cell in
         let bound = try value(index)
         exactForm = bound.exactForm
-        return bound.cell.deepCopy()
+        return try bound.argument()
       }
     }
   }
