@@ -108,3 +108,28 @@ def test_a_formatter_reports_the_repeated_hour(tmp_path):
     script = "f = mqtt::createCsvFormatter(); f(table([2024.10.27T0%s:30:00] as ts))"
     notices = [weir(tmp_path, script % hour, TZ="Europe/Berlin").stderr for hour in (1, 2, 3)]
     assert ["Europe/Berlin repeats" in notice for notice in notices] == [False, True, False]
+
+
+@pytest.mark.parametrize("is_csv", [False, True])
+def test_an_integer_arrives_or_is_counted(broker, tmp_path, is_csv):
+    names, types = ["ts", "c", "s", "i", "u"], "[TIMESTAMP, CHAR, SHORT, INT, LONG]"
+    good = [[1, 5, 5, 5, 5], [2, -128, -32768, -(2**31), 2**64 - 1], [3, None, None, None, None], [4, 0, 1, 2, 2**63]]
+    beyond = [(1, -129), (1, 128), (2, -32769), (3, 2**31), (4, 2**64), (4, -1), (4, -(2**63)), (4, 1e19), (3, 1.5)]
+    rows = good[:1] + [[9, *(value if place == index else 0 for place in (1, 2, 3, 4))] for index, value in beyond]
+    if is_csv:
+        parser = f"mqtt::createCsvParser({types})"
+        texts = [",".join("" if value is None else str(value) for value in row) for row in rows + good[1:]]
+    else:
+        parser = f"mqtt::createJsonParser({types}, {json.dumps(names)})"
+        texts = [json.dumps(dict(zip(names, row, strict=True))) for row in rows + good[1:]]
+    script = f"""create database p; create table p.m (ts timestamp, c tinyint, s smallint, i int, u bigint unsigned);
+        s = mqtt::subscribe({broker.place}, "t", {parser}, seriesTable("p.m"))
+        mqtt::publish(mqtt::connect({broker.place}, 1), "t", {json.dumps(texts)})
+        do {{ sleep(10); stored = select cast(ts as bigint) n from p.m where ts = 4; }} while (size(stored) == 0)
+        print(mqtt::getSubscriberStat().failedPackets[0])
+        select * from p.m >> "m.csv\""""
+    assert printed(tmp_path, script)[0] == str(len(beyond))
+    stored = [line.split(",")[1:] for line in (tmp_path / "m.csv").read_text().splitlines()[1:]]
+    assert [[int(cell) if cell not in ("", "NULL") else None for cell in row] for row in stored] == [
+        row[1:] for row in good
+    ]

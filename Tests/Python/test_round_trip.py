@@ -301,9 +301,10 @@ def dolphindb_client(trip, site):
 
 
 def mqtt(trip, site):
-    """The parser gives the values of the script language, and its TIMESTAMP counts milliseconds."""
-    trip.rows = [(key, value) for key, value in trip.rows if value != "" and not getattr(value, "microsecond", 0)]
-    kind = {"bigint": "LONG", "varchar(12)": "STRING"}.get(trip.kind, trip.kind.upper())
+    """The TIMESTAMP of the parser counts milliseconds."""
+    trip.rows = [(key, value) for key, value in trip.rows if not getattr(value, "microsecond", 0)]
+    kinds = {"tinyint": "CHAR", "smallint": "SHORT", "bigint": "LONG", "varchar(12)": "STRING", "nchar(12)": "SYMBOL"}
+    kind = kinds.get(trip.kind.removesuffix(" unsigned"), trip.kind.upper())
     session = client(site.server)
     parser = f"mqtt::createJsonParser([TIMESTAMP, {kind}], `ts`v)"
     session.run(f's = mqtt::subscribe({site.broker.place}, "t", {parser}, seriesTable("d.o"))')
@@ -331,7 +332,7 @@ SERVED_WAYS = [
     pytest.param(line_protocol, ["bool", "bigint", "double", "varchar(12)", *WIDENED_TYPES], id="line protocol"),
     pytest.param(tdengine_client, COMMON_TYPES + WIDENED_TYPES, id="tdengine client"),
     pytest.param(dolphindb_client, COMMON_TYPES + WIDENED_TYPES, id="dolphindb client"),
-    pytest.param(mqtt, COMMON_TYPES, id="mqtt"),
+    pytest.param(mqtt, [*COMMON_TYPES, *WIDENED_TYPES, "smallint", "int", "nchar(12)"], id="mqtt"),
     pytest.param(notify, COMMON_TYPES + WIDENED_TYPES, id="notify"),
 ]
 

@@ -13,6 +13,9 @@ package struct RecordColumns {
     package let name: String
     package let type: ElementType
     package let scale: Int
+    /// Whether the column goes to a time-series table, which keeps the values that scripts take for null. It then has
+    /// empty strings, and gets a wider type for the smallest integer of its own and for a BIGINT UNSIGNED.
+    package var isExact = false
 
     package init(name: String, type: ElementType, scale: Int) {
       self.name = name
@@ -52,7 +55,7 @@ package struct RecordColumns {
     let full = columns
     columns = try fields.map { try Vector.empty($0.type == .symbol ? .string : $0.type, scale: $0.scale) }
     rowCount = 0
-    return try zip(full, fields).map { try $1.type == .symbol ? $0.cast(to: .symbol) : $0 }
+    return try zip(full, fields).map { try $1.type == .symbol && !$1.isExact ? $0.cast(to: .symbol) : $0 }
   }
 
   /// Adds an object, or an array of objects. A missing member is null, and members of other names are skipped.
@@ -96,16 +99,37 @@ package struct RecordColumns {
 
   private mutating func append(_ text: TextBytes, to index: Int, isQuoted: Bool = false) throws {
     let column = columns[index]
-    if text.isEmpty { return try column.append(.null(column.type, scale: column.scale)) }
+    if text.isEmpty {
+      if isQuoted, fields[index].isExact, let strings = column as? StringVector { return try strings.appendEmptyText() }
+      return try column.append(.null(column.type, scale: column.scale))
+    }
     if column.type.isLiteral {
       return try ForeignBytes.withText(of: text) { try unsafeDowncast(column, to: StringVector.self).appendBytes($0) }
     }
-    let value = try self.value(text, column.type, scale: column.scale, isQuoted: isQuoted)
-    guard !value.isNull else {
+    let type = fields[index].type
+    let value = try self.value(text, type, scale: column.scale, isQuoted: isQuoted)
+    guard value.isNull else { return try column.append(value) }
+    guard fields[index].isExact, let (number, wider) = Self.edgeInteger(text, type) else {
       let shown = ForeignBytes.text(TextBytes(rebasing: text.prefix(60)))
-      throw KernelError.value("`\(fields[index].name)` must be \(column.type.name), got '\(shown)'")
+      throw KernelError.value("`\(fields[index].name)` must be \(type.name), got '\(shown)'")
     }
-    try column.append(value)
+    if column.type != wider { columns[index] = try column.cast(to: wider) }
+    try columns[index].append(try ScalarParser.parse(String(number), as: wider, scale: 0))
+  }
+
+  /// An integer that a column of a time-series table holds beyond the type that scripts have for that column, with the
+  /// type that holds it; nil for any other text.
+  private static func edgeInteger(_ text: TextBytes, _ type: ElementType) -> (Int128, ElementType)? {
+    let isPlain = JSONNumber.isInteger(text)
+    let parsed = isPlain ? Int128(ForeignBytes.text(text)) : JSONNumber.integer(text, isPlain: false).map { Int128($0) }
+    guard let number = parsed else { return nil }
+    switch type {
+    case .char where number == Int128(Int8.min): return (number, .short)
+    case .short where number == Int128(Int16.min): return (number, .int)
+    case .int where number == Int128(Int32.min): return (number, .long)
+    case .long where UInt64(exactly: number) != nil: return (number, .decimal128)
+    default: return nil
+    }
   }
 
   /// - Returns: null for a text that is no value of the type.
@@ -161,7 +185,7 @@ extension RecordColumns: JSONBuilder {
 
   mutating func add(string bytes: TextBytes) { add(value: bytes, isQuoted: true) }
   mutating func add(number digits: TextBytes) { add(value: digits, isQuoted: false) }
-  mutating func addNull() { add(string: TextBytes(start: nil, count: 0)) }
+  mutating func addNull() { add(value: TextBytes(start: nil, count: 0), isQuoted: false) }
 
   mutating func add(_ flag: Bool) {
     let isText = column.map { fields[$0].type.isLiteral } == true

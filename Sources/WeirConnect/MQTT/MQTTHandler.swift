@@ -63,6 +63,7 @@ final class MQTTHandler {
       instantTarget = rows as? any InstantTarget
       isInMemory = (rows as? Table)?.isOnDisk == false
       if !(rows is any NamedEngine || rows is MQTTPublisher) { batchParser = builtIn }
+      if instantTarget != nil { batchParser?.keepExactValues(for: try rows.columnShape()) }
     }
     targetIDs = StreamNode.ids(fedBy: call[handlerIndex], in: author)
     let (shared, engines) = (author.shared, EngineBoard.of(author))

@@ -23,7 +23,7 @@ struct MessageDelimiters {
 
 /// The function that `mqtt::createJsonParser` and `mqtt::createCsvParser` give: from a message to a table.
 struct MessageParser: FunctionObject {
-  let fields: [RecordColumns.Field]
+  private(set) var fields: [RecordColumns.Field]
   /// Nil for JSON.
   private let delimiters: MessageDelimiters?
 
@@ -36,6 +36,15 @@ struct MessageParser: FunctionObject {
 
   var name: String { delimiters == nil ? "parseJson" : "parseCsv" }
   var function: Function { ObjectFunction(self, parameter: "message") }
+
+  /// Makes the parser keep the strings and integers that only a time-series table tells from null.
+  /// - Parameter shape: the columns of that table.
+  mutating func keepExactValues(for shape: TableSnapshot) {
+    for (index, column) in zip(fields.indices, shape.columns) {
+      let type = fields[index].type
+      fields[index].isExact = type.isLiteral ? column.type.isLiteral : type.isNumeric && column.type.isNumeric
+    }
+  }
 
   /// - Throws: `.value`, with nothing added.
   func add(_ message: TextBytes, to records: inout RecordColumns) throws {
