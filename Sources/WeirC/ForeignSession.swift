@@ -1,5 +1,6 @@
 import Synchronization
 import Weir
+import WeirAnalytics
 import WeirArrow
 import WeirHost
 import WeirRuntime
@@ -39,6 +40,8 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   let rowOrigin: RowOrigin
   /// The name of the session's zone, as the last task has left it.
   private let zone = Mutex<String?>(nil)
+  /// The losses of imports on other threads, which the next task passes to the session.
+  private let importLosses = Mutex<Set<ImportLoss>>([])
   private let processID = SystemProcess.id
   private let cancellation: Cancellation
   private let notices: NoticeChannel
@@ -86,11 +89,13 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
   }
 
   /// The rules for Arrow data that goes to this session.
-  func arrowTimes() throws -> ArrowTimes {
+  /// - Parameter hasExactForm: whether the value keeps what it loses, so that a parameter has it.
+  func arrowTimes(hasExactForm: Bool = false) throws -> ArrowTimes {
     let site = try openWorkspace().workspace?.site
-    return ArrowTimes(zone: zone.withLock { $0 }) { [notices] notice in
+    let times = ArrowTimes(zone: zone.withLock { $0 }) { [notices] notice in
       notices.actingByDefault { site?.notifyOnce([notice]) }
     }
+    return hasExactForm ? times : times.noting { loss in self.importLosses.withLock { _ = $0.insert(loss) } }
   }
 
   /// Queues a task. One that comes from a function of the running script is run at once.
@@ -182,6 +187,7 @@ final class ForeignSession: ForeignObject, @unchecked Sendable {
       return try session.run {
         // `run` has reset the cancellation, and with it a request that came just before.
         guard !monitor.withLock({ task.isCancelled }) else { throw Interruption.error }
+        for loss in importLosses.withLock({ exchange(&$0, with: []) }) { session.context.importObserver?.note(loss) }
         return try work(session)
       }
     }

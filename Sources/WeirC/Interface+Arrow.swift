@@ -1,5 +1,6 @@
 import CWeir
 import Weir
+import WeirAnalytics
 import WeirArrow
 import WeirTables
 
@@ -55,10 +56,28 @@ package func weir_import_array(
   }
   return ForeignValue.give(result, ForeignSession.of(session)) {
     let (schema, array) = (try required(schema, "schema"), try required(array, "array"))
-    let times = try ForeignSession.of(session)?.arrowTimes()
+    let isTable = schema.pointee.release != nil && schema.pointee.format.map { String(cString: $0) } == "+s"
+    let times = try ForeignSession.of(session)?.arrowTimes(hasExactForm: !isTable)
     let value = try ArrowReader.read(schema.pointee, array.pointee, times: times, on: ForeignWorkspace.host)
     guard let vector = value.vector else { return ForeignValue(Value(value.copy())) }
     return ForeignValue(Value(value.copy(), exactForm: try exactForm(of: vector, schema.pointee, array.pointee)))
+  }
+}
+
+extension Session {
+  /// Records the loss of the zone UTC by times that become a variable or an argument, which have no `ExactForm`.
+  func noteZone(of value: Value) {
+    let shown = value.heldCell
+    let exact = value.exactForm
+    guard exact.elementType.isDateTime, context.timeSeriesZone == nil else { return }
+    let showsUTC: Bool
+    if let times = shown.vector, let instants = exact.vector {
+      let row = (0..<min(times.count, instants.count)).first { !instants.isNull(at: $0) }
+      showsUTC = row.map { times.cell(at: $0).rawInteger == instants.cell(at: $0).rawInteger } ?? false
+    } else {
+      showsUTC = shown.isScalar && exact.isScalar && !exact.isNull && shown.rawInteger == exact.rawInteger
+    }
+    if showsUTC { context.importObserver?.note(.utcZone) }
   }
 }
 

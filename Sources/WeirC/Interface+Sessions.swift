@@ -100,8 +100,9 @@ package func weir_start_call(
       guard let function = try session.valueOfLastStatement(expression, name: "function")?.cell.function else {
         throw KernelError.type("`\(expression)` is no function, so it takes no arguments")
       }
+      for value in values { session.noteZone(of: value) }
       let result = try session.call(function, values)
-      return result.cell.isMissing ? nil : ForeignValue(result, from: origin)
+      return result.heldCell.isMissing ? nil : ForeignValue(result, from: origin)
     }
   }
 }
@@ -118,6 +119,7 @@ package func weir_start_set(
     return { session in
       let function = value?.cell.function as? BuiltinFunction
       if let function { session.context.functions[name] = function }
+      if let value { session.noteZone(of: value) }
       session[name] = function == nil ? value : nil
       return nil
     }

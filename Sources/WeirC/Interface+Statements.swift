@@ -45,7 +45,10 @@ extension Session {
     let globals = context.globals
     let hidden = ArgumentSlab(count: variables.count)
     for (index, variable) in variables.enumerated() { hidden[index] = globals.value(variable.name) ?? .missing }
-    for (name, value) in variables { self[name] = value }
+    for (name, value) in variables {
+      noteZone(of: value)
+      self[name] = value
+    }
     defer { for (index, variable) in variables.enumerated() { globals.set(variable.name, hidden.cells[index].copy()) } }
     return try body()
   }

@@ -31,6 +31,7 @@ package final class SeriesSite: @unchecked Sendable {
   /// In the order of their creation.
   var topics: [SeriesTopic] = []
   let connections = ClientConnections()
+  let importLosses = ImportLosses()
   var tagFollowers = TagFollowers()
   /// How many statements of the present task are within each other.
   var depth: Int { lock.holder.statementDepth }
@@ -186,7 +187,10 @@ package final class SeriesSite: @unchecked Sendable {
 
   /// The zone in which a session reads and shows times.
   func zone(of session: SessionContext) -> TimeZone {
-    recordedZone ?? session.timeSeriesZone ?? session.host.clock.localZone
+    if let zone = recordedZone ?? session.timeSeriesZone { return zone }
+    let zone = session.host.clock.localZone
+    reportImportedTimes(localZone: zone)
+    return zone
   }
 
   // MARK: Names

@@ -11,6 +11,7 @@ import sys
 from decimal import Decimal
 from zoneinfo import ZoneInfo
 
+import pyarrow as pa
 import pytest
 import taosws
 from dolphindb.settings import DT_DECIMAL128
@@ -240,6 +241,14 @@ def test_a_value_that_a_union_or_subscription_changes_gives_a_notice(capsys):
         session.run('subscribeTable(tableName="t", msgAsTable=true, handler=def(msg) {})')
         session.run("insert into t values (1, -32768)")
         assert "a subscription gets null" in capsys.readouterr().err
+
+
+def test_the_empty_strings_of_a_frame_give_a_notice(capsys):
+    with weir.connect() as session:
+        session.run("create database d; create table d.t (ts timestamp, v varchar(4))")
+        for word, has_notice in [(None, False), ("", True)]:
+            session.run('append!{seriesTable("d.t")}', pa.table({"ts": [1, 2], "v": ["a", word]}))
+            assert ("empty strings" in capsys.readouterr().err) == has_notice
 
 
 # The ways through a server, whose zone is that of its environment

@@ -1,6 +1,9 @@
 """One instant through every way in."""
 
 import datetime as dt
+import os
+import subprocess
+import sys
 from pathlib import Path
 
 import pandas as pd
@@ -55,3 +58,36 @@ def test_offsets_of_arrow(zone: str) -> None:
 def test_an_unknown_zone() -> None:
     with pytest.raises(weir.Error, match="no time zone"):
         weir.connect(timezone="Mars/Olympus")
+
+
+IN_UTC = """
+import datetime as dt, pyarrow as pa, pyarrow.feather, pyarrow.parquet, sys, weir
+time = dt.datetime(2024, 5, 1, tzinfo=dt.timezone.utc)
+frame = pa.table({"ts": [time], "v": [1]})
+pyarrow.parquet.write_table(frame, "u.parquet")
+pyarrow.feather.write_feather(frame, "u.feather", compression="uncompressed")
+for way in sys.argv[1:]:
+    for zone in (None, "UTC"):
+        with weir.connect(timezone=zone) as s:
+            s.run("create database d; use d; create table t (ts timestamp, v int)")
+            exec(way)
+            rows = s.run("select cast(ts as bigint) from t").fetchall()
+        print(rows == [(1714521600000,)], file=sys.stderr)
+"""
+SHIFTING = [
+    """s.run('append!{seriesTable("t")}', frame)""",
+    's.sql("insert into t select * from frame")',
+    's["x"] = time; s.run("insert into t values (x, 1)")',
+    """s.run('insert into t select * from "u.parquet"')""",
+    """s.run('insert into t select * from "u.feather"')""",
+    """s.run('insert into t select * from parquet::loadParquet("u.parquet")')""",
+]
+
+
+def test_times_in_utc_keep_their_instant_or_give_a_notice() -> None:
+    environment = os.environ | {"TZ": "Asia/Shanghai", "PYTHONPATH": str(Path(weir.__file__).parent.parent)}
+    command = [sys.executable, "-c", IN_UTC, *SHIFTING, 's.sql("insert into t values (?, 1)", [time])']
+    lines = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60).stderr.splitlines()
+    notice = "take and show times in Asia/Shanghai"
+    expected = [notice, "False", "True"] * len(SHIFTING) + ["True", "True"]
+    assert [notice if notice in line else line for line in lines] == expected

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -17,6 +18,9 @@ final class ArrowParts: FileParts, @unchecked Sendable {
   private let columns: [Column]
   /// The notices that reading each column gives.
   private let notices: [[String]]
+  /// The indices of the columns that lose the zone UTC.
+  private let utcColumns: Set<Int>
+  private let observer: (any ImportObserver)?
   private let totalRowCount: Int
   private let zone: String?
   private let site: Site
@@ -30,10 +34,12 @@ final class ArrowParts: FileParts, @unchecked Sendable {
     var empties: [Vector] = []
     var columns: [Column] = []
     var notices: [[String]] = []
+    var utcColumns: Set<Int> = []
     for var field in file.columnFields where !ArrowReader.isPandasIndex(field.name) {
       let name = field.name
       var own: [String] = []
-      ArrowTimes(zone: zone) { own.append($0) }.apply(to: &field, column: name)
+      let times = ArrowTimes(zone: zone) { own.append($0) }.noting { _ in utcColumns.insert(names.count) }
+      times.apply(to: &field, column: name)
       var column = Column.stored(name: name)
       var empty: Vector
       do {
@@ -71,6 +77,8 @@ final class ArrowParts: FileParts, @unchecked Sendable {
     self.file = file
     self.columns = columns
     self.notices = notices
+    self.utcColumns = utcColumns
+    observer = utcColumns.isEmpty ? nil : session.importObserver
     self.zone = zone
     self.site = site
   }
@@ -107,7 +115,10 @@ final class ArrowParts: FileParts, @unchecked Sendable {
   }
 
   func valueRanges(of column: Int) -> (low: Vector, high: Vector)? { nil }
-  func giveNotices(of column: Int) { site.notifyOnce(notices[column]) }
+  func giveNotices(of column: Int) {
+    site.notifyOnce(notices[column])
+    if utcColumns.contains(column) { observer?.note(.utcZone) }
+  }
 }
 
 extension KernelError {

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -26,6 +27,9 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
   private var failures: [String: KernelError] = [:]
   /// The notices that reading a column gives, by name.
   private var notices: [String: Set<String>] = [:]
+  /// The names of the columns that lose the zone UTC.
+  private var utcColumns: Set<String> = []
+  private var observer: (any ImportObserver)?
   private let disk: any Disk
   private let site: Site
 
@@ -63,6 +67,7 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
     if files.isEmpty { _ = try parts[0].file.get() }
     guard !names.isEmpty else { throw KernelError.value("'\(paths[0])' has no column to read") }
     shape = try TableSnapshot(names: names, columns: names.map { try unify($0, zone: session.timeSeriesZone?.name) })
+    if !utcColumns.isEmpty { observer = session.importObserver }
   }
 
   private func footers(of paths: [String]) throws -> [Result<ParquetFooter, any Error>] {
@@ -108,6 +113,7 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
   /// - Returns: the column without rows.
   private func unify(_ name: String, zone: String?) throws -> Vector {
     let times = ArrowTimes(zone: zone) { self.notices[name, default: []].insert($0) }
+      .noting { _ in self.utcColumns.insert(name) }
     let isFar = files.contains { $0.columns[name]?.hasFarTimestamps(in: $0.footer) == true }
     var common: Vector?
     var known: Set<String> = []
@@ -185,7 +191,10 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
     return names.compactMap { file.columns[$0] }
   }
 
-  func giveNotices(of column: Int) { site.notifyOnce(notices[shape.names[column]]?.sorted() ?? []) }
+  func giveNotices(of column: Int) {
+    site.notifyOnce(notices[shape.names[column]]?.sorted() ?? [])
+    if utcColumns.contains(shape.names[column]) { observer?.note(.utcZone) }
+  }
 
   private func reader(of part: Part, _ connection: DuckDBConnection) throws -> ParquetReader {
     let reader = try ParquetReader(part.path, on: disk, connection)

@@ -62,6 +62,14 @@ final class ArrowColumnReader {
     }
   }
 
+  /// Whether a valid string has become null, because it is empty.
+  /// - Parameter rows: the rows that were appended last.
+  func hasEmptyStrings(in rows: ArrowRows) -> Bool {
+    guard lists == nil, elements.type.isLiteral else { return false }
+    let added = elements.slice(elements.count - rows.count, rows.count)
+    return added.hasNull && (0..<rows.count).contains { rows.isValid($0) && added.isNull(at: $0) }
+  }
+
   private func appendOnce(_ rows: ArrowRows) throws {
     guard rows.count > 0 else { return }
     guard let lists else { return try append(rows, to: elements) }

@@ -1,4 +1,5 @@
 import CWeir
+import WeirAnalytics
 import WeirHost
 import WeirTables
 
@@ -12,6 +13,8 @@ package final class ArrowReader {
   private let pandas: PandasMetadata
   private let threads: any Threads
   private var rowCount = 0
+  /// Is told of empty strings; nil once it has been.
+  private var noteLoss: ((ImportLoss) -> Void)?
 
   /// - Throws: `.type`, with the name of a column whose type Weir does not have.
   init(_ field: ArrowField, on host: Host) throws {
@@ -31,6 +34,7 @@ package final class ArrowReader {
     var field = try ArrowField(schema)
     times?.apply(to: &field, column: field.name)
     try self.init(field, on: host)
+    noteLoss = times?.noteLoss
   }
 
   /// pandas adds these columns for an index without a name, as a filter leaves it.
@@ -88,9 +92,13 @@ package final class ArrowReader {
       throw KernelError.value("a table has no null rows, but row \(rowCount - batch.count + row) of the struct is null")
     }
     let rows = batch.start..<batch.start + batch.count
-    _ = try threads.forColumns(names, rows: batch.count) { index in
-      try columns[index].append(isTable ? ArrowRows(batch.child(childIndices[index]), rows) : batch)
+    let looksForEmpties = noteLoss != nil
+    let haveEmpties = try threads.forColumns(names, rows: batch.count) { index -> Bool in
+      let own = try isTable ? ArrowRows(batch.child(childIndices[index]), rows) : batch
+      try columns[index].append(own)
+      return looksForEmpties && columns[index].hasEmptyStrings(in: own)
     }
+    if haveEmpties.contains(true) { noteLoss.take()?(.emptyStrings) }
   }
 
   var vectors: [Vector] { columns.map(\.vector) }

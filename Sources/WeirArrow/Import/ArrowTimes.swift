@@ -1,12 +1,24 @@
+import WeirAnalytics
+import WeirRuntime
+
 /// The rules for times that come into a session from Arrow or Parquet. Weir's timestamps have no zone.
 package struct ArrowTimes {
   private let zone: String?
   private let notify: (String) -> Void
+  /// Gets the losses that need a notice only where time-series tables are used.
+  private(set) var noteLoss: ((ImportLoss) -> Void)?
 
   /// - Parameter zone: the name of the session's zone; nil if it has named none.
   package init(zone: String?, notify: @escaping (String) -> Void) {
     self.zone = zone
     self.notify = notify
+  }
+
+  /// The same rules with a receiver for `noteLoss`.
+  package func noting(_ noteLoss: @escaping (ImportLoss) -> Void) -> ArrowTimes {
+    var times = self
+    times.noteLoss = noteLoss
+    return times
   }
 
   /// Makes timestamps with a zone follow the session's. Without that they keep their own wall clock, with a notice.
@@ -17,7 +29,9 @@ package struct ArrowTimes {
     if let own = field.zone {
       if let zone {
         field.format = field.format.prefix(4) + zone
-      } else if !ArrowZone.utcNames.contains(own) {
+      } else if ArrowZone.utcNames.contains(own) {
+        noteLoss?(.utcZone)
+      } else {
         notify(
           "\(subject) keeps the wall clock of '\(own)', and loses that zone; "
             + "after `set timezone 'NAME'`, all times with a zone are converted to that one\(exception)")
@@ -30,4 +44,9 @@ package struct ArrowTimes {
     }
     for index in field.dictionary.indices { apply(to: &field.dictionary[index], column: column) }
   }
+}
+
+extension SessionContext {
+  /// Nil where the catalog has no time-series statements.
+  package var importObserver: (any ImportObserver)? { timeSeries as? any ImportObserver }
 }

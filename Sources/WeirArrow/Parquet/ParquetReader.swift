@@ -121,7 +121,9 @@ struct ParquetReader {
 
 extension SessionContext {
   /// The rules for the times of Parquet files.
-  var arrowTimes: ArrowTimes { ArrowTimes(zone: timeSeriesZone?.name) { [site] in site.notifyOnce([$0]) } }
+  var arrowTimes: ArrowTimes {
+    ArrowTimes(zone: timeSeriesZone?.name) { [site] in site.notifyOnce([$0]) }.noting { self.importObserver?.note($0) }
+  }
 }
 
 extension OpenFile {
