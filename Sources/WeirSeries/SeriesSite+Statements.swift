@@ -66,6 +66,7 @@ extension SeriesSite: TimeSeriesStatements {
   package func select(
     _ query: SelectStatement, _ variables: CapturedVariables, maySpill: Bool, in session: SessionContext
   ) throws -> Cell {
+    if let result = try query.resultOfLists(among: variables, in: session) { return result.cell.copy() }
     do { return try selectInDialect(query, variables, maySpill: maySpill, in: session) } catch {
       // Only running a query with `over` shows whether it needs values that no column of this dialect holds, such as
       // lists. The script language then runs it. If that fails too, the first error is the one that tells the cause.
@@ -118,13 +119,16 @@ extension SeriesSite: TimeSeriesStatements {
   }
 
   /// Takes snapshots of the tables under the lock, and runs the query without it.
+  /// - Parameter isInserted: whether the rows go into a table, whose precision may be finer than that of the query.
   private func run(
-    _ query: SelectStatement, _ variables: CapturedVariables, maySpill: Bool = false, in session: SessionContext
+    _ query: SelectStatement, _ variables: CapturedVariables, maySpill: Bool = false, isInserted: Bool = false,
+    in session: SessionContext
   ) throws -> (rows: SeriesResult, clock: SeriesClock) {
     let context = try withLock(on: scope(of: query.sourceNames, in: session)) {
       try awaitSourcesOfVirtualTables()
       if session.isPortable { try PortabilityCheck(session, tablesOf: self).require(query.statement) }
-      var context = QueryContext(self, session, variables, precision(of: query, in: session))
+      let isFine = (isInserted || !query.setOperations.isEmpty) && query.selectsFineTime(among: variables)
+      var context = QueryContext(self, session, variables, isFine ? .nanoseconds : precision(of: query, in: session))
       context.sources = QuerySources(query, context)
       context.spillingSession = session
       return context
@@ -159,7 +163,8 @@ extension SeriesSite: TimeSeriesStatements {
     /// The rows of a query, with their times in UTC.
     func stored(_ query: SelectStatement, _ variables: CapturedVariables) throws -> (TableSnapshot, TimeZone?) {
       _ = try withLock(on: scope, target)
-      let (rows, clock) = try run(query, variables, in: session)
+      if let rows = try query.resultOfLists(among: variables, in: session)?.cell.table { return (rows.snapshot, nil) }
+      let (rows, clock) = try run(query, variables, isInserted: true, in: session)
       return (try rows.table(SeriesClock(precision: clock.precision, zone: .utc)).snapshot, .utc)
     }
     let (new, zone): (TableSnapshot, TimeZone?) =

@@ -63,6 +63,9 @@ def written(query, values):
         ("select v from t where w <> ?", [""]),
         ("select replace(w, 'a', ?) from t", [""]),
         ("select ? from t union all select w from t", [None]),
+        ("select ? union all select w from t", [None]),
+        ("select ? union all select ?", ["", "ab"]),
+        ("select ? union all select ? union all select v from t", [None, 7]),
         ("select top ? v from t", [2]),
         ("show tables like ?", ["t"]),
         ("select top ? v from o", [2]),
@@ -74,6 +77,27 @@ def written(query, values):
 def test_a_query_gives_the_rows_of_its_literals(session, query, values):
     rows = session.run(written(query, values)).fetchall()
     assert rows and session.sql(query, values).fetchall() == rows
+
+
+def test_a_union_of_parameters_keeps_the_digits_of_times(session):
+    times = [datetime(2024, 1, 1, microsecond=count) for count in (100, 200)]
+    session.run("create database f precision 'us'; create table f.t (ts timestamp, w varchar(4))")
+    session.sql("insert into f.t select ?, ? union all select ?, ?", [times[0], None, times[1], ""])
+    assert session.run("select * from f.t").fetchall() == [(times[0], None), (times[1], "")]
+
+
+def test_an_inserted_query_of_parameters_keeps_them():
+    time = datetime(2024, 1, 1, microsecond=100, tzinfo=timezone.utc)
+    with weir.connect(timezone="Asia/Shanghai") as session:
+        session.run("create database f precision 'us'; create table f.t (ts timestamp, w varchar(4))")
+        session.sql("insert into f.t select ?, ?", [time, ""])
+        session.sql("insert into f.t select ?, ?", [[1, 2], ["a", "b"]])
+        rows = session.run("select cast(ts as bigint), w from f.t").fetchall()
+        assert rows == [(1, "a"), (2, "b"), (1704067200000100, "")]
+
+
+def test_lists_in_a_union_are_columns(session):
+    assert session.sql("select ? as a union all select ?", [[1, 2], [3]]).fetchall() == [(1,), (2,), (3,)]
 
 
 def test_different_values_are_different_keys(session):

@@ -276,7 +276,9 @@ extension Lowerer {
     if usesTimeSeries, session.timeSeries?.understands(query) == true {
       var collector = NameCollector()
       collector.visit(query)
-      return !collector.names.contains { isVariable($0, scope) }
+      // In a union a parameter stands for its literal. A single `select ?` returns any value of the script language.
+      let isUnion = !query.setOperations.isEmpty
+      return !collector.names.contains { isVariable($0, scope) && !(isUnion && ScriptParameters.isVariableName($0)) }
     }
     return query.items.contains { item in
       if takesFunctionAsValue(item.expression, scope) { return session.timeSeries?.understands(query) == true }
@@ -349,7 +351,17 @@ extension Lowerer {
     else { return nil }
     let rows: Node
     switch target.rows {
-    case .query(let query): rows = lower(Expression(.select(query), span: query.span), scope)
+    case .query(let query):
+      // A query of parameters alone has the dialect of the target, which keeps their instants and empty strings.
+      let variables = capturedNodes(scope) { $0.visit(query) }
+      let hasOnlyParameters =
+        !variables.nodes.isEmpty && variables.nodes.allSatisfy { ScriptParameters.isVariableName($0.name) }
+        && query.source == nil && query.setOperations.allSatisfy { $0.query.source == nil }
+      if hasOnlyParameters, series.understands(query) {
+        rows = TimeSeriesQueryNode(query, series, variables, span: query.span)
+      } else {
+        rows = lower(Expression(.select(query), span: query.span), scope)
+      }
     case .table(let table): rows = lowerTable(table, scope)
     case .values, .file: return nil
     }
