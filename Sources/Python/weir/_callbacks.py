@@ -57,10 +57,12 @@ def _invoke(number: int, arguments: Any, count: int, result: Any) -> None:
     function, thread = _functions[number], threading.get_ident()
     is_outermost = thread not in _running
     try:
+        # The handles outlive the entry in `_running`: Python would ignore a `_Stopped` that is raised in `__del__`.
+        handles = [Handle(lib.weir_retain(argument)) for argument in arguments[:count]]
         try:
             if is_outermost:
                 _running[thread] = function.owner, lib.weir_in_task(function.owner.session)
-            value = function([Handle(lib.weir_retain(argument)) for argument in arguments[:count]])
+            value = function(handles)
         finally:
             if is_outermost:
                 _running.pop(thread, None)
