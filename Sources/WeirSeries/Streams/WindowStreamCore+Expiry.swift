@@ -117,8 +117,8 @@ extension WindowStreamCore {
     for (partition, found) in known where partition >= 0 {
       final.firstStarts[partition] = found.start
       if endsFinalState(found.end, in: partition, expiry: expiry) { final.lastingStarts[partition] = found.end }
-      guard query.fill != nil else { continue }
-      // The values of a gap after the last closed window depend on an open one, except for a trigger.
+      // The gap after the last closed window is filled from an open one. A trigger writes its gaps when they close.
+      guard query.fill != nil, !isTrigger else { continue }
       let last = max(lastClosedStart(in: partition, limit), fillsTail ? written[partition].times.last ?? .min : .min)
       if last > .min { final.firstStarts[partition] = min(found.start, last + 1) }
     }
