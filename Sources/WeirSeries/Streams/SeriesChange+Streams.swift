@@ -18,6 +18,14 @@ extension SeriesChange {
     return joined
   }
 
+  /// Treats the deleted rows whose key is among the inserted ones as replaced.
+  mutating func pairDeletedRows() {
+    guard !inserted.isEmpty, !deleted.isEmpty else { return }
+    let paired = Set(deleted.filter { row in store.successor(of: row).map(inserted.contains) == true })
+    replaced += paired.sorted()
+    deleted.removeAll(where: paired.contains)
+  }
+
   /// The change to all tables of the store.
   var whole: StreamChange {
     StreamChange(inserted: RowNumbers(inserted), replaced: replaced, deleted: deleted)

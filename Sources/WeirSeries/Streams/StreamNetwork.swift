@@ -252,13 +252,15 @@ final class StreamNetwork {
     if !topicLogs.isEmpty { try didChange(changes) }
     var changed = try virtualReaders.announce(changes, now: now)
     for stream in changed { note(stream) }
-    for change in SeriesChange.joined(changes) {
+    for var change in SeriesChange.joined(changes) {
       let store = change.store
       guard let known = readers[ObjectIdentifier(store)] else {
         store.announcedCount = store.count
         continue
       }
       defer { store.needsAnnouncing = false }
+      // A stream may update a result by removing it and writing it again.
+      if isTarget(store) { change.pairDeletedRows() }
       let mayWait = !known.needsStatements && !store.needsAnnouncing
       if change.isPlain, mayWait, store.count - store.announcedCount < known.rowsMax {
         noteRows(of: store, now: now)
