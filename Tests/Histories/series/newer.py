@@ -32,7 +32,7 @@ class NewerModel(StreamModel):
         self.dropped_ends: dict[tuple, int] = {}
         """The latest time of each partition that has ended with its last table."""
         self.reopened: set[tuple] = set()
-        """The results of states whose successors were removed before they expired."""
+        """The results of windows that lost the row which closed them before they expired."""
         self.is_interval = stream.kind in ("interval", "sliding")
         # A sliding trigger, and a count window with a step above 1, ignore late rows ("Operations and Limits").
         always_ignores = stream.kind == "sliding" or (stream.kind == "count" and stream.step > 1)
@@ -50,14 +50,19 @@ class NewerModel(StreamModel):
         return [key for key in closed if key not in self.reopened]
 
     def _find_reopened(self, stored: list[Row]) -> set[tuple]:
-        """Needs no windows of the model, which does not know `extend`."""
-        stream, final = self.stream, self.final_keys()
+        """Needs no windows of the model, so it holds in spite of doubts."""
+        stream = self.stream
         rows = [(stream.partition(row), row) for row in stored if stream.passes(row)]
-        return {
-            key
-            for key in self.shown.keys() - final
-            if len({row.s for partition, row in rows if partition == key[0] and row.time >= key[1]} - {None}) < 2
-        }
+
+        def is_open(key: tuple) -> bool:
+            later = [row for partition, row in rows if partition == key[0] and row.time >= key[1]]
+            if stream.kind == "event":
+                return not any(row.v is not None and row.v < 4 for row in later)
+            if stream.kind == "count":
+                return len(later) < stream.length
+            return len({row.s for row in later} - {None}) < 2
+
+        return set(filter(is_open, self.shown.keys() - self.final_keys()))
 
     def start(self, stored: list[Row]) -> dict[tuple, tuple]:
         if not self.stream.has_history:
@@ -68,7 +73,7 @@ class NewerModel(StreamModel):
 
     def take(self, change: Change, stored: list[Row]) -> dict[tuple, tuple]:
         stream, allowed = self.stream, {}
-        if stream.kind == "state" and stream.variant and (change.deleted or change.inserted):
+        if stream.kind in ("state", "event", "count") and self.doubts and (change.deleted or change.inserted):
             self.reopened = self._find_reopened(stored)
         if change.retagged and stream.reads_tag(change.retagged[1]):
             allowed = self._retag(*change.retagged, stored)
@@ -165,6 +170,11 @@ class NewerModel(StreamModel):
         first_time = min((row.time for row in group.counted.values()), default=END_OF_TIME)
         for window in group.windows.values():
             is_reached = any(window.times[0] <= time <= window.times[1] for time in times)
+            # A change moves the numbers of all later rows, or begins the intervals before the first remaining one.
+            is_shifted = stream.kind == "count" and stream.step > 1 and bool(deleted)
+            is_begun = self.is_interval and not window.rows and (partition, window.start) not in self.shown
+            follows = min(times) < window.start
+            is_reached |= is_shifted and follows
             if window.start in group.unsettled and window.is_closed and (partition, window.start) not in self.shown:
                 allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
             if self._is_final(window.start, limit) if self.is_interval else window.end <= final_end:
@@ -182,7 +192,7 @@ class NewerModel(StreamModel):
                 is_optional = self.is_interval and not window.rows and window.start < first_time
                 results = (self._compute(partition, window, stored),) + (UNCHANGED,) * is_optional
                 allowed[partition, window.start] = results
-            elif window.is_closed and window.start in group.unsettled:
+            elif window.is_closed and (window.start in group.unsettled or (is_begun and follows and inserted)):
                 allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
             elif window.is_closed and is_reached and (stream.has_delete_recalc if deleted else not self.ignores_late):
                 allowed[partition, window.start] = (UNCHANGED, self._compute(partition, window, stored))
