@@ -59,6 +59,10 @@ extension WindowStreamCore {
     var start = min(expiry, limit)
     guard partition >= 0 else { return FinalBounds(start: start, tick: start) }
     var end = finalStarts[partition] ?? .min
+    if case .event = program.rule, let border = horizons[partition]?.firstStart, border > limit, border <= expiry {
+      // An evicted event has ended at the watermark.
+      end = border
+    }
     let open = max(firstOpenPlace(in: partition, limit), book.place(of: end, in: partition))
     if open < book.windowCount(of: partition) { start = min(start, book.window(open, of: partition).start - reach) }
     start = max(start, end)
@@ -136,11 +140,19 @@ extension WindowStreamCore {
     return (admitted, final)
   }
 
+  /// Whether a row at the watermark may lie in a closed window.
+  var closesAtLimit: Bool {
+    switch query.program.rule {
+    case .interval, .event, .count: query.program.closesWithLastRow
+    case .whole, .session, .state: false
+    }
+  }
+
   /// - Parameter earliest: the time of the input's earliest row.
   private func mayChangeClosedWindows(_ input: StreamInput, _ earliest: Int64, _ limit: Int64) -> Bool {
     // Any row before the next state may join a closed one.
     let isState = query.program.rule.isState
-    if earliest < (isState ? latest ?? limit : limit) { return true }
+    if earliest < (isState ? latest ?? limit : limit + (closesAtLimit ? 1 : 0)) { return true }
     // The row at the limit may have closed a window, so removing it is late too.
     return (input.deleted != nil || input.replaced != nil) && (earliest == limit || isState || query.fill != nil)
   }

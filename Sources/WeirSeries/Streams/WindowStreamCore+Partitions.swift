@@ -119,8 +119,9 @@ extension WindowStreamCore {
   /// its rows in a step of its own.
   func untimelyPartitions(of rows: TriggerRows) -> Set<Int> {
     let checksLateRows = options.ignoresExpired || ledger.expiry > .min
-    // A row after the watermark may still join a final state window.
-    let watermark = query.program.rule.isState && ledger.expiry > .min ? 0 : options.watermark
+    // A row at the watermark may still join a final window, and so may a later row between two states.
+    var watermark = options.watermark
+    if ledger.expiry > .min { watermark = query.program.rule.isState ? 0 : watermark - (closesAtLimit ? 1 : 0) }
     let (timelines, lastRetaggedTick) = (timelines, ledger.lastRetaggedTick)
     var found: Set<Int> = []
     for (tick, partition) in zip(rows.ticks, rows.partitions) {
