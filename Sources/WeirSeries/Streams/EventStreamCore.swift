@@ -10,6 +10,8 @@ final class EventStreamCore: StreamCore {
     var key: [Scalar]
     /// The keys that its table had under other tags, for `delete_output_table`.
     var formerKeys: [[Scalar]] = []
+    /// The indices of `numbersOfTables` that may have its number.
+    fileprivate var tables: [Int] = []
     var nested: NestedWindows?
     var latest = Int64.min
     /// For the clock: the rows since the last event.
@@ -109,6 +111,8 @@ final class EventStreamCore: StreamCore {
       let number = StreamTarget.groupNumber(group.key)
       removedTicks[number] = max(latest, removedTicks[number] ?? .min)
     }
+    for table in group.tables + groups[last].tables { numbersOfTables[table] = -1 }
+    groups[last].tables = []
     numbers.remove(number, Self.hash(group.key))
     if number < last {
       numbers.remove(last, Self.hash(groups[last].key))
@@ -117,7 +121,6 @@ final class EventStreamCore: StreamCore {
     }
     groups.removeLast()
     windows?.removePartition(number)
-    numbersOfTables = []
     childlessGroups.removeAll { $0 === group }
     forgetNumbersOfOutput()
     guard plan.options.dropsOutput else { return }
@@ -193,6 +196,7 @@ final class EventStreamCore: StreamCore {
       if known < 0 || tags.contains(where: { groups[known].key[$0] != Scalar(columns[$0], at: row) }) {
         let number = group(plan.key(columns, at: row))
         numbersOfTables[table] = Int32(number)
+        groups[number].tables.append(table)
       }
       return numbersOfTables[table]
     }
