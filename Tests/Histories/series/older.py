@@ -129,6 +129,10 @@ class OlderModel(StreamModel):
         self.counted = [each for each in self.counted if each.row.table not in change.dropped]
         if moves_rows and not (stream.has_ignore_late or stream.has_ignore_update or stream.kind == "rows"):
             table, tag, value = change.retagged
+            for row in [each.row for each in self.counted if each.row.table == table]:
+                if stream.kind != "interval" and stream.partition(row) in self.loading:
+                    # The last window of a loading partition is not final, although other tables have closed it.
+                    self.doubt(stream.partition(row._replace(**{tag: value})))
             for each in [each for each in self.counted if each.row.table == table and not self._is_final(each.row)]:
                 each.row = each.row._replace(**{tag: value})
                 if each.row.time < self.first_kept or self._is_final(each.row):
