@@ -79,7 +79,9 @@ class OlderModel(StreamModel):
                 allowed[key] += (UNCHANGED,)
             self.stale.discard(key)
         if stream.has_delay and change.has_waited:
-            allowed |= {key: (result,) for key, (result, _) in self.windows.items() if key not in self.stale}
+            # A window that has lost a table is written only if an earlier change still waits for its delay.
+            for key, (result, _) in self.windows.items():
+                allowed[key] = (result,) + (UNCHANGED,) * (key in self.stale)
         for key in [key for key in allowed if key[1] < self.first_kept]:
             results = allowed[key]
             self._spare_if_final(key, allowed, before, limits.get(key[0], limit), change)
