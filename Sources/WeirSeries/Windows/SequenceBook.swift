@@ -138,6 +138,10 @@ final class SequenceBook: WindowBook {
       let known = intake.partition ?? numbers.knownNumber(of: key)
       if let known, remove(row, from: known, intake) || !hasMovedRows { return }
       guard hasMovedRows else { return }
+      // An update that is too late for the present partition of its table leaves the old row where it was counted.
+      if intake.ignoresExpired, let limit = intake.limit, row[0] < limit {
+        guard let known, known < lines.count, !isExpired(row[0], known, limit) else { return }
+      }
       for partition in lines.indices where partition != known {
         if remove(row, from: partition, intake) { return }
       }
