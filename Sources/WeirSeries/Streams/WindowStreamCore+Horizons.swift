@@ -158,7 +158,8 @@ extension WindowStreamCore {
     }
     for partition in partitions {
       let windows = (0..<book.windowCount(of: partition)).map { book.window($0, of: partition) }
-      protectOutput(besides: windows, in: partition)
+      // An interval has no rows if those that it covers came after it had closed.
+      protectOutput(besides: query.program.rule.isInterval ? windows.filter { !$0.isMissing } : windows, in: partition)
       doubtAnchor(in: partition)
       guard options.trigger != .atOnce, eventRules == nil, let limit = threshold else { continue }
       // An open window may have another start now.
