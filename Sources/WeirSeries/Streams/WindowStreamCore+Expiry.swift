@@ -350,7 +350,7 @@ extension WindowStreamCore {
   private func dropFinalWindows(expiry: Int64) {
     guard changes.isEmpty else { return }
     var firstTicks: [Int: Int64] = [:]
-    for partition in partitions {
+    for partition in partitions where shortenedStarts[partition] == nil {
       var place = book.place(of: finalBounds(in: partition, expiry: expiry).start, in: partition) - 1
       while place > 0, !query.program.qualifies(book.window(place, of: partition)) { place -= 1 }
       guard place > 1, (book as? SequenceBook)?.lines[partition].beginsTimestamp(window: place - 1) != false else {

@@ -58,7 +58,9 @@ extension WindowStreamCore {
     var firstTicks: [Int: Int64] = [:]
     for partition in book.keys.indices where partition < written.count {
       guard let limit = threshold(in: partition), parked[partition]?.changedStarts.isEmpty != false else { continue }
-      guard horizons[partition]?.safeTick != .max, var new = lastHorizon(in: partition, limit) else { continue }
+      guard shortenedStarts[partition] == nil, horizons[partition]?.safeTick != .max,
+        var new = lastHorizon(in: partition, limit)
+      else { continue }
       new.lowestTick = horizons[partition]?.lowestTick ?? book.firstTick(in: partition) ?? .min
       keepMarkedEntries(in: partition, before: new.firstTick)
       horizons[partition] = new
@@ -154,7 +156,11 @@ extension WindowStreamCore {
     for partition in partitions { keepRows(in: partition, from: .min, of: { !isDropped($0) }) }
     noteOpenWindows()
     for case (let partition, let start?) in zip(partitions, openStarts) where options.trigger != .atOnce {
-      markClosedWindows(from: start, in: partition)
+      if eventRules == nil {
+        shortenedStarts[partition] = min(start, shortenedStarts[partition] ?? .max)
+      } else {
+        markClosedWindows(from: start, in: partition)
+      }
     }
     for partition in partitions {
       let windows = (0..<book.windowCount(of: partition)).map { book.window($0, of: partition) }
@@ -162,12 +168,20 @@ extension WindowStreamCore {
       protectOutput(besides: query.program.rule.isInterval ? windows.filter { !$0.isMissing } : windows, in: partition)
       doubtAnchor(in: partition)
       guard options.trigger != .atOnce, eventRules == nil, let limit = threshold else { continue }
-      // An open window may have another start now.
-      for (place, window) in windows.enumerated() where !isClosed(place, partition, limit) {
+      // An open window may have another start now. One that the watermark has passed waits for rows instead.
+      for window in windows where query.program.closingTick(of: window) >= limit {
         closing.insert(
           DueWindow(time: query.program.closingTick(of: window), partition: partition, start: window.start))
       }
     }
+  }
+
+  /// Marks the windows as changed that dropped tables have closed. They wait for an input or a timer, because other
+  /// calls of `output`, such as the one after a pause, must not decide when they are written.
+  func markShortenedWindows() {
+    guard !shortenedStarts.isEmpty else { return }
+    for (partition, start) in shortenedStarts { markClosedWindows(from: start, in: partition) }
+    shortenedStarts = [:]
   }
 
   /// Notes how far the written windows and gaps depend on the rows of some tables.

@@ -68,6 +68,7 @@ extension WindowStreamCore {
   var hasComputedOutput: Bool { !clockRule.due.isEmpty || !clockRule.passed.isEmpty }
 
   func wake(now: Int64) {
+    markShortenedWindows()
     clockRule.wake(now: now)
     cachedWakeTime = nil
   }

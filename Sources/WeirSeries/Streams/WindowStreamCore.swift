@@ -32,6 +32,8 @@ final class WindowStreamCore: StreamCore {
   var finalStarts: [Int: Int64] = [:]
   /// By partition, for `fill`: earlier gaps may have the results of dropped tables.
   var droppedEnds: [Int: Int64] = [:]
+  /// By partition, until the next input: a dropped table may have closed the windows from this start on.
+  var shortenedStarts: [Int: Int64] = [:]
   /// During a step that comes near final windows: which ones these are.
   var finalWindows: FinalWindows?
   /// The earliest row that the last input has deleted.
@@ -174,6 +176,7 @@ final class WindowStreamCore: StreamCore {
   func take(_ input: StreamInput, now: Int64) throws {
     let knownCount = book.keys.count
     let (admitted, final) = try admit(input, now: now)
+    markShortenedWindows()
     if let final { try apply(admitted, sparing: final, now: now) } else { try apply(admitted, now: now) }
     firstDeletedTick = .max
     if let deleted = admitted.deleted, input.expiry > .min {
