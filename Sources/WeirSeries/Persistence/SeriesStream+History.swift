@@ -95,7 +95,7 @@ extension WindowStreamCore {
 
   /// The tables of ticks that share the first list. The upper half of a partition's word has the index of its table.
   private var borders: [ReferenceWritableKeyPath<WindowStreamCore, [Int: Int64]>] {
-    [\.floors, \.finalStarts, \.droppedEnds, \.shortenedStarts]
+    [\.floors, \.finalStarts, \.droppedEnds, \.shortenedStarts, \.firstEventStarts, \.silentEnds]
   }
 
   func saveHistory(_ encoder: inout ByteEncoder) {

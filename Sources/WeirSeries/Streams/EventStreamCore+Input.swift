@@ -185,6 +185,7 @@ extension EventStreamCore {
       var none = input.inserted
       try none.keep([])
       let openStart = windows.firstOpenStart(in: number)
+      windows.noteSilentRemoval()
       try windows.apply(StreamInput(deleted: deleted, replaced: nil, inserted: none, stored: none), now: now)
       try windows.discardEvents()
       if let openStart { windows.markClosedWindows(from: openStart, in: number) }

@@ -145,6 +145,7 @@ extension WindowStreamCore {
 
   /// - Parameter candidates: the partitions that may have such rows; nil for all.
   func forgetRows(of isDropped: (_ table: Word) -> Bool, among candidates: [Int]? = nil) {
+    noteSilentRemoval()
     for partition in Array(selection(of: keptEntries).keys) { removeKeptEntries(in: partition) { isDropped($0[1]) } }
     let partitions = (candidates ?? Array(partitions)).filter { book.hasRow(in: $0, of: isDropped) }
     guard !partitions.isEmpty else { return }

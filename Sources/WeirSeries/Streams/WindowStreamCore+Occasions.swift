@@ -146,6 +146,23 @@ extension WindowStreamCore {
     noteClosed(changed)
   }
 
+  // MARK: Results of removed rows
+
+  /// Notes that rows of the selected partition go without an event, whether they are in memory or not.
+  func noteSilentRemoval() {
+    guard let selected, firstEventStarts[selected] != nil else { return }
+    silentEnds[selected] = firstOpenTick
+  }
+
+  /// The intervals before the first remaining window that have had their events. `written` begins with that window, so
+  /// a late row before them would otherwise replace their results with empty ones.
+  func startsOfKeptResults(in partition: Int) -> Range<Int64> {
+    guard let end = silentEnds[partition], let first = firstEventStarts[partition], horizons[partition] == nil else {
+      return 0..<0
+    }
+    return first..<max(first, min(end, written[partition].times.first ?? .max))
+  }
+
   // MARK: Openings
 
   // Of the closed windows, exactly those that exist count as opened. So that is known when they are read back.
@@ -178,6 +195,7 @@ extension WindowStreamCore {
     var found: [StreamOccasion] = []
     let (partition, firstWritable) = (partition, firstWritableStart(in: partition))
     let firstStart = max(horizons[partition]?.firstStart ?? .min, firstWritable)
+    let kept = startsOfKeptResults(in: partition)
     for start in changedStarts where start >= firstStart && !opened[partition].contains(start) {
       guard let place = place(of: start, in: partition) else { continue }
       let window = window(place)
@@ -190,6 +208,7 @@ extension WindowStreamCore {
       for window in emptyIntervals(around: place) + [window]
       where !opened[partition].contains(window.start) && window.start >= firstWritable {
         opened[partition].insert(window.start)
+        if window.start != start, kept.contains(window.start) { continue }
         // Later rows of the same statement must not show in the event.
         let end = query.program.rule.isInterval ? window.end : window.start
         let last = query.program.rule.isInterval ? window.end - 1 : window.end
@@ -275,7 +294,8 @@ extension WindowStreamCore {
     let closedStart = timelines[partition].closedStart
     let closedCount = book.place(of: closedStart + 1, in: partition)
     guard closedCount > 0, let rule = gaplessRule else { return }
-    let start = rule.next(after: max(window(closedCount - 1).start, written[partition].times.last ?? .min))
+    var start = rule.next(after: max(window(closedCount - 1).start, written[partition].times.last ?? .min))
+    if case let kept = startsOfKeptResults(in: partition), kept.contains(start) { start = kept.upperBound }
     if start <= closedStart { changes.insert(start, in: partition) }
   }
 

@@ -244,6 +244,7 @@ extension WindowStreamCore {
       case .unchanged: written[partition].contains(start(place))
       }
     }
+    let kept = startsOfKeptResults(in: partition)
     var done = Int64.min
     for changed in starts where changed > done {
       try Interruption.check()
@@ -284,7 +285,11 @@ extension WindowStreamCore {
           draft.lines[index].isWritten = false
         }
         if row.start >= firstWritable { draft.starts.append(row.start) }
-        if fillsTail, row.place == nil { draft.lines[index].wasWritten = written[partition].contains(row.start) }
+        guard fillsTail, row.place == nil else { continue }
+        draft.lines[index].wasWritten = kept.contains(row.start) || written[partition].contains(row.start)
+      }
+      if fillsTail, low == .min, let start = draft.starts.first, start < firstEventStarts[partition] ?? .max {
+        firstEventStarts[partition] = start
       }
       var end = high
       if high == .max, lastWritten > draft.starts.last ?? low {

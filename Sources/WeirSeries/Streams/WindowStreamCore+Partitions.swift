@@ -108,6 +108,8 @@ extension WindowStreamCore {
     move(&keptEntries)
     move(&floors)
     move(&finalStarts)
+    move(&firstEventStarts)
+    move(&silentEnds)
     move(&parked)
     cachedWakeTime = nil
     parked[partition]?.clockRule.moveWindows(to: partition)

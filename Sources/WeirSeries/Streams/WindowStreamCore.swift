@@ -34,6 +34,10 @@ final class WindowStreamCore: StreamCore {
   var droppedEnds: [Int: Int64] = [:]
   /// By partition, until the next input: a dropped table may have closed the windows from this start on.
   var shortenedStarts: [Int: Int64] = [:]
+  /// By partition, for a trigger with empty intervals: the start of the first interval that has had an event.
+  var firstEventStarts: [Int: Int64] = [:]
+  /// By partition, for such a trigger: the first start that was open when rows last went without an event.
+  var silentEnds: [Int: Int64] = [:]
   /// During a step that comes near final windows: which ones these are.
   var finalWindows: FinalWindows?
   /// The earliest row that the last input has deleted.
