@@ -115,7 +115,7 @@ let package = Package(
       name: "WeirC",
       dependencies: [
         "CWeir", "Weir", "WeirCommand", "WeirArrow", "WeirBuiltins", "WeirRuntime", "WeirTables", "WeirHost",
-        "WeirServer", "WeirSyntax",
+        "WeirServer", "WeirSyntax", "WeirAnalytics",
       ]),
     .executableTarget(
       name: "WeirMain", dependencies: ["WeirCommand", "WeirHost"],

@@ -5,7 +5,7 @@ extension Value {
   /// The column names of a table, also of one on disk or a stream engine; nil for other values.
   public var columnNames: [String]? {
     // An object that does not know its columns, such as a table that was dropped, has none.
-    content.table?.snapshot.names ?? (try? content.rowTarget?.columnShape())?.names
+    content.table?.snapshot.names ?? (try? inspected.rowTarget?.columnShape())?.names
   }
 
   /// A column of a table as a vector; shares its memory. Nil for other values, and when there is no such column. An

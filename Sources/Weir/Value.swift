@@ -53,6 +53,8 @@ public struct Value: CustomStringConvertible {
   /// The value as a part of another `Value`.
   package var heldCell: Cell { box.cell.copy() }
   package var content: Cell { box.content.copy() }
+  /// `content` with the objects in the place of their handles, for a look at them. It must not be kept.
+  package var inspected: Cell { Self.unwrapped(box.content) }
 
   /// A copy of the value for a script.
   /// - Throws: `.runtime` when it has a handle of a closed workspace.
@@ -82,9 +84,8 @@ public struct Value: CustomStringConvertible {
   /// The type of the elements in the language, such as `INT`, `SYMBOL` or `TIMESTAMP`; `DOUBLE[]` for an array vector
   /// of DOUBLE, `ANY` for tuples and tables.
   public var type: String {
-    if form == .other { return cell.elementType.name }
     let isArray = box.content.vector?.storage == .array
-    return box.content.elementType.name + (isArray ? "[]" : "")
+    return (form == .other ? inspected : content).elementType.name + (isArray ? "[]" : "")
   }
 
   /// The number of elements of a vector, set or dictionary, or of rows of a table or matrix; 1 for a scalar, 2 for a
@@ -103,10 +104,10 @@ public struct Value: CustomStringConvertible {
 
   /// The console text; long values are shortened. Of a partitioned table it names the kind.
   public var description: String {
-    let content = Self.unwrapped(box.content)
+    let content = inspected
     return content.segmentedTable?.typeName ?? ConsoleDisplay.text(content)
   }
 
   /// The machine-readable form: one line of JSON with the complete value.
-  public var json: String { JSONDisplay.value(Self.unwrapped(box.content)) }
+  public var json: String { JSONDisplay.value(inspected) }
 }

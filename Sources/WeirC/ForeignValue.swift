@@ -57,7 +57,7 @@ final class ForeignValue: ForeignObject, @unchecked Sendable {
 
   var typeName: ForeignText {
     texts.withLock { texts in
-      let cell = value.form == .other ? value.cell : value.content
+      let cell = value.form == .other ? value.inspected : value.content
       let scale = cell.elementType.isDecimal ? "(\(cell.scale))" : ""
       let name = texts.type ?? ForeignText(cell.vector.map(TypeDesignator.name) ?? cell.elementType.name + scale)
       texts.type = name

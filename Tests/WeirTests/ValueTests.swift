@@ -60,6 +60,7 @@ import Weir
       "db = database('', VALUE, 1 2); createPartitionedTable(db, table(1:0, `a`b, [INT, INT]), `pt, `a)")
     #expect(parts.columnNames == ["a", "b"])
     #expect(parts.description == "SEGMENTED IN-MEMORY TABLE")
+    #expect(!SendableValue(parts).description.contains("closed"))
   }
 
   @Test func allFormsAreRead() throws {

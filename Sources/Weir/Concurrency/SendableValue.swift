@@ -19,7 +19,7 @@ public struct SendableValue: Sendable, Bindable, CustomStringConvertible {
 
   /// Copies a value; columns are shared. Of a shared table it has the present rows.
   public init(_ value: Value) {
-    let content = value.content
+    let content = value.inspected
     isWhole = SendableValue.isPlain(content)
     origins = value.origins
     if let table = content.table {

@@ -118,7 +118,7 @@ extension Value {
   /// - Throws: `WeirError` of kind `type` when the type cannot hold the value.
   public func decode<Result: FieldConvertible>(_ type: Result.Type) throws -> Result {
     if let result = try Field(result: self, wanted: Result.fieldType).flatMap(Result.init(field:)) { return result }
-    let cell = content
+    let cell = inspected
     if let result = Field(cell).flatMap(Result.init(field:)) { return result }
     if let result = Field(empty: cell).flatMap(Result.init(field:)) { return result }
     let found = form == .scalar ? "the \(self.type) \(isNull ? "null" : description)" : "a \(form) of \(self.type)"

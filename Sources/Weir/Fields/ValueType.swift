@@ -25,7 +25,7 @@ public enum ValueType: UInt8, Sendable, CaseIterable, CustomStringConvertible {
 
 extension Value {
   /// `type` for a `switch`. Of an array vector it is the type of the elements in its rows.
-  public var valueType: ValueType { ValueType(content.elementType) }
+  public var valueType: ValueType { ValueType((form == .other ? inspected : content).elementType) }
 
   /// Whether this is a vector with a list in each row, such as `DOUBLE[]`.
   public var isArrayVector: Bool { content.vector?.storage == .array }
