@@ -69,16 +69,15 @@ let package = Package(
     .target(name: "WeirBacktest", dependencies: ["WeirStreams", "WeirRuntime", "WeirTables", "WeirHost", "CKernels"]),
     .target(
       name: "WeirConnect", dependencies: ["WeirStreams", "WeirRuntime", "WeirAnalytics", "WeirTables", "WeirHost"]),
-    .target(name: "CWeir"),
+    .target(name: "CWeir", exclude: ["README.md", "Topics"]),
     .target(
       name: "WeirArrow", dependencies: ["WeirRuntime", "WeirAnalytics", "WeirLog", "WeirTables", "WeirHost", "CWeir"]),
-    .target(name: "CHelp", exclude: ["README.md", "Topics"]),
     .target(
       name: "Weir",
       dependencies: [
         "WeirSeries", "WeirCluster", "WeirStreams", "WeirBuiltins", "WeirRuntime", "WeirSyntax", "WeirTables",
         "WeirHost", "WeirWide", "WeirSearch", "WeirWire", "WeirArrow", "WeirEvents", "WeirBacktest", "WeirConnect",
-        "WeirStorage", "CHelp",
+        "WeirStorage", "CWeir",
       ]),
     .target(name: "WeirFoundation", dependencies: ["Weir"]),
     .target(name: "CTLS"),

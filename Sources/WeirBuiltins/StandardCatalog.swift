@@ -12,7 +12,7 @@ package struct FunctionTopic {
 }
 
 /// Every built-in function of the language, family by family; a family is a file of declarations. To add a function,
-/// add an entry to its family's file, and its help to the file of its topic in `Sources/CHelp/Topics`.
+/// add an entry to its family's file, and its help to the file of its topic in `Sources/CWeir/Topics`.
 ///
 /// Functions that make several declarations are `@inline(never)`: the compiler would repeat them in each declaration.
 package enum StandardCatalog {

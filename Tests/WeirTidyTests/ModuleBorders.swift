@@ -24,7 +24,7 @@ enum ModuleBorders {
     "WeirConnect": ["WeirStreams", "WeirAnalytics"],
     "Weir": [
       "WeirBuiltins", "WeirCluster", "WeirSeries", "WeirWide", "WeirSearch", "WeirEvents", "WeirBacktest", "WeirArrow",
-      "WeirConnect", "CHelp",
+      "WeirConnect", "CWeir",
     ],
     "WeirServer": ["Weir", "NIOCore", "NIOPosix", "NIOHTTP1"],
     "WeirFoundation": ["Weir"],

@@ -1,6 +1,6 @@
 import WeirRuntime
 
-/// The help of a function, or a section that several functions share. `Sources/CHelp/README.md` describes its source.
+/// The help of a function, or a section that several functions share. `Sources/CWeir/README.md` describes its source.
 package struct FunctionHelp: Sendable {
   /// The description of one parameter, or of several together.
   package struct Parameter: Sendable {

@@ -1,6 +1,6 @@
 import WeirRuntime
 
-/// Parses a file of `Sources/CHelp/Topics`.
+/// Parses a file of `Sources/CWeir/Topics`.
 ///
 /// The parser reports no errors, because the files are part of the program: `Tests/Python/test_help_texts.py` rejects
 /// a malformed one.

@@ -1,8 +1,8 @@
-import CHelp
+import CWeir
 import WeirRuntime
 import WeirSeries
 
-/// A file of `Sources/CHelp/Topics`. The files are parsed when help is first asked for, not at start-up.
+/// A file of `Sources/CWeir/Topics`. The files are parsed when help is first asked for, not at start-up.
 package struct HelpTopic: Sendable {
   /// The name of the file, without `.txt`.
   package let name: String

@@ -64,7 +64,7 @@ package typealias WindowedKernel = @Sendable (_ arguments: [Vector], _ ranges: R
 /// the body has to compute the result.
 package typealias ScalarFunction = @Sendable (RawCell) -> RawCell
 
-/// The declaration of a built-in function. Its description and examples are in `Sources/CHelp/Topics`.
+/// The declaration of a built-in function. Its description and examples are in `Sources/CWeir/Topics`.
 ///
 /// A class, because the start joins the lists of all families, which then copies no declaration. Modifiers such as
 /// `givingWay` complete a new declaration and return it.

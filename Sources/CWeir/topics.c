@@ -1,5 +1,5 @@
 // The help texts of the functions. The compiler reads the files of `Topics/`, so no copy can be out of date.
-#include "CHelp.h"
+#include "help_topics.h"
 
 #pragma clang diagnostic ignored "-Wc23-extensions"
 
