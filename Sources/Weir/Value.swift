@@ -16,7 +16,7 @@ public struct Value: CustomStringConvertible {
   public enum Form: String, Sendable { case scalar, vector, pair, matrix, set, dictionary, table, other }
 
   private final class Box {
-    /// What scripts get, with the handles of `HostHandles` in the place of objects.
+    /// The value for scripts, with the handles of `HostHandles` in the place of objects.
     let cell: Cell
     /// What Swift reads: the same, but of a table or dictionary that several sessions write to its state when the value
     /// was made.

@@ -14,7 +14,7 @@ package struct ArrowTimes {
     self.notify = notify
   }
 
-  /// The same rules with a receiver for `noteLoss`.
+  /// Returns a copy of these rules with a receiver for `noteLoss`.
   package func noting(_ noteLoss: @escaping (ImportLoss) -> Void) -> ArrowTimes {
     var times = self
     times.noteLoss = noteLoss
