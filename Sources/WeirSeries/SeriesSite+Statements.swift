@@ -70,21 +70,17 @@ extension SeriesSite: TimeSeriesStatements {
     do { return try selectInDialect(query, variables, maySpill: maySpill, in: session) } catch {
       // Only running a query with `over` shows whether it needs values that no column of this dialect holds, such as
       // lists. The script language then runs it. If that fails too, the first error is the one that tells the cause.
-      guard query.hasOver, query.source != nil, !QueryClauses.isOwn(query), !session.isPortable,
-        [.type, .name].contains(ScriptError(error, at: .none).kind)
-      else { throw error }
-      let division = QueryDivision(query, lock.withLock { QueryContext(self, session, variables, .milliseconds) })
+      guard !session.isPortable, [.type, .name].contains(ScriptError(error, at: .none).kind) else { throw error }
       do {
-        return try division.run(variables, in: session) {
-          try selectInDialect($0, variables, maySpill: false, in: session)
-        }
+        if let result = try ScriptFallback(self, variables, in: session).run(query) { return result }
       } catch let second {
-        throw [.interrupted, .memory, .io].contains(ScriptError(second, at: .none).kind) ? second : error
+        if [.interrupted, .memory, .io].contains(ScriptError(second, at: .none).kind) { throw second }
       }
+      throw error
     }
   }
 
-  private func selectInDialect(
+  func selectInDialect(
     _ query: SelectStatement, _ variables: CapturedVariables, maySpill: Bool, in session: SessionContext
   ) throws -> Cell {
     try sleep(for: query, variables, in: session)
