@@ -12,6 +12,8 @@ from decimal import Decimal
 from zoneinfo import ZoneInfo
 
 import pyarrow as pa
+import pyarrow.feather as feather
+import pyarrow.parquet as pq
 import pytest
 import taosws
 from dolphindb.settings import DT_DECIMAL128
@@ -248,6 +250,28 @@ def test_the_empty_strings_of_a_frame_give_a_notice(capsys):
         session.run("create database d; create table d.t (ts timestamp, v varchar(4))")
         for word, has_notice in [(None, False), ("", True)]:
             session.run('append!{seriesTable("d.t")}', pa.table({"ts": [1, 2], "v": ["a", word]}))
+            assert ("empty strings" in capsys.readouterr().err) == has_notice
+
+
+@pytest.mark.parametrize("into", ["insert into d.t {}", 'append!(seriesTable("d.t"), {})'])
+@pytest.mark.parametrize(
+    ("name", "reading"),
+    [
+        ("a.parquet", 'select * from parquet::loadParquet("{}")'),
+        ("a.parquet", 'select * from "{}"'),
+        ("a.parquet", 'select * from "{}" where ts > 1'),
+        ("a.arrow", 'select * from feather::load("{}")'),
+        ("a.arrow", 'select * from "{}"'),
+    ],
+)
+def test_the_empty_strings_of_a_file_give_a_notice(name, reading, into, tmp_path, capsys):
+    write = pq.write_table if name.endswith("parquet") else feather.write_feather
+    with weir.connect() as session:
+        session.run("create database d; create table d.t (ts timestamp, v varchar(4))")
+        for number, (word, has_notice) in enumerate([(None, False), ("", True)]):
+            path = tmp_path / f"{number}{name}"
+            write(pa.table({"ts": [1, 2], "v": ["a", word]}), path)
+            session.run(into.format(reading.format(path)))
             assert ("empty strings" in capsys.readouterr().err) == has_notice
 
 

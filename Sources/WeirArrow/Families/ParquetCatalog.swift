@@ -86,7 +86,8 @@ private struct ParquetArguments {
 
   init(_ call: borrowing Call) throws {
     let host = call.session.site.host
-    reader = try ParquetReader(try call.string(0), on: call.session.host.disk, DuckDBConnection(on: host))
+    reader = try ParquetReader(
+      try call.string(0), on: call.session.host.disk, DuckDBConnection(on: host), call.session.importObserver)
     footer = try ParquetFooter(reader.file, path: reader.path)
     var all = ParquetColumn.all(of: footer, try reader.fields(footer))
     for index in all.indices where all[index].hasFarTimestamps(in: footer) { all[index].field.milliseconds = .exact }

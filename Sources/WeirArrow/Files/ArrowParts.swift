@@ -28,6 +28,7 @@ final class ArrowParts: FileParts, @unchecked Sendable {
   init(_ path: String, in session: SessionContext) throws {
     let mapped = try session.host.disk.map(path)
     let (site, zone) = (session.site, session.timeSeriesZone?.name)
+    let observer = session.importObserver
     let file = try KernelError.inFile(path) { try IPCFile(mapped) }
     let rowCount = try KernelError.inFile(path) { try file.rowCount() }
     var names: [String] = []
@@ -49,7 +50,7 @@ final class ArrowParts: FileParts, @unchecked Sendable {
         }
         empty = reader.vector
         if reader.mayChangeType {
-          let values = try Self.read([name], of: file, at: path, zone: zone, site)[0]
+          let values = try Self.read([name], of: file, at: path, zone: zone, site, observer)[0]
           column = .ready(.success(values))
           empty = values.slice(0, 0)
         }
@@ -78,19 +79,20 @@ final class ArrowParts: FileParts, @unchecked Sendable {
     self.columns = columns
     self.notices = notices
     self.utcColumns = utcColumns
-    observer = utcColumns.isEmpty ? nil : session.importObserver
+    self.observer = observer
     self.zone = zone
     self.site = site
   }
 
   /// - Returns: the columns in the order of `names`.
   private static func read(
-    _ names: [String], of file: IPCFile, at path: String, zone: String?, _ site: Site
+    _ names: [String], of file: IPCFile, at path: String, zone: String?, _ site: Site, _ observer: (any ImportObserver)?
   ) throws -> [Vector] {
     guard !names.isEmpty else { return [] }
     return try KernelError.inFile(path) {
       // `giveNotices` gives the notices of the columns that a query uses.
-      let table = try file.read(columns: names, times: ArrowTimes(zone: zone) { _ in }, on: site.host).table?.snapshot
+      let times = ArrowTimes(zone: zone) { _ in }.noting { if $0 == .emptyStrings { observer?.note($0) } }
+      let table = try file.read(columns: names, times: times, on: site.host).table?.snapshot
       return try names.map { name in
         guard let table, let index = table.names.firstIndex(of: name) else {
           throw KernelError.invalidArrow("it has no column `\(name)`")
@@ -107,7 +109,7 @@ final class ArrowParts: FileParts, @unchecked Sendable {
     let names = indices.compactMap { index -> String? in
       if case .stored(let name) = columns[index] { name } else { nil }
     }
-    var stored = try Self.read(names, of: file, at: paths[0], zone: zone, site)[...]
+    var stored = try Self.read(names, of: file, at: paths[0], zone: zone, site, observer)[...]
     return try indices.map { index in
       guard case .ready(let values) = columns[index] else { return stored.removeFirst() }
       return try values.get().sharingHeader()

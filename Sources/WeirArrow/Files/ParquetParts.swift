@@ -29,7 +29,7 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
   private var notices: [String: Set<String>] = [:]
   /// The names of the columns that lose the zone UTC.
   private var utcColumns: Set<String> = []
-  private var observer: (any ImportObserver)?
+  private let observer: (any ImportObserver)?
   private let disk: any Disk
   private let site: Site
 
@@ -38,6 +38,7 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
 
   init(_ paths: [String], in session: SessionContext) throws {
     (disk, site) = (session.host.disk, session.site)
+    observer = session.importObserver
     shape = TableSnapshot(differentNames: [], columns: [])
     let connection = try DuckDBConnection.serial(on: site.host)
     var fieldsBySchema: [[UInt8]: [ArrowField]] = [:]
@@ -47,7 +48,7 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
       do {
         let footer = try result.get()
         let fields =
-          try fieldsBySchema[footer.schemaBytes] ?? ParquetReader(path, on: disk, connection).fields(footer)
+          try fieldsBySchema[footer.schemaBytes] ?? ParquetReader(path, on: disk, connection, nil).fields(footer)
         fieldsBySchema[footer.schemaBytes] = fields
         if let last = files.last, last.footer.hasColumns(of: footer) {
           add(path, File(footer: footer, columns: last.columns))
@@ -67,7 +68,6 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
     if files.isEmpty { _ = try parts[0].file.get() }
     guard !names.isEmpty else { throw KernelError.value("'\(paths[0])' has no column to read") }
     shape = try TableSnapshot(names: names, columns: names.map { try unify($0, zone: session.timeSeriesZone?.name) })
-    if !utcColumns.isEmpty { observer = session.importObserver }
   }
 
   private func footers(of paths: [String]) throws -> [Result<ParquetFooter, any Error>] {
@@ -197,7 +197,7 @@ final class ParquetParts: FilteringFileParts, @unchecked Sendable {
   }
 
   private func reader(of part: Part, _ connection: DuckDBConnection) throws -> ParquetReader {
-    let reader = try ParquetReader(part.path, on: disk, connection)
+    let reader = try ParquetReader(part.path, on: disk, connection, observer)
     guard try reader.file.size() == file(of: part)?.footer.fileSize else {
       throw KernelError(.io, "'\(part.path)' has changed")
     }

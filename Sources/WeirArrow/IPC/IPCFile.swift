@@ -119,7 +119,7 @@ struct IPCFile {
     root.pandasText = names == nil ? pandasText : nil
     times.apply(to: &root, column: "")
     // The reader refuses types whose buffers are not checked.
-    let reader = try ArrowReader(root, on: host)
+    let reader = try ArrowReader(root, on: host, noteLoss: times.noteLoss)
     let indexed = (chosen + chosen.flatMap(\.children)).filter { $0.dictionaryID != nil }
     guard Set(indexed.map(\.dictionaryID)).count == indexed.count else {
       throw KernelError.unsupported("columns that share a dictionary are not read")

@@ -17,7 +17,8 @@ package final class ArrowReader {
   private var noteLoss: ((ImportLoss) -> Void)?
 
   /// - Throws: `.type`, with the name of a column whose type Weir does not have.
-  init(_ field: ArrowField, on host: Host) throws {
+  init(_ field: ArrowField, on host: Host, noteLoss: ((ImportLoss) -> Void)?) throws {
+    self.noteLoss = noteLoss
     isTable = field.format == "+s"
     childIndices = field.children.indices.filter { !ArrowReader.isPandasIndex(field.children[$0].name) }
     let fields = isTable ? childIndices.map { field.children[$0] } : [field]
@@ -33,8 +34,7 @@ package final class ArrowReader {
   private convenience init(_ schema: ArrowSchema, _ times: ArrowTimes?, on host: Host) throws {
     var field = try ArrowField(schema)
     times?.apply(to: &field, column: field.name)
-    try self.init(field, on: host)
-    noteLoss = times?.noteLoss
+    try self.init(field, on: host, noteLoss: times?.noteLoss)
   }
 
   /// pandas adds these columns for an index without a name, as a filter leaves it.

@@ -1,5 +1,6 @@
 import CWeir
 import Synchronization
+import WeirAnalytics
 import WeirHost
 import WeirTables
 
@@ -101,16 +102,18 @@ final class DuckDBConnection {
   /// The columns of a query.
   /// - Parameters:
   ///   - isStreaming: false lets DuckDB collect all rows first, which joins the small batches that a filter leaves.
+  ///   - observer: is told what the values lose.
   ///   - adjust: may change how the Arrow data of each column is read.
   /// - Throws: `DuckDBFailure`; the errors of `ArrowReader`; `.interrupted`.
   func query(
-    _ sql: String, isStreaming: Bool = true, adjust: (Int, inout ArrowField) -> Void = { _, _ in }
+    _ sql: String, isStreaming: Bool = true, observer: (any ImportObserver)? = nil,
+    adjust: (Int, inout ArrowField) -> Void = { _, _ in }
   ) throws -> [Vector] {
     try withResult(sql, isStreaming: isStreaming) { result in
       try withOptions(result) { options in
         var field = try field(result, options)
         for index in field.children.indices { adjust(index, &field.children[index]) }
-        let reader = try ArrowReader(field, on: host)
+        let reader = try ArrowReader(field, on: host, noteLoss: observer?.note)
         while let fetched = library.fetchChunk(result.pointee) {
           var (chunk, array) = (Optional(fetched), ArrowArray())
           defer {

@@ -1,3 +1,4 @@
+import WeirAnalytics
 import WeirHost
 import WeirRuntime
 import WeirTables
@@ -9,6 +10,7 @@ struct ParquetReader {
   let file: any OpenFile
   private let source: String
   private let connection: DuckDBConnection
+  private let observer: (any ImportObserver)?
 
   /// The name under which DuckDB numbers the rows of a file.
   static let rowNumberName = "file_row_number"
@@ -18,8 +20,9 @@ struct ParquetReader {
   private static let limitWords = ["only supported", "not supported", "Not implemented", "Int96", "MAP_KEY_VALUE"]
 
   /// - Parameter disk: that of the session, with its rules.
-  init(_ path: String, on disk: any Disk, _ connection: DuckDBConnection) throws {
+  init(_ path: String, on disk: any Disk, _ connection: DuckDBConnection, _ observer: (any ImportObserver)?) throws {
     self.path = path
+    self.observer = observer
     self.connection = connection
     file = try ParquetReader.open(path, on: disk)
     source = DuckDBConnection.literal(try file.pathForDuckDB())
@@ -94,7 +97,7 @@ struct ParquetReader {
   /// - Parameter chosen: the first columns of the result.
   private func query(_ sql: String, _ chosen: [ParquetColumn], isStreaming: Bool) throws -> [Vector] {
     try explaining {
-      try connection.query(sql, isStreaming: isStreaming) { index, field in
+      try connection.query(sql, isStreaming: isStreaming, observer: observer) { index, field in
         if index < chosen.count { field = chosen[index].field }
         // The reader would drop a column that has the name of a pandas index.
         if ArrowReader.isPandasIndex(field.name) { field.name = "index" }

@@ -33,7 +33,7 @@ extension SeriesSite: ImportObserver {
   func reportImportedStrings(_ values: Vector, for column: SeriesColumn) {
     guard importLosses.hasEmptyStrings.load(ordering: .relaxed), values.type.isLiteral, values.hasNull else { return }
     site.notifyOnce([
-      "the empty strings of a frame have become null, so `\(column.name)` may get null in their place; "
+      "the empty strings of a frame or file have become null, so `\(column.name)` may get null in their place; "
         + "bind an empty string as a parameter to store it"
     ])
   }
