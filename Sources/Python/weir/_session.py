@@ -198,6 +198,13 @@ class Session:
             # A handler or function that closes its session would wait for itself.
             if subscriptions and not (_subscription.is_in_handler() or _callbacks.is_in_function()):
                 self._deliver_last_rows(subscriptions)
+        except KeyboardInterrupt:
+            for subscription in subscriptions:
+                subscription._finish("the wait was interrupted", 0)
+                subscription._stop()
+            lib.weir_shutdown(self._handle, 0)
+            lib.weir_interrupt(self._handle)
+            raise
         finally:
             for subscription in subscriptions:
                 subscription._stop()

@@ -148,7 +148,9 @@ class Subscription:
     def _finish(self, gap: str | None, patience_seconds: float) -> None:
         """Lets the handler take the batches that wait, and reports a `gap`: the reason why rows may be missing."""
         with self._condition:
-            while gap is None and self._batches and not self._is_closed:
+            # Other sessions may go on writing, so batches that come later are not waited for.
+            last = self._batches[-1] if self._batches else None
+            while gap is None and not self._is_closed and any(batch is last for batch in self._batches):
                 if not self._condition.wait(max(patience_seconds, _GRACE_SECONDS)):
                     gap = "its handler made no progress"
         if gap is not None and not self._is_closed:
