@@ -1,6 +1,7 @@
 """The end of a workspace delivers the rows that it has accepted, tells what it drops, and releases all."""
 
 import os
+import signal
 import subprocess
 import time
 from pathlib import Path
@@ -261,3 +262,51 @@ def test_closed_workspaces_leave_nothing(kind: str) -> None:
     """
     memory, descriptors = map(int, run_python(program).split())
     assert memory < 20_000 * count and descriptors == 0
+
+
+def test_close_does_not_wait_for_a_writer_that_goes_on() -> None:
+    s = weir.connect(config={"closeWaitSeconds": 1})
+    with s.session() as writer:
+        s.run("share streamTable(1:0, [`id], [INT]) as feed")
+        s.subscribe("feed", lambda rows: time.sleep(0.02))
+        job = writer.run("submitJob(`j, `j, def () { for (i in 1..10000) { feed.tableInsert(i); sleep(5) } })")
+        time.sleep(0.2)
+        s.close()
+        assert writer.run(f'isNull(getJobStatus("{job}").endTime[0])')
+        writer.run(f'cancelJob("{job}")')
+
+
+def test_an_interrupted_close_still_ends_the_session() -> None:
+    s = weir.connect()
+    s.run("share streamTable(1:0, [`id], [INT]) as feed")
+
+    def handle(rows: weir.Table) -> None:
+        os.kill(os.getpid(), signal.SIGINT)
+        time.sleep(0.5)
+
+    subscription = s.subscribe("feed", handle, batch_size=100, throttle=50)
+    s.run(ROWS)
+    with pytest.raises(KeyboardInterrupt):
+        s.close()
+    assert "interrupted" in str(subscription.error)
+    with pytest.raises(weir.Error, match="closed"):
+        s.run("1 + 1")
+
+
+def end_of_cluster(first: str, second: str) -> subprocess.CompletedProcess[str]:
+    """Runs a script in which each of two nodes has a handler that waits for a batch, and the second gets a row."""
+    script = 'c = createSimCluster(2, , 1, "sim")\n'
+    for node, body in [("NODE1", first), ("NODE2", second)]:
+        setup = f"share streamTable(1:0, [`a], [INT]) as s; def h(m) {{ {body} }}; "
+        script += f"runScriptOnNode(`{node}, '{setup}subscribeTable(, `s, `x, 0, h, true, 100, 1000)')\n"
+    script += "runScriptOnNode(`NODE2, 'tableInsert(s, 1)')\n"
+    return subprocess.run([BINARY, "-"], input=script, capture_output=True, text=True, timeout=60, check=False)
+
+
+def test_a_cluster_ends_although_a_handler_feeds_itself() -> None:
+    assert "is dropped" in end_of_cluster("1", "objByName(`s).tableInsert(1)").stderr
+
+
+def test_the_end_of_a_cluster_delivers_rows_to_an_earlier_node() -> None:
+    result = end_of_cluster('throw "reached"', 'rpc("NODE1", tableInsert, "s", m)')
+    assert result.returncode == 1 and "reached" in result.stderr

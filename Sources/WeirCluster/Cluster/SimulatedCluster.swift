@@ -137,11 +137,10 @@ final class SimulatedCluster: HeapObject, TextRepresentable, @unchecked Sendable
     host.threads.asTask {
       let sites = nodes.filter(\.isReachable).compactMap { $0.life?.site }
       for site in sites { site.jobs.cancelAll() }
-      for site in sites {
-        let patience = site.settings.configuration.closeWaitMilliseconds
-        for notice in StreamHub.existing(at: site)?.drain(patienceMilliseconds: patience) ?? [] {
-          site.settings.notify("weir: \(notice)")
-        }
+      let hubs = sites.compactMap { site in StreamHub.existing(at: site).map { (hub: $0, settings: site.settings) } }
+      let notices = StreamHub.drain(hubs.map { ($0.hub, $0.settings.configuration.closeWaitMilliseconds) })
+      for (node, notices) in zip(hubs, notices) {
+        for notice in notices { node.settings.notify("weir: \(notice)") }
       }
     }
   }

@@ -5,9 +5,28 @@ import WeirTables
 // The delivery of queued rows at the end of a session or workspace.
 extension StreamHub {
   package func drain(patienceMilliseconds: Int) -> [String] {
-    // After an interruption the notices tell which rows are left.
-    _ = try? deliver(patienceMilliseconds, to: { _ in true }, lanes: { !$0.isIdle })
-    return monitor.withLock {
+    StreamHub.drain([(self, patienceMilliseconds)])[0]
+  }
+
+  /// Drains hubs whose handlers may write to each other, as those of the nodes of a cluster do.
+  /// - Returns: for each hub, the notices about the rows that are left.
+  package static func drain(_ hubs: [(hub: StreamHub, patienceMilliseconds: Int)]) -> [[String]] {
+    var working = hubs
+    for _ in 0..<drainRoundsMax {
+      working.removeAll { hub, patience in
+        // After an interruption the notices tell which rows are left.
+        do { return try hub.deliver(patience, to: { _ in true }, lanes: { !$0.isIdle }) != nil } catch { return true }
+      }
+      if working.allSatisfy({ $0.hub.droppedRowNotices.isEmpty }) { break }
+    }
+    return hubs.map(\.hub.droppedRowNotices)
+  }
+
+  /// Rows that go round between hubs would never end.
+  private static let drainRoundsMax = 100
+
+  private var droppedRowNotices: [String] {
+    monitor.withLock {
       let handlers = subscriptions.map { ($0.unhandledRowCount(), "the handler of \($0.topic)") }
       let engines = lanes.map { ($0.rowCount, "an output of a dispatch engine") }
       return (handlers + engines).filter { $0.0 > 0 }.map { count, receiver in
@@ -55,7 +74,7 @@ extension StreamHub {
     var deadline = Deadline(milliseconds: patienceMilliseconds)
     var stuck: String?
     func isOver() -> Bool {
-      guard schedule.contains(where: isOwed) || lanes.contains(where: isLaneOwed) else { return true }
+      guard stuck == nil, schedule.contains(where: isOwed) || lanes.contains(where: isLaneOwed) else { return true }
       guard deadline.isOver else { return false }
       // Progress is a shorter queue, not a handled row: a handler that feeds itself would never end.
       let earlier = exchange(&depths, with: queueDepths())

@@ -48,7 +48,7 @@ extension StreamHub {
     guard StreamWorker.current.value == nil, !monitor.withLock({ lanes.contains(where: \.isThisTask) }) else {
       throw KernelError.value("a handler cannot wait for the rows of subscriptions")
     }
-    if isSynchronous { deliverHere(isFlushing: true) }
+    if isSynchronous { deliverHere(isFlushing: true, givesUp: givesUp) }
     monitor.withLock {
       schedule.flusherCount += 1
       monitor.wakeAll()

@@ -80,11 +80,25 @@ extension StreamHub {
   }
 
   private func work(_ worker: StreamWorker) {
+    var flushedSteps = 0
     while let (subscription, step) = nextStep(of: worker) {
       end(step: carryOut(step, for: subscription), of: subscription, worker)
       if subscription.options.batchRows > 0, case .handle(let blocks) = step { rest(behind: blocks) }
+      if host.isSimulated { passSimulatedTime(&flushedSteps) }
     }
   }
+
+  /// Handlers take no time on a simulated clock, so a flush could never give up on one that feeds itself. A second
+  /// therefore passes after many steps of one flush.
+  private func passSimulatedTime(_ flushedSteps: inout Int) {
+    let isFlushing = monitor.withLock { schedule.flusherCount + schedule.synchronousFlusherCount > 0 }
+    flushedSteps = isFlushing ? flushedSteps + 1 : 0
+    guard flushedSteps == StreamHub.stepsPerSimulatedSecond else { return }
+    flushedSteps = 0
+    host.clock.sleep(nanoseconds: 1_000_000_000)
+  }
+
+  private static let stepsPerSimulatedSecond = 10_000
 
   /// Lets some rows come together where they come one by one: to hand over each of them alone holds up who appends
   /// them, too.
@@ -144,16 +158,20 @@ extension StreamHub {
 
   /// Calls the handlers of all rows that are due, on this thread. Inside of a handler nothing happens: its rows are
   /// delivered when it has returned.
-  /// - Parameter isFlushing: also for rows that wait for others.
-  func deliverHere(isFlushing: Bool = false) {
+  /// - Parameters:
+  ///   - isFlushing: also for rows that wait for others.
+  ///   - givesUp: ends the delivery early. Called under the monitor, before each step.
+  func deliverHere(isFlushing: Bool = false, givesUp: (() -> Bool)? = nil) {
     guard StreamWorker.current.value == nil else { return }
     if isFlushing { monitor.withLock { schedule.synchronousFlusherCount += 1 } }
     defer { if isFlushing { endSynchronousFlush() } }
     let worker = StreamWorker(appending: SessionContext.ofTask.value)
     StreamWorker.current.withValue(worker) {
-      while let (subscription, step) = nextStepHere(worker) {
+      var flushedSteps = 0
+      while let (subscription, step) = nextStepHere(worker, givesUp) {
         let outcome = follow(worker.appender?.cancellation, subscription) { carryOut(step, for: subscription) }
         end(step: outcome, of: subscription, worker)
+        if host.isSimulated { passSimulatedTime(&flushedSteps) }
       }
     }
   }
@@ -173,10 +191,10 @@ extension StreamHub {
     return script.whileFollowed(by: handler, body)
   }
 
-  private func nextStepHere(_ worker: StreamWorker) -> (Subscription, Subscription.Step)? {
+  private func nextStepHere(_ worker: StreamWorker, _ givesUp: (() -> Bool)?) -> (Subscription, Subscription.Step)? {
     monitor.withLock {
       while true {
-        guard worker.appender?.cancellation.isRequested != true else { return nil }
+        guard worker.appender?.cancellation.isRequested != true, givesUp?() != true else { return nil }
         if let next = schedule.takeStep(forAppender: worker, at: now) { return next }
         guard schedule.hasBusyBacklog else { return nil }
         monitor.wait()
