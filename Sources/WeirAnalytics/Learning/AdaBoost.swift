@@ -149,7 +149,7 @@ package struct AdaBoost: Sendable {
     return try (0..<samples.rows).mapRows { row -> Double in
       let answers = trees.map { $0.output($0.answer(samples, row: row), 0) }
       var sum = 0.0
-      for index in answers.indices.sorted(by: { answers[$0] < answers[$1] }) {
+      for index in answers.indices.sortedInline(by: { answers[$0] < answers[$1] }) {
         sum += treeWeights[index]
         if sum >= half { return answers[index] }
       }

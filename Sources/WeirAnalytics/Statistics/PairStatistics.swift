@@ -65,7 +65,7 @@ package struct ValuePairs {
   /// Kendall's tau-b, which corrects for ties.
   package var kendall: Double {
     // Sorted by x, each pair that a sort by y exchanges is discordant (Knight, 1966).
-    let order = x.indices.sorted { (x[$0], y[$0]) < (x[$1], y[$1]) }
+    let order = x.indices.sortedInline { (x[$0], y[$0]) < (x[$1], y[$1]) }
     var sorted = order.map { y[$0] }
     let tiesX = ValuePairs.tiedPairs(count) { x[order[$0]] == x[order[$1]] }
     let tiesXY = ValuePairs.tiedPairs(count) { x[order[$0]] == x[order[$1]] && y[order[$0]] == y[order[$1]] }

@@ -20,7 +20,7 @@ package enum WindowIndices {
       let best = window.advance(to: row, from: max(0, row - length + 1))
       guard prefersLatest else { return Array(best) }
       // The choice among equals may prefer the latest; they stand in the order of the rows all the same.
-      return best.sorted { left, right in
+      return best.sortedInline { left, right in
         if input[left] != input[right] { return isAscending ? input[left] < input[right] : input[left] > input[right] }
         return left < right
       }

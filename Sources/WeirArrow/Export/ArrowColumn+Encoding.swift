@@ -166,7 +166,7 @@ extension ArrowColumn {
       newCodes[Int(codes[row])] = 1
       used.append((Int(codes[row]), symbols.symbol(at: row)))
     }
-    used.sort { $0.text.utf8.lexicographicallyPrecedes($1.text.utf8) }
+    used.sortInline { $0.text.utf8.lexicographicallyPrecedes($1.text.utf8) }
     for (rank, entry) in used.enumerated() { newCodes[entry.code] = Int32(rank) }
     let indices = try FixedVector(.int, count: symbols.count)
     let target = indices.pointer(Int32.self)

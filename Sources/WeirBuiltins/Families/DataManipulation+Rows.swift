@@ -188,7 +188,7 @@ extension StandardCatalog {
       let ranks = zip(filters, words).compactMap { $1[ByteKey($0.text(at: place))] }
       if ranks.count == filters.count { kept.append((run, ranks, place)) }
     }
-    return kept.sorted {
+    return kept.sortedInline {
       $0.run != $1.run
         ? $0.run < $1.run : $0.ranks != $1.ranks ? $0.ranks.lexicographicallyPrecedes($1.ranks) : $0.place < $1.place
     }.map(\.place)
@@ -258,7 +258,7 @@ extension StandardCatalog {
     guard window >= 0 else { throw call.invalid(2, "must not be negative") }
     let keepsOrder = try call.bool(3, default: false)
     let rows = try (0..<times.count).filterRows { !times.isNull(at: $0) }
-    let order = rows.map { (time: times.cell(at: $0).rawInteger, row: $0) }.sorted {
+    let order = rows.map { (time: times.cell(at: $0).rawInteger, row: $0) }.sortedInline {
       ($0.time, $0.row) < ($1.time, $1.row)
     }
     let ranks = try SortKernel.order(keys: [(vector: events, descending: false, nullsFirst: nil)])

@@ -82,7 +82,7 @@ struct SearchVectorQuery: Sendable {
           blocks[block] = scan(range, for: probe, vectors.pointer(Float.self), isLive, limit: limit)
         }
       }
-      found.formUnion(blocks.joined().sorted(by: <).prefix(count).map(\.row))
+      found.formUnion(blocks.joined().sortedInline(by: <).prefix(count).map(\.row))
     }
     return withExtendedLifetime(vectors) { found.sorted().map { UInt64($0) << 32 } }
   }
@@ -100,7 +100,7 @@ struct SearchVectorQuery: Sendable {
       guard cost <= limit else { continue }
       best.append((cost, row))
       guard best.count >= 2 * count + 16 else { continue }
-      best = Array(best.sorted(by: <).prefix(count))
+      best = Array(best.sortedInline(by: <).prefix(count))
       limit = best[count - 1].cost
     }
     return best

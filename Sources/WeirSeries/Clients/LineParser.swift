@@ -115,7 +115,7 @@ package final class LineParser {
       guard tags.count < LineBatch.tagsMax else { throw scanner.error("a line has \(LineBatch.tagsMax) tags at most") }
       tags.append(LineTag(name: name, value: ForeignBytes.text(value)))
     }
-    tags.sort { $0.name.bytesPrecede($1.name) }
+    tags.sortInline { $0.name.bytesPrecede($1.name) }
     for (first, second) in zip(tags, tags.dropFirst()) where first.name == second.name {
       throw scanner.error("the tag `\(first.name)` occurs twice")
     }

@@ -106,7 +106,7 @@ package struct OpenTSDBParser {
   }
 
   private mutating func add(_ metric: String, _ time: Int64, _ value: Value, _ tags: [LineTag]) throws {
-    let tags = tags.sorted { $0.name.bytesPrecede($1.name) }
+    let tags = tags.sortedInline { $0.name.bytesPrecede($1.name) }
     guard !metric.isEmpty, tags.count <= LineBatch.tagsMax else {
       throw error("a point has a metric and \(LineBatch.tagsMax) tags at most")
     }

@@ -86,7 +86,7 @@ package struct PrometheusRead {
       guard case .object(let members) = document, try query.matchers.allSatisfy({ try $0.accepts(document) }) else {
         continue
       }
-      labels[table] = members.sorted { $0.name.bytesPrecede($1.name) }
+      labels[table] = members.sortedInline { $0.name.bytesPrecede($1.name) }
     }
     let tables = labels.keys.sorted()
     let ticks = first * ticksPerMillisecond...(last + 1) * ticksPerMillisecond - 1
@@ -105,7 +105,7 @@ package struct PrometheusRead {
             pair.add(2, bytes: (label.value.text ?? label.value.number ?? "").utf8)
           }
         }
-        for row in own.sorted(by: { times.pointer(Int64.self)[$0] < times.pointer(Int64.self)[$1] }) {
+        for row in own.sortedInline(by: { times.pointer(Int64.self)[$0] < times.pointer(Int64.self)[$1] }) {
           series.add(2) { sample in
             sample.add(1, double: values.pointer(Double.self)[row])
             sample.add(2, integer: times.pointer(Int64.self)[row] / ticksPerMillisecond)

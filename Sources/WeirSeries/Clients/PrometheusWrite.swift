@@ -52,7 +52,7 @@ package enum PrometheusWrite {
   }
 
   private static func series(_ labels: [(name: String, value: String)]) -> LineSeries {
-    let labels = labels.sorted { $0.name.bytesPrecede($1.name) }
+    let labels = labels.sortedInline { $0.name.bytesPrecede($1.name) }
     var writer = JSONWriter()
     writer.raw("{")
     writer.commaSeparated(labels.count) { index, writer in

@@ -88,7 +88,7 @@ struct InlineSource {
     let precision = context.clock.precision
     let values = try zip(columns, stored).map { try $0.values(of: $1, precision) }
     let ticks = (0..<values[0].count).map { Scalar(values[0], at: $0).tick }
-    let order = ticks.indices.sorted { (ticks[$0], $0) < (ticks[$1], $1) }
+    let order = ticks.indices.sortedInline { (ticks[$0], $0) < (ticks[$1], $1) }
     return SeriesSource(
       columns.map { SeriesSource.Column(name: $0.name, table: alias, type: $0.type) },
       try values.map { try $0.gather(order) }, count: order.count, precision)

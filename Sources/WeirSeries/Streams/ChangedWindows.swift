@@ -21,7 +21,7 @@ struct ChangedWindows {
   /// All windows, by partition and start.
   mutating func sorted() -> [WindowID] {
     guard sortedCount < windows.count else { return windows }
-    windows.sort { ($0.partition, $0.start) < ($1.partition, $1.start) }
+    windows.sortInline { ($0.partition, $0.start) < ($1.partition, $1.start) }
     var last: WindowID?
     windows.removeAll { window in
       defer { last = window }

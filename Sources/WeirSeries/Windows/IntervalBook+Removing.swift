@@ -172,7 +172,7 @@ extension IntervalBook {
     func precedes(_ left: Int, _ right: Int) -> Bool {
       program.pool.precedes(RowStamp(rows[left]), RowStamp(rows[right]))
     }
-    return zip(numbers, numbers.dropFirst()).allSatisfy(precedes) ? numbers : numbers.sorted(by: precedes)
+    return zip(numbers, numbers.dropFirst()).allSatisfy(precedes) ? numbers : numbers.sortedInline(by: precedes)
   }
 
   /// Computes the states of a slice from its rows.

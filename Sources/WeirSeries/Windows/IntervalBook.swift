@@ -330,7 +330,7 @@ final class IntervalBook: WindowBook {
   private func mergeLateSlices() {
     guard !lateSlices.isEmpty else { return }
     for (partition, late) in Dictionary(grouping: lateSlices, by: \.key.partition) {
-      let new = late.sorted { $0.key.start < $1.key.start }
+      let new = late.sortedInline { $0.key.start < $1.key.start }
       lines[partition].merge(new.map { (slicePlace(of: $0.key.start, in: partition), $0.value) })
     }
     lateSlices = [:]
@@ -346,7 +346,7 @@ final class IntervalBook: WindowBook {
     }
     if !isTumbling {
       // In this order each window is listed once, however many of its slices have changed.
-      let changed = changes.sorted { ($0.partition, $0.start) < ($1.partition, $1.start) }
+      let changed = changes.sortedInline { ($0.partition, $0.start) < ($1.partition, $1.start) }
       changes = []
       for (index, slice) in changed.enumerated() {
         let known = index > 0 && changed[index - 1].partition == slice.partition ? changed[index - 1].start : .min

@@ -93,7 +93,7 @@ struct PartitionLine {
 
   /// Brings the windows up to date.
   mutating func settle(_ program: PartitionProgram, _ effect: inout Effect) throws {
-    let changes = self.changes.sorted { $0.stamp < $1.stamp }
+    let changes = self.changes.sortedInline { $0.stamp < $1.stamp }
     self.changes = []
     var next = 0
     while next < changes.count {

@@ -39,7 +39,7 @@ struct RowEncoder {
           }
           let order =
             isOrdered
-            ? [] : (0..<count).sorted { RowStamp(start + $0 * width) < RowStamp(start + $1 * width) }
+            ? [] : (0..<count).sortedInline { RowStamp(start + $0 * width) < RowStamp(start + $1 * width) }
           for place in 0..<count {
             let row = isOrdered ? place : order[place]
             let key = UnsafeBufferPointer(rebasing: keys[row * keyCount..<(row + 1) * keyCount])
@@ -64,7 +64,7 @@ struct RowEncoder {
         let isOrdered =
           later.allSatisfy { precedes($0 - 1, $0) }
           || later.allSatisfy { RowStamp(start + ($0 - 1) * width) < RowStamp(start + $0 * width) }
-        let order = isOrdered ? [] : partitions.indices.sorted(by: precedes)
+        let order = isOrdered ? [] : partitions.indices.sortedInline(by: precedes)
         for place in partitions.indices {
           let row = isOrdered ? place : order[place]
           try body(start + row * width, Int(partitions[row]))

@@ -42,7 +42,7 @@ package struct BatchGroups {
 
   /// Few rows are sorted, so that a batch costs nothing for the groups that it does not touch.
   private init(sorting ids: [Int]) {
-    let order = ids.indices.sorted { (ids[$0], $0) < (ids[$1], $1) }
+    let order = ids.indices.sortedInline { (ids[$0], $0) < (ids[$1], $1) }
     var groups: [Int] = []
     var offsets: [Int] = []
     for (place, row) in order.enumerated() where ids[row] != groups.last {

@@ -86,7 +86,7 @@ private struct FirstRowsHeap {
         if own.heap.count == capacity { bound = codes[own.heap[0]] }
       }
     }
-    return own.heap.sorted { precedes($0, $1) }
+    return own.heap.sortedInline { precedes($0, $1) }
   }
 
   private mutating func add(_ row: Int) {

@@ -78,7 +78,7 @@ final class EquiJoinCore: SavedCore {
     try groups.encode(into: &writer)
     for cache in caches {
       try cache.rows.encode(into: &writer)
-      let entries = cache.entries.sorted { $0.value.row < $1.value.row }
+      let entries = cache.entries.sortedInline { $0.value.row < $1.value.row }
       try writer.add(entries.map(\.key.group))
       try writer.add(entries.map(\.key.time))
       try writer.add(entries.map(\.value.row))
@@ -132,7 +132,7 @@ final class EquiJoinCore: SavedCore {
     let oldest = newestTime.subtractingReportingOverflow(options.maxDelayedTime)
     let kept = caches[side].entries.filter { moment, entry in
       !entry.isJoined && (oldest.overflow || moment.time >= oldest.partialValue)
-    }.sorted { $0.value.row < $1.value.row }
+    }.sortedInline { $0.value.row < $1.value.row }
     try caches[side].rows.keep(kept.map(\.value.row))
     caches[side].leftCount = kept.count
     caches[side].entries = Dictionary(

@@ -79,7 +79,7 @@ final class LeftSemiJoinCore: SavedCore {
       let waiting = batch.groups.flatMap { group in
         let queue = sides[0].queues[group]
         return queue.entries[queue.indices].map { (row: $0.row, group: group) }
-      }.sorted { $0.row < $1.row }
+      }.sortedInline { $0.row < $1.row }
       try give(ChosenRows(columns: sides[0].columns, rows: waiting.map(\.row)), groups: waiting.map(\.group), results)
     } catch {
       sides[1].takeBack(batch.groups)

@@ -80,7 +80,7 @@ final class StreamFilterCore: EngineCore {
   private func giveInOrder(_ wanted: [[Int]], _ rows: TableSnapshot, _ clock: any Clock) throws {
     guard let blobs = rows.columns[2] as? StringVector else { return }
     let routes = wanted.enumerated().flatMap { rule, rows in rows.map { (row: $0, rule: rule) } }
-      .sorted { ($0.row, $0.rule) < ($1.row, $1.rule) }
+      .sortedInline { ($0.row, $0.rule) < ($1.row, $1.rule) }
     var start = 0
     while start < routes.count {
       let rule = routes[start].rule
