@@ -2,7 +2,7 @@ extension TimeZone {
   /// Reads a compiled zone file ("TZif", RFC 9636); nil when `bytes` are not one.
   ///
   /// Of a file with two data blocks the second is read, because the first has 32-bit times for old readers.
-  init?(name: String, zoneFile bytes: [UInt8]) {
+  convenience init?(name: String, zoneFile bytes: [UInt8]) {
     guard let first = ZoneFileHeader(bytes, at: 0) else { return nil }
     var header = first
     var timeWidth = 4

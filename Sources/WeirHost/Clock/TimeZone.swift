@@ -1,7 +1,7 @@
 import CLibrary
 
 /// A time zone: its offsets from UTC over time.
-package struct TimeZone: Sendable, Equatable {
+package final class TimeZone: Sendable, Equatable {
   /// The name in the time zone database, such as `Asia/Shanghai`.
   package let name: String
   /// Offset before the first transition.
@@ -12,7 +12,21 @@ package struct TimeZone: Sendable, Equatable {
   /// What holds after the last transition; without it the last offset stays.
   let rule: DaylightRule?
 
+  package static func == (left: TimeZone, right: TimeZone) -> Bool {
+    left === right
+      || left.name == right.name && left.earliestOffset == right.earliestOffset
+        && left.transitions == right.transitions && left.offsets == right.offsets && left.rule == right.rule
+  }
+
   package static let utc = TimeZone(name: "UTC", earliestOffset: 0, transitions: [], offsets: [], rule: nil)
+
+  init(name: String, earliestOffset: Int32, transitions: [Int64], offsets: [Int32], rule: DaylightRule?) {
+    self.name = name
+    self.earliestOffset = earliestOffset
+    self.transitions = transitions
+    self.offsets = offsets
+    self.rule = rule
+  }
 
   /// The offset from UTC in seconds at a UTC time.
   package func offsetSeconds(atUTC seconds: Int64) -> Int {

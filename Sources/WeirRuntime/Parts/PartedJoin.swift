@@ -4,7 +4,7 @@ import WeirTables
 ///
 /// The others are collected first. If one does not fit, it is dealt into buckets together with the probe. A table with
 /// the same VALUE partitions as the probe is not collected: each part reads the partition that it matches.
-struct PartedJoin {
+final class PartedJoin {
   private let plan: LogicalPlan
   private let inputs: [LogicalPlan]
   private let keys: [JoinKey]

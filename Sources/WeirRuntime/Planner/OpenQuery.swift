@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// One run of a query whose tables are open. The planner finds its rows, and `QueryExecution` does the rest.
-struct OpenQuery {
+final class OpenQuery {
   let node: QueryNode
   let source: OpenSource
   let frame: Frame
@@ -34,7 +34,7 @@ struct OpenQuery {
     default:
       if try !source.hasLargeSubquery || !canGoInParts(),
         let result = try QueryAttempt.run(
-          shape, isSubquery: reader == .query, rowCount: { source.tableRowsMax }, canGoInParts: canGoInParts,
+          shape, isSubquery: reader == .query, rowCount: { self.source.tableRowsMax }, canGoInParts: canGoInParts,
           { try plannedResult(implied, items) })
       {
         return result
@@ -68,9 +68,9 @@ struct OpenQuery {
     return PartedQuery(shape: rest, budget: budget) { inOrder, take in
       do {
         try parts.scan(plan, inOrder: inOrder) { rows in
-          try take(try execution(over: rows, conditionsFrom: split.hasFailed ? 0 : split.movedCount, items))
+          try take(try self.execution(over: rows, conditionsFrom: split.hasFailed ? 0 : split.movedCount, items))
         }
-      } catch  where ScriptError(error, at: source.span).kind == .memory { throw split.firstError ?? error }
+      } catch  where ScriptError(error, at: self.source.span).kind == .memory { throw split.firstError ?? error }
     }
   }
 
@@ -82,8 +82,8 @@ struct OpenQuery {
     let plan = try LogicalPlan(source, frame).rewritten(
       where: split.predicates + (isWhole ? implied : []), reading: try reads(items), frame)
     frame.session.attempt?.streamsJoins = {
-      guard try frame.tolerating({ try MergePlan.of(shape) != nil }) == true else { return false }
-      return try PartedJoin(plan, inOrder: NeededOrder(shape) != .none, frame)?.streams == true
+      guard try self.frame.tolerating({ try MergePlan.of(self.shape) != nil }) == true else { return false }
+      return try PartedJoin(plan, inOrder: NeededOrder(self.shape) != .none, self.frame)?.streams == true
     }
     let found: RowSet
     do { found = try PlanExecution(frame).rows(plan) } catch {

@@ -24,7 +24,7 @@ package struct BoundRows {
 
 /// `insert into t [using s [(tags)] tags (…)] [(columns)] values (…)`, where the table, tags and values may be `?`;
 /// or `insert into s (tbname, …) values (?, …)`. Batches are checked and stored as columns.
-package struct PreparedInsert {
+package final class PreparedInsert {
   private let target: InsertStatement.Target
   private let table: QualifiedName
   private let values: [Expression?]

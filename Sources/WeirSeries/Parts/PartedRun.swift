@@ -7,7 +7,7 @@ import WeirTables
 /// rows, the tables of some partitions, or a bucket of partitions.
 ///
 ///     let result = try PartedRun(run, statement, source, limitsEach: false, budget)?.result(maySpill: true)
-struct PartedRun {
+final class PartedRun {
   private let run: QueryRun
   private let statement: SelectStatement
   private let source: SeriesSource
@@ -65,7 +65,7 @@ struct PartedRun {
     shown.dropHidden()
     let order = OrderClause(statement, run.context)
     let limit = limitsParts ? nil : statement.top?.limit ?? statement.limit
-    let range = limit.map { limit in { try run.range(limit, $0) } }
+    let range = limit.map { limit in { try self.run.range(limit, $0) } }
     return try shown.collecting(isDistinct: statement.isDistinct, shown: range, maySpill: maySpill, budget) { all in
       try forEachPart { part in
         var result = try run.unorderedRows(statement, of: part)

@@ -2,7 +2,7 @@ import WeirHost
 import WeirTables
 
 /// The states that the aggregates of a query are computed from, and the values that they finally give.
-struct AggregateStates {
+final class AggregateStates {
   private typealias State = PartialWindows.State
 
   let query: WindowedQuery

@@ -4,8 +4,12 @@ import WeirSyntax
 import WeirTables
 
 /// Runs a query on time-series tables.
-struct QueryRun {
+final class QueryRun {
   let context: QueryContext
+
+  init(context: QueryContext) {
+    self.context = context
+  }
 
   func run(_ statement: SelectStatement) throws -> SeriesResult { try run(statement, maySpill: false) }
 

@@ -5,7 +5,7 @@ import WeirTables
 ///
 /// It serves queries without a window clause and with `interval`, whose aggregates have states that can be merged.
 /// `SortedAggregation` serves the others.
-struct ScanAggregation {
+final class ScanAggregation {
   private let binding: QueryBinding
   private let states: AggregateStates
   private var query: WindowedQuery { states.query }

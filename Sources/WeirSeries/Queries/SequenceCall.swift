@@ -4,7 +4,7 @@ import WeirSyntax
 import WeirTables
 
 /// A call of a function that looks at several rows of a partition.
-struct SequenceCall {
+final class SequenceCall {
   let function: SequenceFunction
   let type: DataType
   let input: VectorExpression

@@ -5,12 +5,18 @@ import WeirTables
 /// function such as `percentile`. The rows are sorted, so that each window is a range of them.
 ///
 /// Where partitions consist of whole tables, only a few partitions are in memory at a time.
-struct SortedAggregation {
+final class SortedAggregation {
   let states: AggregateStates
   /// The instant of the statement, in ticks.
   let now: Int64
   /// See `QueryOwner.isFormat4`.
   let isFormat4: Bool
+
+  init(states: AggregateStates, now: Int64, isFormat4: Bool) {
+    self.states = states
+    self.now = now
+    self.isFormat4 = isFormat4
+  }
   private var query: WindowedQuery { states.query }
 
   func run(_ binding: QueryBinding) throws -> WindowTable {

@@ -4,7 +4,7 @@ import WeirTables
 
 /// `update t set a = … [where …]`: a query computes the new values from the old rows, and they are stored as `insert`
 /// or `alter table … set tag` stores them. All of them are checked before any is stored.
-struct UpdateRun {
+final class UpdateRun {
   private struct Setting {
     /// The index in the columns of `source`.
     let index: Int

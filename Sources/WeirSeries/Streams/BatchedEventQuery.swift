@@ -9,7 +9,7 @@ import WeirTables
 ///     let result = try query.run(batch)
 ///
 /// Each event is a range of the rows, and each placeholder a column. The result for an event is that of `EventQuery`.
-struct BatchedEventQuery {
+final class BatchedEventQuery {
   enum Way {
     case together(BatchedEventQuery)
     case separately(reason: String)

@@ -2,7 +2,7 @@ import WeirSyntax
 import WeirTables
 
 /// What a stream with a trigger of its own does: which events it has, and what runs for each.
-struct EventPlan {
+final class EventPlan {
   enum Trigger {
     /// Windows over the rows of a table.
     case windows(WindowedQuery)
@@ -26,11 +26,17 @@ struct EventPlan {
   }
 
   /// One of the nested windows of a trigger.
-  struct Layer {
+  final class Layer {
     /// In small letters; empty for none.
     let name: String
     let trigger: Trigger
     let windows: WindowedQuery
+
+    init(name: String, trigger: Trigger, windows: WindowedQuery) {
+      self.name = name
+      self.trigger = trigger
+      self.windows = windows
+    }
   }
 
   let trigger: Trigger
@@ -65,6 +71,32 @@ struct EventPlan {
   let includesWindowEnd: Bool
 
   let partitionTables = PartitionTables()
+
+  init(
+    trigger: Trigger, source: StreamSource, namedColumns: Set<Int>, partitionColumns: Set<Int>, keys: [WindowScope.Key],
+    filter: VectorExpression?, options: EventOptions, clock: SeriesClock, query: EventQuery?, columns: [SeriesColumn],
+    notice: EventNotice?, readsRows: Bool, readsPrevious: Bool, layers: [Layer], createsChildren: Bool, isFormat4: Bool,
+    isTriggerRowWise: Bool, includesWindowEnd: Bool
+  ) {
+    self.trigger = trigger
+    self.source = source
+    self.namedColumns = namedColumns
+    self.partitionColumns = partitionColumns
+    self.keys = keys
+    self.filter = filter
+    self.options = options
+    self.clock = clock
+    self.query = query
+    self.columns = columns
+    self.notice = notice
+    self.readsRows = readsRows
+    self.readsPrevious = readsPrevious
+    self.layers = layers
+    self.createsChildren = createsChildren
+    self.isFormat4 = isFormat4
+    self.isTriggerRowWise = isTriggerRowWise
+    self.includesWindowEnd = includesWindowEnd
+  }
 
   /// The tables of each partition, among the first `members` children and as long as no tag is set.
   final class PartitionTables {

@@ -3,11 +3,18 @@ import WeirSyntax
 import WeirTables
 
 /// What a stream may select, and which options go with it.
-struct StreamChecks {
+final class StreamChecks {
   let query: SelectStatement
   let options: StreamOptions
   let written: [StreamOption]
   let source: SeriesSource
+
+  init(query: SelectStatement, options: StreamOptions, written: [StreamOption], source: SeriesSource) {
+    self.query = query
+    self.options = options
+    self.written = written
+    self.source = source
+  }
 
   private var calls: CallCollector {
     (query.items.map(\.expression) + query.conditions).reduce(into: CallCollector()) { $0.visit($1) }

@@ -98,7 +98,7 @@ extension DatabaseBackup {
 }
 
 /// Writes the copies of one table into a table that is locked for writers.
-private struct TableRestore {
+private final class TableRestore {
   private let request: DatabaseBackup.Restoration
   private let list: BackupList
   private let backup: DatabaseBackup

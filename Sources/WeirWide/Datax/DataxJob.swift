@@ -3,7 +3,7 @@ import WeirRuntime
 import WeirTables
 
 /// One run of a job: the checks, the export, and last the status.
-package struct DataxJob {
+package final class DataxJob {
   private let session: SessionContext
   private let isStrict: Bool
   private let notify: (String) -> Void
