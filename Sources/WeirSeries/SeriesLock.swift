@@ -58,27 +58,34 @@ final class SeriesLock: @unchecked Sendable {
   }
 
   func withLock<Value: ~Copyable>(on scope: Scope = .none, _ body: () throws -> Value) rethrows -> Value {
-    if lock.isHeldByThisTask {
-      wait(for: scope)
-    } else {
-      lock.take()
-      // A task that needs the lock within released work keeps its claim, and must not wait for it.
-      if !claims.isEmpty, let own = releasedHolders[.current] {
-        holder = own
-        defer {
-          _ = takeHolder()
-          lock.release()
-        }
-        return try withLock(on: .none, body)
-      }
-      if isLent || !claims.isEmpty || !queue.isEmpty { waitInQueue(for: scope) }
-    }
-    holder.depth += 1
-    defer {
-      holder.depth -= 1
-      if holder.depth == 0 { lock.release() }
-    }
+    let isWithinReleasedWork = enter(scope)
+    defer { leave(isWithinReleasedWork) }
     return try body()
+  }
+
+  /// - Returns: whether the task takes the lock within work for which it has released it.
+  @inline(never)
+  private func enter(_ scope: Scope) -> Bool {
+    defer { holder.depth += 1 }
+    guard !lock.isHeldByThisTask else {
+      wait(for: scope)
+      return false
+    }
+    lock.take()
+    // A task that needs the lock within released work keeps its claim, and must not wait for it.
+    if !claims.isEmpty, let own = releasedHolders[.current] {
+      holder = own
+      return true
+    }
+    if isLent || !claims.isEmpty || !queue.isEmpty { waitInQueue(for: scope) }
+    return false
+  }
+
+  @inline(never)
+  private func leave(_ isWithinReleasedWork: Bool) {
+    holder.depth -= 1
+    if isWithinReleasedWork { _ = takeHolder() }
+    if holder.depth == 0 { lock.release() }
   }
 
   /// Waits in the middle of a statement until no other task has a claim in the scope.

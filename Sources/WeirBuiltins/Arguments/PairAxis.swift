@@ -10,12 +10,24 @@ enum PairAxis {
   static func apply(
     _ call: borrowing Call, _ first: Int = 0, _ second: Int = 1, _ kernel: (Vector, Vector) throws -> Cell
   ) throws -> Cell {
+    try withoutActuallyEscaping(kernel) { try apply(call, first, second, Kernel($0)) }
+  }
+
+  /// For a closure, the compiler would copy all that follows for each function.
+  private final class Kernel {
+    let run: (Vector, Vector) throws -> Cell
+
+    init(_ run: @escaping (Vector, Vector) throws -> Cell) { self.run = run }
+  }
+
+  @inline(never)
+  private static func apply(_ call: borrowing Call, _ first: Int, _ second: Int, _ kernel: Kernel) throws -> Cell {
     let name = call.name
     func body(_ x: Vector, _ y: Vector) throws -> Cell {
       guard x.count == y.count else {
         throw KernelError.shape("\(name): the arguments differ in length: \(x.count) and \(y.count)")
       }
-      return try kernel(x, y)
+      return try kernel.run(x, y)
     }
     if call[first].table != nil || call[second].table != nil { return try tables(call, first, second, body) }
     if call[first].matrix != nil || call[second].matrix != nil { return try matrices(call, first, second, body) }

@@ -25,11 +25,13 @@ package struct KernelError: Error, Sendable {
 
   package enum Missing: Sendable { case database, table, column }
 
+  @inline(never)
   package init(missing: Missing, _ text: String, hint: String? = nil) {
     self.init(.name, text, hint: hint)
     self.missing = missing
   }
 
+  @inline(never)
   package init(_ kind: Kind, _ text: String, hint: String? = nil) {
     self.kind = kind
     self.text = text

@@ -28,11 +28,13 @@ package struct ScriptError: Error, Sendable {
   package var isPassing = false
   package var missing: KernelError.Missing?
 
+  @inline(never)
   package init(missing: KernelError.Missing, _ text: String, at span: SourceSpan, hint: String? = nil) {
     self.init(.name, text, at: span, hint: hint)
     self.missing = missing
   }
 
+  @inline(never)
   package init(_ kind: Kind, _ text: String, at span: SourceSpan, hint: String? = nil) {
     self.kind = kind
     self.text = text
@@ -46,6 +48,7 @@ package struct ScriptError: Error, Sendable {
   }
 
   /// Adds the location of a call to a kernel's error. An error that has a location keeps it.
+  @inline(never)
   package init(_ error: any Error, at span: SourceSpan) {
     switch error {
     case let error as ScriptError:

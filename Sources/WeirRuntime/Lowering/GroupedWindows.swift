@@ -21,6 +21,7 @@ struct GroupedWindows {
 
   private init(isFunction: @escaping (String) -> Bool) { self.isFunction = isFunction }
 
+  @inline(never)
   private static func hasWindow(_ expression: Expression) -> Bool {
     var names = NameCollector()
     names.visit(expression)
@@ -56,6 +57,7 @@ struct GroupedWindows {
   }
 
   /// The expression with columns of the inner query for all that lies outside and inside of its window functions.
+  @inline(never)
   private mutating func overGroups(_ expression: Expression) -> Expression {
     switch expression.kind {
     case .constant, .star: return expression
@@ -74,6 +76,7 @@ struct GroupedWindows {
   }
 
   /// An operation over values of groups.
+  @inline(never)
   private mutating func withGroupedArguments(_ expression: Expression) -> Expression {
     let kind: Expression.Kind
     switch expression.kind {
@@ -104,6 +107,7 @@ struct GroupedWindows {
     return Expression(kind, span: expression.span)
   }
 
+  @inline(never)
   private mutating func grouped(_ arguments: [Argument]) -> [Argument] {
     arguments.map { argument in
       Argument(keyword: argument.keyword, value: argument.value.map { overGroups($0) }, aliases: argument.aliases)

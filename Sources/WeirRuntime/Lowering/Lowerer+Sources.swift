@@ -3,6 +3,7 @@ import WeirTables
 
 // The source of a query: tables, joins, and calls of join functions.
 extension Lowerer {
+  @inline(never)
   func lowerSource(_ source: TableSource, _ scope: Scope) -> QuerySource {
     switch source.kind {
     case .table(let expression):
@@ -164,6 +165,7 @@ extension Lowerer {
     return JoinSource(method, left, right, .none, window: window, alias: alias, span: span)
   }
 
+  @inline(never)
   private func joinSide(_ argument: Argument?, _ scope: Scope) -> QuerySource {
     guard let argument, let expression = argument.value else {
       return .table(ConstantNode(.void, span: .none), name: nil)

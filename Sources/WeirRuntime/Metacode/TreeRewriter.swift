@@ -26,6 +26,7 @@ package struct TreeRewriter {
     }
   }
 
+  @inline(never)
   package func rewrite(_ expression: Expression) throws -> Expression {
     if let replacement = try replace(expression) { return replacement }
     return Expression(try parts(expression.kind), span: expression.span)
@@ -148,6 +149,7 @@ package struct TreeRewriter {
     LimitClause(count: try rewrite(clause.count), offset: try rewrite(clause.offset))
   }
 
+  @inline(never)
   package func rewrite(_ query: SelectStatement) throws -> SelectStatement {
     var rewritten = query
     rewritten.commonTables = try query.commonTables.map {

@@ -21,6 +21,21 @@ struct PlanParts {
   func scan(
     _ plan: LogicalPlan, inOrder: Bool, joinsPartitions: Bool = true, _ take: (SourceRows) throws -> Void
   ) throws {
+    try withoutActuallyEscaping(take) {
+      try scan(plan, inOrder: inOrder, joinsPartitions: joinsPartitions, into: PartSink($0))
+    }
+  }
+
+  /// The receiver of the parts. For a closure, the compiler would copy the scan, and all that it calls, for each caller.
+  private final class PartSink {
+    let take: (SourceRows) throws -> Void
+
+    init(_ take: @escaping (SourceRows) throws -> Void) { self.take = take }
+  }
+
+  @inline(never)
+  private func scan(_ plan: LogicalPlan, inOrder: Bool, joinsPartitions: Bool, into sink: PartSink) throws {
+    let take = sink.take
     try NestingLimit.checkStack("the joins are nested too deeply")
     guard case .table(let source) = plan.step else {
       if let join = try PartedJoin(plan, inOrder: inOrder, frame) { return try join.scan(self, take) }

@@ -73,12 +73,14 @@ final class BoundTerm {
 
 extension Expression {
   /// The conditions that `and` joins. The `and` of `x notBetween a and b` joins none.
+  @inline(never)
   package var conjuncts: [Expression] {
     guard case .binary(.and, let left, let right) = kind else { return [self] }
     return left.outsideRange(to: right)?.conjuncts ?? left.conjuncts + right.conjuncts
   }
 
   /// The conditions that `or` and `||` join.
+  @inline(never)
   fileprivate var disjuncts: [Expression] {
     switch kind {
     case .binary(.or, let left, let right), .binary(.orSign, let left, let right): left.disjuncts + right.disjuncts

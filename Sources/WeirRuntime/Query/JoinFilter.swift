@@ -10,6 +10,7 @@ final class JoinFilter {
   private let plans: QueryPlans
 
   /// - Parameter source: the join whose condition it is; nil for a filter of one side.
+  @inline(never)
   init(_ expression: Expression, _ scope: Scope, in source: TableSource? = nil, outer: OuterRow? = nil) {
     self.expression = expression
     var words = NameCollector()

@@ -31,6 +31,7 @@ package struct NameCollector {
 
   package init() {}
 
+  @inline(never)
   package mutating func visit(_ expression: Expression?) {
     guard let expression else { return }
     switch expression.kind {
@@ -108,6 +109,7 @@ package struct NameCollector {
     }
   }
 
+  @inline(never)
   private mutating func visit(callee: Expression) {
     guard case .name(let name) = callee.kind else { return visit(callee) }
     calledNames.insert(name.text)
@@ -120,6 +122,7 @@ package struct NameCollector {
     if name.isQualified { hasQualifiedName = true }
   }
 
+  @inline(never)
   private mutating func visit(_ clause: OverClause) {
     visitAll(clause.partition + clause.order.map(\.expression))
     for bound in clause.frame.map({ [$0.start, $0.end] }) ?? [] {
@@ -134,6 +137,7 @@ package struct NameCollector {
 
   private mutating func visitArguments(_ arguments: [Argument]) { arguments.forEach { visit($0.value) } }
 
+  @inline(never)
   private mutating func visit(_ definition: FunctionDefinition) {
     if case .expression(let body) = definition.body { return visit(body) }
     hasFunctionBody = true
@@ -144,6 +148,7 @@ package struct NameCollector {
     operandNames.formUnion(inner.operandNames)
   }
 
+  @inline(never)
   mutating func visit(_ query: SelectStatement) {
     query.commonTables.forEach { visit($0.query) }
     visit(query.top?.count)
@@ -164,6 +169,7 @@ package struct NameCollector {
   }
 
   /// Visits a query, or an `insert`, `update` or `delete`.
+  @inline(never)
   mutating func visit(_ statement: Statement) {
     switch statement.kind {
     case .expression(let expression): visit(expression)
@@ -222,6 +228,7 @@ package struct NameCollector {
 
   private mutating func visitAll(_ statements: [Statement]) { statements.forEach { visit($0) } }
 
+  @inline(never)
   mutating func visit(_ source: TableSource?) {
     switch source?.kind {
     case nil: return

@@ -79,23 +79,37 @@ package final class RemoteSession: @unchecked Sendable {
   func perform<Value: ~Copyable>(timeLimit: Double?, _ body: (SessionContext) throws -> Value) throws -> Value {
     // A `perform` inside another one is a part of the same request.
     guard state.withLock({ $0.running == nil }) else { return try body(context) }
+    let timer = try beginRequest(timeLimit: timeLimit)
+    defer {
+      timer?.cancel()
+      end()
+    }
+    do { return try context.asTask { try body(context) } } catch { throw try explained(error, timeLimit: timeLimit) }
+  }
+
+  /// - Returns: the timer of the time limit. The caller cancels it, and calls `end`.
+  @inline(never)
+  private func beginRequest(timeLimit: Double?) throws -> Scheduled<Void>? {
     try requireAccount()
     let number = try begin()
-    defer { end() }
-    guard server.noteBeginning(of: self) else { throw KernelError(.interrupted, ServerRefusal.stopping.message) }
-    let timer = timeLimit.map { seconds in
-      client.eventLoop.scheduleTask(in: .nanoseconds(Int64(seconds * 1e9))) { self.expire(number) }
+    guard server.noteBeginning(of: self) else {
+      end()
+      throw KernelError(.interrupted, ServerRefusal.stopping.message)
     }
-    defer { timer?.cancel() }
     context.requestSources.removeAll(keepingCapacity: true)
     context.measureStack()
-    do { return try context.asTask { try body(context) } } catch {
-      try requireAccount()
-      guard let timeLimit, state.withLock({ $0.isOverTime }) else { throw error }
-      let seconds = Int(exactly: timeLimit).map(String.init) ?? String(timeLimit)
-      let text = "the request has exceeded the time limit of \(seconds) s (--time-limit)"
-      throw ScriptError(.interrupted, text, at: ScriptError(error, at: .none).span)
+    return timeLimit.map { seconds in
+      client.eventLoop.scheduleTask(in: .nanoseconds(Int64(seconds * 1e9))) { self.expire(number) }
     }
+  }
+
+  @inline(never)
+  private func explained(_ error: any Error, timeLimit: Double?) throws -> any Error {
+    try requireAccount()
+    guard let timeLimit, state.withLock({ $0.isOverTime }) else { return error }
+    let seconds = Int(exactly: timeLimit).map(String.init) ?? String(timeLimit)
+    let text = "the request has exceeded the time limit of \(seconds) s (--time-limit)"
+    return ScriptError(.interrupted, text, at: ScriptError(error, at: .none).span)
   }
 
   private func begin() throws -> Int {
@@ -107,6 +121,7 @@ package final class RemoteSession: @unchecked Sendable {
     }
   }
 
+  @inline(never)
   private func end() {
     server.noteEnd(of: self)
     let user = context.user

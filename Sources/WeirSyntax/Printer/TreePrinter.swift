@@ -32,6 +32,7 @@ package struct TreePrinter: Sendable {
 
   /// The text of an operand whose surroundings bind as tightly as `level`; in parentheses when it binds less tightly
   /// itself.
+  @inline(never)
   func text(_ expression: Expression, above level: OperatorLevel) -> String {
     let own = self.level(of: expression)
     let plain = plainText(expression)
