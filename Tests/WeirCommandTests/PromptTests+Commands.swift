@@ -8,7 +8,7 @@ extension PromptTests {
   @Test(arguments: [
     (".help nothing", "weir: there is no function `nothing`; .search looks for words\r\n"),
     (".help timer", "timer [COUNT] { … }\r\n  Prints how long a block takes.\r\n"),
-    (".help .timer", ".timer on|off\r\n  how long each statement takes\r\n"),
+    (".help .timer", ".timer on|off\r\n  show how long each statement takes\r\n"),
     (".help mine", "mine(x)\r\n  Defined in this session.\r\n"),
     (".help agv", "weir: there is no function `agv`; did you mean `avg`?\r\n"),
     (".search xyzzy", "weir: no function and no page of the manual has to do with `xyzzy`\r\n"),

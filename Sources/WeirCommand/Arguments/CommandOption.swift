@@ -43,66 +43,72 @@ package struct CommandOption: Sendable {
   package let operand: Operand
   package let summary: String
 
+  private static var modes: String { ValueView.Mode.allCases.map(\.rawValue).joined(separator: ", ") }
+
   package static let all: [CommandOption] = [
-    CommandOption(kind: .text, names: ["-c"], operand: .script, summary: "run a text"),
+    CommandOption(kind: .text, names: ["-c"], operand: .script, summary: "run the text SCRIPT"),
     CommandOption(
-      kind: .json, names: ["--json"], operand: .none, summary: "write one JSON record per line, for programs"),
+      kind: .json, names: ["--json"], operand: .none,
+      summary: "print results and errors as JSON, one record per line"),
     CommandOption(
       kind: .mode, names: ["--mode"], operand: .oneOf(ValueView.Mode.allCases.map(\.rawValue), name: "MODE"),
-      summary: "show values whole, as \(ValueView.Mode.allCases.map(\.rawValue).joined(separator: ", ")); "
-        + "spreadsheet is csv for Excel, whose strings cannot run as formulas"),
+      summary: "print all rows of each value in the format MODE, which is one of \(modes). The spreadsheet format "
+        + "is CSV whose strings Excel cannot run as formulas"),
     CommandOption(
       kind: .check, names: ["--check"], operand: .files,
-      summary: "parse only: report the errors and warnings of files and folders; with --json as one record each"),
+      summary: "report the errors and warnings of files and folders without running them. With --json, each is one "
+        + "record"),
     CommandOption(
       kind: .portable, names: ["--portable"], operand: .none,
-      summary: "refuse what the servers of DolphinDB and TDengine refuse; with --check or lsp, warn of it"),
+      summary: "reject statements that a DolphinDB or TDengine server would reject. With --check or lsp, report "
+        + "them as warnings"),
     CommandOption(
       kind: .strict, names: ["--strict"], operand: .none,
-      summary: "with --check: fail on unknown names, wrong calls and the warnings of --portable"),
+      summary: "make --check fail on unknown names, wrong calls and the warnings of --portable"),
     CommandOption(
       kind: .moduleDirectory, names: ["--module-dir"], operand: .directory,
-      summary: "look for modules in DIR, otherwise in the folder modules beside the script and in the working directory"
-    ),
+      summary: "look for modules in DIR. The default is a folder named modules, beside the script or in the working "
+        + "directory"),
     CommandOption(
       kind: .home, names: ["--home"], operand: .directory,
-      summary:
-        "keep databases in DIR, otherwise in $WEIR_HOME; without both, time-series databases end with the process, and the others are in weir in $XDG_DATA_HOME or ~/.local/share"
-    ),
+      summary: "use DIR as the data directory. The default is $WEIR_HOME. If neither is given, time-series "
+        + "databases are not saved, and other databases are stored in $XDG_DATA_HOME/weir or ~/.local/share/weir"),
     CommandOption(
       kind: .readOnly, names: ["--read-only"], operand: .none,
-      summary:
-        "change no database, so that another process may use the same home"
-    ),
+      summary: "open the data directory read-only, so that another process can use it at the same time"),
     CommandOption(
       kind: .stay, names: ["--stay"], operand: .none,
-      summary: "go on until Ctrl-C when the script has ended, for its subscriptions, engines and jobs"),
+      summary: "keep subscriptions, engines and jobs running after the script has ended, until Ctrl-C"),
     CommandOption(
       kind: .simulate, names: ["--simulate"], operand: .number(name: "SEED"),
-      summary:
-        "run in simulated time, which starts at 2024.01.01T00:00:00: waiting takes no time, and the same SEED, otherwise 1, gives the same run; a script with the first line `// simulate: SEED` runs so without it"
-    ),
+      summary: "use a simulated clock, which starts at 2024.01.01T00:00:00 and skips all waiting. The same SEED "
+        + "gives the same run; the default is 1. A first line `// simulate: SEED` in the script has the same "
+        + "effect"),
     CommandOption(
       kind: .simulateAt, names: ["--simulate-at"], operand: .moment,
-      summary:
-        "as --simulate, but in the local time zone and from MOMENT on: 2015.11.11T08:00:00, or milliseconds since 1970"),
+      summary: "use a simulated clock that starts at MOMENT in the local time zone. Write 2015.11.11T08:00:00, or "
+        + "milliseconds since 1970"),
     CommandOption(
       kind: .configuration, names: ["--config"], operand: .file,
-      summary: "read lines name=value, such as newValuePartitionPolicy=skip or localSite=HOST:PORT:ALIAS, from FILE"),
+      summary: "read settings from FILE, one name=value per line, such as newValuePartitionPolicy=skip"),
     CommandOption(
       kind: .cluster, names: ["--cluster"], operand: .file,
-      summary:
-        "start the nodes of the Raft groups in FILE, such as streamingRaftGroups=11:NODE1:NODE2:NODE3, within this process and with their data in memory; the line .node NODE1 goes to one"
-    ),
+      summary: "start an in-memory cluster with the Raft groups in FILE, such as "
+        + "streamingRaftGroups=11:NODE1:NODE2:NODE3. A line .node NODE1 switches to that node"),
     CommandOption(
-      kind: .noInit, names: ["--no-init"], operand: .none, summary: "start the prompt without the init file"),
+      kind: .noInit, names: ["--no-init"], operand: .none,
+      summary: "start the prompt without running the init file"),
     CommandOption(
       kind: .completions, names: ["--completions"], operand: .oneOf(Shell.allCases.map(\.rawValue), name: "SHELL"),
-      summary: "print the completions for bash, zsh or fish"),
-    CommandOption(kind: .manual, names: ["--man"], operand: .none, summary: "print the manual, for man -l -"),
-    CommandOption(kind: .licenses, names: ["--licenses"], operand: .none, summary: "print the licences of all parts"),
+      summary: "print the completion script for bash, zsh or fish"),
+    CommandOption(
+      kind: .manual, names: ["--man"], operand: .none,
+      summary: "print the man page; read it with weir --man | man -l -"),
+    CommandOption(
+      kind: .licenses, names: ["--licenses"], operand: .none,
+      summary: "print the licences of Weir and of the libraries that it includes"),
     CommandOption(kind: .version, names: ["--version", "-V"], operand: .none, summary: "print the version"),
-    CommandOption(kind: .help, names: ["--help", "-h"], operand: .none, summary: "print this"),
+    CommandOption(kind: .help, names: ["--help", "-h"], operand: .none, summary: "print this help"),
   ]
 
   /// `--home` and `DIR` for `--home=DIR`; nil for any other word.

@@ -9,12 +9,12 @@ let usageLines =
 package let helpText = """
   usage: \(usageLines.joined(separator: "\n       "))
 
-  Runs scripts of tables and streams. Without a script it opens a prompt; where standard input is no terminal,
-  it runs standard input.
+  Runs DolphinDB and TDengine scripts. Without a script, it opens a prompt, or runs standard input if that is not
+  a terminal.
   \(Subcommand.all.map { "`weir \($0.word)` \($0.summary)" }.joined(separator: "\n"))
 
   \(helpLines(
-    [("FILE", "run a file"), ("-", "run standard input, as one unit like a file")] + CommandOption.all.map { ($0.usage, $0.summary) }))
+    [("FILE", "run a file"), ("-", "read a script from standard input")] + CommandOption.all.map { ($0.usage, $0.summary) }))
 
   Exit status: \(ExitCode.documented.map { "\($0.code.rawValue) \($0.meaning)" }.joined(separator: ", ")).
 

@@ -8,9 +8,9 @@ package enum ManualPage {
       section(
         "DESCRIPTION",
         [
-          "Runs scripts of the language that DolphinDB users write.",
-          "Without a script it opens a prompt; where standard input is no terminal, it runs standard input.",
-          "What follows the script belongs to the script, however it looks.",
+          "Runs DolphinDB and TDengine scripts.",
+          "Without a script, it opens a prompt, or runs standard input if that is not a terminal.",
+          "All words after the script are passed to it as arguments, even those that look like options.",
         ]),
       section(
         "OPTIONS",

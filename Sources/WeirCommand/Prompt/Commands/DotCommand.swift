@@ -29,89 +29,90 @@ struct DotCommand: Sendable {
   static let all: [DotCommand] = [
     DotCommand(
       name: "help", otherNames: ["h"], words: ["help"], arguments: "[NAME]", operand: .function,
-      summary: "what a function, a word of the language or a command does; also ?NAME. Without a name, the commands"
+      summary: "describe a function, keyword or command; ?NAME does the same. Without a name, list the commands"
     ) { $0.help($1) },
     DotCommand(
       name: "search", arguments: "WORDS", operand: .text,
-      summary: "built-in functions by what they do, also by names from SQL, pandas, numpy and kdb+; and the manual"
+      summary: "search the functions and the manual. Names from SQL, pandas, numpy and kdb+ are understood"
     ) { $0.search($1) },
     DotCommand(
       name: "manual", otherNames: ["man"], arguments: "[PAGE[#PART]]", operand: .text,
-      summary: "a page or section of the manual. Without a name, the pages"
+      summary: "show a page or section of the manual. Without a name, list the pages"
     ) { $0.showManual($1) },
     DotCommand(
       name: "tables", otherNames: ["dt"], statements: ["show tables"], arguments: "", operand: .none,
-      summary: "the tables of the session, and of the time-series database in use"
+      summary: "list the tables of the session and of the current time-series database"
     ) { prompt, _ in
       prompt.listTables()
     },
     DotCommand(
       name: "schema", otherNames: ["d"], statements: ["describe", "desc"], arguments: "TABLE", operand: .table,
-      summary: "the columns of a table and their types"
+      summary: "show the columns of a table and their types"
     ) { $0.schema($1) },
     DotCommand(
       name: "databases", otherNames: ["l"], statements: ["show databases"], arguments: "", operand: .none,
-      summary: "the databases and their tables"
+      summary: "list the databases and their tables"
     ) { prompt, _ in prompt.listDatabases() },
     DotCommand(
       name: "streams", arguments: "", operand: .none,
-      summary: "the stream tables, the stream engines, and the streams of time-series databases"
+      summary: "list stream tables, stream engines, and the streams of time-series databases"
     ) { prompt, _ in prompt.listStreams() },
     DotCommand(
-      name: "subs", arguments: "", operand: .none, summary: "the subscriptions of stream tables, and how they are doing"
+      name: "subs", arguments: "", operand: .none, summary: "list the subscriptions and their status"
     ) { prompt, _ in prompt.listSubscriptions() },
     DotCommand(
       name: "nodes", arguments: "", operand: .none,
-      summary: "the nodes of the cluster, and which Raft groups they lead"
+      summary: "list the nodes of the cluster and the Raft groups that they lead"
     ) { prompt, _ in prompt.listNodes() },
     DotCommand(
       name: "node", arguments: "[NAME]", operand: .text,
-      summary: "run what follows on a node of the cluster; with --cluster a new name starts one. Without a name, leave"
+      summary: "switch to a node of the cluster, or back without a name. With --cluster, a new name starts a node"
     ) { $0.chooseNode($1) },
     DotCommand(
-      name: "tail", arguments: "TABLE", operand: .table, summary: "the rows of a table as they come, until Ctrl-C"
+      name: "tail", arguments: "TABLE", operand: .table,
+      summary: "print the new rows of a table as they arrive, until Ctrl-C"
     ) { $0.tail($1) },
-    DotCommand(name: "vars", arguments: "", operand: .none, summary: "the variables of the session") { prompt, _ in
+    DotCommand(name: "vars", arguments: "", operand: .none, summary: "list the session's variables") { prompt, _ in
       prompt.listVariables()
     },
     DotCommand(
       name: "funcs", otherNames: ["df"], arguments: "[PREFIX]", operand: .function,
-      summary: "the functions that were defined; with a prefix also the built-in ones"
+      summary: "list your functions. With a prefix, list the matching built-in functions too"
     ) { $0.listFunctions($1) },
     DotCommand(
       name: "timer", otherNames: ["timing"], arguments: "on|off", operand: .oneOf(["off", "on"]),
-      summary: "how long each statement takes"
+      summary: "show how long each statement takes"
     ) { $0.setTimer($1) },
     DotCommand(
       name: "mode", arguments: ValueView.Mode.allCases.map(\.rawValue).joined(separator: "|"),
       operand: .oneOf(ValueView.Mode.allCases.map(\.rawValue)),
-      summary: "how values are shown; spreadsheet is csv for Excel"
+      summary: "set the output format; spreadsheet is CSV that is safe to open in Excel"
     ) { $0.setMode($1) },
     DotCommand(
       name: "maxrows", arguments: "N|all|screen", operand: .oneOf(["all", "screen"]),
-      summary: "how many rows of a value are shown; screen for as many as fit"
+      summary: "set how many rows of a value are shown; screen shows as many as fit"
     ) { $0.setRows($1) },
     DotCommand(
-      name: "last", arguments: "", operand: .none, summary: "the last value once more, with all rows and columns"
+      name: "last", arguments: "", operand: .none, summary: "show the last value again, with all its rows and columns"
     ) { prompt, _ in prompt.showLast() },
     DotCommand(
       name: "once", otherNames: ["o"], arguments: "FILE", operand: .file,
-      summary: "write the next value to a file, as its ending says (csv, tsv, json, jsonl, md) or the mode"
+      summary: "write the next value to FILE. Its extension (csv, tsv, json, jsonl, md) or .mode sets the format"
     ) { $0.writeNext($1) },
     DotCommand(
       name: "read", otherNames: ["i"], arguments: "FILE", operand: .file, summary: "run a script in this session"
     ) { $0.readScript($1) },
     DotCommand(
       name: "watch", arguments: "SECONDS EXPRESSION", operand: .expression,
-      summary: "evaluate again and again until Ctrl-C"
+      summary: "evaluate EXPRESSION every SECONDS seconds, until Ctrl-C"
     ) { $0.watch($1) },
     DotCommand(
       name: "plot", arguments: "EXPRESSION", operand: .expression,
-      summary: "a chart as plot(EXPRESSION) gives it, drawn anew as rows come, until Ctrl-C"
+      summary: "draw plot(EXPRESSION), and redraw it as rows arrive, until Ctrl-C"
     ) { $0.plot($1) },
     DotCommand(
       name: "quit", otherNames: ["q", "exit"], words: ["quit", "exit"], arguments: "", operand: .none,
-      summary: "leave, as Ctrl-D does"
+      summary: "exit; Ctrl-D does the same"
     ) { prompt, _ in
       prompt.state.hasQuit = true
     },

@@ -27,13 +27,13 @@ package struct LanguageTopic: Sendable {
   private static let scriptLanguage: [LanguageTopic] = [
     LanguageTopic(
       name: "select", otherNames: [], form: "select [distinct] ITEMS from TABLE [where …] [group by …] [order by …]",
-      summary: "Rows or aggregates of a table, as a table.",
+      summary: "Returns rows or aggregates of a table, as a new table.",
       example: Example(
         table + "select sym, v * 2 as w from t where v > 1",
         gives: "sym w\n--- -\nb   4\na   6")),
     LanguageTopic(
       name: "exec", otherNames: [], form: "exec ITEMS from TABLE [where …] [group by …]",
-      summary: "As `select`, but one column is a vector and one value a scalar.",
+      summary: "Works like `select`, but returns a single column as a vector, and a single value as a scalar.",
       example: Example(
         table + "exec sum(v) from t",
         gives: "6")),
@@ -45,7 +45,7 @@ package struct LanguageTopic: Sendable {
         gives: "sym v\n--- -\na   3")),
     LanguageTopic(
       name: "group by", otherNames: ["group"], form: "group by KEYS",
-      summary: "One row for each value of the keys, with aggregates of its rows.",
+      summary: "Returns one row for each value of the keys, with the aggregates of that group.",
       example: Example(
         table + "select sum(v) from t group by sym",
         gives: "sym sum_v\n--- -----\na   4\nb   2")),
@@ -58,7 +58,7 @@ package struct LanguageTopic: Sendable {
         gives: "sym v cumsum_v\n--- - --------\na   1 1\na   3 4\nb   2 2")),
     LanguageTopic(
       name: "pivot by", otherNames: ["pivot"], form: "pivot by ROWS, COLUMNS",
-      summary: "A table with a row for each value of the first key and a column for each value of the second.",
+      summary: "Returns a row for each value of the first key, and a column for each value of the second.",
       example: Example(
         table + "select sum(v) from t pivot by v, sym",
         gives: "v a b\n- - -\n1 1\n2   2\n3 3")),
@@ -76,7 +76,7 @@ package struct LanguageTopic: Sendable {
         gives: "sym v\n--- -\na   3\nb   2")),
     LanguageTopic(
       name: "having", otherNames: [], form: "group by KEYS having CONDITION",
-      summary: "The groups for which a condition holds.",
+      summary: "Keeps the groups for which a condition holds.",
       example: Example(
         table + "select sum(v) as total from t group by sym having sum(v) > 2",
         gives: "sym total\n--- -----\na   4")),
@@ -89,7 +89,7 @@ package struct LanguageTopic: Sendable {
     LanguageTopic(
       name: "from", otherNames: ["inner join", "left join"],
       form: "from TABLE [[inner|left|right|full] join TABLE on CONDITION]",
-      summary: "The table of a query. Joins by time and others are functions: see `.search join`.",
+      summary: "Names the table of a query. Asof joins and window joins are functions: see `.search join`.",
       example: Example(
         table + "u = table(`a`b as sym, 10 20 as w)\nselect v, w from t inner join u on t.sym = u.sym",
         gives: "v w\n- --\n1 10\n2 20\n3 10")),
@@ -113,7 +113,7 @@ package struct LanguageTopic: Sendable {
         gives: "sym v\n--- -\nb   2")),
     LanguageTopic(
       name: "case", otherNames: ["when", "then", "end"], form: "case when CONDITION then VALUE … [else VALUE] end",
-      summary: "The value of the first condition that holds.",
+      summary: "Returns the value of the first branch whose condition holds.",
       example: Example(
         table + "select case when v > 2 then \"large\" else \"small\" end as size from t",
         gives: "size\n-----\nsmall\nsmall\nlarge")),
